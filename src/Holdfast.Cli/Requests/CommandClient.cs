@@ -11,6 +11,7 @@ namespace Holdfast.Cli.Requests;
 /// <summary>Sends a request to the running daemon, or to the same handler in this process, and shows the response.</summary>
 internal sealed class CommandClient(DaemonFacade daemon, RemoteServer? remote, Screen screen, TimeProvider time)
 {
+    private const int Tries = 20;
     private static readonly TimeSpan Second = TimeSpan.FromSeconds(1);
 
     /// <summary>Sends and shows until the end.</summary>
@@ -57,13 +58,19 @@ internal sealed class CommandClient(DaemonFacade daemon, RemoteServer? remote, S
     private async Task SendAsync(ControlRequest request, Action<ControlEvent> show, CancellationToken cancellation)
     {
         if (remote is not null && DaemonFacade.IsOfThisProcess(request)) throw new CommandException(ExitCode.Usage, request.Command == CommandNames.Restore ? "--to DIR cannot be combined with --server: name a configured store" : $"{request.Command} cannot be combined with --server: run it on the machine itself");
-        using var client = DaemonFacade.IsOfThisProcess(request) ? null : remote?.Connect() ?? await ConnectAsync(cancellation);
-        if (client is null)
+        HoldfastClient? connected;
+        for (var tries = 1; (connected = DaemonFacade.IsOfThisProcess(request) ? null : remote?.Connect() ?? await ConnectAsync(cancellation)) is null; tries++)
         {
-            var exitCode = await daemon.CarryOutAsync(request, show, cancellation);
-            show(new ControlEvent { Kind = ControlEvent.End, ExitCode = exitCode });
-            return;
+            try
+            {
+                var exitCode = await daemon.CarryOutAsync(request, show, cancellation);
+                show(new ControlEvent { Kind = ControlEvent.End, ExitCode = exitCode });
+                return;
+            }
+            // A daemon that has just started uses the state before it answers.
+            catch (CommandException e) when (e.Code == ExitCode.Locked && tries < Tries) { await Task.Delay(Second / 4, time, cancellation); }
         }
+        using var client = connected;
         try
         {
             await foreach (var controlEvent in client.SendAsync(remote is null ? daemon.WithConfiguration(request) : request, cancellation, CancellationToken.None)) show(controlEvent);

@@ -1,6 +1,7 @@
 using Holdfast.Cli;
 using Holdfast.Cli.Rendering;
 using Holdfast.Contracts;
+using Holdfast.State;
 using Holdfast.TestKit;
 
 namespace Holdfast.Tests.Cli;
@@ -75,6 +76,26 @@ public sealed class CommandLineTests
 
         Assert.Equal("paused permissions\n", await File.ReadAllTextAsync(Path.Combine(directory.Path, "state", "switches"), TestContext.Current.CancellationToken));
         Assert.Equal((int)ExitCode.Usage, (await CommandLine.RunAsync(directory.Path, "pause", "nothing", "--state", Path.Combine(directory.Path, "state"))).ExitCode);
+    }
+
+    [Fact]
+    public async Task A_command_waits_for_a_daemon_that_has_just_started_and_not_for_long()
+    {
+        using var directory = new TempDirectory();
+        var (time, state) = (new TestTime(), directory.Make("state"));
+        Assert.Equal((int)ExitCode.Done, (await CommandLine.RunAsync(directory.Path, "init", "--from", directory.Make("lab"), "--files", "664")).ExitCode);
+        Assert.Equal(ExitCode.Done, await PauseAsync(isShort: true));
+        Assert.Equal(ExitCode.Locked, await PauseAsync(isShort: false));
+
+        async Task<ExitCode> PauseAsync(bool isShort)
+        {
+            using var held = StateLock.TryAcquire(state)!;
+            var pausing = CommandLine.RunAsync(directory.Path, null, ["pause", "permissions", "--state", state], time: time);
+            await time.TimersChanged.UntilAsync(() => time.NextDue is not null, "the command to wait");
+            if (isShort) held.Dispose();
+            for (; !pausing.IsCompleted; await Task.Yield()) time.Advance(TimeSpan.FromMilliseconds(50));
+            return (ExitCode)(await pausing).ExitCode;
+        }
     }
 
     [Fact]
