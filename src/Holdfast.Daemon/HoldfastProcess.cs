@@ -6,6 +6,7 @@ using Holdfast.Adapters.Stores;
 using Holdfast.Daemon.Api.Accounts;
 using Holdfast.Daemon.Api.Commands;
 using Holdfast.Daemon.Cluster.Agent;
+using Holdfast.Daemon.Cluster.Archiving;
 using Holdfast.Daemon.Configuration;
 using Holdfast.Daemon.Configuration.Loading;
 using Holdfast.Daemon.Environments;
@@ -29,7 +30,9 @@ internal sealed class HoldfastProcess : IAsyncDisposable
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
 
-    private HoldfastProcess(Services services) => Services = services;
+    private readonly IDisposable[] _owned;
+
+    private HoldfastProcess(Services services, params IDisposable[] owned) => (Services, _owned) = (services, owned);
 
     /// <summary>What commands work with.</summary>
     public Services Services { get; }
@@ -105,6 +108,19 @@ internal sealed class HoldfastProcess : IAsyncDisposable
                 delays.Add(text, isRare: true);
             },
         };
+        JobRunner CreateRunner(HoldfastConfig own, StoreOpener opener, MakeRoom? makeRoom) =>
+            new(own, telling, opener, new JobRequests(own, accounts, time, MachineId.Current), ids, live, time, options with { MakeRoom = makeRoom });
+        var archiver = new CopyArchiver
+        {
+            Config = config,
+            State = telling,
+            Stores = stores,
+            Archives = new CopyArchives(config),
+            Runs = new ArchiveRuns(config, telling, stores, CreateRunner, time),
+            OpenRegistry = registry.OpenAsync,
+            FindUnmerged = consolidation.FindUnmergedAsync,
+            Time = time,
+        };
         return new HoldfastProcess(new Services
         {
             Config = config,
@@ -126,8 +142,8 @@ internal sealed class HoldfastProcess : IAsyncDisposable
             Delays = delays,
             UnavailableStores = unavailableStores,
             Requests = requests,
-            Runner = new JobRunner(config, telling, stores, requests, ids, live, time, options),
-            CreateRunner = (own, opener, makeRoom) => new JobRunner(own, telling, opener, new JobRequests(own, accounts, time, MachineId.Current), ids, live, time, options with { MakeRoom = makeRoom }),
+            Runner = new JobRunner(config, telling, stores, requests, ids, live, time, options with { ArchiveCopies = archiver.RunAsync }),
+            CreateRunner = CreateRunner,
             OpenRegistry = writes ? registry.OpenAsync : null,
             Registry = registry,
             Parts = parts,
@@ -142,7 +158,7 @@ internal sealed class HoldfastProcess : IAsyncDisposable
             Ring = ring,
             Integrity = writes ? state.CheckAsync : null,
             Time = time,
-        });
+        }, consolidation, archiver);
     }
 
     /// <summary>The handler of all commands.</summary>
@@ -193,5 +209,6 @@ internal sealed class HoldfastProcess : IAsyncDisposable
         if (Services.Registry is not null) await Services.Registry.DisposeAsync();
         await Services.State.DisposeAsync();
         Services.Accounts.Dispose();
+        foreach (var owned in _owned) owned.Dispose();
     }
 }

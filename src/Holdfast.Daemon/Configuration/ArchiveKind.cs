@@ -8,6 +8,9 @@ public sealed record ArchiveOptions : JobOptions
 
     /// <summary>How full the disk of the source may remain, in percent: no more files are removed than necessary. Null to remove all that are archived.</summary>
     public double? TargetFull { get; init; }
+
+    /// <summary>Whether the source is a copy of another node's data. All of it is archived, links too, and the run removes nothing.</summary>
+    internal bool IsOfCopy { get; init; }
 }
 
 /// <summary>Jobs that move old files to other stores, compressed.</summary>
@@ -31,7 +34,7 @@ internal static class ArchiveKind
         OptionFields =
         [
             Of.Value("only-if", new NameShape("job"), "A consolidate job: only databases whose rows it has merged are archived.", (options, job) => options with { OnlyIf = job }) with { DefaultInWords = "all old files are archived" },
-            Of.Value("target-full", new PercentShape(), "How full the disk of the source may remain: the oldest files are removed until it is no fuller.", (options, percent) => options with { TargetFull = percent }) with { DefaultInWords = "all archived files are removed" },
+            Of.Value("target-full", new PercentShape(), "How full the disk of the source, or a store with copies of the share, may remain: the oldest data is removed until it is no fuller.", (options, percent) => options with { TargetFull = percent }) with { DefaultInWords = "all archived files are removed; for copies, target-full of their stores" },
         ],
     };
 }

@@ -141,6 +141,9 @@ public sealed record JobConfig
     /// <summary><see cref="Options"/>, which are of this type if the job is of the kind they belong to.</summary>
     public T OptionsOf<T>() where T : JobOptions => (T)Options!;
 
+    /// <summary>Whether its runs choose old files, and remove them from the source when they are archived.</summary>
+    internal bool MovesFiles => Options is ArchiveOptions { IsOfCopy: false };
+
     /// <summary>The job for a destination that has this number of parts, whatever is configured. Files on servers are always whole then.</summary>
     public JobConfig InParts(int count) => this with { Parts = count, WholeEvery = count > 1 ? null : WholeEvery };
 

@@ -14,7 +14,7 @@ public static class JobRules
         {
             IsCopy = job.Kind == JobKind.Copy,
             IsBackup = job.KindInfo.KeepsVersions,
-            IsArchive = job.KindInfo.RemovesSource,
+            IsArchive = job.MovesFiles,
             Extraneous = job.Extraneous,
             Conflict = job.Conflict,
             // A file is only removed from the source if its content is known.

@@ -22,7 +22,7 @@ internal static class SharedData
         return keeping.Select(config.FindStore).FirstOrDefault(store => store is { IsLocal: true, Encrypt: null }) is { } copies ? job with { To = [copies.Name] } : job;
     }
 
-    /// <summary>The stores here that can have copies of the data that a job merges, and the name of the share; none for data that is not shared.</summary>
+    /// <summary>The stores here that can have copies of the data that a job merges or archives, and the name of the share; none for data that is not shared.</summary>
     public static (string Share, IReadOnlyList<StoreConfig> Stores)? CopiesOf(HoldfastConfig config, JobConfig job)
     {
         var own = config.FindStore(job.From!);
@@ -45,8 +45,13 @@ internal static class SharedData
         var second = first < 0 ? -1 : bytes[(first + 1)..].IndexOf((byte)'/') + first + 1;
         if (second <= first) return null;
         var (node, tree) = (Encoding.UTF8.GetString(bytes[..first]), Encoding.UTF8.GetString(bytes[(first + 1)..second]));
+        return IsCopy(share, node, tree) ? TreePath.FromBytes(bytes[(second + 1)..].ToArray()) : null;
+    }
+
+    /// <summary>Whether two names of directories, one in the other, are those of a copy of a share.</summary>
+    public static bool IsCopy(string share, string node, string tree)
+    {
         var id = node[(node.LastIndexOf('.') + 1)..];
-        var isCopy = id.Length == ClusterNode.ShortIdLength && id.All(char.IsAsciiHexDigitLower) && HostTree.ShareOf(SharePart.ShareOf(tree) ?? tree) == share;
-        return isCopy ? TreePath.FromBytes(bytes[(second + 1)..].ToArray()) : null;
+        return id.Length == ClusterNode.ShortIdLength && id.All(char.IsAsciiHexDigitLower) && HostTree.ShareOf(SharePart.ShareOf(tree) ?? tree) == share;
     }
 }

@@ -35,6 +35,9 @@ public static class CopyContent
     /// <summary>The states that a copy has files of.</summary>
     public static IEnumerable<string> States(string content) => content.Split(' ', StringSplitOptions.RemoveEmptyEntries);
 
+    /// <summary>Whether a copy has only files of one state, and of earlier ones in its session.</summary>
+    public static bool IsWithin(string content, string session, long generation) => States(content).All(state => state == Of(session, generation) || IsOlder(state, session, generation));
+
     private static bool IsOlder(string state, string session, long generation) =>
         state.LastIndexOf(':') is > 0 and var cut && state[..cut] == session.Replace(' ', '_') && long.TryParse(state.AsSpan(cut + 1), NumberStyles.None, CultureInfo.InvariantCulture, out var number) && number < generation;
 }

@@ -110,9 +110,34 @@ public static class CopyRules
     /// <summary>Whether the copies of a tree have stayed for as long as all rules for it say.</summary>
     /// <param name="tree">The tree.</param>
     /// <param name="rules">All rules for it.</param>
-    /// <param name="gone">How long nobody could be asked for its files.</param>
-    public static bool HasEnded(KnownTree tree, IReadOnlyList<ReplicationRule> rules, TimeSpan gone) =>
-        !tree.IsThere && rules.Count > 0 && rules.All(rule => gone >= rule.Gone) && RefuseForget(tree, isForced: false) is null;
+    public static bool HasEnded(KnownTree tree, IReadOnlyList<ReplicationRule> rules) =>
+        !tree.IsThere && rules.Count > 0 && rules.All(rule => tree.Gone >= rule.Gone) && RefuseForget(tree, isForced: false) is null;
+
+    /// <summary>Whether a job archives a tree: it belongs to its share, and has been gone for long enough.</summary>
+    /// <param name="tree">The tree.</param>
+    /// <param name="share">Name of the share.</param>
+    /// <param name="minAge">How long it must have been gone.</param>
+    public static bool IsArchivable(KnownTree tree, string share, TimeSpan minAge) =>
+        HostTree.ShareOf(SharePart.ShareOf(tree.Id.Share) ?? tree.Id.Share) == share && !tree.IsForgotten && tree.Gone >= minAge && RefuseForget(tree, isForced: false) is null;
+
+    /// <summary>Whether the archive of one copy can take the place of all: none of the others may have newer files.</summary>
+    /// <param name="session">Session of the tree that the archived copy was compared in; null if it was never complete.</param>
+    /// <param name="generation">Number of the last change that it has.</param>
+    /// <param name="missing">Number of files that it lacks.</param>
+    /// <param name="others">All other copies.</param>
+    /// <returns>Why not; null when it can.</returns>
+    public static string? RefuseArchived(string? session, long generation, int missing, IEnumerable<KnownCopy> others)
+    {
+        foreach (var other in others)
+        {
+            var name = other.Holder?.ToString() ?? other.Store;
+            if (other.Content is not { } content) return $"{name} does not say which files its copy has";
+            if (content.Length == 0) continue;
+            if (missing > 0) return $"the archived copy lacks {HumanFormat.Of(missing, "file")}, which the one in {name} may have";
+            if (session is null || !CopyContent.IsWithin(content, session, generation)) return $"the copy in {name} may have newer files than the archived one";
+        }
+        return null;
+    }
 
     // A node that takes part and only withdrew the share still has the files. One that is away may have had the only others.
     private static bool KeepsFiles(KnownTree tree) => tree is { IsShared: false, IsRevoked: false } && tree.Silence < Patience.Present;

@@ -60,8 +60,8 @@ public interface IRegistry : IAsyncDisposable
     /// </remarks>
     ValueTask<DropDecision> RequestDropAsync(DropRequest request, DateTimeOffset now, CancellationToken cancellation);
 
-    /// <summary>The trees of a node with all their copies, also when the node was revoked.</summary>
-    ValueTask<IReadOnlyList<(KnownTree Tree, IReadOnlyList<KnownCopy> Copies)>> CopiesAsync(string node, CancellationToken cancellation);
+    /// <summary>The trees of a node with all their copies, also when the node was revoked. For null, those of all nodes.</summary>
+    ValueTask<IReadOnlyList<(KnownTree Tree, IReadOnlyList<KnownCopy> Copies)>> CopiesAsync(string? node, CancellationToken cancellation);
 
     /// <summary>
     /// Gives trees up that are gone for good: holders get leave to drop their copies, however few there are, but only copies without any files of other states than those named here.

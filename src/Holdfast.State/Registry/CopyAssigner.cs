@@ -56,7 +56,7 @@ internal static class CopyAssigner
             if (row.Tree.IsForgotten) CopyPlan.Release(tree, isCalm && transaction.WaitForReports(row.Forgotten) == TimeSpan.Zero);
             if (row.Tree.IsThere != row.Gone is null) await session.ExecuteAsync("UPDATE trees SET gone = $2 WHERE id = $1", row.Id, row.Tree.IsThere ? (long?)null : transaction.Time.Now);
             // Its node may have come back while no coordinator was there.
-            if (isCalm && !row.Tree.IsForgotten && row.Gone is { } gone && transaction.WaitForReports(gone) == TimeSpan.Zero && CopyRules.HasEnded(row.Tree, tree.Rules, transaction.Time.Since(gone)))
+            if (isCalm && !row.Tree.IsForgotten && row.Gone is { } gone && transaction.WaitForReports(gone) == TimeSpan.Zero && CopyRules.HasEnded(row.Tree, tree.Rules))
                 ended[row.Tree.Id] = CopyRules.StatesOf(row.Tree, content.Copies[row.Id].Where(copy => copy.IsHeld));
             var needed = content.RuleFor(row)?.Copies ?? 0;
             var covered = CopyRules.Covered(row.Tree, tree.Copies, needed);

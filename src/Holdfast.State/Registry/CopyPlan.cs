@@ -26,7 +26,7 @@ internal sealed class CopyPlan
 {
     private const string Enough = "there are enough other copies";
     private const string Full = "its store is too full, and others have enough copies";
-    private const string Forgotten = "its share is gone for good (holdfast cluster forget, or 'gone' of the job)";
+    private const string Forgotten = "its share is gone for good (archived, holdfast cluster forget, or 'gone' of the job)";
     private readonly List<ClusterStore> _stores;
 
     /// <summary>Begins with what is there.</summary>

@@ -260,12 +260,12 @@ public sealed class Registry : IRegistry
             cancellation);
 
     /// <inheritdoc/>
-    public async ValueTask<IReadOnlyList<(KnownTree Tree, IReadOnlyList<KnownCopy> Copies)>> CopiesAsync(string node, CancellationToken cancellation) =>
+    public async ValueTask<IReadOnlyList<(KnownTree Tree, IReadOnlyList<KnownCopy> Copies)>> CopiesAsync(string? node, CancellationToken cancellation) =>
         await ReadAsync<IReadOnlyList<(KnownTree, IReadOnlyList<KnownCopy>)>>(
             async transaction =>
             {
                 var content = await RegistryTables.ReadAsync(transaction);
-                return [.. content.Trees.Where(row => row.Tree.Id.Node == node).Select(row => (row.Tree, (IReadOnlyList<KnownCopy>)[.. content.Copies[row.Id].Where(copy => copy.IsHeld)]))];
+                return [.. content.Trees.Where(row => node is null || row.Tree.Id.Node == node).Select(row => (row.Tree, (IReadOnlyList<KnownCopy>)[.. content.Copies[row.Id].Where(copy => copy.IsHeld)]))];
             },
             cancellation);
 

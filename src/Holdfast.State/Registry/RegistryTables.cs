@@ -94,6 +94,7 @@ internal static class RegistryTables
                     Zone = node?.Zone,
                     IsReachable = node is { Addresses.Count: > 0 },
                     Silence = reported is { } moment ? time.Since(moment) : TimeSpan.MaxValue,
+                    Gone = row.Int64OrNull(16) is { } gone ? time.Since(gone) : null,
                 }, row.Int64(6), row.Int64(7)) { Gone = row.Int64OrNull(16) };
             },
             tree ?? 0);

@@ -135,13 +135,16 @@ internal sealed class ClusterMachine : IDisposable
         File.WriteAllText(At(name), content);
     }
 
+    /// <summary>Starts a command.</summary>
+    public Process Start(params string[] arguments) => Process.Start(Info([.. arguments, "--config", ConfigFile, "--state", StateDirectory]))!;
+
     /// <summary>Runs a command to its end.</summary>
     public Task<Answer> RunAsync(params string[] arguments) => RunAsync("", arguments);
 
     /// <summary>Runs a command to its end, with something to read.</summary>
     public async Task<Answer> RunAsync(string input, string[] arguments)
     {
-        using var process = Process.Start(Info([.. arguments, "--config", ConfigFile, "--state", StateDirectory]))!;
+        using var process = Start(arguments);
         await process.StandardInput.WriteAsync(input);
         process.StandardInput.Close();
         var (output, error) = (process.StandardOutput.ReadToEndAsync(), process.StandardError.ReadToEndAsync());
@@ -152,7 +155,7 @@ internal sealed class ClusterMachine : IDisposable
     /// <summary>Starts its daemon.</summary>
     public async Task<DaemonProcess> StartAsync()
     {
-        var daemon = new DaemonProcess(Process.Start(Info(["daemon", "--config", ConfigFile, "--state", StateDirectory]))!);
+        var daemon = new DaemonProcess(Start("daemon"));
         _daemons.Add(daemon);
         await daemon.UntilAsync(() => daemon.HasLogged("taking part"), $"{Name} to take part in the cluster", ClusterFixture.Patience);
         return Daemon = daemon;

@@ -58,6 +58,26 @@ public sealed class WholeClusterTests(ITestOutputHelper output) : IDisposable
         await SayAsync("findings", "--all");
         await SayAsync("cluster");
         await SayAsync("history");
+        await ArchiveAsync(retired);
+    }
+
+    // A month later, with stores that are too full.
+    private async Task ArchiveAsync(string retired)
+    {
+        var hub = _cluster.Hub;
+        var copies = _cluster.CopiesOf(retired, "games", await _cluster.ReadBucketAsync());
+        var own = copies.Single(copy => copy.StartsWith(_cluster.HubMachine.At(HostedCluster.Copies), StringComparison.Ordinal));
+        var (directory, files, games) = (Path.GetRelativePath(_cluster.HubMachine.At(HostedCluster.Copies), own), Hashes(own), SelfPlay.Read($"{own}/selfplay.db"));
+        hub.Configure(hub.Configuration.Replace("min-age: 30d", "min-age: 10s, target-full: 0%", StringComparison.Ordinal));
+        await SayAsync("reload");
+        await SayAsync("plan", "old");
+        await SayAsync("run", "old");
+        await WatchAsync("the copies of the retired host to be removed", row => row.Trees.All(tree => tree.Share != Path.GetFileName(own)));
+        Assert.Empty(_cluster.CopiesOf(retired, "games", await _cluster.ReadBucketAsync()));
+        await SayAsync("verify", "old", "--read");
+        await SayAsync("restore", $"cold:archived/{directory}", "--to", "/srv/restored");
+        Assert.Equal(files, Hashes(_cluster.HubMachine.At("/srv/restored")));
+        Assert.Subset(ReadMerged(), games.ToHashSet());
     }
 
     // What is true is read from the files: on the machines, and in all stores with copies.

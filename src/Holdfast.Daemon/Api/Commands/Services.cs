@@ -2,6 +2,7 @@ using Holdfast.Adapters.Files;
 using Holdfast.Daemon.Api.Accounts;
 using Holdfast.Contracts.Commands;
 using Holdfast.Daemon.Cluster.Agent;
+using Holdfast.Daemon.Cluster.Archiving;
 using Holdfast.Daemon.Cluster.Copying;
 using Holdfast.Daemon.Configuration;
 using Holdfast.Daemon.Configuration.Loading;
@@ -98,9 +99,9 @@ internal sealed record Services
     /// <summary>Opens a store for a question or a restore.</summary>
     public ValueTask<IStore> OpenAsync(string store, bool writable, CancellationToken cancellation) => Stores.OpenAsync(store, null, writable, cancellation);
 
-    /// <summary>The same, with the copies of other nodes' data that this node holds as stores.</summary>
+    /// <summary>The same, with the copies of other nodes' data that this node holds, and their archives, as stores.</summary>
     /// <exception cref="JobException">The list of copies cannot be read.</exception>
-    public Services WithCopies() => CopyRuns.AddCopies(Config) is var config && config != Config ? this with { Config = config, Stores = Stores.For(config) } : this;
+    public Services WithCopies() => CopyArchives.AddTo(CopyRuns.AddCopies(Config)) is var config && config != Config ? this with { Config = config, Stores = Stores.For(config) } : this;
 
     /// <summary>Tells which users and environments exist.</summary>
     public EnvironmentSources Environments => new(Config, Secrets, Time);

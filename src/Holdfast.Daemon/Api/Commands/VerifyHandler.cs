@@ -1,5 +1,6 @@
 using Holdfast.Contracts;
 using Holdfast.Contracts.Commands;
+using Holdfast.Daemon.Cluster.Archiving;
 using Holdfast.Daemon.Configuration;
 using Holdfast.Daemon.Jobs.Running;
 using Holdfast.Engine.Model;
@@ -13,8 +14,27 @@ internal static class VerifyHandler
     public static async Task<ExitCode> RunAsync(CommandCall call, CancellationToken cancellation)
     {
         var worst = ExitCode.Done;
-        foreach (var job in Jobs(call)) worst = RunHandler.Worse(worst, await OneAsync(call, job, cancellation));
+        foreach (var job in Jobs(call))
+        {
+            var archiving = call.Services.Config.Jobs.FirstOrDefault(other => other.MovesFiles && CheckFindings.KeyOf(other.Name) == job.Name);
+            var archives = archiving is null ? [] : new CopyArchives(call.Services.Config).Read().Where(archive => archive.Job == archiving.Name).ToArray();
+            if (archiving is null || call.Services.Config.FindStore(archiving.From!) is not null) worst = RunHandler.Worse(worst, await OneAsync(call, job, cancellation));
+            else if (archives.Length == 0) await call.Sink.OutputAsync($"{archiving.Name}: nothing is archived yet", cancellation);
+            foreach (var archive in archives) worst = RunHandler.Worse(worst, await ArchiveAsync(call, archiving!, archive, cancellation));
+        }
         return worst;
+    }
+
+    // The copy that it was made of may be gone: it is compared with its records alone.
+    private static Task<ExitCode> ArchiveAsync(CommandCall call, JobConfig job, CopyArchive archive, CancellationToken cancellation)
+    {
+        var services = call.Services;
+        var source = new StoreConfig { Name = "records", Kind = StoreConfig.MemoryKind };
+        var writer = new JobConfig { Name = job.Name, Kind = job.Kind, From = source.Name, To = [archive.Place.Name] };
+        var config = services.Config with { Stores = [source, archive.Place.ConfigIn(services.Config)], Jobs = [writer] };
+        var stores = services.Stores.For(config);
+        var own = services with { Config = config, Stores = stores, Requests = new JobRequests(config, services.SystemAccounts, services.Time), Runner = services.CreateRunner!(config, stores, null) };
+        return OneAsync(call with { Services = own }, JobRequests.CheckOf(writer, call.Has("read")), cancellation);
     }
 
     private static List<JobConfig> Jobs(CommandCall call)

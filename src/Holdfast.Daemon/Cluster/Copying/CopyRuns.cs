@@ -23,8 +23,6 @@ internal delegate JobRunner CreateRunner(HoldfastConfig config, StoreOpener stor
 /// <param name="create">Creates runners.</param>
 internal sealed class CopyRuns(HoldfastConfig config, StoreOpener stores, CreateRunner create)
 {
-    private const int DirectoryMode = Modes.O755;
-
     // A copy removes nothing for good, so no run needs approval.
     private static readonly MassLimit NoLimit = new(null, null);
 
@@ -32,16 +30,22 @@ internal sealed class CopyRuns(HoldfastConfig config, StoreOpener stores, Create
     public static string DirectoryOf(ClusterNode? node, TreeId tree) => $"{(node is null ? "" : $"{node.Name}.")}{ClusterNode.ShortId(tree.Node)}/{tree.Share}";
 
     /// <summary>Name under which runs know a copy, which is a store of its own.</summary>
-    public static string NameOf(HeldCopy copy) => $"{copy.Store}/{copy.Directory}";
+    public static string NameOf(HeldCopy copy) => copy.Place.Name;
 
     /// <summary>A configuration that also has the copies which this node holds, as stores named after their places: commands can then list and restore their files.</summary>
     /// <exception cref="JobException">The list of copies cannot be read.</exception>
     public static HoldfastConfig AddCopies(HoldfastConfig config)
     {
-        IReadOnlyList<HeldCopy> copies;
-        try { copies = TreeCopies.Read(config.StateDirectory); }
+        var copies = ReadCopies(config);
+        return copies.Count == 0 ? config : config with { Stores = [.. config.Stores, .. copies.Where(copy => config.FindStore(copy.Store) is not null && copy.Drop is not { IsDeleting: true }).Select(copy => copy.Place.ConfigIn(config))] };
+    }
+
+    /// <summary>The copies that this node holds, by its list.</summary>
+    /// <exception cref="JobException">The list cannot be read.</exception>
+    public static IReadOnlyList<HeldCopy> ReadCopies(HoldfastConfig config)
+    {
+        try { return TreeCopies.Read(config.StateDirectory); }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException) { throw new JobException(e.Message); }
-        return copies.Count == 0 ? config : config with { Stores = [.. config.Stores, .. copies.Where(copy => config.FindStore(copy.Store) is not null && copy.Drop is not { IsDeleting: true }).Select(copy => Within(config.FindStore(copy.Store)!, copy))] };
     }
 
     /// <summary>Opens a copy for reading.</summary>
@@ -58,16 +62,7 @@ internal sealed class CopyRuns(HoldfastConfig config, StoreOpener stores, Create
     public async Task<HeldCopy> PrepareAsync(HeldCopy copy, CancellationToken cancellation)
     {
         await using var store = await stores.OpenAsync(copy.Store, null, writable: true, cancellation);
-        var directories = store.GetCapability<IDirectoryStore>() ?? throw new StoreException(copy.Store, TreePath.Root, StoreFault.Refused, "stores of this kind cannot hold copies of other nodes' data");
-        var path = TreePath.Root;
-        foreach (var name in copy.Directory.Split('/'))
-        {
-            path = path.Child(System.Text.Encoding.UTF8.GetBytes(name));
-            if (await store.StatAsync(path, cancellation) is not null) continue;
-            var made = await directories.MakeDirectoryAsync(new Entry { Path = path, Kind = EntryKind.Directory, Mode = DirectoryMode }, cancellation);
-            if (store.GetCapability<IMetadataStore>() is { } metadata) await metadata.SetMetadataAsync(made, new Metadata { Parts = MetadataParts.Mode, Mode = DirectoryMode }, AclRule.Skip, cancellation);
-        }
-        var stored = store.GetCapability<IEncryptedStore>() is { HidesNames: true } encrypted ? encrypted.StoredPath(path).ToString() : null;
+        var stored = (await StoreDirectory.CreateAsync(store, copy.Directory, cancellation)).StoredDirectory;
         return copy with { StoredDirectory = stored, IsInOtherStore = stored is not null || config.FindStore(copy.Store) is { IsLocal: false } };
     }
 
@@ -169,12 +164,5 @@ internal sealed class CopyRuns(HoldfastConfig config, StoreOpener stores, Create
 
     private static IReadOnlyDictionary<string, Func<CancellationToken, ValueTask<IStore>>> NoOthers => new Dictionary<string, Func<CancellationToken, ValueTask<IStore>>>();
 
-    private StoreConfig StoreOf(HeldCopy copy) =>
-        Within(config.FindStore(copy.Store) ?? throw new JobException($"there is no store '{copy.Store}' in {config.File}; it holds a copy of {copy.Tree}"), copy);
-
-    private static StoreConfig Within(StoreConfig store, HeldCopy copy)
-    {
-        var directory = copy.StoredDirectory ?? copy.Directory;
-        return store with { Name = NameOf(copy), Path = store.Path is null ? null : Path.Combine(store.Path, directory), Network = store.Network?.Below(directory), Share = null, Watch = false };
-    }
+    private StoreConfig StoreOf(HeldCopy copy) => copy.Place.ConfigIn(config);
 }

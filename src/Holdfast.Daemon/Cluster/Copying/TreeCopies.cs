@@ -62,6 +62,10 @@ internal sealed record HeldCopy
     [JsonIgnore]
     public TreeId Tree => new(Node, Share);
 
+    /// <summary>Where it is.</summary>
+    [JsonIgnore]
+    public StoreDirectory Place => new(Store, Directory, StoredDirectory);
+
     /// <summary>What it contains; null while it is not complete.</summary>
     [JsonIgnore]
     public TreePosition? Position => Session is null ? null : new TreePosition(Session, Generation);

@@ -10,6 +10,14 @@ namespace Holdfast.Daemon.Jobs.Archiving;
 /// <param name="cancellation">Gives up.</param>
 internal delegate Task<IReadOnlySet<TreePath>> FindMerged(JobConfig job, Func<Entry, bool> includes, CancellationToken cancellation);
 
+/// <summary>Archives copies of other nodes' data to one destination of an <c>archive</c> job.</summary>
+/// <param name="job">The job.</param>
+/// <param name="destination">The destination.</param>
+/// <param name="run">The run that this is a part of.</param>
+/// <param name="cancellation">Ends it.</param>
+/// <returns>The run, with what was done.</returns>
+internal delegate Task<RunRecord> ArchiveCopies(JobConfig job, string destination, RunRecord run, CancellationToken cancellation);
+
 /// <summary>Decides which files an <c>archive</c> job may take, besides its limits.</summary>
 internal sealed class ArchiveRules(HoldfastConfig config, FindMerged? findMerged, TimeProvider time)
 {
@@ -20,7 +28,7 @@ internal sealed class ArchiveRules(HoldfastConfig config, FindMerged? findMerged
     /// <exception cref="JobException">It cannot be told which databases are merged.</exception>
     public async ValueTask<Func<TreePath, bool>?> SelectAsync(JobConfig job, CancellationToken cancellation)
     {
-        if (!job.KindInfo.RemovesSource) return null;
+        if (!job.MovesFiles) return null;
         MergedName[] merged = [.. config.Jobs.Where(other => MergesInto(other, job.From!)).Select(other => MergedName.Parse(other.OptionsOf<ConsolidateOptions>().Into))];
         if (job.OptionsOf<ArchiveOptions>().OnlyIf is not { } name) return merged.Length == 0 ? null : path => !IsMerged(merged, path);
         if (config.FindJob(name) is not { } consolidation || findMerged is null) throw new JobException($"job '{job.Name}': it cannot be told which databases job '{name}' has merged");

@@ -9,7 +9,6 @@ using Holdfast.Engine.Model;
 using Holdfast.Engine.Planning;
 using Holdfast.Engine.Recording;
 using Holdfast.Engine.Running;
-using Holdfast.Engine.Transferring;
 using Holdfast.Formatting;
 
 namespace Holdfast.Daemon.Jobs.Archiving;
@@ -25,7 +24,6 @@ internal sealed class SourceRemoval(IStateDb state, StoreOpener stores, Func<str
 
     private const string Clock = "min-age: the clock has jumped since the last run, so the age of files is doubtful";
     private const int ChunkSize = 100;
-    private const int LocalReaders = 4;
     private const int MaxFindings = 1000;
 
     /// <summary>Removes what may be removed after a run of the job.</summary>
@@ -38,7 +36,7 @@ internal sealed class SourceRemoval(IStateDb state, StoreOpener stores, Func<str
     /// <returns>The run that removed files, or asks, and null if there was nothing to do; then what could be removed as well.</returns>
     public async Task<(RunRecord? Removed, string? Left)> AfterAsync(JobConfig job, RunRecord copied, IStore destination, Func<TreePath, bool>? selects, bool hasJumped, CancellationToken cancellation)
     {
-        if (!job.KindInfo.RemovesSource || copied.State is not (RunState.Succeeded or RunState.Partial)) return default;
+        if (!job.MovesFiles || copied.State is not (RunState.Succeeded or RunState.Partial)) return default;
         string? left = null;
         var removed = await WithStoresAsync(job, destination, async (source, copies) =>
         {
@@ -112,7 +110,7 @@ internal sealed class SourceRemoval(IStateDb state, StoreOpener stores, Func<str
     /// <returns>The plan, with a message that says how much that frees.</returns>
     public async Task<RunRecord> PlanAsync(JobConfig job, RunRecord planned, IStore destination, Func<TreePath, bool>? selects, CancellationToken cancellation)
     {
-        if (!job.KindInfo.RemovesSource || planned.State != RunState.Planned) return planned;
+        if (!job.MovesFiles || planned.State != RunState.Planned) return planned;
         await using var source = await stores.OpenAsync(job.From!, job, writable: false, cancellation);
         var pair = await state.Baselines.FindPairAsync(job.Name, destination.Facts.Uuid, cancellation);
         var planner = await ScanAsync(job, source, pair, selects, cancellation);
@@ -132,18 +130,18 @@ internal sealed class SourceRemoval(IStateDb state, StoreOpener stores, Func<str
         return planned;
     }
 
-    private async Task<RunRecord?> WithStoresAsync(JobConfig job, IStore? open, Func<IStore, IReadOnlyList<Copy>, Task<RunRecord?>> work, CancellationToken cancellation)
+    private async Task<RunRecord?> WithStoresAsync(JobConfig job, IStore? open, Func<IStore, IReadOnlyList<ArchiveReadback>, Task<RunRecord?>> work, CancellationToken cancellation)
     {
         var opened = new List<IStore>();
         try
         {
             var before = await StoresBefore.ReadAsync(state.Stores, cancellation);
-            var copies = new List<Copy>();
+            var copies = new List<ArchiveReadback>();
             foreach (var name in job.To)
             {
                 var store = open?.Facts.Name == name ? open : await OpenAsync(name, writable: false);
                 if (await state.Baselines.FindPairAsync(job.Name, store.Facts.Uuid, cancellation) is not { } pair) return null;
-                copies.Add(new Copy(store, pair));
+                copies.Add(new ArchiveReadback(state, store, pair, time));
             }
             var source = await OpenAsync(job.From!, writable: true);
             await using var held = source.GetCapability<ILockingStore>() is { } locking ? await locking.TryLockAsync(cancellation) : null;
@@ -166,7 +164,7 @@ internal sealed class SourceRemoval(IStateDb state, StoreOpener stores, Func<str
     }
 
     private async Task<(ArchivePlanner Planner, IReadOnlyList<ArchivedFile> Files)> FindAsync(
-        JobConfig job, IStore source, IReadOnlyList<Copy> copies, Func<TreePath, bool>? selects, CancellationToken cancellation, bool isApproved = false)
+        JobConfig job, IStore source, IReadOnlyList<ArchiveReadback> copies, Func<TreePath, bool>? selects, CancellationToken cancellation, bool isApproved = false)
     {
         var planner = await ScanAsync(job, source, copies[0].Pair, selects, cancellation);
         var chosen = planner.Choose(isApproved ? null : await ToFreeAsync(job, source, cancellation));
@@ -174,12 +172,9 @@ internal sealed class SourceRemoval(IStateDb state, StoreOpener stores, Func<str
         // The other destinations may be behind.
         var complete = new List<ArchivedFile>();
         foreach (var file in chosen)
-            if (await copies.Skip(1).ToAsyncEnumerable().AllAsync(async (copy, token) => await FindRowAsync(copy, file.Source.Path, token) is { IsDamaged: false, GoneAt: 0 } row && file.Copy.Hash!.Equals(row.Hash), cancellation)) complete.Add(file);
+            if (await copies.Skip(1).ToAsyncEnumerable().AllAsync(async (copy, token) => await copy.FindRowAsync(file.Source.Path, token) is { IsDamaged: false, GoneAt: 0 } row && file.Copy.Hash!.Equals(row.Hash), cancellation)) complete.Add(file);
         return (planner, complete);
     }
-
-    private async ValueTask<BaselineEntry?> FindRowAsync(Copy copy, TreePath path, CancellationToken cancellation) =>
-        await state.Baselines.ReadAsync(copy.Pair, Scope.Of([new ScopeItem(path, false)]), cancellation).FirstOrDefaultAsync(row => row.Path == path && !row.IsDirectory, cancellation);
 
     // Both come in canonical order.
     private async Task<ArchivePlanner> ScanAsync(JobConfig job, IStore source, SyncPair? pair, Func<TreePath, bool>? selects, CancellationToken cancellation)
@@ -225,7 +220,7 @@ internal sealed class SourceRemoval(IStateDb state, StoreOpener stores, Func<str
     }
 
     private async Task<RunRecord> RemoveAsync(
-        JobConfig job, RunRecord run, IStore source, IReadOnlyList<Copy> copies, IReadOnlyList<ArchivedFile> files, IReadOnlyList<Operation> operations, CancellationToken cancellation)
+        JobConfig job, RunRecord run, IStore source, IReadOnlyList<ArchiveReadback> copies, IReadOnlyList<ArchivedFile> files, IReadOnlyList<Operation> operations, CancellationToken cancellation)
     {
         var unused = source.GetCapability<IUnusedFileStore>() ?? throw new JobException($"job '{job.Name}': files are not removed from {source.Facts.Kind} stores; use a local store");
         var (findings, tally, freed, problem) = (new List<Finding>(), run.Tally, 0L, default(string));
@@ -234,7 +229,7 @@ internal sealed class SourceRemoval(IStateDb state, StoreOpener stores, Func<str
             foreach (var chunk in files.Zip(operations).Chunk(ChunkSize))
             {
                 var outcomes = new Outcome?[chunk.Length];
-                var parallel = new ParallelOptions { MaxDegreeOfParallelism = copies.Max(copy => copy.Store.GetCapability<IRemoteStore>()?.Parallel ?? LocalReaders), CancellationToken = cancellation };
+                var parallel = new ParallelOptions { MaxDegreeOfParallelism = copies.Max(copy => copy.Readers), CancellationToken = cancellation };
                 try
                 {
                     await Parallel.ForAsync(0, chunk.Length, parallel, async (i, token) => outcomes[i] = await RemoveAsync(run, source, unused, copies, chunk[i].First, chunk[i].Second, token));
@@ -260,39 +255,20 @@ internal sealed class SourceRemoval(IStateDb state, StoreOpener stores, Func<str
         return run;
     }
 
-    private async Task<Outcome> RemoveAsync(RunRecord run, IStore source, IUnusedFileStore unused, IReadOnlyList<Copy> copies, ArchivedFile file, Operation operation, CancellationToken cancellation)
+    private static async Task<Outcome> RemoveAsync(RunRecord run, IStore source, IUnusedFileStore unused, IReadOnlyList<ArchiveReadback> copies, ArchivedFile file, Operation operation, CancellationToken cancellation)
     {
         try
         {
             if (await FindUnfinishedAsync(source, file.Source, cancellation) is { } beside) return new Outcome(operation, OutcomeKind.Skipped, $"not removed: {beside} belongs to it, which a program has left or still uses");
             // It may have been written again within the same tick of the clock in which it was copied.
-            if (file.Copy.IsRacy && !file.Copy.Hash!.Equals(await ReadAsync(source, file.Source, file.Copy.Hash.Kind))) return new Outcome(operation, OutcomeKind.Skipped, "not removed: it changed while it was copied");
+            if (file.Copy.IsRacy && !file.Copy.Hash!.Equals(await ArchiveReadback.HashAsync(source, file.Source, file.Copy.Hash.Kind))) return new Outcome(operation, OutcomeKind.Skipped, "not removed: it changed while it was copied");
             foreach (var copy in copies)
-                if (await CheckAsync(run, copy, file, cancellation) is { } difference) return new Outcome(operation, OutcomeKind.Failed, $"not removed: its copy in {copy.Store.Facts.Name} {difference}");
+                if (await copy.CheckAsync(run, file.Source.Path, file.Copy.Hash!, cancellation) is { } difference) return new Outcome(operation, OutcomeKind.Failed, $"not removed: its copy in {copy.Store.Facts.Name} {difference}");
             await unused.DeleteUnusedAsync(file.Source, cancellation);
             return new Outcome(operation, OutcomeKind.Done) { Before = file.Source };
         }
         catch (PreconditionFailedException e) when (e.Store == source.Facts.Name) { return new Outcome(operation, OutcomeKind.Skipped, $"not removed: {e.Cause}"); }
         catch (StoreException e) when (e.Fault is not (StoreFault.Unavailable or StoreFault.Transient)) { return new Outcome(operation, OutcomeKind.Failed, $"not removed: {e.Message}"); }
-    }
-
-    /// <summary>Reads a copy back. If it is missing or damaged, the next run copies the file again.</summary>
-    /// <returns>What is wrong with it; null if it has the recorded content.</returns>
-    private async ValueTask<string?> CheckAsync(RunRecord run, Copy copy, ArchivedFile file, CancellationToken cancellation)
-    {
-        var hash = file.Copy.Hash!;
-        var there = await copy.Store.StatAsync(file.Source.Path, cancellation);
-        if (there is { IsFile: true } && hash.Equals(await ReadAsync(copy.Store, there, hash.Kind))) return null;
-        if (await FindRowAsync(copy, file.Source.Path, cancellation) is { } row)
-            await state.Runs.CommitAsync(run.Id, copy.Pair, [], [new BaselineChange(row.Path, false, row with { VerifiedAt = -time.GetUtcNow().ToUnixTimeSeconds() })], cancellation);
-        return there is null ? "is missing" : "is damaged";
-    }
-
-    // What cannot be read is damaged, unless the whole store is away.
-    private static async ValueTask<ContentHash?> ReadAsync(IStore store, Entry there, HashKind kind)
-    {
-        try { return await new Readback(store).HashAsync(there, kind); }
-        catch (StoreException e) when (e.Fault == StoreFault.Other) { return null; }
     }
 
     /// <summary>The log or journal of a database that is not in the database yet.</summary>
@@ -335,7 +311,4 @@ internal sealed class SourceRemoval(IStateDb state, StoreOpener stores, Func<str
     };
 
     private static string Rest(Tally tally) => tally.Skipped + tally.Failed == 0 ? "" : $"; {HumanFormat.Count(tally.Skipped + tally.Failed)} left for the next run";
-
-    /// <summary>A store with copies, and the records of them.</summary>
-    private sealed record Copy(IStore Store, SyncPair Pair);
 }

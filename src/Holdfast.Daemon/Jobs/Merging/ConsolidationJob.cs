@@ -6,17 +6,21 @@ using Holdfast.Daemon.Jobs.StoreAccess;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
 using Holdfast.Engine.Running;
+using Holdfast.Formatting;
 using Holdfast.State.Merging;
 
 namespace Holdfast.Daemon.Jobs.Merging;
 
 /// <summary>Merges the databases of a store into databases that have the rows of all of them.</summary>
-internal sealed class ConsolidationJob(HoldfastConfig config, IStateDb state, StoreOpener stores, MergeProcess process, LiveRuns live, TimeProvider time)
+internal sealed class ConsolidationJob(HoldfastConfig config, IStateDb state, StoreOpener stores, MergeProcess process, LiveRuns live, TimeProvider time) : IDisposable
 {
     private const string NotesName = "merged";
     private const int MinDatabase = 512;
     private const int MaxListed = 1000;
     private const UnixFileMode OwnerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute;
+
+    // Runs to several destinations of an archive compare at the same time, and would remove each other's notes.
+    private readonly SemaphoreSlim _comparing = new(1, 1);
 
     /// <summary>Makes a run, or only its plan.</summary>
     public async Task<RunRecord> RunAsync(JobConfig job, RunRecord run, CancellationToken cancellation)
@@ -53,22 +57,57 @@ internal sealed class ConsolidationJob(HoldfastConfig config, IStateDb state, St
     public async Task<IReadOnlySet<TreePath>> FindMergedAsync(JobConfig job, Func<Entry, bool> includes, CancellationToken cancellation)
     {
         await using var from = await stores.OpenAsync(job.From!, job, writable: false, cancellation);
-        await using var to = await stores.OpenAsync(job.To is [var other, ..] ? other : job.From!, job, writable: false, cancellation);
-        var (all, _) = await ListAsync(job, from, new RunProgress(), cancellation, includes);
-        if (all.Count == 0) return new HashSet<TreePath>();
-        // Without notes of earlier runs, all rows are compared with those of the merged databases as they are now.
-        var notes = MakeNotes($"{job.Name}.compared");
-        foreach (var file in Directory.EnumerateFiles(notes)) File.Delete(file);
-        var databases = new List<MergeReport>();
+        var (files, _) = await ListAsync(job, from, Scope.All, new RunProgress(), cancellation, includes);
+        return (await CompareAsync(job, from, files, cancellation)).Where(IsMerged).Select(report => report.Database!.Value).ToHashSet();
+    }
+
+    /// <summary>Finds a database in a copy of another node's data of which the merged databases lack rows.</summary>
+    /// <param name="job">The job that merges them.</param>
+    /// <param name="store">The store with the copy.</param>
+    /// <param name="directory">The directory of the copy.</param>
+    /// <param name="cancellation">Ends the process that compares them.</param>
+    /// <returns>Its name and what it lacks; null when all are merged.</returns>
+    public async Task<string?> FindUnmergedAsync(JobConfig job, string store, TreePath directory, CancellationToken cancellation)
+    {
+        var share = SharedData.CopiesOf(config, job)!.Value.Share;
+        await using var from = await stores.OpenAsync(store, job, writable: false, cancellation);
+        var (files, unlisted) = await ListAsync(job, from, Scope.Of([new ScopeItem(directory, true)]), new RunProgress(), cancellation, share: share);
+        if (unlisted is [var first, ..]) return $"{first.Path} {first.Message}";
         try
         {
-            await process.RunAsync(RequestOf(job, from, to, notes, isPlan: true), all, report =>
+            if ((await CompareAsync(job, from, files, cancellation)).Find(report => !IsMerged(report)) is not { Database: { } path } report) return null;
+            return $"{SharedData.OriginalOf(share, path)} {report.Problem ?? $"has {HumanFormat.Of(report.Added + report.Replaced + report.Refused, "row")} that the merged databases lack"}";
+        }
+        catch (JobException e) { return e.Message; }
+    }
+
+    /// <inheritdoc/>
+    public void Dispose() => _comparing.Dispose();
+
+    private static bool IsMerged(MergeReport report) => report is { Added: 0, Replaced: 0, Refused: 0, Problem: null };
+
+    // Without notes of earlier runs, all rows are compared with those of the merged databases as they are now.
+    private async Task<List<MergeReport>> CompareAsync(JobConfig job, IStore from, List<MergeFile> files, CancellationToken cancellation)
+    {
+        if (files.Count == 0) return [];
+        await using var to = await stores.OpenAsync(job.To is [var other, ..] ? other : job.From!, job, writable: false, cancellation);
+        var reports = new List<MergeReport>();
+        await _comparing.WaitAsync(cancellation);
+        try
+        {
+            var notes = MakeNotes($"{job.Name}.compared");
+            foreach (var file in Directory.EnumerateFiles(notes)) File.Delete(file);
+            await process.RunAsync(RequestOf(job, from, to, notes, isPlan: true), files, report =>
             {
-                if (report is { Database: not null, Key: null }) databases.Add(report);
+                if (report.Key is null) reports.Add(report);
             }, cancellation);
         }
-        catch (MergeFailedException failure) { throw new JobException($"job '{job.Name}': it cannot be told which databases are merged: {failure.Message}"); }
-        return databases.Where(report => report is { Added: 0, Replaced: 0, Refused: 0, Problem: null }).Select(report => report.Database!.Value).ToHashSet();
+        catch (MergeFailedException failure) { throw Unknown(failure.Message); }
+        finally { _comparing.Release(); }
+        if (reports.Find(report => report is { Merged: not null, Problem: not null }) is { } failed) throw Unknown($"{failed.Merged}: {failed.Problem}");
+        return reports.FindAll(report => report.Database is not null);
+
+        JobException Unknown(string reason) => new($"job '{job.Name}': it cannot be told which databases are merged: {reason}");
     }
 
     private async Task<RunRecord> MergeAsync(JobConfig job, RunRecord run, StoresBefore before, IStore to, RunProgress progress, CancellationToken cancellation)
@@ -80,7 +119,7 @@ internal sealed class ConsolidationJob(HoldfastConfig config, IStateDb state, St
             await using var from = await stores.OpenAsync(name, job, writable: false, cancellation);
             StorePresence.Check(before, from.Facts);
             progress.Phase = "scan";
-            var (files, unlisted) = await ListAsync(job, from, progress, cancellation, share: share);
+            var (files, unlisted) = await ListAsync(job, from, Scope.All, progress, cancellation, share: share);
             read.Add(name);
             findings.AddRange(unlisted.Select(finding => finding with { Store = name }));
             if (files.Count == 0 && share is not null) continue;
@@ -155,10 +194,10 @@ internal sealed class ConsolidationJob(HoldfastConfig config, IStateDb state, St
         return Directory.CreateDirectory(place, OwnerOnly).FullName;
     }
 
-    private static async Task<(List<MergeFile> Files, List<Finding> Findings)> ListAsync(JobConfig job, IStore from, RunProgress progress, CancellationToken cancellation, Func<Entry, bool>? includes = null, string? share = null)
+    private static async Task<(List<MergeFile> Files, List<Finding> Findings)> ListAsync(JobConfig job, IStore from, Scope scope, RunProgress progress, CancellationToken cancellation, Func<Entry, bool>? includes = null, string? share = null)
     {
         var (files, findings) = (new List<MergeFile>(), new List<Finding>());
-        await foreach (var entry in from.ListAsync(new ListRequest(Scope.All, share is null ? job.Filters : SharedData.FiltersOf(share)), cancellation))
+        await foreach (var entry in from.ListAsync(new ListRequest(scope, share is null ? job.Filters : SharedData.FiltersOf(share)), cancellation))
         {
             progress.Current = entry.Path;
             // The filters of the job are about the paths at the origin.

@@ -107,18 +107,29 @@ internal sealed class DestinationRun(RunParts parts, RunOrder order)
     private Task<RunRecord> MakeOnceAsync(RunRecord run, CancellationToken cancellation)
     {
         if (_job is { Part: null, Parts: > 1 } && !order.IsPlanOnly) return new DividedRun(parts, order).RunAsync(run, cancellation);
+        if (_job.MovesFiles) return ArchiveAsync(run, cancellation);
         return parts.Runners.GetValueOrDefault(_job.Kind) is { } special ? special(_job, run, cancellation) : CompareAsync(run, cancellation);
+    }
+
+    // First the data of this machine, then its copies of other nodes' data.
+    private async Task<RunRecord> ArchiveAsync(RunRecord run, CancellationToken cancellation)
+    {
+        var hasSource = parts.Archiving.HasSource(_job);
+        if (!hasSource) await parts.State.Runs.BeginAsync(run, cancellation);
+        run = hasSource ? await CompareAsync(run, cancellation) : run with { State = order.IsPlanOnly ? RunState.Planned : RunState.Succeeded };
+        if (run.State is not (RunState.Planned or RunState.Succeeded or RunState.Partial or RunState.Refused)) return run;
+        try { run = parts.ArchiveCopies is null ? run : await parts.ArchiveCopies(_job, order.Destination, run, cancellation); }
+        catch (OperationCanceledException) when (cancellation.IsCancellationRequested)
+        {
+            if (run.State != RunState.Refused) run = run with { State = RunState.Cancelled, Message = "cancelled; the next run continues from there" };
+        }
+        run = run with { Ended = parts.Time.GetUtcNow(), Message = run.Message ?? (hasSource ? null : $"this machine has no data of the share '{_job.From}'") };
+        await parts.State.Runs.UpdateAsync(run, CancellationToken.None);
+        return run;
     }
 
     private async Task<RunRecord> CompareAsync(RunRecord run, CancellationToken cancellation)
     {
-        if (!parts.Archiving.HasSource(_job))
-        {
-            await parts.State.Runs.BeginAsync(run, cancellation);
-            run = run with { State = order.IsPlanOnly ? RunState.Planned : RunState.Succeeded, Ended = parts.Time.GetUtcNow(), Message = $"this machine has no data of the share '{_job.From}'" };
-            await parts.State.Runs.UpdateAsync(run, cancellation);
-            return run;
-        }
         await using var stores = await OpenAsync(run, cancellation);
         // A check, or a job that had 'parts' before. One machine after the other continues it, always with complete runs.
         if (_job.Part is null && !order.IsPlanOnly && parts.Requests.PartsOf(_job, stores.Destination.Facts) is > 1 and var count)
@@ -173,6 +184,7 @@ internal sealed class DestinationRun(RunParts parts, RunOrder order)
 
     private async Task<RunRecord> ApplyPlanAsync(RunRecord waiting, CancellationToken cancellation)
     {
+        if (!parts.Archiving.HasSource(_job)) throw new JobException($"copies of other nodes' data are not archived by a plan, because each is checked again; run: holdfast run {_job.Name}");
         await Questions.TakePlanAsync(parts.State, waiting, cancellation);
         await using var stores = await OpenAsync(waiting, cancellation);
         var approved = waiting with { ApprovedDigest = waiting.PlanDigest, Message = null, Ended = null };

@@ -47,6 +47,7 @@ public sealed class JobRunner
             Retention = new Retention(config, state, ids.Next, time),
             Archiving = new ArchiveRules(config, options?.FindMerged, time),
             Removal = new SourceRemoval(state, stores, ids.Next, time),
+            ArchiveCopies = options?.ArchiveCopies,
             RoomMakers = (job, store) => new RoomMaker(config, state, job, store, new Retention(config, state, ids.Next, time), time) { MakeMore = options?.MakeRoom },
             Failures = new RunFailureHandler(config, state, stores, options?.UnavailableStores ?? new UnavailableStores(time, isLasting: false), time),
             Runners = options?.Runners ?? new Dictionary<JobKind, SpecialRun>(),

@@ -36,6 +36,9 @@ internal sealed record RunParts
 
     public required SourceRemoval Removal { get; init; }
 
+    /// <summary>Archives copies of other nodes' data; null where there are none.</summary>
+    public required ArchiveCopies? ArchiveCopies { get; init; }
+
     /// <summary>Creates what makes room in the destination of a job.</summary>
     public required Func<JobConfig, IStore, IRoomMaker> RoomMakers { get; init; }
 

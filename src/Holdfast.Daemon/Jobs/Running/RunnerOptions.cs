@@ -27,6 +27,9 @@ public sealed record RunnerOptions
     /// <summary>Finds databases that are merged; null where no job asks.</summary>
     internal FindMerged? FindMerged { get; init; }
 
+    /// <summary>Archives copies of other nodes' data; null where there are none.</summary>
+    internal ArchiveCopies? ArchiveCopies { get; init; }
+
     /// <summary>Makes room in a destination, beyond what may be removed there anyway; null for nobody.</summary>
     internal MakeRoom? MakeRoom { get; init; }
 

@@ -44,7 +44,7 @@ public abstract class CopyFixture : IAsyncDisposable
 
     private protected TreeCopies Copies { get; }
 
-    public async ValueTask DisposeAsync()
+    public virtual async ValueTask DisposeAsync()
     {
         await State.DisposeAsync();
         _place.Dispose();
