@@ -50,6 +50,7 @@ internal static class Cases
         ["peer-small"] = PeerCases.Small,
         ["peer-created"] = PeerCases.Created,
         ["distribute"] = SetCases.Distribute,
+        ["parts"] = PartCases.FirstCopy,
     };
 
     private static void FirstCopy(BenchFixture lab, string peer, double goal, Func<string, string, string> theirs)
