@@ -107,7 +107,12 @@ public sealed record Operation
     public required string Reason { get; init; }
 
     /// <summary>Bytes of content it moves.</summary>
-    public long Bytes => Kind is OperationKind.Create or OperationKind.Replace or OperationKind.Check ? Source?.Size ?? 0 : 0;
+    public long Bytes => Kind switch
+    {
+        OperationKind.Create or OperationKind.Replace => Source?.Size ?? 0,
+        OperationKind.Check => (Source ?? Destination)?.Size ?? 0,
+        _ => 0,
+    };
 
     /// <summary>Whether it is about a directory: then its name sorts as one.</summary>
     public bool IsOfDirectory => Kind is OperationKind.MakeDirectory or OperationKind.RemoveDirectory or OperationKind.FinishDirectory

@@ -31,8 +31,12 @@ public sealed class VerifyPlanner(int slices, int slice, IReadOnlySet<TreePath> 
         if (change is { Baseline: null, Destination: null, Source: { } source } && !_limits.Includes(source)) return;
         if (HasGrown(change)) sink.Add(Check(change, "has grown since it was copied; the copied part is compared"));
         else if (Difference(change) is { } difference) sink.Report(difference);
-        else if (change is { Source.IsFile: true, Destination.IsFile: true, Baseline: not null } && Why(change) is { } reason) sink.Add(Check(change, reason));
+        else if (CanBeRead(change) && Why(change) is { } reason) sink.Add(Check(change, reason));
     }
+
+    // A file that was archived or deleted has nothing but its copy, which is compared with the recorded hash.
+    private static bool CanBeRead(Change change) =>
+        change is { Source.IsFile: true, Destination.IsFile: true, Baseline: not null } or { Source: null, Destination.IsFile: true, Baseline.Hash: not null };
 
     /// <inheritdoc/>
     public void Finish(IPlanSink sink)
@@ -52,11 +56,11 @@ public sealed class VerifyPlanner(int slices, int slice, IReadOnlySet<TreePath> 
     private string? Why(Change change) =>
         slices > 0 && SliceOf(change.Path) == slice ? "read on schedule"
         : doubtful.Contains(change.Path) ? "differed when it was last read"
-        : HasMoved(change.Baseline!.Source, change.Source!) || HasMoved(change.Baseline.Destination, change.Destination!) ? "its status changed since it was recorded"
+        : HasMoved(change.Baseline!.Source, change.Source) || HasMoved(change.Baseline.Destination, change.Destination) ? "its status changed since it was recorded"
         : null;
 
     // Whoever writes can set size and time back, but not the status time. Stores without one are believed until their content is read.
-    private static bool HasMoved(in Stamp recorded, Entry found) => found.Ctime != 0 && (found.Ctime != recorded.Ctime || found.Inode != recorded.Inode);
+    private static bool HasMoved(in Stamp recorded, Entry? found) => found is { Ctime: not 0 } && (found.Ctime != recorded.Ctime || found.Inode != recorded.Inode);
 
     private Finding? Difference(Change change)
     {
@@ -67,7 +71,9 @@ public sealed class VerifyPlanner(int slices, int slice, IReadOnlySet<TreePath> 
                 : change.Destination is null ? new Finding("missing", Severity.Info, change.Path, "new in the source; the next run copies it")
                 : new Finding("unrecorded", Severity.Info, change.Path, "exists on both sides but was never synced; the next run compares it");
         }
-        var source = change.SourceState == SideState.Removed && IsKept(change, change.Baseline) ? null : Words(change.SourceState);
+        // Directories change when archived files leave them.
+        var isExpected = change.SourceState == SideState.Removed ? IsKept(change, change.Baseline) : rules.IsArchive && change.IsDirectory;
+        var source = isExpected ? null : Words(change.SourceState);
         var destination = Words(change.DestinationState);
         if (source is null && destination is null) return null;
         // People go on working after a run: only what happened to the copy is a reason for a warning.

@@ -4,7 +4,7 @@ using Holdfast.Engine.Model;
 
 namespace Holdfast.Engine.Transferring;
 
-/// <summary>Reads a file in both stores and compares it with the record, or if there is none, with each other.</summary>
+/// <summary>Reads a file in both stores and compares it with the record, or if there is none, with each other. Of a file that has left the source, the copy alone is read.</summary>
 internal static class ContentCheck
 {
     /// <summary>Returns a successful outcome if the content is equal, otherwise a failure that names the store with different content.</summary>
@@ -12,7 +12,7 @@ internal static class ContentCheck
     {
         var recorded = operation.Baseline?.Hash;
         var kind = recorded?.Kind ?? ContentHasher.KindFor(operation.Source!);
-        var source = await ReadSourceAsync(job, operation, kind, recorded, cancellation);
+        var source = operation.Source is null ? recorded : await ReadSourceAsync(job, operation, kind, recorded, cancellation);
         var parts = recorded is not null && job.PartsOf is { } partsOf ? await partsOf(recorded, cancellation) : null;
         ContentHash? destination;
         try { destination = await ReadAsync(job, operation.Destination!, kind, parts?.Size ?? 0, cancellation); }
