@@ -16,6 +16,8 @@ internal static class PlanEstimator
     public static async ValueTask<EstimateRow?> EstimateAsync(HoldfastConfig config, IRunViews views, RunRecord run, CancellationToken cancellation)
     {
         if (run.State is not (RunState.Planned or RunState.Refused)) return null;
+        // Its steps are whole copies of other nodes' data, not files.
+        if (config.FindJob(run.Job) is { MovesFiles: true, From: { } from } && config.FindStore(from) is null) return null;
         var table = TableOf(config, run.Destination);
         var shares = await SharesAsync(table);
         var tally = run.Tally;

@@ -69,7 +69,7 @@ public sealed class CopyArchiveTests : IDisposable
         Assert.Equal("removing", Assert.Single((await hub.ReadAsync()).Trees).State);
 
         Assert.Contains("selfplay.db", await SucceedAsync(hub, "ls", $"cold:archived/{directory}"), StringComparison.Ordinal);
-        Assert.Contains("cold/archived/", await SucceedAsync(hub, "verify", "old", "--read"), StringComparison.Ordinal);
+        Assert.Contains("201 read now", await SucceedAsync(hub, "verify", "old", "--read"), StringComparison.Ordinal);
         await SucceedAsync(hub, "restore", $"cold:archived/{directory}", "--to", hub.At("restored"));
         Assert.Equal(Hashes(box.At("games")), Hashes(hub.At("restored")));
 

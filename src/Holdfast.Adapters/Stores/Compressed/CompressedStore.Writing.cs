@@ -35,6 +35,7 @@ internal sealed partial class CompressedStore : IStagingStore
         StoreChecks.CheckName(Name, path);
         var replaces = request.Replaces is { } old ? await InnerAsync(old, cancellation) : null;
         if (replaces is null) await CheckFreeAsync(path, cancellation);
+        if (replaces is null && request is { IsReplacedDamaged: true, TrashRun: { } run }) await DiscardDamagedAsync(path, run, cancellation);
         // A file that is replaced keeps its form, because both forms of a name would be two files.
         var isCompressed = replaces is null ? compresses : replaces.Path != path;
         if (!isCompressed || !request.Wanted.IsFile || CompressedFormat.NameOf(path) is not { } name || request.Content?.Entry.IsSizeUnknown == true)
@@ -51,6 +52,12 @@ internal sealed partial class CompressedStore : IStagingStore
     private async ValueTask CheckFreeAsync(TreePath path, CancellationToken cancellation)
     {
         if (await StatAsync(path, cancellation) is not null) throw StoreErrors.Exists(Name, path);
+    }
+
+    // With a damaged beginning, a compressed file looks like another file that is in the way.
+    private async ValueTask DiscardDamagedAsync(TreePath path, string run, CancellationToken cancellation)
+    {
+        if (compresses && await FindCompressedAsync(path, cancellation) is { } damaged) await Do(path, Inside<ITrashStore>().DiscardAsync(damaged, run, cancellation));
     }
 
     private static Written Shown(Written there, WriteRequest request, CompressingReader? content) =>

@@ -32,8 +32,21 @@ internal sealed class ArchiveRuns(HoldfastConfig config, IStateDb state, StoreOp
         return null;
     }
 
+    /// <summary>Creates the directory of an archive in a destination that is known to be the right one, unless it is there.</summary>
+    /// <exception cref="StoreException">The destination is in use, or has no room.</exception>
+    public async Task<NestedStore> PrepareAsync(IStore destination, string directory, CancellationToken cancellation)
+    {
+        if (await destination.StatAsync(TreePath.From(directory), cancellation) is not null) return NestedStore.In(destination, directory);
+        // The lock writes the marker, by which later runs tell the store from the place of a disk that is not mounted.
+        await using var held = await CopyRuns.LockAsync(destination, cancellation);
+        await state.Stores.SaveAsync(KnownStore.Of(destination.Facts, time.GetUtcNow()), cancellation);
+        // An earlier archive in this place was deleted, for example by a lifecycle rule.
+        await state.Stores.ForgetAsync(NestedStore.In(destination, directory).Name, cancellation);
+        return await NestedStore.CreateAsync(destination, directory, cancellation);
+    }
+
     /// <summary>Copies what an archive lacks.</summary>
-    public async Task<RunRecord> RunAsync(JobConfig job, HeldCopy copy, StoreDirectory archive, RunTrigger trigger, CancellationToken cancellation)
+    public async Task<RunRecord> RunAsync(JobConfig job, HeldCopy copy, NestedStore archive, RunTrigger trigger, CancellationToken cancellation)
     {
         // Nothing uses databases in copies, and damaged ones are archived too.
         var source = copy.Place.ConfigIn(config) with { Databases = DatabaseRule.AsFiles };
@@ -57,7 +70,7 @@ internal sealed class ArchiveRuns(HoldfastConfig config, IStateDb state, StoreOp
     /// <summary>Reads the archives of a copy back.</summary>
     /// <returns>What is wrong; null when all of them have all its files.</returns>
     /// <exception cref="StoreException">A store cannot be read.</exception>
-    public async Task<CopyObstacle?> CompareAsync(JobConfig job, RunRecord run, HeldCopy copy, IEnumerable<StoreDirectory> archives, CancellationToken cancellation)
+    public async Task<CopyObstacle?> CompareAsync(JobConfig job, RunRecord run, HeldCopy copy, IEnumerable<NestedStore> archives, CancellationToken cancellation)
     {
         var opened = new List<IStore>();
         try
@@ -80,6 +93,6 @@ internal sealed class ArchiveRuns(HoldfastConfig config, IStateDb state, StoreOp
         }
     }
 
-    private ValueTask<IStore> OpenAsync(StoreDirectory place, CancellationToken cancellation) =>
+    private ValueTask<IStore> OpenAsync(NestedStore place, CancellationToken cancellation) =>
         stores.For(config with { Stores = [place.ConfigIn(config)], Jobs = [] }).OpenAsync(place.Name, null, writable: false, cancellation);
 }

@@ -53,11 +53,17 @@ internal sealed class ArchiveSummary(JobConfig job, string share, bool isPlan)
         _steps.Add((TreePath.From(copy.Directory), $"it would stay: {obstacle.Cause}"));
     }
 
-    /// <summary>Adds it to the message and the state of a run.</summary>
+    /// <summary>Adds it to a run. A share counts as one entry: its files are counted by the run that archives them.</summary>
     public RunRecord AddTo(RunRecord run) => run with
     {
         State = _obstacles.Count > 0 && run.State == RunState.Succeeded ? RunState.Partial : run.State,
-        Tally = isPlan ? run.Tally : run.Tally with { Failed = run.Tally.Failed + _obstacles.Count },
+        Tally = run.Tally with
+        {
+            Creates = run.Tally.Creates + _archived.Trees,
+            Removes = run.Tally.Removes + _removed.Trees,
+            Done = run.Tally.Done + (isPlan ? 0 : _archived.Trees + _removed.Trees),
+            Failed = run.Tally.Failed + (isPlan ? 0 : _obstacles.Count),
+        },
         Message = string.Join("; ", Describe().DefaultIfEmpty($"no machine with a copy of {share} here has been gone for {HumanFormat.Time(job.MinAge!.Value)}").Prepend(run.Message).OfType<string>()),
     };
 

@@ -114,9 +114,11 @@ internal sealed class CopyArchiver : IDisposable
         var isNeeded = order.Excess.IsTooFull(due.Copies);
         try
         {
-            // Before copies are removed, everything is checked and repaired again.
-            var isArchived = !isNeeded && FindArchive(order.Job, order.Destination.Facts.Name, due.Own) is not null;
-            var obstacle = isArchived ? null : await ArchiveAsync(order, due.Own, cancellation);
+            var isNew = FindArchive(order.Job, order.Destination.Facts.Name, due.Own) is null;
+            // Before copies are removed, everything is checked again.
+            var obstacle = isNew || isNeeded ? await CheckAsync(order.Job, due.Own, cancellation) : null;
+            if (obstacle is null && !order.Run.IsPlanOnly) obstacle = await ArchiveAsync(order, due.Own, cancellation);
+            if (obstacle is null && isNew) order.Summary.Archive(due.Own);
             if (obstacle is null && isNeeded) obstacle = await RemoveAsync(order, due, cancellation);
             if (obstacle is not null) order.Summary.Fail(due.Own, obstacle);
             else if (!isNeeded) order.Summary.Keep(due.Copies);
@@ -131,27 +133,30 @@ internal sealed class CopyArchiver : IDisposable
     // A copy can get files of a state that it names already.
     private static string ContentOf(HeldCopy copy) => FormattableString.Invariant($"{copy.Content} {copy.Generation} {copy.Missing.Count}");
 
-    private async Task<CopyObstacle?> ArchiveAsync(Order order, HeldCopy copy, CancellationToken cancellation)
+    private async Task<CopyObstacle?> CheckAsync(JobConfig job, HeldCopy copy, CancellationToken cancellation)
     {
-        var job = order.Job;
         if (await Runs.FindExcludedAsync(job, copy, cancellation) is { } excluded)
             return new CopyObstacle($"the job leaves out {excluded}", "copies are archived as a whole: remove the filter or limit from the job");
-        if (job.OptionsOf<ArchiveOptions>().OnlyIf is { } name && await FindUnmerged(Config.FindJob(name)!, copy.Store, TreePath.From(copy.Directory), cancellation) is { } unmerged)
-            return new CopyObstacle(unmerged, $"run job '{name}', or add the database to its 'exclude'");
-        var isNew = FindArchive(job, order.Destination.Facts.Name, copy) is null;
-        if (!order.Run.IsPlanOnly)
-        {
-            var archive = new CopyArchive(await StoreDirectory.CreateAsync(order.Destination, CopyArchives.DirectoryOf(copy), cancellation), job.Name);
-            if (isNew) Archives.Save(archive);
-            var run = await Runs.RunAsync(job, copy, archive.Place, order.Run.Trigger, cancellation);
-            cancellation.ThrowIfCancellationRequested();
-            // Files that the comparison finds damaged are replaced by the next run.
-            if (run.State == RunState.Partial && await Runs.CompareAsync(job, order.Run, copy, [archive.Place], cancellation) is { } difference) return difference;
-            if (run.State != RunState.Succeeded) return new CopyObstacle(run.Message ?? "some files could not be archived", "the next run tries again");
-            if (isNew) Archives.Save(archive with { Content = ContentOf(copy) });
-        }
-        if (isNew) order.Summary.Archive(copy);
-        return null;
+        if (job.OptionsOf<ArchiveOptions>().OnlyIf is not { } name) return null;
+        var unmerged = await FindUnmerged(Config.FindJob(name)!, copy.Store, TreePath.From(copy.Directory), cancellation);
+        return unmerged is null ? null : new CopyObstacle(unmerged, $"run job '{name}', or add the database to its 'exclude'");
+    }
+
+    /// <summary>Writes the archive of a copy, or what has disappeared from it since.</summary>
+    private async Task<CopyObstacle?> ArchiveAsync(Order order, HeldCopy copy, CancellationToken cancellation)
+    {
+        var known = FindArchive(order.Job, order.Destination.Facts.Name, copy);
+        var archive = new CopyArchive(await Runs.PrepareAsync(order.Destination, CopyArchives.DirectoryOf(copy), cancellation), order.Job.Name);
+        // Commands find what an interrupted run has archived.
+        if (known is null) Archives.Save(archive);
+        var run = await Runs.RunAsync(order.Job, copy, archive.Place, order.Run.Trigger, cancellation);
+        cancellation.ThrowIfCancellationRequested();
+        var isComplete = run is { State: RunState.Succeeded, Tally.Changed: 0 };
+        if (known is null || !isComplete) Archives.Save(archive with { Content = isComplete ? ContentOf(copy) : null });
+        if (isComplete) return null;
+        // Files that the comparison finds damaged are replaced by the next run.
+        var difference = run.State == RunState.Failed ? null : await Runs.CompareAsync(order.Job, order.Run, copy, [archive.Place], cancellation);
+        return difference ?? new CopyObstacle(run.Message ?? "some files could not be archived", "the next run tries again");
     }
 
     private async Task<CopyObstacle?> RemoveAsync(Order order, Due due, CancellationToken cancellation)
@@ -167,7 +172,7 @@ internal sealed class CopyArchiver : IDisposable
                 order.Excess.Free(due.Copies);
                 return null;
             }
-            var archives = order.Job.To.Select(destination => FindArchive(order.Job, destination, due.Own)?.Place).OfType<StoreDirectory>().ToArray();
+            var archives = order.Job.To.Select(destination => FindArchive(order.Job, destination, due.Own)?.Place).OfType<NestedStore>().ToArray();
             if (archives.Length < order.Job.To.Count)
             {
                 order.Summary.Wait();

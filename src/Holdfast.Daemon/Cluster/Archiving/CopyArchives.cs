@@ -12,7 +12,7 @@ namespace Holdfast.Daemon.Cluster.Archiving;
 /// <param name="Place">Where it is.</param>
 /// <param name="Job">The job that wrote it.</param>
 /// <param name="Content">What identifies the files that it got last (see <see cref="HeldCopy.Content"/>); null when that is not known, or it is not complete.</param>
-internal sealed record CopyArchive(StoreDirectory Place, string Job, string? Content = null);
+internal sealed record CopyArchive(NestedStore Place, string Job, string? Content = null);
 
 /// <summary>The file in the state directory that lists archives of copies.</summary>
 /// <param name="Version">Version of its format.</param>
@@ -70,7 +70,7 @@ internal sealed class CopyArchives(HoldfastConfig config)
         await foreach (var entry in store.ListAsync(request, cancellation))
         {
             if (!entry.IsDirectory || entry.Path.ToString().Split('/') is not [Root, var node, var tree] || !SharedData.IsCopy(share, node, tree)) continue;
-            var place = StoreDirectory.In(store, entry.Path.ToString());
+            var place = NestedStore.In(store, entry.Path.ToString());
             if (!known.Contains(place.Name)) found.Add(new CopyArchive(place, job.Name));
         }
         if (found.Count > 0) Save(found);

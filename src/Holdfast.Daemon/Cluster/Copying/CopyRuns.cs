@@ -62,7 +62,7 @@ internal sealed class CopyRuns(HoldfastConfig config, StoreOpener stores, Create
     public async Task<HeldCopy> PrepareAsync(HeldCopy copy, CancellationToken cancellation)
     {
         await using var store = await stores.OpenAsync(copy.Store, null, writable: true, cancellation);
-        var stored = (await StoreDirectory.CreateAsync(store, copy.Directory, cancellation)).StoredDirectory;
+        var stored = (await NestedStore.CreateAsync(store, copy.Directory, cancellation)).StoredDirectory;
         return copy with { StoredDirectory = stored, IsInOtherStore = stored is not null || config.FindStore(copy.Store) is { IsLocal: false } };
     }
 
@@ -131,7 +131,9 @@ internal sealed class CopyRuns(HoldfastConfig config, StoreOpener stores, Create
         return true;
     }
 
-    private static async ValueTask<IAsyncDisposable?> LockAsync(IStore store, CancellationToken cancellation) => store.GetCapability<ILockingStore>() is not { } locking ? null
+    /// <summary>Locks a store; null for one that has no locks.</summary>
+    /// <exception cref="StoreException">It is in use.</exception>
+    public static async ValueTask<IAsyncDisposable?> LockAsync(IStore store, CancellationToken cancellation) => store.GetCapability<ILockingStore>() is not { } locking ? null
         : await locking.TryLockAsync(cancellation) ?? throw new StoreException(store.Facts.Name, TreePath.Root, StoreFault.Unavailable, "another run is changing this store");
 
     /// <summary>Copies what changed.</summary>

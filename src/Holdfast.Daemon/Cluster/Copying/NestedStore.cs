@@ -10,7 +10,7 @@ namespace Holdfast.Daemon.Cluster.Copying;
 /// <param name="Store">Name of the configured store.</param>
 /// <param name="Directory">The directory.</param>
 /// <param name="StoredDirectory">The name under which it is stored, if the store encrypts names; null for the same.</param>
-internal sealed record StoreDirectory(string Store, string Directory, string? StoredDirectory = null)
+internal sealed record NestedStore(string Store, string Directory, string? StoredDirectory = null)
 {
     private const int DirectoryMode = Modes.O755;
 
@@ -19,15 +19,15 @@ internal sealed record StoreDirectory(string Store, string Directory, string? St
     public string Name => $"{Store}/{Directory}";
 
     /// <summary>A directory of an open store, whether it exists or not.</summary>
-    public static StoreDirectory In(IStore store, string directory)
+    public static NestedStore In(IStore store, string directory)
     {
         var stored = store.GetCapability<IEncryptedStore>() is { HidesNames: true } encrypted ? encrypted.StoredPath(TreePath.From(directory)).ToString() : null;
-        return new StoreDirectory(store.Facts.Name, directory, stored);
+        return new NestedStore(store.Facts.Name, directory, stored);
     }
 
     /// <summary>Creates a directory, unless it is there.</summary>
     /// <exception cref="StoreException">The store has no directories, or no room.</exception>
-    public static async Task<StoreDirectory> CreateAsync(IStore store, string directory, CancellationToken cancellation)
+    public static async Task<NestedStore> CreateAsync(IStore store, string directory, CancellationToken cancellation)
     {
         var directories = store.GetCapability<IDirectoryStore>() ?? throw new StoreException(store.Facts.Name, TreePath.Root, StoreFault.Refused, "stores of this kind cannot hold copies of other nodes' data");
         var path = TreePath.Root;

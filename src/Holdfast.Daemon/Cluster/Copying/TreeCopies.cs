@@ -64,7 +64,7 @@ internal sealed record HeldCopy
 
     /// <summary>Where it is.</summary>
     [JsonIgnore]
-    public StoreDirectory Place => new(Store, Directory, StoredDirectory);
+    public NestedStore Place => new(Store, Directory, StoredDirectory);
 
     /// <summary>What it contains; null while it is not complete.</summary>
     [JsonIgnore]

@@ -61,7 +61,7 @@ internal sealed class ConsolidationJob(HoldfastConfig config, IStateDb state, St
         return (await CompareAsync(job, from, files, cancellation)).Where(IsMerged).Select(report => report.Database!.Value).ToHashSet();
     }
 
-    /// <summary>Finds a database in a copy of another node's data of which the merged databases lack rows.</summary>
+    /// <summary>Finds a database in a copy of another node's data of which the merged databases lack rows. Files that only have the name of a database do not count.</summary>
     /// <param name="job">The job that merges them.</param>
     /// <param name="store">The store with the copy.</param>
     /// <param name="directory">The directory of the copy.</param>
@@ -75,7 +75,7 @@ internal sealed class ConsolidationJob(HoldfastConfig config, IStateDb state, St
         if (unlisted is [var first, ..]) return $"{first.Path} {first.Message}";
         try
         {
-            if ((await CompareAsync(job, from, files, cancellation)).Find(report => !IsMerged(report)) is not { Database: { } path } report) return null;
+            if ((await CompareAsync(job, from, files, cancellation)).Find(report => !IsMerged(report) && !report.IsForeign) is not { Database: { } path } report) return null;
             return $"{SharedData.OriginalOf(share, path)} {report.Problem ?? $"has {HumanFormat.Of(report.Added + report.Replaced + report.Refused, "row")} that the merged databases lack"}";
         }
         catch (JobException e) { return e.Message; }

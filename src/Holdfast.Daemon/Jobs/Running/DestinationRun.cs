@@ -184,7 +184,8 @@ internal sealed class DestinationRun(RunParts parts, RunOrder order)
 
     private async Task<RunRecord> ApplyPlanAsync(RunRecord waiting, CancellationToken cancellation)
     {
-        if (!parts.Archiving.HasSource(_job)) throw new JobException($"copies of other nodes' data are not archived by a plan, because each is checked again; run: holdfast run {_job.Name}");
+        if (_job.MovesFiles && (!parts.Archiving.HasSource(_job) || await parts.State.Runs.PendingAsync(waiting.Id, cancellation).AnyAsync(step => step.Kind == OperationKind.Check, cancellation)))
+            throw new JobException($"this plan cannot be applied, because what is removed is checked again first; run: holdfast run {_job.Name}");
         await Questions.TakePlanAsync(parts.State, waiting, cancellation);
         await using var stores = await OpenAsync(waiting, cancellation);
         var approved = waiting with { ApprovedDigest = waiting.PlanDigest, Message = null, Ended = null };

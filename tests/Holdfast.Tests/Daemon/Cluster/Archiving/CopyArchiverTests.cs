@@ -166,11 +166,37 @@ public sealed class CopyArchiverTests : CopyFixture
     }
 
     [Fact]
-    public async Task A_damaged_archive_is_written_again_before_anything_is_given_up()
+    public async Task An_archive_that_was_deleted_is_written_again()
     {
         var copy = await ArchiveOnlyAsync();
-        Damage(Archived(copy, "game.archived.gz"));
-        await ExpectStayAsync($"game is damaged in cold/archived/{copy.Directory}");
+        Directory.Delete(In("cold/archived"), recursive: true);
+        Assert.Equal(RunState.Succeeded, (await RunAsync()).State);
+        Assert.Equal("games.one", Unpack(copy, "game"));
+    }
+
+    [Fact]
+    public async Task Nothing_is_archived_to_the_place_of_a_disk_that_is_not_mounted()
+    {
+        await ArchiveOnlyAsync();
+        Directory.Move(In("cold"), In("unmounted"));
+        Directory.CreateDirectory(In("cold"));
+        Assert.Equal(RunState.Failed, (await RunAsync()).State);
+        Assert.Empty(Directory.GetFileSystemEntries(In("cold")));
+        Assert.Empty(await GivenUpAsync());
+    }
+
+    [Theory]
+    [InlineData("decayed", "is damaged")]
+    [InlineData("edited", "is damaged")]
+    [InlineData("overwritten", "is missing")]
+    public async Task A_damaged_archive_is_written_again_before_anything_is_given_up(string how, string difference)
+    {
+        var copy = await ArchiveOnlyAsync();
+        var file = Archived(copy, "game.archived.gz");
+        Damage(file);
+        if (how == "edited") File.SetLastWriteTimeUtc(file, Time.GetUtcNow().UtcDateTime);
+        if (how == "overwritten") await File.WriteAllTextAsync(file, "something else", Cancellation);
+        await ExpectStayAsync($"game {difference} in cold/archived/{copy.Directory}");
         await RunAsync();
         Assert.Equal("games.one", Unpack(copy, "game"));
         Assert.Equal(["games.one"], await GivenUpAsync());
@@ -305,6 +331,7 @@ public sealed class CopyArchiverTests : CopyFixture
         Copies.Save(await Runs.PrepareAsync(copy, Cancellation));
         Directory.CreateDirectory(In(share));
         await File.WriteAllTextAsync(In($"{share}/game"), share, Cancellation);
+        File.SetLastWriteTimeUtc(In($"{share}/game"), DateTime.UnixEpoch.AddYears(50));
         await UpdateAsync(copy);
         foreach (var holder in new[] { _hub, _nas }) holder.Hold(new CopyReport { Tree = tree, Store = "copies", Session = Session, Content = content, Files = 1, Bytes = Size });
         await ReportAsync();

@@ -88,6 +88,35 @@ public sealed class ArchiveTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task A_plan_is_not_applied_without_its_checks()
+    {
+        Write("old", "words", days: 31);
+        await CopyOnlyAsync();
+        var planned = Assert.Single(await Runner().RunAsync("old", RunTrigger.Command, Scope.All, planOnly: true, null, Cancellation));
+        var refusal = await Assert.ThrowsAsync<JobException>(() => Runner().ApproveAsync(null, planned, null, Cancellation));
+        Assert.EndsWith("run: holdfast run old", refusal.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_check_reads_archived_files_although_their_originals_are_gone()
+    {
+        Write("good", "the first words", days: 31);
+        Write("bad", "other words", days: 31);
+        await RunAsync();
+        Assert.Empty(Games);
+        var file = In("cold/bad.archived.gz");
+        var (bytes, time) = (await File.ReadAllBytesAsync(file, Cancellation), File.GetLastWriteTimeUtc(file));
+        bytes[^12] ^= 1;
+        await File.WriteAllBytesAsync(file, bytes, Cancellation);
+        File.SetLastWriteTimeUtc(file, time);
+
+        var check = Assert.Single(await Runner().RunAsync(JobRequests.CheckOf(Job, read: true), RunTrigger.Command, Scope.All, planOnly: false, null, Cancellation));
+        Assert.Equal((2, 1), (check.Tally.Checks, check.Tally.Failed));
+        var finding = Assert.Single(await _state.Findings.OpenAsync(null, 10, Cancellation)).Finding;
+        Assert.Equal(("content", "bad"), (finding.Code, finding.Path.ToString()));
+    }
+
+    [Fact]
     public async Task A_file_that_a_program_has_open_for_writing_stays()
     {
         Write("old", "words", days: 31);
