@@ -120,6 +120,13 @@ public abstract partial class RegistryContract : IAsyncLifetime
         Assert.Equal([hub.Id], missing.From);
         Assert.Empty(Assert.Single(hub.View.Assignments, assignment => assignment.Store == "copies").From);
         Assert.Equal((hub.Id, "cold"), Assert.Single((await StatusAsync(tree)).Next));
+
+        // The last change reached only one of its stores.
+        var held = hub.Copies[(tree, "copies")];
+        hub.Hold(held with { Store = "cold", Generation = held.Generation + 1 });
+        await ReportAsync(hub);
+        Assert.Equal([hub.Id], Assert.Single(hub.View.Assignments, assignment => assignment.Store == "copies").From);
+        Assert.Empty(Assert.Single(hub.View.Assignments, assignment => assignment.Store == "cold").From);
     }
 
     [Fact]
