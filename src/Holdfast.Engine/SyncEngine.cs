@@ -113,6 +113,7 @@ public sealed class SyncEngine(IStateDb state, TimeProvider time)
         var unread = plan?.Failing ?? [];
         run = run with { Tally = PlanSum.Recognizing(run.Tally, recorder.Recognized) };
         run = run.Applied(recorder.Undone, plan?.Unlisted ?? 0, held?.Shortage, held?.Lacking ?? 0).Lacking(recorder.Lacking, plan?.Unlisted ?? 0).Again([.. unread, .. recorder.Failing], unread.Count > 0 || recorder.MayPass);
+        run = run.Missing([.. plan?.MissedNames ?? [], .. recorder.Missed], plan?.Unlisted ?? 0);
         run = await log.WriteCatalogAsync(pair, run, isComplete: plan is { SawAll: true } && request.Scope.IsAll, cancellation);
         // A stored plan is applied without looking at the tree again, so nothing found before is over.
         return await ReportAsync(plan is null ? request with { Scope = Scope.Of([]) } : request, [.. plan?.Findings ?? [], .. recorder.Findings, .. log.Findings], run, cancellation);

@@ -175,6 +175,9 @@ public sealed record RunRecord
     /// <summary>The names that failed so, when no others need another try; null for everything. Only who runs it knows; it is not kept.</summary>
     public IReadOnlyList<TreePath>? Failing { get; init; }
 
+    /// <summary>All names that were not done, for whatever reason; null when not all of them are known. Only who runs it knows; it is not kept.</summary>
+    public IReadOnlyList<TreePath>? Missed { get; init; }
+
     /// <summary>The most bytes it can have put into the trash; null when that must be measured. Only who runs it knows; it is not kept.</summary>
     public long? Trashed { get; init; }
 

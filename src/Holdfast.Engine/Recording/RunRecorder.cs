@@ -21,6 +21,7 @@ public sealed class RunRecorder(IStateDb state, RunRecord run, SyncPair? pair, b
     private const int ManyMissing = 20;
     private readonly List<Finding> _findings = [];
     private readonly List<TreePath> _failing = [];
+    private readonly List<TreePath> _missed = [];
     private readonly HashSet<TreePath> _unremoved = [];
     private long _trashed;
     private readonly PlanSum _undone = new();
@@ -52,6 +53,9 @@ public sealed class RunRecorder(IStateDb state, RunRecord run, SyncPair? pair, b
 
     /// <summary>Names that failed for a reason that may pass, or had no room.</summary>
     public IReadOnlyList<TreePath> Failing => _failing;
+
+    /// <summary>Names that failed or changed, for whatever reason.</summary>
+    public IReadOnlyList<TreePath> Missed => _missed;
 
     /// <summary>Whether another attempt may succeed soon.</summary>
     public bool MayPass { get; private set; }
@@ -138,6 +142,7 @@ public sealed class RunRecorder(IStateDb state, RunRecord run, SyncPair? pair, b
         MayPass |= outcome.MayPass;
         if (outcome.IsLacking) Lacking++;
         if ((outcome.MayPass || outcome.IsLacking) && _failing.Count < KeptFailing) _failing.Add(outcome.Operation.Path);
+        if (outcome.Kind is OutcomeKind.Failed or OutcomeKind.Changed && _missed.Count < KeptFailing) _missed.Add(outcome.Operation.Path);
         if (Widened(outcome) is { } widened && _findings.Count < KeptMessages) _findings.Add(widened);
         if (Reduced(outcome) is { } reduced && _findings.Count < KeptMessages) _findings.Add(reduced);
         if (WithoutHeaders(outcome) is { } headless && _findings.Count < KeptMessages) _findings.Add(headless);

@@ -35,6 +35,7 @@ internal sealed class PlanBuilder : IPlanSink
     private readonly List<Operation> _operations = [];
     private readonly List<Finding> _findings = [];
     private readonly List<TreePath> _failing = [];
+    private readonly List<TreePath> _missedNames = [];
     private readonly List<BaselineChange> _unchanged = [];
     private readonly Dictionary<string, int> _reported = new(StringComparer.Ordinal);
     private long _unchangedBytes;
@@ -73,6 +74,9 @@ internal sealed class PlanBuilder : IPlanSink
 
     /// <summary>Names that could not be inspected for a reason that may pass.</summary>
     public IReadOnlyList<TreePath> Failing => _failing;
+
+    /// <summary>Names that could not be examined or inspected, for whatever reason.</summary>
+    public IReadOnlyList<TreePath> MissedNames => _missedNames;
 
     /// <summary>Counts entries that could not be examined or inspected: those that failed, and those that changed meanwhile.</summary>
     public Tally Missed { get; private set; } = new();
@@ -197,6 +201,7 @@ internal sealed class PlanBuilder : IPlanSink
     // One entry that cannot be inspected is that entry's outcome; the run continues with the others.
     private void Miss(TreePath path, StoreException cause)
     {
+        if (_missedNames.Count < KeptFailing) _missedNames.Add(path);
         if (cause is PreconditionFailedException || cause.Fault == StoreFault.NotFound)
         {
             Missed = Missed with { Changed = Missed.Changed + 1 };

@@ -39,6 +39,9 @@ internal sealed class RunPlan(IStateDb state, RunRequest request, SyncPair? pair
     /// <summary>Names that could not be inspected for a reason that may pass.</summary>
     public IReadOnlyList<TreePath> Failing => _builder?.Failing ?? [];
 
+    /// <summary>Names that could not be examined or inspected, for whatever reason.</summary>
+    public IReadOnlyList<TreePath> MissedNames => _builder?.MissedNames ?? [];
+
     /// <summary>Chooses whether the plan is applied while it is made.</summary>
     public async ValueTask ChooseAsync(CancellationToken cancellation) =>
         Streams = request is { MayStream: true, PlanOnly: false } && (IsOfOneStore ? CanListWhatItChanges : pair is null or { Entries: 0 } && await FitsAsync(cancellation));

@@ -39,6 +39,10 @@ internal static class RunResults
     /// <summary>Records which paths failed, so that only those are tried again.</summary>
     public static RunRecord Again(this RunRecord run, IReadOnlyList<TreePath> failing, bool mayPass) => failing.Count == 0 ? run : run with { MayPass = mayPass, Failing = failing };
 
+    /// <summary>Records which paths were not done, if these are all.</summary>
+    public static RunRecord Missing(this RunRecord run, IReadOnlyList<TreePath> missed, long unlisted) =>
+        unlisted > 0 || missed.Count < run.Tally.Failed + run.Tally.Changed ? run : run with { Missed = [.. missed.Distinct()] };
+
     /// <summary>Adds the outcomes to the counts of the plan. Files that could not be inspected while planning remain counted as failed.</summary>
     public static RunRecord Counted(this RunRecord run, Tally done) => run with
     {

@@ -172,7 +172,7 @@ internal sealed class TreeCopier(Assignment assignment, CopyServices services)
         var run = await RunAsync(scope);
         if (run.State is not (RunState.Succeeded or RunState.Partial)) return run.Message ?? $"run {run.Id} ended as {run.State.ToString().ToLowerInvariant()}";
         if (scope.IsAll) _compared = services.Time.GetTimestamp();
-        if (run is { State: RunState.Partial, Failing: null }) return run.Message ?? $"run {run.Id} was not complete";
+        if (run is { State: RunState.Partial, Missed: null }) return run.Message ?? $"run {run.Id} was not complete";
         _copy = copy with
         {
             Session = changes.Position.Session,
@@ -181,7 +181,7 @@ internal sealed class TreeCopier(Assignment assignment, CopyServices services)
             Content = keepsMore ? copy.Content : CopyContent.Of(changes.Position.Session, changes.Position.Generation),
             Bytes = scope.IsAll ? await services.Runs.MeasureAsync(copy, cancellation) : copy.Bytes + run.Tally.BytesDone,
             Files = scope.IsAll ? run.Tally.Entries : copy.Files + run.Tally.Creates,
-            Missing = [.. run.Failing?.Select(path => path.Bytes.ToArray()) ?? []],
+            Missing = [.. run.Missed?.Select(path => path.Bytes.ToArray()) ?? []],
         };
         if (!isFirst) _copy = await _deletions.LookAsync(_copy, cancellation);
         services.Copies.Save(_copy);
@@ -207,7 +207,7 @@ internal sealed class TreeCopier(Assignment assignment, CopyServices services)
     {
         var isDue = _compared == 0 || services.Time.GetElapsedTime(_compared) > Rescan;
         if (isDue || changed.Items is not { } items) return Scope.All;
-        var missing = _copy?.Missing.Select(path => new ScopeItem(TreePath.FromBytes(path), false)) ?? [];
+        var missing = _copy?.Missing.Select(path => new ScopeItem(TreePath.FromBytes(path), true)) ?? [];
         return Scope.Of(items.Concat(missing));
     }
 

@@ -6,6 +6,7 @@ using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Cluster;
 using Holdfast.Engine.Model;
 using Holdfast.TestKit;
+using Holdfast.TestKit.Stores;
 
 namespace Holdfast.Tests.Daemon.Cluster.Copying;
 
@@ -32,6 +33,26 @@ public sealed class TreeCopierTests : CopyFixture
         await lines.Changed.UntilAsync(() => lines.Count == 2, "the tree to be copied");
         Assert.Equal(RunState.Succeeded, Assert.Single(await State.Runs.ListAsync(null, 10, Cancellation)).State);
         Assert.True(File.Exists(In("copies/n1/games/one")));
+        await end.CancelAsync();
+        await copying;
+    }
+
+    [Theory]
+    [InlineData(StoreFault.Other)]
+    [InlineData(StoreFault.Transient)]
+    public async Task Files_that_cannot_be_copied_are_missing_and_the_copy_has_all_others(StoreFault second)
+    {
+        Directory.CreateDirectory(In("games"));
+        foreach (var name in new[] { "damaged", "good", "second" }) await File.WriteAllTextAsync(In($"games/{name}"), name, Cancellation);
+        var (network, lines) = (new Network(In("games")) { IsThere = true }, new Lines());
+        network.Faults.Fail(StoreCall.OpenRead, forEver: true, path: TreePath.From("damaged")).Fail(StoreCall.OpenRead, fault: second, forEver: true, path: TreePath.From("second"));
+        using var end = CancellationTokenSource.CreateLinkedTokenSource(Cancellation);
+        var copying = new TreeCopier(new Assignment(new TreeId("n1", "games"), "copies", "keep", ["n1"]), Services(network, lines)).RunAsync(CancellationToken.None, end.Token);
+
+        await lines.Changed.UntilAsync(() => lines.Count == 1, "the failures to be logged");
+        var report = Assert.Single(Copies.Report());
+        Assert.Equal(("session", 1, false), (report.Session, report.Generation, report.HasMore));
+        Assert.Equal(["damaged", "second"], report.Missing.Select(path => path.ToString()).Order(StringComparer.Ordinal));
         await end.CancelAsync();
         await copying;
     }
@@ -71,8 +92,10 @@ public sealed class TreeCopierTests : CopyFixture
     {
         public bool IsThere { get; set; }
 
+        public Faults Faults { get; } = new();
+
         public ValueTask<IStore> OpenTreeAsync(string node, TreeId tree, IStore? basis, CancellationToken cancellation) => IsThere
-            ? ValueTask.FromResult<IStore>(LocalStore.Open(tree.Share, directory, new LocalStoreOptions()))
+            ? ValueTask.FromResult<IStore>(new FaultyStore(LocalStore.Open(tree.Share, directory, new LocalStoreOptions()), Faults))
             : throw new StoreException(tree.Share, TreePath.Root, StoreFault.Unavailable, "the directory does not exist");
 
         public async ValueTask<TreeChanges> ChangesAsync(string node, TreeId tree, TreePosition? after, TimeSpan patience, CancellationToken cancellation)
