@@ -30,7 +30,7 @@ internal static class PartCases
             """));
         var hub = Node(0);
         Shell.Run($"mkdir -p {disk}/copy && {lab.Holdfast} cluster init --name hub {hub}");
-        var daemons = new List<DaemonCases.Daemon> { DaemonCases.Daemon.Start(lab, hub, "hub", network.Of(0)) };
+        var daemons = new List<DaemonCases.Daemon> { DaemonCases.Daemon.Start(lab, hub, "node-0", network.Of(0)) };
         try
         {
             for (var number = 1; number < Nodes; number++) daemons.Add(PeerCases.Join(lab, Node(number), $"node-{number}", PeerCases.Token(lab, hub, "source"), network.Of(number)));

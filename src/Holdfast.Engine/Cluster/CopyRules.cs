@@ -120,24 +120,13 @@ public static class CopyRules
     public static bool IsArchivable(KnownTree tree, string share, TimeSpan minAge) =>
         HostTree.ShareOf(SharePart.ShareOf(tree.Id.Share) ?? tree.Id.Share) == share && !tree.IsForgotten && tree.Gone >= minAge && RefuseForget(tree, isForced: false) is null;
 
-    /// <summary>Whether the archive of one copy can take the place of all: none of the others may have newer files.</summary>
+    /// <summary>Whether another copy has nothing that an archived one lacks, as far as their states tell.</summary>
     /// <param name="session">Session of the tree that the archived copy was compared in; null if it was never complete.</param>
     /// <param name="generation">Number of the last change that it has.</param>
     /// <param name="missing">Number of files that it lacks.</param>
-    /// <param name="others">All other copies.</param>
-    /// <returns>Why not; null when it can.</returns>
-    public static string? RefuseArchived(string? session, long generation, int missing, IEnumerable<KnownCopy> others)
-    {
-        foreach (var other in others)
-        {
-            var name = other.Holder?.ToString() ?? other.Store;
-            if (other.Content is not { } content) return $"{name} does not say which files its copy has";
-            if (content.Length == 0) continue;
-            if (missing > 0) return $"the archived copy lacks {HumanFormat.Of(missing, "file")}, which the one in {name} may have";
-            if (session is null || !CopyContent.IsWithin(content, session, generation)) return $"the copy in {name} may have newer files than the archived one";
-        }
-        return null;
-    }
+    /// <param name="other">The other copy.</param>
+    public static bool Includes(string? session, long generation, int missing, KnownCopy other) =>
+        other.Content is { } content && (content.Length == 0 || (session is not null && missing == 0 && CopyContent.IsWithin(content, session, generation)));
 
     // A node that takes part and only withdrew the share still has the files. One that is away may have had the only others.
     private static bool KeepsFiles(KnownTree tree) => tree is { IsShared: false, IsRevoked: false } && tree.Silence < Patience.Present;

@@ -69,12 +69,12 @@ public sealed class WholeClusterTests(ITestOutputHelper output) : IDisposable
         var own = copies.Single(copy => copy.StartsWith(_cluster.HubMachine.At(HostedCluster.Copies), StringComparison.Ordinal));
         var (directory, files, games) = (Path.GetRelativePath(_cluster.HubMachine.At(HostedCluster.Copies), own), Hashes(own), SelfPlay.Read($"{own}/selfplay.db"));
         hub.Configure(hub.Configuration.Replace("min-age: 30d", "min-age: 10s, target-full: 0%", StringComparison.Ordinal));
-        await SayAsync("reload");
+        await SayAsync("config", "reload");
         await SayAsync("plan", "old");
         await SayAsync("run", "old");
         await WatchAsync("the copies of the retired host to be removed", row => row.Trees.All(tree => tree.Share != Path.GetFileName(own)));
         Assert.Empty(_cluster.CopiesOf(retired, "games", await _cluster.ReadBucketAsync()));
-        await SayAsync("verify", "old", "--read");
+        Assert.Equal(0, await SayAsync("verify", "old", "--read"));
         await SayAsync("restore", $"cold:archived/{directory}", "--to", "/srv/restored");
         Assert.Equal(files, Hashes(_cluster.HubMachine.At("/srv/restored")));
         Assert.Subset(ReadMerged(), games.ToHashSet());
@@ -145,10 +145,11 @@ public sealed class WholeClusterTests(ITestOutputHelper output) : IDisposable
         await pace.WaitForNextTickAsync();
     }
 
-    private async Task SayAsync(params string[] command)
+    private async Task<int> SayAsync(params string[] command)
     {
         var answer = await _cluster.Hub.RunAsync(command);
         Say($"holdfast {string.Join(' ', command)}\n{answer.Output}{answer.Error}");
+        return answer.Code;
     }
 
     private void Say(string text) => output.WriteLine(string.Create(CultureInfo.InvariantCulture, $"{_watch.Elapsed:mm\\:ss} {text}"));

@@ -3,6 +3,7 @@ using Holdfast.Daemon.Configuration;
 using Holdfast.Daemon.Jobs.Archiving;
 using Holdfast.Daemon.Jobs.StoreAccess;
 using Holdfast.Engine.Abstractions;
+using Holdfast.Engine.Guarding;
 using Holdfast.Engine.Model;
 
 namespace Holdfast.Daemon.Cluster.Archiving;
@@ -32,17 +33,40 @@ internal sealed class ArchiveRuns(HoldfastConfig config, IStateDb state, StoreOp
         return null;
     }
 
+    /// <summary>Finds a file of another copy that a copy lacks, or has in an earlier state. The times of both are from the clock of their origin.</summary>
+    /// <exception cref="StoreException">One of them cannot be read.</exception>
+    public async Task<TreePath?> FindNewerAsync(HeldCopy copy, HeldCopy other, CancellationToken cancellation)
+    {
+        await using var ours = await OpenAsync(copy.Place, cancellation);
+        await using var theirs = await OpenAsync(other.Place, cancellation);
+        var common = Fidelity.Common(ours.Facts.Fidelity, theirs.Facts.Fidelity);
+        await foreach (var entry in theirs.ListAsync(new ListRequest(Scope.All, FilterSet.Empty), cancellation))
+        {
+            if (entry.Unlisted is not null) return entry.Path;
+            if (entry.IsDirectory) continue;
+            if (await ours.StatAsync(entry.Path, cancellation) is not { } known || known.Kind != entry.Kind) return entry.Path;
+            var isNewer = common.SameMtime(entry.Mtime, known.Mtime) ? entry.Size != known.Size : entry.Mtime > known.Mtime;
+            if (entry.IsFile && isNewer) return entry.Path;
+        }
+        return null;
+    }
+
     /// <summary>Creates the directory of an archive in a destination that is known to be the right one, unless it is there.</summary>
     /// <exception cref="StoreException">The destination is in use, or has no room.</exception>
     public async Task<NestedStore> PrepareAsync(IStore destination, string directory, CancellationToken cancellation)
     {
-        if (await destination.StatAsync(TreePath.From(directory), cancellation) is not null) return NestedStore.In(destination, directory);
-        // The lock writes the marker, by which later runs tell the store from the place of a disk that is not mounted.
-        await using var held = await CopyRuns.LockAsync(destination, cancellation);
-        await state.Stores.SaveAsync(KnownStore.Of(destination.Facts, time.GetUtcNow()), cancellation);
+        var place = NestedStore.In(destination, directory);
+        if (await destination.StatAsync(TreePath.From(directory), cancellation) is null)
+        {
+            // The lock writes the marker, by which later runs tell the store from the place of a disk that is not mounted.
+            await using var held = await CopyRuns.LockAsync(destination, cancellation);
+            await state.Stores.SaveAsync(KnownStore.Of(destination.Facts, time.GetUtcNow()), cancellation);
+            await NestedStore.CreateAsync(destination, directory, cancellation);
+        }
+        await using var archive = await OpenAsync(place, cancellation);
         // An earlier archive in this place was deleted, for example by a lifecycle rule.
-        await state.Stores.ForgetAsync(NestedStore.In(destination, directory).Name, cancellation);
-        return await NestedStore.CreateAsync(destination, directory, cancellation);
+        if (StoreGuard.IsBare(archive.Facts)) await state.Stores.ForgetAsync(place.Name, cancellation);
+        return place;
     }
 
     /// <summary>Copies what an archive lacks.</summary>

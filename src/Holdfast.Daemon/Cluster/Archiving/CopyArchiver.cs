@@ -161,8 +161,7 @@ internal sealed class CopyArchiver : IDisposable
 
     private async Task<CopyObstacle?> RemoveAsync(Order order, Due due, CancellationToken cancellation)
     {
-        if (CopyRules.RefuseArchived(due.Own.Session, due.Own.Generation, due.Own.Missing.Count, due.Copies.Where(copy => copy != due.Reported)) is { } refusal)
-            return new CopyObstacle(refusal, "copies are updated from each other while their stores are connected. To remove them as they are, use: holdfast cluster forget");
+        if (await FindNewerAsync(due, cancellation) is { } newer) return new CopyObstacle(newer, "connect all stores with copies. To remove the copies as they are, use: holdfast cluster forget");
         if (order.Run.IsPlanOnly) return Removed();
         await _removing.WaitAsync(cancellation);
         try
@@ -191,6 +190,21 @@ internal sealed class CopyArchiver : IDisposable
             order.Summary.Remove(due.Own, due.Copies);
             return null;
         }
+    }
+
+    /// <summary>Finds a copy that has files which the archived one lacks, or may have.</summary>
+    private async Task<string?> FindNewerAsync(Due due, CancellationToken cancellation)
+    {
+        var own = due.Own;
+        foreach (var other in due.Copies.Where(copy => copy != due.Reported && !CopyRules.Includes(own.Session, own.Generation, own.Missing.Count, copy)))
+        {
+            var name = other.Holder?.ToString() ?? other.Store;
+            // Copies that were being updated when their machine vanished do not know what they have. Those of this node can be looked at.
+            var held = other.Node == due.Reported.Node ? CopyRuns.ReadCopies(Config).FirstOrDefault(copy => copy.Tree == own.Tree && copy.Store == other.Store) : null;
+            if (held is null || other.Holder is not { Store.IsPresent: true }) return $"the copy in {name} may have newer files than the archived one";
+            if (await Runs.FindNewerAsync(own, held, cancellation) is { } path) return $"the copy in {name} has a newer {path} than the archived one";
+        }
+        return null;
     }
 
     private async Task<RunRecord> RecordAsync(Order order, CancellationToken cancellation)

@@ -165,11 +165,14 @@ public sealed class CopyArchiverTests : CopyFixture
         Assert.Empty(await GivenUpAsync());
     }
 
-    [Fact]
-    public async Task An_archive_that_was_deleted_is_written_again()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task An_archive_that_was_deleted_is_written_again(bool keepsDirectory)
     {
         var copy = await ArchiveOnlyAsync();
         Directory.Delete(In("cold/archived"), recursive: true);
+        if (keepsDirectory) Directory.CreateDirectory(Archived(copy, ""));
         Assert.Equal(RunState.Succeeded, (await RunAsync()).State);
         Assert.Equal("games.one", Unpack(copy, "game"));
     }
@@ -231,6 +234,29 @@ public sealed class CopyArchiverTests : CopyFixture
         _nas.Hold(_nas.Copies[(copy.Tree, "copies")] with { Content = content });
         await EndAsync("games.one");
         await ExpectStayAsync("the copy in copies of nas may have newer files than the archived one");
+    }
+
+    [Theory]
+    [InlineData(null, 0)]
+    [InlineData("game", -1)]
+    [InlineData("game", 1)]
+    [InlineData("last", -1)]
+    public async Task An_interrupted_copy_on_this_node_is_compared_file_by_file(string? written, int days)
+    {
+        var copy = await HoldAsync("games.one");
+        var directory = Directory.CreateDirectory(In($"second/{copy.Directory}")).FullName;
+        File.Copy(In("games.one/game"), $"{directory}/game");
+        if (written is not null)
+        {
+            await File.WriteAllTextAsync($"{directory}/{written}", "other words", Cancellation);
+            File.SetLastWriteTimeUtc($"{directory}/{written}", File.GetLastWriteTimeUtc(In("games.one/game")).AddDays(days));
+        }
+        Copies.Save(copy with { Store = "second", Session = null, Content = "s1:1" });
+        _hub.WithStore("second").Hold(new CopyReport { Tree = copy.Tree, Store = "second", HasMore = true, Content = "s1:1" });
+        await EndAsync("games.one");
+
+        if (written == "last" || days > 0) await ExpectStayAsync($"the copy in second of hub has a newer {written} than the archived one");
+        else Assert.Equal((RunState.Succeeded, 1), ((await RunAsync()).State, (await GivenUpAsync()).Length));
     }
 
     [Fact]
