@@ -116,11 +116,11 @@ internal sealed class ConsolidationJob(HoldfastConfig config, IStateDb state, St
         var isPlan = run.Trigger == RunTrigger.Plan;
         foreach (var (name, share) in SourcesOf(job))
         {
-            await using var from = await stores.OpenAsync(name, job, writable: false, cancellation);
-            StorePresence.Check(before, from.Facts);
+            await using var from = await OpenAsync(job, name, before, isOfCopies: share is not null, findings, cancellation);
+            read.Add(name);
+            if (from is null) continue;
             progress.Phase = "scan";
             var (files, unlisted) = await ListAsync(job, from, Scope.All, progress, cancellation, share: share);
-            read.Add(name);
             findings.AddRange(unlisted.Select(finding => finding with { Store = name }));
             if (files.Count == 0 && share is not null) continue;
             progress.Phase = "transfer";
@@ -146,6 +146,25 @@ internal sealed class ConsolidationJob(HoldfastConfig config, IStateDb state, St
         var ended = run with { State = merged.HasProblems ? RunState.Partial : RunState.Succeeded, Tally = merged.Tally, Message = merged.Text };
         await new TrashSweepSchedule(config, state, time).AfterAsync(job, ended, to, cancellation);
         return ended;
+    }
+
+    /// <summary>Opens a store with databases; null for one with copies that is away. Those of the other stores are merged meanwhile.</summary>
+    private async ValueTask<IStore?> OpenAsync(JobConfig job, string name, StoresBefore before, bool isOfCopies, List<Finding> findings, CancellationToken cancellation)
+    {
+        IStore? store = null;
+        try
+        {
+            store = await stores.OpenAsync(name, job, writable: false, cancellation);
+            StorePresence.Check(before, store.Facts);
+            return store;
+        }
+        catch (StoreException e)
+        {
+            if (store is not null) await store.DisposeAsync();
+            if (!isOfCopies) throw;
+            if (!config.FindStore(name)!.Removable) findings.Add(new Finding(Finding.Unlisted, Severity.Warning, TreePath.Root, $"cannot be listed: {e.Cause}", "databases in it are not merged") { Store = name });
+            return null;
+        }
     }
 
     /// <summary>The stores with databases of the job, and for those with copies of other nodes' data the name of the share.</summary>
