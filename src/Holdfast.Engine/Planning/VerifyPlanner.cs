@@ -66,6 +66,8 @@ public sealed class VerifyPlanner(int slices, int slice, IReadOnlySet<TreePath> 
     {
         if (change.Baseline is null)
         {
+            // An archive takes only some of the files, and can share its store with other data.
+            if (rules.IsArchive) return null;
             return change.Source is null
                 ? new Finding("extraneous", Severity.Info, change.Path, "exists only in the destination")
                 : change.Destination is null ? new Finding("missing", Severity.Info, change.Path, "new in the source; the next run copies it")

@@ -35,6 +35,7 @@ public sealed class CopyArchiveTests : IDisposable
             stores:
               copies: { kind: local, path: "{data}/copies", max-full: 99%, target-full: 98%, min-free: 1% }
               cold: { kind: local, path: "{data}/cold" }
+              away: { kind: local, path: "{data}/away", removable: true }
             jobs:
               keep: { kind: replicate, shares: games, to: copies, copies: 1 }
               merge: { kind: consolidate, from: games, key: games.game_id, into: all.db, every: 365d }
@@ -72,6 +73,11 @@ public sealed class CopyArchiveTests : IDisposable
         Assert.Contains("201 read now", await SucceedAsync(hub, "verify", "old", "--read"), StringComparison.Ordinal);
         await SucceedAsync(hub, "restore", $"cold:archived/{directory}", "--to", hub.At("restored"));
         Assert.Equal(Hashes(box.At("games")), Hashes(hub.At("restored")));
+
+        // A new machine has nothing but the store.
+        var next = _scene.Make("next", hub.Configuration.Replace("{data}/cold", hub.At("cold"), StringComparison.Ordinal));
+        await SucceedAsync(next, "run", "old");
+        Assert.Contains("201 read now", await SucceedAsync(next, "verify", "old", "--read"), StringComparison.Ordinal);
 
         await File.WriteAllTextAsync(hub.At("cold/archived", directory, "text/7.jsonl.archived.gz"), "something else");
         var damaged = await hub.RunAsync("verify", "old", "--read");

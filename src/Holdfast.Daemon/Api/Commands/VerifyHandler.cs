@@ -26,15 +26,18 @@ internal static class VerifyHandler
     }
 
     // The copy that it was made of may be gone: it is compared with its records alone.
-    private static Task<ExitCode> ArchiveAsync(CommandCall call, JobConfig job, CopyArchive archive, CancellationToken cancellation)
+    private static async Task<ExitCode> ArchiveAsync(CommandCall call, JobConfig job, CopyArchive archive, CancellationToken cancellation)
     {
         var services = call.Services;
         var source = new StoreConfig { Name = "records", Kind = StoreConfig.MemoryKind };
         var writer = new JobConfig { Name = job.Name, Kind = job.Kind, From = source.Name, To = [archive.Place.Name] };
         var config = services.Config with { Stores = [source, archive.Place.ConfigIn(services.Config)], Jobs = [writer] };
-        var stores = services.Stores.For(config);
-        var own = services with { Config = config, Stores = stores, Requests = new JobRequests(config, services.SystemAccounts, services.Time), Runner = services.CreateRunner!(config, stores, null) };
-        return OneAsync(call with { Services = own }, JobRequests.CheckOf(writer, call.Has("read")), cancellation);
+        var own = services with { Config = config, Stores = services.Stores.For(config), Requests = new JobRequests(config, services.SystemAccounts, services.Time) };
+        // No run writes to it any more, so after the state was lost only its catalog has records.
+        await using var catalog = await own.CatalogsOfAsync(archive.Place.Name, cancellation);
+        var state = catalog?.State ?? own.State;
+        own = own with { State = state, Runner = new JobRunner(config, state, own.Stores, own.Requests, own.Ids, own.Live, own.Time) };
+        return await OneAsync(call with { Services = own }, JobRequests.CheckOf(writer, call.Has("read")), cancellation);
     }
 
     private static List<JobConfig> Jobs(CommandCall call)

@@ -155,7 +155,7 @@ internal sealed class CopyArchiver : IDisposable
         if (known is null || !isComplete) Archives.Save(archive with { Content = isComplete ? ContentOf(copy) : null });
         if (isComplete) return null;
         // Files that the comparison finds damaged are replaced by the next run.
-        var difference = run.State == RunState.Failed ? null : await Runs.CompareAsync(order.Job, order.Run, copy, [archive.Place], cancellation);
+        var difference = run.State == RunState.Failed || run.LacksRoom ? null : await Runs.CompareAsync(order.Job, order.Run, copy, [archive.Place], cancellation);
         return difference ?? new CopyObstacle(run.Message ?? "some files could not be archived", "the next run tries again");
     }
 

@@ -104,6 +104,7 @@ public sealed class ArchiveTests : IAsyncDisposable
         Write("bad", "other words", days: 31);
         await RunAsync();
         Assert.Empty(Games);
+        await File.WriteAllTextAsync(In("cold/other"), "of another job", Cancellation);
         var file = In("cold/bad.archived.gz");
         var (bytes, time) = (await File.ReadAllBytesAsync(file, Cancellation), File.GetLastWriteTimeUtc(file));
         bytes[^12] ^= 1;
