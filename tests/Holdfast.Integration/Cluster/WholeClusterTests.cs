@@ -15,6 +15,7 @@ public sealed class WholeClusterTests(ITestOutputHelper output) : IDisposable
     private const string Exporter = "nebius-backbone-1";
     private const string Vanishing = "vast-20002222";
     private static readonly TimeSpan Usual = TimeSpan.FromMinutes(5);
+    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(10);
     private readonly Stopwatch _watch = Stopwatch.StartNew();
     private readonly HostedCluster _cluster = new();
 
@@ -42,6 +43,8 @@ public sealed class WholeClusterTests(ITestOutputHelper output) : IDisposable
         await drive.RunAsync($"mv {HostedCluster.Drive}.away {HostedCluster.Drive}");
         await WatchAsync("the drive to be back", row => row.Nodes.Any(node => node.Stores.Any(store => store is { Name: "drive", Present: true })));
 
+        await BringAboutMistakesAsync();
+
         await RestAsync(duration / 5);
         await _cluster.Hub.Daemon!.KillAsync();
         await _cluster.Hub.StartAsync();
@@ -59,6 +62,29 @@ public sealed class WholeClusterTests(ITestOutputHelper output) : IDisposable
         await SayAsync("cluster");
         await SayAsync("history");
         await ArchiveAsync(retired);
+    }
+
+    // What has cost the real cluster data or days, because nobody was told.
+    private async Task BringAboutMistakesAsync()
+    {
+        var trainer = _cluster.Hosts.Single(host => host.Name == "nebius-h100-1");
+        var tournament = $"{HostedCluster.PlacesOf(trainer)["games"]}/tournament";
+        await _cluster.Machines[trainer.Name].RunAsync($"mkdir {tournament} && for i in $(seq 80); do echo $i >{tournament}/$i.jsonl; done");
+        await WatchAsync("files with new names to be copied", () => Task.FromResult(_cluster.CopiesOf(trainer.Name, "games", "").Any(copy => File.Exists($"{copy}/tournament/80.jsonl"))));
+        await WatchAsync("all their copies", row => row.Trees.Any(tree => tree is { Share: "games", Current: >= 2 } && tree.Node == trainer.Name));
+        await _cluster.Machines[trainer.Name].RunAsync($"rm -r {tournament}");
+        await WatchFindingAsync("their deletion to be reported", "files-deleted");
+
+        var drive = _cluster.Machines[HostedCluster.Studio];
+        await drive.RunAsync($"fallocate -l $(($(df -B1 --output=avail {HostedCluster.Drive} | tail -n 1) - 300000000)) {HostedCluster.Drive}/../filler");
+        await WatchFindingAsync("the full drive to be reported", "store-full");
+        await drive.RunAsync($"rm {HostedCluster.Drive}/../filler");
+
+        var rented = _cluster.Hosts.First(host => host.Name.StartsWith("vast-", StringComparison.Ordinal) && !_cluster.Nodes.ContainsKey(host.Name));
+        var games = HostedCluster.PlacesOf(rented)["games"];
+        await _cluster.Machines[rented.Name].RunAsync($"(head -c 8192 {games}/selfplay.db; head -c 90112 /dev/urandom) >{games}/broken.db");
+        await WatchFindingAsync("a damaged database to be reported", "broken.db");
+        await _cluster.Machines[rented.Name].RunAsync($"rm {games}/broken.db");
     }
 
     // A month later, with stores that are too full.
@@ -88,11 +114,11 @@ public sealed class WholeClusterTests(ITestOutputHelper output) : IDisposable
         {
             var bucket = await _cluster.ReadBucketAsync();
             return wrong = [.. _cluster.Hosts.Where(host => host.Name != retired).SelectMany(host => HostedCluster.PlacesOf(host).SelectMany(place => Compare(host.Name, place.Key, place.Value, bucket)))];
-        }, found => found.All(line => line.StartsWith(Vanishing, StringComparison.Ordinal)), found => $"all copies to be right\n{string.Join('\n', found)}", TimeSpan.FromMinutes(10));
+        }, found => found.All(line => line.StartsWith(Vanishing, StringComparison.Ordinal)), found => $"all copies to be right\n{string.Join('\n', found)}", Patience);
         foreach (var line in wrong) Say(line);
 
         var made = _cluster.Hosts.Where(host => host.Name != Vanishing && host.Name != retired).SelectMany(host => SelfPlay.Read(_cluster.Machines[host.Name].At($"{HostedCluster.PlacesOf(host)["games"]}/selfplay.db"))).ToHashSet(StringComparer.Ordinal);
-        await Eventually.PollAsync(() => Task.FromResult(made.Except(ReadMerged()).ToArray()), missing => missing.Length == 0, missing => $"{missing.Length} of {made.Count} games to be merged, such as {missing[0]}", TimeSpan.FromMinutes(10));
+        await Eventually.PollAsync(() => Task.FromResult(made.Except(ReadMerged()).ToArray()), missing => missing.Length == 0, missing => $"{missing.Length} of {made.Count} games to be merged, such as {missing[0]}", Patience);
         Say($"all {made.Count} games are merged");
 
         var set = Hashes(_cluster.Machines[Exporter].At("/home/ubuntu/boardgame/ai-service/data/training"));
@@ -132,10 +158,18 @@ public sealed class WholeClusterTests(ITestOutputHelper output) : IDisposable
     private static HashSet<string> Hashes(string directory) =>
         Directory.Exists(directory) ? [.. Directory.GetFiles(directory).Select(path => $"{Path.GetFileName(path)} {HashOf(path)}")] : [];
 
-    private async Task WatchAsync(string what, Func<ClusterRow, bool> condition)
+    private Task WatchAsync(string what, Func<ClusterRow, bool> condition) => TimeAsync(what, Eventually.PollAsync(
+        _cluster.Hub.ReadAsync, condition, row => $"{what}\n{string.Join('\n', row.Trees.Select(tree => $"{tree.Share} of {tree.Node}: {tree.State}, {tree.Holders.Count} copies; {tree.Reason}"))}", Patience));
+
+    private Task WatchFindingAsync(string what, string text) =>
+        WatchAsync(what, async () => (await _cluster.Hub.RunAsync("findings", "--json")).Output.Contains(text, StringComparison.Ordinal));
+
+    private Task WatchAsync(string what, Func<Task<bool>> condition) => TimeAsync(what, Eventually.PollAsync(condition, isMet => isMet, _ => what, Patience));
+
+    private async Task TimeAsync(string what, Task waiting)
     {
         var began = _watch.Elapsed;
-        await Eventually.PollAsync(_cluster.Hub.ReadAsync, condition, row => $"{what}\n{string.Join('\n', row.Trees.Select(tree => $"{tree.Share} of {tree.Node}: {tree.State}, {tree.Holders.Count} copies; {tree.Reason}"))}", TimeSpan.FromMinutes(10));
+        await waiting;
         Say(string.Create(CultureInfo.InvariantCulture, $"{what}: after {(_watch.Elapsed - began).TotalSeconds:0.0} s"));
     }
 
