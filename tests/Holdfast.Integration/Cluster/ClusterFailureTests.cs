@@ -1,4 +1,5 @@
 using Holdfast.Contracts.Commands;
+using Holdfast.TestKit;
 
 namespace Holdfast.Integration.Cluster;
 
@@ -38,6 +39,9 @@ public sealed class ClusterFailureTests(PostgresServer server) : IClassFixture<P
         spot.Write("games/second.txt", "written without the database");
         await spot.UntilAsync(_ => first.FindCopies("second.txt").Length == 1 && second.FindCopies("second.txt").Length == 1, "copies without the database");
         await server.StartAsync();
+        // A coordinator that has not used the database meanwhile learns only now that it was away.
+        foreach (var coordinator in new[] { first, second })
+            await Eventually.PollAsync(() => coordinator.RunAsync("cluster", "nodes"), answer => answer.Code == 0, answer => $"{coordinator.Name} to reach the database: {answer.Error}", ClusterFixture.Patience);
         await first.UntilAsync(IsSafe, "reports to go on");
 
         await first.Daemon!.KillAsync();
