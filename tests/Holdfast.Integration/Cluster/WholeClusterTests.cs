@@ -70,8 +70,7 @@ public sealed class WholeClusterTests(ITestOutputHelper output) : IDisposable
         var trainer = _cluster.Hosts.Single(host => host.Name == "nebius-h100-1");
         var tournament = $"{HostedCluster.PlacesOf(trainer)["games"]}/tournament";
         await _cluster.Machines[trainer.Name].RunAsync($"mkdir {tournament} && for i in $(seq 80); do echo $i >{tournament}/$i.jsonl; done");
-        await WatchAsync("files with new names to be copied", () => Task.FromResult(_cluster.CopiesOf(trainer.Name, "games", "").Any(copy => File.Exists($"{copy}/tournament/80.jsonl"))));
-        await WatchAsync("all their copies", row => row.Trees.Any(tree => tree is { Share: "games", Current: >= 2 } && tree.Node == trainer.Name));
+        await WatchAsync("files with new names to have two copies", () => Task.FromResult(_cluster.CopiesOf(trainer.Name, "games", "").Count(copy => File.Exists($"{copy}/tournament/80.jsonl")) >= 2));
         await _cluster.Machines[trainer.Name].RunAsync($"rm -r {tournament}");
         await WatchFindingAsync("their deletion to be reported", "files-deleted");
 

@@ -1,13 +1,22 @@
 namespace Holdfast.Daemon.Cluster.Copying;
 
-/// <summary>Lets so many copies run at once. Among those that wait, the most urgent goes first.</summary>
+/// <summary>
+/// Lets so many copies run at once. Among those that wait, the most urgent goes first, but every third slot is for the one that has waited longest: busy ephemeral
+/// machines would otherwise keep all others waiting for ever. Only a machine that is about to end goes before that.
+/// </summary>
 /// <param name="count">How many run at once.</param>
 internal sealed class CopySlots(int count)
 {
+    /// <summary>The urgency of copies that nothing else goes before.</summary>
+    public const int Leaving = 0;
+
+    private const int MaxOvertaking = 2;
     private readonly Lock _gate = new();
-    private readonly PriorityQueue<TaskCompletionSource, (int Urgency, long Number)> _waiting = new();
+
+    // In the order of their arrival.
+    private readonly List<(TaskCompletionSource Turn, int Urgency)> _waiting = [];
     private int _free = count;
-    private long _number;
+    private int _overtaking;
 
     /// <summary>Waits for a slot.</summary>
     /// <param name="urgency">The lower, the more urgent.</param>
@@ -19,7 +28,7 @@ internal sealed class CopySlots(int count)
         lock (_gate)
         {
             if (_free > 0) _free--;
-            else _waiting.Enqueue(turn = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously), (urgency, _number++));
+            else _waiting.Add((turn = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously), urgency));
         }
         if (turn is null) return new Slot(this);
         await using var given = cancellation.Register(() => turn.TrySetCanceled(cancellation));
@@ -31,9 +40,15 @@ internal sealed class CopySlots(int count)
     {
         lock (_gate)
         {
-            while (_waiting.TryDequeue(out var next, out _))
+            while (_waiting.Count > 0)
             {
-                if (next.TrySetResult()) return;
+                var urgency = _waiting.Min(one => one.Urgency);
+                var next = urgency != Leaving && _overtaking >= MaxOvertaking ? 0 : _waiting.FindIndex(one => one.Urgency == urgency);
+                var turn = _waiting[next].Turn;
+                _waiting.RemoveAt(next);
+                if (!turn.TrySetResult()) continue;
+                _overtaking = next == 0 ? 0 : _overtaking + 1;
+                return;
             }
             _free++;
         }

@@ -230,7 +230,7 @@ internal sealed class TreeCopier(Assignment assignment, CopyServices services)
     private int Urgency()
     {
         var node = services.View()?.Nodes.FirstOrDefault(one => one.Id == _tree.Node);
-        if (node is { IsLeaving: true }) return 0;
+        if (node is { IsLeaving: true }) return CopySlots.Leaving;
         if (_assignment.IsEphemeral || node is { Role: NodeRole.Ephemeral }) return 1;
         return _copy?.Position is null ? 2 : 3;
     }

@@ -21,6 +21,26 @@ public sealed class CopySlotsTests
         (await ordinary).Dispose();
     }
 
+    [Theory]
+    [InlineData(1, 2)]
+    [InlineData(CopySlots.Leaving, 5)]
+    public async Task Only_machines_that_are_about_to_end_keep_others_waiting_for_long(int urgency, int overtaking)
+    {
+        var cancellation = TestContext.Current.CancellationToken;
+        var slot = await _slots.EnterAsync(urgency, cancellation);
+        var ordinary = _slots.EnterAsync(3, cancellation).AsTask();
+        List<Task<IDisposable>> waiting = [ordinary, .. Enumerable.Range(0, 5).Select(_ => _slots.EnterAsync(urgency, cancellation).AsTask())];
+        var order = new List<Task<IDisposable>>();
+        while (waiting.Count > 0)
+        {
+            slot.Dispose();
+            order.Add(await Task.WhenAny(waiting));
+            waiting.Remove(order[^1]);
+            slot = await order[^1];
+        }
+        Assert.Equal(overtaking, order.IndexOf(ordinary));
+    }
+
     [Fact]
     public async Task Who_gave_up_takes_no_slot()
     {
