@@ -79,7 +79,7 @@ public sealed record KnownTree
     /// <summary>How long its node has not reported; <see cref="TimeSpan.MaxValue"/> when it never did.</summary>
     public TimeSpan Silence { get; init; } = TimeSpan.MaxValue;
 
-    /// <summary>How long nobody could be asked for its files; null while its node can.</summary>
+    /// <summary>How long it has been unavailable at its origin; null while it is available.</summary>
     public TimeSpan? Gone { get; init; }
 
     /// <summary>Whether an administrator gave it up: no copies are asked for, and holders drop those that they have.</summary>

@@ -44,7 +44,7 @@ internal sealed class ArchiveSummary(JobConfig job, string share, bool isPlan)
     public void Keep(IReadOnlyList<KnownCopy> copies) => _kept = (_kept.Trees + 1, _kept.Bytes + copies.Sum(copy => copy.Bytes));
 
     /// <summary>Counts a tree that other destinations of the job do not have yet.</summary>
-    public void Wait() => _waiting++;
+    public void Postpone() => _waiting++;
 
     /// <summary>Counts a copy that stays because something is wrong.</summary>
     public void Fail(HeldCopy copy, CopyObstacle obstacle)

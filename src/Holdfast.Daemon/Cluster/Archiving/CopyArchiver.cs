@@ -174,7 +174,7 @@ internal sealed class CopyArchiver : IDisposable
             var archives = order.Job.To.Select(destination => FindArchive(order.Job, destination, due.Own)?.Place).OfType<NestedStore>().ToArray();
             if (archives.Length < order.Job.To.Count)
             {
-                order.Summary.Wait();
+                order.Summary.Postpone();
                 return null;
             }
             if (await Runs.CompareAsync(order.Job, order.Run, due.Own, archives, cancellation) is { } difference) return difference;

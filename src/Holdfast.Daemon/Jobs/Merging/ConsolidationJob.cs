@@ -107,7 +107,7 @@ internal sealed class ConsolidationJob(HoldfastConfig config, IStateDb state, St
         if (reports.Find(report => report is { Merged: not null, Problem: not null }) is { } failed) throw Unknown($"{failed.Merged}: {failed.Problem}");
         return reports.FindAll(report => report.Database is not null);
 
-        JobException Unknown(string reason) => new($"job '{job.Name}': it cannot be told which databases are merged: {reason}");
+        JobException Unknown(string reason) => new($"job '{job.Name}': cannot determine which databases are merged: {reason}");
     }
 
     private async Task<RunRecord> MergeAsync(JobConfig job, RunRecord run, StoresBefore before, IStore to, RunProgress progress, CancellationToken cancellation)
@@ -162,7 +162,8 @@ internal sealed class ConsolidationJob(HoldfastConfig config, IStateDb state, St
         {
             if (store is not null) await store.DisposeAsync();
             if (!isOfCopies) throw;
-            if (!config.FindStore(name)!.Removable) findings.Add(new Finding(Finding.Unlisted, Severity.Warning, TreePath.Root, $"cannot be listed: {e.Cause}", "databases in it are not merged") { Store = name });
+            var isDisconnected = config.FindStore(name)!.Removable && StorePresence.IsAbsence(e);
+            if (!isDisconnected) findings.Add(new Finding(Finding.Unlisted, Severity.Warning, TreePath.Root, $"cannot be listed: {e.Cause}", "databases in it are not merged") { Store = name });
             return null;
         }
     }
