@@ -69,6 +69,7 @@ internal sealed class HoldfastProcess : IAsyncDisposable
         {
             Lists = writes ? Path.Combine(config.StateDirectory, StoreOpener.ListsName) : null,
             BlockLists = writes ? Path.Combine(config.StateDirectory, StoreOpener.BlockListsName) : null,
+            SshConnections = new SshConnections(time),
             Adjust = adjust,
             ExpectsMounts = true,
             Temporary = writes && config.TempDirectory is not null ? TemporaryDirectory.Of(config) : null,
@@ -207,6 +208,7 @@ internal sealed class HoldfastProcess : IAsyncDisposable
         // What was told last is written before the state closes.
         await Services.Events.DisposeAsync();
         if (Services.Registry is not null) await Services.Registry.DisposeAsync();
+        if (Services.Stores.SshConnections is { } connections) await connections.DisposeAsync();
         await Services.State.DisposeAsync();
         Services.Accounts.Dispose();
         foreach (var owned in _owned) owned.Dispose();

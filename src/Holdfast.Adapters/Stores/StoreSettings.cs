@@ -1,5 +1,6 @@
 using Holdfast.Adapters.Captures;
 using Holdfast.Adapters.Files;
+using Holdfast.Adapters.Networking;
 using Holdfast.Adapters.Secrets;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
@@ -41,6 +42,9 @@ public sealed record StoreSettings
 
     /// <summary>Copies databases of a <c>local</c> or <c>sftp</c> source that are in use; null to read their files as they are.</summary>
     public IDatabaseCapture? Databases { get; init; }
+
+    /// <summary>Keeps the connections of <c>sftp</c> stores for their next use; null to close them with the store.</summary>
+    public SshConnections? SshConnections { get; init; }
 
     /// <summary>Remembers the directories Holdfast created for itself in <c>local</c> stores; null for none.</summary>
     public IOwnDirectories? OwnDirectories { get; init; }

@@ -52,6 +52,6 @@ internal static class SharedData
     public static bool IsCopy(string share, string node, string tree)
     {
         var id = node[(node.LastIndexOf('.') + 1)..];
-        return id.Length == ClusterNode.ShortIdLength && id.All(char.IsAsciiHexDigitLower) && HostTree.ShareOf(SharePart.ShareOf(tree) ?? tree) == share;
+        return id.Length == ClusterNode.ShortIdLength && id.All(char.IsAsciiHexDigitLower) && HostTree.WholeShareOf(tree) == share;
     }
 }

@@ -62,7 +62,7 @@ public sealed record ReplicationRule(string Name, IReadOnlyList<string> Shares, 
     /// <param name="tree">Name of the tree.</param>
     /// <param name="store">The store.</param>
     public bool IsMergedIn(string tree, ClusterStore store) => Merging is { } place && place.Node == store.Node.Id
-        && place.Stores.Contains(store.Store.Name, StringComparer.Ordinal) && place.Shares.Contains(HostTree.ShareOf(SharePart.ShareOf(tree) ?? tree), StringComparer.Ordinal);
+        && place.Stores.Contains(store.Store.Name, StringComparer.Ordinal) && place.Shares.Contains(HostTree.WholeShareOf(tree), StringComparer.Ordinal);
 
     /// <summary>The filters for a share. Where rules differ, everything is copied: each of them asks for what another one may leave out.</summary>
     /// <param name="share">Name of the share.</param>
@@ -75,7 +75,7 @@ public sealed record ReplicationRule(string Name, IReadOnlyList<string> Shares, 
 
     /// <summary>Whether it asks for copies of a tree: of a share that it names, of a part of one, or of a host's data that belongs to one.</summary>
     /// <param name="tree">Name of the tree.</param>
-    public bool Covers(string tree) => Shares.Contains(HostTree.ShareOf(SharePart.ShareOf(tree) ?? tree), StringComparer.Ordinal);
+    public bool Covers(string tree) => Shares.Contains(HostTree.WholeShareOf(tree), StringComparer.Ordinal);
 }
 
 /// <summary>A node that merges databases which it has copies of.</summary>

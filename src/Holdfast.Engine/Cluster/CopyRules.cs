@@ -118,7 +118,7 @@ public static class CopyRules
     /// <param name="share">Name of the share.</param>
     /// <param name="minAge">How long it must have been gone.</param>
     public static bool IsArchivable(KnownTree tree, string share, TimeSpan minAge) =>
-        HostTree.ShareOf(SharePart.ShareOf(tree.Id.Share) ?? tree.Id.Share) == share && !tree.IsForgotten && tree.Gone >= minAge && RefuseForget(tree, isForced: false) is null;
+        HostTree.WholeShareOf(tree.Id.Share) == share && !tree.IsForgotten && tree.Gone >= minAge && RefuseForget(tree, isForced: false) is null;
 
     /// <summary>Whether another copy has nothing that an archived one lacks, as far as their states tell.</summary>
     /// <param name="session">Session of the tree that the archived copy was compared in; null if it was never complete.</param>

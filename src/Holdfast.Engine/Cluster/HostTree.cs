@@ -21,6 +21,9 @@ public static class HostTree
         return tree.IndexOf(Separator, StringComparison.Ordinal) is > 0 and var end && IsHost(tree.AsSpan(end + 1)) ? tree[..end] : tree;
     }
 
+    /// <summary>Name of the share that a tree belongs to, also if it is one of several parts.</summary>
+    public static string WholeShareOf(string tree) => ShareOf(SharePart.ShareOf(tree) ?? tree);
+
     /// <summary>
     /// Whether a tree was read over SSH from a host that runs Holdfast by now and shares the same data itself: by the name of the node, or by its address.
     /// </summary>

@@ -65,6 +65,9 @@ public enum AclRule : byte
 /// <param name="Files">Number of files; null for none.</param>
 public sealed record MassLimit(double? Percent, long? Files)
 {
+    /// <summary>No limit.</summary>
+    public static MassLimit None { get; } = new(null, null);
+
     /// <summary>Whether nothing is too much.</summary>
     public bool IsNone => Percent is null && Files is null;
 }

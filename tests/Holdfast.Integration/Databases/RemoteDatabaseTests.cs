@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Text;
 using Holdfast.Adapters.Captures;
+using Holdfast.Adapters.Networking;
 using Holdfast.Adapters.Stores.Sftp;
 using Holdfast.Integration.Cli;
 using Holdfast.Integration.Hostile;
@@ -96,6 +97,35 @@ public sealed class RemoteDatabaseTests : IAsyncDisposable
 
         bank.Stop();
         Assert.False(File.Exists(Path.Combine(_directory.Path, "ran")) || File.Exists("ran"), "a name was run");
+    }
+
+    [Theory]
+    [InlineData("python3")]
+    [InlineData("sqlite3")]
+    public async Task One_login_serves_many_copies_and_holds_no_database_between_them(string program)
+    {
+        var path = Path.Combine(_directory.Make("data"), Name);
+        using var bank = Bank.Make(path, "wal").Work(1);
+        await using var kept = new SshConnections(new TestTime());
+        var (start, shells, name) = (Start([program]), new List<SftpTransport>(), Encoding.UTF8.GetBytes(path));
+        var sender = new DatabaseSender(command =>
+        {
+            shells.Add(start(command));
+            return shells[^1];
+        }, DatabaseLimits.Default, TimeProvider.System, new SshAccount(kept, "server"));
+
+        await CopyAsync(sender, name);
+        Assert.Equal(CaptureFault.Changed, (await Assert.ThrowsAsync<CaptureException>(() => CopyAsync(sender, [.. name, .. "-gone"u8]))).Fault);
+        for (var i = 0; i < 5; i++) await CopyAsync(sender, name);
+        Assert.Single(shells);
+
+        // What the program still sends must not become part of the next copy.
+        await Assert.ThrowsAsync<OperationCanceledException>(() => sender.SendAsync(name, _ => throw new OperationCanceledException(), Cancellation));
+        await CopyAsync(sender, name);
+        Assert.Equal(2, shells.Count);
+
+        bank.Stop();
+        await Eventually.PollAsync(() => Task.FromResult(Holders(path)), holders => holders == 0, holders => $"{holders} processes to close the database");
     }
 
     [Theory]

@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Net;
 using System.Net.Sockets;
 using Holdfast.Adapters;
+using Holdfast.Adapters.Networking;
 using Holdfast.Adapters.Stores;
 using Holdfast.Adapters.Stores.Sftp;
 using Holdfast.Engine.Abstractions;
@@ -67,11 +68,12 @@ public sealed class SshServer : IAsyncDisposable
     }
 
     /// <summary>Opens a directory of it as the configuration would.</summary>
-    public ValueTask<IStore> OpenAsync(string host, bool writable = true) => StoreCatalog.OpenAsync(new StoreSettings
+    public ValueTask<IStore> OpenAsync(string host, bool writable = true, SshConnections? kept = null) => StoreCatalog.OpenAsync(new StoreSettings
     {
         Name = "nas",
         Kind = "sftp",
         Writable = writable,
+        SshConnections = kept,
         Network = new SftpStoreOptions { Host = host, Path = Root, ConfigFile = ConfigFile },
     }, TimeProvider.System, TestContext.Current.CancellationToken);
 

@@ -151,7 +151,8 @@ public sealed class SshTests : IAsyncDisposable
         await using var store = await _server.OpenAsync("behind", writable: false);
         Assert.NotNull(await store.StatAsync(TreePath.Root, Cancellation));
 
-        ValueTask<string?> AskAsync(string host) => SshCiphers.QueryAsync(new SftpStoreOptions { Host = host, Path = _server.Root, ConfigFile = _server.ConfigFile }, TimeProvider.System, Cancellation);
+        async Task<string?> AskAsync(string host) =>
+            (await SshSettings.ReadAsync(new SftpStoreOptions { Host = host, Path = _server.Root, ConfigFile = _server.ConfigFile }, Cancellation)).Ciphers;
     }
 
     [Fact]

@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using System.Text;
+using Holdfast.Adapters.Networking;
 
 namespace Holdfast.Adapters.Stores.Sftp;
 
@@ -12,7 +13,7 @@ namespace Holdfast.Adapters.Stores.Sftp;
 /// processed, because each separate packet wakes up four processes. So code that follows an answer must be short and must not block.
 /// </para>
 /// </summary>
-internal sealed class SftpConnection : IAsyncDisposable
+internal sealed class SftpConnection : ReusableConnection
 {
     private const uint Version = 3;
     private const int Together = 128 << 10;
@@ -42,6 +43,9 @@ internal sealed class SftpConnection : IAsyncDisposable
     /// <summary>Whether the connection can be used.</summary>
     public bool IsAlive => Volatile.Read(ref _end) is null;
 
+    /// <inheritdoc/>
+    public override bool IsReusable => IsAlive;
+
     /// <summary>Opens a connection, which owns the transport.</summary>
     /// <exception cref="SftpConnectionException">The server could not be reached, or closed the connection.</exception>
     /// <exception cref="SftpProtocolException">It is not an SFTP server.</exception>
@@ -65,6 +69,15 @@ internal sealed class SftpConnection : IAsyncDisposable
             await transport.DisposeAsync();
             throw;
         }
+    }
+
+    /// <inheritdoc/>
+    /// <remarks>A refusal is an answer too.</remarks>
+    public override async Task PingAsync(CancellationToken cancellation)
+    {
+        (await SendAsync(new PacketWriter(PacketKind.RealPath).Text("/"u8), cancellation)).Dispose();
+        // The caller must not continue on the thread that receives responses.
+        await Task.Yield();
     }
 
     /// <summary>Sends a request and waits for the answer. A request that was sent is executed even if the caller stops waiting.</summary>
@@ -190,7 +203,7 @@ internal sealed class SftpConnection : IAsyncDisposable
     }
 
     /// <inheritdoc/>
-    public async ValueTask DisposeAsync()
+    public override async ValueTask DisposeAsync()
     {
         // Several callers may close the same connection after a timeout.
         if (Interlocked.Exchange(ref _isClosing, true))

@@ -1,3 +1,4 @@
+using Holdfast.Adapters.Networking;
 using Holdfast.Engine.Abstractions;
 
 namespace Holdfast.Adapters.Stores.Sftp;
@@ -33,6 +34,9 @@ internal sealed class SftpKind() : NetworkStoreKind<SftpStoreOptions>("sftp", "a
     ];
 
     /// <inheritdoc/>
-    internal override async ValueTask<IStore> OpenAsync(StoreSettings settings, TimeProvider time, CancellationToken cancellation) =>
-        await SftpStore.OpenAsync(settings.Name, settings.Options<SftpStoreOptions>(time) with { Databases = settings.Databases }, cancellation);
+    internal override async ValueTask<IStore> OpenAsync(StoreSettings settings, TimeProvider time, CancellationToken cancellation)
+    {
+        var options = settings.Options<SftpStoreOptions>(time);
+        return await SftpStore.OpenAsync(settings.Name, options with { Databases = settings.Databases, Account = new SshAccount(settings.SshConnections, options.Server) }, cancellation);
+    }
 }

@@ -1,10 +1,13 @@
+using Holdfast.Adapters.Networking;
+
 namespace Holdfast.Adapters.Stores.Sftp;
 
 /// <summary>The connections to one server, opened when needed and reopened after an error.</summary>
 /// <param name="connect">Opens a connection.</param>
 /// <param name="most">The maximum number of connections.</param>
 /// <param name="time">The clock.</param>
-internal sealed class SftpPool(Func<SftpTransport> connect, int most, TimeProvider time) : IAsyncDisposable
+/// <param name="account">Keeps connections for the next pool.</param>
+internal sealed class SftpPool(Func<SftpTransport> connect, int most, TimeProvider time, SshAccount account = default) : IAsyncDisposable
 {
     // Sending more than this takes longer than opening a connection.
     private const long WorthWaiting = 16 << 20;
@@ -63,13 +66,13 @@ internal sealed class SftpPool(Func<SftpTransport> connect, int most, TimeProvid
             all = [.. _sessions];
             _sessions.Clear();
         }
-        foreach (var session in all) await session.DisposeAsync();
+        foreach (var session in all) await (session.TryDetach() is { } connection ? account.ReturnAsync(connection) : session.DisposeAsync());
         _opening.Dispose();
     }
 
     private async ValueTask<Lease> OpenAsync(CancellationToken cancellation)
     {
-        var session = new SftpSession(await SftpConnection.OpenAsync(connect(), time, cancellation), _metadata);
+        var session = new SftpSession(await account.TakeAsync(token => SftpConnection.OpenAsync(connect(), time, token), cancellation), _metadata);
         try { await session.LearnAsync(cancellation); }
         catch
         {

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Holdfast.Engine.Model;
 
 namespace Holdfast.Adapters.Stores.Sftp;
@@ -30,12 +31,14 @@ internal sealed class SftpSession(SftpConnection connection, SftpMetadata metada
     private const int SpareHandles = 64;
     private const int MaxHandles = 1000;
     private const int PlainOpening = 8;
+    private readonly ConcurrentDictionary<SftpHandle, bool> _open = new();
+    private volatile bool _isDetached;
     private int _busy;
     private int _held;
     private int _mayHold = PlainHandles;
 
     /// <summary>Whether the connection can be used.</summary>
-    public bool IsAlive => connection.IsAlive;
+    public bool IsAlive => !_isDetached && connection.IsAlive;
 
     /// <summary>Number of current users.</summary>
     public int Busy => Volatile.Read(ref _busy);
@@ -80,6 +83,14 @@ internal sealed class SftpSession(SftpConnection connection, SftpMetadata metada
 
     /// <summary>Returns the place of a file that was closed.</summary>
     public void Release() => Interlocked.Decrement(ref _held);
+
+    /// <summary>Gives up the connection for another session; null if a call is running or a file is open, which only closing it ends.</summary>
+    public SftpConnection? TryDetach()
+    {
+        if (Busy > 0 || !_open.IsEmpty) return null;
+        _isDetached = true;
+        return connection;
+    }
 
     /// <summary>Requests the limits of the server, if it reports them.</summary>
     public async ValueTask LearnAsync(CancellationToken cancellation)
@@ -151,7 +162,7 @@ internal sealed class SftpSession(SftpConnection connection, SftpMetadata metada
     }
 
     /// <summary>Closes a handle without waiting. The result does not matter for a file that was only read.</summary>
-    public void Close(SftpHandle handle) => _ = SftpConnection.DropAsync(connection.PostAsync(new PacketWriter(PacketKind.Close).Text(handle.Value)));
+    public void Close(SftpHandle handle) => _ = SftpConnection.DropAsync(connection.PostAsync(Closing(handle)));
 
     /// <summary>
     /// Finishes a written file: sets its attributes, syncs it if wanted and supported, reads its attributes and closes it. All requests are
@@ -171,7 +182,7 @@ internal sealed class SftpSession(SftpConnection connection, SftpMetadata metada
     public SftpCloseRequests End(SftpHandle handle, bool syncs) => Close(handle, null, syncs, null);
 
     /// <summary>Closes a handle and returns errors.</summary>
-    public ValueTask CloseAsync(SftpHandle handle, CancellationToken cancellation) => DoAsync(new PacketWriter(PacketKind.Close).Text(handle.Value), cancellation);
+    public ValueTask CloseAsync(SftpHandle handle, CancellationToken cancellation) => DoAsync(Closing(handle), cancellation);
 
     /// <summary>Requests a piece of a file. The answer is data, possibly less than requested, or a status at the end of the file.</summary>
     public Task<SftpReply> PostRead(SftpHandle handle, long offset, uint length) =>
@@ -268,7 +279,7 @@ internal sealed class SftpSession(SftpConnection connection, SftpMetadata metada
     }
 
     /// <inheritdoc/>
-    public ValueTask DisposeAsync() => connection.DisposeAsync();
+    public ValueTask DisposeAsync() => _isDetached ? ValueTask.CompletedTask : connection.DisposeAsync();
 
     private SftpCloseRequests Close(SftpHandle handle, SftpAttributes? attributes, bool syncs, Func<CancellationToken, ValueTask<SftpAttributes>>? then)
     {
@@ -277,7 +288,13 @@ internal sealed class SftpSession(SftpConnection connection, SftpMetadata metada
             attributes is { IsEmpty: false } wanted ? connection.PostAsync(With(new PacketWriter(PacketKind.FSetStat).Text(handle.Value), wanted)) : null,
             syncs && Knows(Extensions.FSync) ? PostSync(handle) : null,
             connection.PostAsync(new PacketWriter(PacketKind.FStat).Text(handle.Value)),
-            connection.PostAsync(new PacketWriter(PacketKind.Close).Text(handle.Value)), then);
+            connection.PostAsync(Closing(handle)), then);
+    }
+
+    private PacketWriter Closing(SftpHandle handle)
+    {
+        _open.TryRemove(handle, out _);
+        return new PacketWriter(PacketKind.Close).Text(handle.Value);
     }
 
     private static PacketWriter With(PacketWriter packet, SftpAttributes attributes)
@@ -291,6 +308,7 @@ internal sealed class SftpSession(SftpConnection connection, SftpMetadata metada
         // The answer is always awaited: otherwise the handle would stay open on the server.
         using var reply = (await connection.SendAsync(packet, CancellationToken.None)).Expect(PacketKind.Handle);
         var handle = new SftpHandle(reply.Body.Text().ToArray());
+        _open[handle] = true;
         if (!cancellation.IsCancellationRequested) return handle;
         Close(handle);
         throw new OperationCanceledException(cancellation);

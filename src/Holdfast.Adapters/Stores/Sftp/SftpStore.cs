@@ -42,7 +42,7 @@ internal sealed partial class SftpStore
         _bandwidth = new Bandwidth(options.Bandwidth, options.Time);
         _instance = options.NewId().ToString("N")[..12];
         if (options is { Writable: false, ClientEncryption: null, Databases: { } capture })
-            _databases = new SftpDatabases(name, service, places, new DatabaseSender(options.Command, options.DatabaseLimits, options.Time), capture);
+            _databases = new SftpDatabases(name, service, places, new DatabaseSender(options.Command, options.DatabaseLimits, options.Time, options.Account), capture);
     }
 
     /// <inheritdoc/>
@@ -64,7 +64,7 @@ internal sealed partial class SftpStore
     {
         options = await options.WithConnectionAsync(cancellation);
         var calls = new NetworkCalls(name, options.Rules.Under(options.Bandwidth, options.Parallel), SftpService.Classify, options.Time, options.Random, options.Note);
-        var service = new SftpService(name, new SftpPool(options.Connect!, options.Connections, options.Time), calls, options.Time);
+        var service = new SftpService(name, new SftpPool(options.Connect!, options.Connections, options.Time, options.Account), calls, options.Time);
         try
         {
             return await service.CallAsync("open", TreePath.Root, 0, (session, _, token) => OpenAsync(name, options, service, session, token), cancellation);

@@ -1,4 +1,5 @@
 using Holdfast.Adapters.Captures;
+using Holdfast.Adapters.Networking;
 
 namespace Holdfast.Adapters.Stores.Sftp;
 
@@ -44,6 +45,9 @@ public sealed record SftpStoreOptions : NetworkStoreOptions
     /// <summary>User, host and port.</summary>
     internal string Server => (User is null ? "" : $"{User}@") + Host + (Port is { } port ? FormattableString.Invariant($":{port}") : "");
 
+    /// <summary>Where connections are kept between uses.</summary>
+    internal SshAccount Account { get; init; }
+
     /// <summary>Copies databases in use; null to read their files as they are. Only for read-only stores.</summary>
     internal IDatabaseCapture? Databases { get; init; }
 
@@ -78,9 +82,12 @@ public sealed record SftpStoreOptions : NetworkStoreOptions
     internal async ValueTask<SftpStoreOptions> WithConnectionAsync(CancellationToken cancellation)
     {
         if (Connect is not null) return this;
-        var ciphers = await SshCiphers.QueryAsync(this, Time, cancellation);
+        var settings = await SshSettings.ReadAsync(this, cancellation);
+        var ciphers = settings.Ciphers;
         return this with
         {
+            // A name that ssh_config leads to another server, user or key is another account.
+            Account = Account with { Name = string.Join('\0', [Program, .. SshCommand.Arguments(this), settings.Configured]) },
             Connect = () => SshCommand.Start(Program, SshCommand.Arguments(this, ciphers), Time),
             Command = RunsCommands ? command => SshCommand.Start(Program, SshCommand.Arguments(this, ciphers, command), Time) : null,
         };

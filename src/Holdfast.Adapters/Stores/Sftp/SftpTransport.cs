@@ -93,7 +93,10 @@ internal sealed class ProcessTransport : SftpTransport
         }
         catch (Exception e) when (e is IOException or InvalidOperationException) { /* it has ended already */ }
         await _process.WaitForExitAsync();
+        // Its children may be blocked by output that nobody reads.
+        await FromServer.DisposeAsync();
         await _listening;
+        _process.StandardError.Dispose();
         _process.Dispose();
     }
 

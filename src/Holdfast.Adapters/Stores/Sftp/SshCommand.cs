@@ -1,7 +1,4 @@
 using System.Globalization;
-using System.Text;
-using ArmAes = System.Runtime.Intrinsics.Arm.Aes;
-using X86Aes = System.Runtime.Intrinsics.X86.Aes;
 
 namespace Holdfast.Adapters.Stores.Sftp;
 
@@ -53,16 +50,6 @@ internal static class SshCommand
 internal static class SshCiphers
 {
     private static readonly string[] Cheap = ["aes128-gcm@openssh.com", "aes256-gcm@openssh.com"];
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
-
-    /// <summary>The ciphers in order of preference; null for OpenSSH's default.</summary>
-    public static async ValueTask<string?> QueryAsync(SftpStoreOptions options, TimeProvider time, CancellationToken cancellation)
-    {
-        if (!X86Aes.IsSupported && !ArmAes.IsSupported) return null;
-        var configured = ReadAsync(options.Program, ["-G", .. SshCommand.Arguments(options)], time, cancellation);
-        var usual = ReadAsync(options.Program, ["-G", "-F", "/dev/null", "--", "nobody"], time, cancellation);
-        return Prefer(await configured, await usual);
-    }
 
     /// <summary>The default ciphers with the fast ones first; null where ciphers are configured, or the fast ones are not available.</summary>
     /// <param name="configured">The output of <c>ssh -G</c> for the host.</param>
@@ -75,18 +62,4 @@ internal static class SshCiphers
 
     private static string[]? Named(string output) =>
         output.Split('\n').FirstOrDefault(line => line.StartsWith("ciphers ", StringComparison.Ordinal))?["ciphers ".Length..].Trim().Split(',');
-
-    private static async Task<string> ReadAsync(string program, IReadOnlyList<string> words, TimeProvider time, CancellationToken cancellation)
-    {
-        using var limit = new CancellationTokenSource(Patience, time);
-        using var both = CancellationTokenSource.CreateLinkedTokenSource(limit.Token, cancellation);
-        try
-        {
-            await using var asked = SshCommand.Start(program, words, time);
-            using var reader = new StreamReader(asked.FromServer, Encoding.UTF8);
-            return await reader.ReadToEndAsync(both.Token);
-        }
-        // Problems with the program are reported when the connection is opened.
-        catch (Exception e) when (e is IOException || (e is OperationCanceledException && !cancellation.IsCancellationRequested)) { return ""; }
-    }
 }

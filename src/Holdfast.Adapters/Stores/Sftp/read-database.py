@@ -1,17 +1,13 @@
-# Sends one state of an SQLite database that may be in use. It runs on a server for the time of one copy, and installs and writes
-# nothing there but a temporary file without a name. The database is opened read-only, and its log is never checkpointed.
+# Sends single states of SQLite databases that may be in use. It runs on a server until its input ends, and installs and writes
+# nothing there but a temporary file without a name. A database is opened read-only, and its log is never checkpointed.
 #
-# Input: one line with the path in hexadecimal digits, the seconds this may take, the seconds it may wait for whoever reads, and the
-# bytes by which the log may grow; the end of the input ends it. Output: records of one letter, a length of 8 bytes and data:
-#   M  bytes of the copy    .  it goes on    E  a fault and its cause    D  all was sent
+# Input: for each database a line with the path in hexadecimal digits, the seconds this may take, the seconds it may wait for whoever
+# reads, and the bytes by which the log may grow. Output: records of one letter, a length of 8 bytes and data:
+#   M  bytes of the copy    .  it goes on    E  a fault and its cause    D  all was sent    R  ready for the next line, also after an empty one
 import errno, fcntl, os, shutil, sqlite3, stat, struct, sys, tempfile, threading, time
 
 BLOCK, SMALL, HELD = 1 << 20, 32 << 20, 10
-asked = sys.stdin.buffer.readline().split()
-path = bytes.fromhex(asked[0].decode("ascii"))
-longest, patience, growth = float(asked[1]), float(asked[2]), int(asked[3])
-began = time.monotonic()
-moved = [began]
+moved = [0.0]
 aside = []
 
 
@@ -31,6 +27,7 @@ def leave(code):
 def fail(fault, cause):
     try:
         say(b"E", ("%s %s" % (fault, cause)).encode("utf-8", "replace"))
+        leave(0)
     finally:
         leave(1)
 
@@ -319,4 +316,16 @@ def run():
     leave(0)
 
 
-run()
+# Each database has a process of its own, which may give up its privileges, and whose end releases all locks.
+for line in sys.stdin.buffer:
+    asked = line.split()
+    if asked:
+        path = bytes.fromhex(asked[0].decode("ascii"))
+        longest, patience, growth = float(asked[1]), float(asked[2]), int(asked[3])
+        began = moved[0] = time.monotonic()
+        child = os.fork()
+        if child == 0:
+            run()
+        if os.waitpid(child, 0)[1] != 0:
+            leave(1)
+    say(b"R")

@@ -11,7 +11,7 @@ say() {
 fail() {
   say E ${#1}
   printf %s "$1"
-  exit 1
+  exit 0
 }
 if [ ! -f "$path" ] || [ -L "$path" ]; then fail 'Changed it is no regular file any more'; fi
 place=$(umask 077 && mktemp -d /var/tmp/holdfast.XXXXXXXXXX 2>/dev/null) || fail 'Full there is no room in /var/tmp on the server'

@@ -19,7 +19,8 @@ namespace Holdfast.Daemon.Cluster.Agent;
 /// <summary>This machine's part in its cluster, from the moment when it belongs to one.</summary>
 internal sealed class ClusterService
 {
-    private const int ParallelCopies = 4;
+    private const int ParallelCopies = 6;
+    private const int ParallelFirstCopies = 4;
     private static readonly TimeSpan LookEvery = TimeSpan.FromSeconds(2);
 
     /// <summary>The configuration.</summary>
@@ -115,6 +116,7 @@ internal sealed class ClusterService
             Room = room,
             Baselines = State.Baselines,
             Slots = slots,
+            FirstSlots = new CopySlots(ParallelFirstCopies),
             Network = network,
             View = () => agent!.View,
             Changed = () => agent!.Wake(),

@@ -16,9 +16,6 @@ namespace Holdfast.Daemon.Cluster.Archiving;
 /// <param name="time">The clock.</param>
 internal sealed class ArchiveRuns(HoldfastConfig config, IStateDb state, StoreOpener stores, CreateRunner create, TimeProvider time)
 {
-    // An archive keeps all versions, so no run needs approval.
-    private static readonly MassLimit NoLimit = new(null, null);
-
     /// <summary>Finds a file of a copy that a job leaves out; it would be lost with the copy.</summary>
     /// <exception cref="StoreException">The copy cannot be listed.</exception>
     public async Task<TreePath?> FindExcludedAsync(JobConfig job, HeldCopy copy, CancellationToken cancellation)
@@ -84,7 +81,8 @@ internal sealed class ArchiveRuns(HoldfastConfig config, IStateDb state, StoreOp
             Keep = job.Keep,
             Bandwidth = job.Bandwidth,
             Conflict = ConflictRule.Overwrite,
-            Guards = job.Guards with { MaxDelete = NoLimit, MaxOverwrite = NoLimit },
+            // An archive keeps all versions, so no run needs approval.
+            Guards = job.Guards with { MaxDelete = MassLimit.None, MaxOverwrite = MassLimit.None },
             MaxAttempts = 1,
         };
         var own = config with { Stores = [source, archive.ConfigIn(config)], Jobs = [whole] };

@@ -23,9 +23,6 @@ internal delegate JobRunner CreateRunner(HoldfastConfig config, StoreOpener stor
 /// <param name="create">Creates runners.</param>
 internal sealed class CopyRuns(HoldfastConfig config, StoreOpener stores, CreateRunner create)
 {
-    // A copy removes nothing for good, so no run needs approval.
-    private static readonly MassLimit NoLimit = new(null, null);
-
     /// <summary>The directory of a copy in its store.</summary>
     public static string DirectoryOf(ClusterNode? node, TreeId tree) => $"{(node is null ? "" : $"{node.Name}.")}{ClusterNode.ShortId(tree.Node)}/{tree.Share}";
 
@@ -156,7 +153,8 @@ internal sealed class CopyRuns(HoldfastConfig config, StoreOpener stores, Create
             To = [store.Name],
             Keep = keep,
             Conflict = ConflictRule.Overwrite,
-            Guards = new GuardRules { MaxDelete = NoLimit, MaxOverwrite = NoLimit, AllowsEmptySource = true, MinFreePercent = store.MinFree },
+            // A copy removes nothing for good, so no run needs approval.
+            Guards = new GuardRules { MaxDelete = MassLimit.None, MaxOverwrite = MassLimit.None, AllowsEmptySource = true, MinFreePercent = store.MinFree },
             MaxAttempts = 1,
         };
         var own = config with { Stores = [new StoreConfig { Name = source, Kind = StoreConfig.MemoryKind }, store], Jobs = [job] };

@@ -24,6 +24,9 @@ internal sealed record CopyServices
     /// <summary>How many run at once.</summary>
     public required CopySlots Slots { get; init; }
 
+    /// <summary>How many of them are first copies, which may take hours. The other slots keep complete copies current meanwhile.</summary>
+    public required CopySlots FirstSlots { get; init; }
+
     /// <summary>The connections with other nodes.</summary>
     public required IPeerNetwork Network { get; init; }
 
@@ -134,6 +137,7 @@ internal sealed class TreeCopier(Assignment assignment, CopyServices services)
         if (!isOrigin && _copy is { Position: { } position } known && Includes(position, changes.Position)) return Confirm(known);
         if (ScopeOf(changes.Scope).Items is { Count: 0 }) return Confirm(_deletions.IsDue ? _copy = await _deletions.LookAsync(_copy!, cancellation) : _copy!);
 
+        using var first = _copy?.Position is null && Urgency() != CopySlots.Leaving ? await services.FirstSlots.EnterAsync(Urgency(), waiting) : null;
         using var slot = await services.Slots.EnterAsync(Urgency(), waiting);
         // That may have taken long: more has changed, or the tree is no longer shared, which is no failed run.
         changes = await services.Network.ChangesAsync(node, _tree, _copy?.Position, TimeSpan.Zero, waiting);

@@ -5,12 +5,14 @@ namespace Holdfast.Daemon.Cluster.Peers;
 
 /// <summary>
 /// Trees that other nodes read now. All requests of one reading use one store, so that a listing and the contents after it fit together; it is closed when
-/// it was not used for a minute, or when too many are open and it has been idle for the longest time.
+/// it was not used for a minute, when its node has begun another reading of the tree, or when too many are open and it has been idle for the longest time.
 /// </summary>
 internal sealed class OpenTrees : IAsyncDisposable
 {
     private const int Maximum = 64;
     private static readonly TimeSpan Idle = TimeSpan.FromMinutes(1);
+    // A node with two copies of a tree reads it twice at the same time.
+    private static readonly TimeSpan Superseded = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan Every = TimeSpan.FromSeconds(15);
     private readonly ISharedTrees _trees;
     private readonly TimeProvider _time;
@@ -40,7 +42,8 @@ internal sealed class OpenTrees : IAsyncDisposable
         {
             if (!_slots.TryGetValue(key, out slot))
             {
-                // Every copied change is a reading of its own, and none says that it has ended.
+                // Every copied change is a reading of its own, and none says that it has ended. That of a host holds a connection.
+                foreach (var earlier in _slots.Where(one => (one.Key.Caller, one.Key.Tree) == (caller, tree) && IsUnused(one.Value, Superseded)).ToArray()) Close(earlier);
                 if (_slots.Count >= Maximum && !CloseOldest()) throw new PeerRefusedException(429, "too many trees are being read from this node; try again later");
                 var found = _trees.Find(tree) ?? throw new PeerRefusedException(404, $"this node does not have {tree.Share}");
                 if (_slots.Count == 0) _timer.Change(Every, Every);
@@ -75,6 +78,8 @@ internal sealed class OpenTrees : IAsyncDisposable
         foreach (var slot in all) await slot.CloseAsync();
     }
 
+    private bool IsUnused(Slot slot, TimeSpan duration) => slot.Users == 0 && _time.GetElapsedTime(slot.Used) >= duration;
+
     private bool CloseOldest()
     {
         var idle = _slots.Where(slot => slot.Value.Users == 0).ToArray();
@@ -92,7 +97,7 @@ internal sealed class OpenTrees : IAsyncDisposable
     {
         lock (_gate)
         {
-            foreach (var slot in _slots.Where(slot => slot.Value.Users == 0 && _time.GetElapsedTime(slot.Value.Used) >= Idle).ToArray()) Close(slot);
+            foreach (var slot in _slots.Where(slot => IsUnused(slot.Value, Idle)).ToArray()) Close(slot);
             if (_slots.Count == 0) _timer.Change(Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
         }
     }

@@ -23,7 +23,6 @@ internal sealed class SetCopier(HoldfastConfig config, IStateDb state, StoreOpen
     private const UnixFileMode OwnerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute;
     // Besides the current one, and the new one.
     private const int MaxEarlier = 3;
-    private static readonly MassLimit NoLimit = new(null, null);
 
     /// <summary>Receives a set.</summary>
     /// <param name="place">The store.</param>
@@ -98,7 +97,7 @@ internal sealed class SetCopier(HoldfastConfig config, IStateDb state, StoreOpen
                 Before = await StoresBefore.ReadAsync(scratch.Stores, cancellation),
                 Planner = new MirrorPlanner(new MirrorRules { IsCopy = true, Conflict = ConflictRule.Overwrite, Acl = AclRule.Overwrite }, Fidelity.Common(tree.Facts.Fidelity, store.Facts.Fidelity)),
                 Scope = Scope.Of([new ScopeItem(SetDirectory.Incoming, true)]).WithParents(),
-                Guards = new GuardRules { MaxDelete = NoLimit, MaxOverwrite = NoLimit, MinFreePercent = place.MinFree },
+                Guards = new GuardRules { MaxDelete = MassLimit.None, MaxOverwrite = MassLimit.None, MinFreePercent = place.MinFree },
                 Acl = AclRule.Overwrite,
                 Pairs = true,
             }, cancellation);

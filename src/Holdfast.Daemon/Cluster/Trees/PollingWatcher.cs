@@ -4,10 +4,10 @@ using Holdfast.Engine.Model;
 namespace Holdfast.Daemon.Cluster.Trees;
 
 /// <summary>Finds changes in a store that cannot be watched, by listing it at intervals.</summary>
-/// <param name="store">The store; the caller disposes it.</param>
+/// <param name="open">Opens the store. It is closed between two listings, so that others can use its connection.</param>
 /// <param name="interval">Time between two listings.</param>
 /// <param name="time">The clock.</param>
-internal sealed class PollingWatcher(IStore store, TimeSpan interval, TimeProvider time) : IStoreWatcher
+internal sealed class PollingWatcher(Func<CancellationToken, ValueTask<IStore>> open, TimeSpan interval, TimeProvider time) : IStoreWatcher
 {
     // Servers report whole seconds, and their clocks differ a little. A later write in the same second would leave no trace.
     private static readonly TimeSpan Recent = TimeSpan.FromSeconds(2);
@@ -50,6 +50,7 @@ internal sealed class PollingWatcher(IStore store, TimeSpan interval, TimeProvid
     private async Task<Scope> LookAsync(CancellationToken cancellation)
     {
         var (before, found, changed) = (_known, new Dictionary<TreePath, State>(_known?.Count ?? 0), new List<ScopeItem>());
+        await using var store = await open(cancellation);
         var now = time.GetUtcNow() - DateTimeOffset.UnixEpoch;
         await foreach (var entry in store.ListAsync(ListRequest.Everything, cancellation))
         {

@@ -23,6 +23,7 @@ internal sealed class ShareWatch : IWatchSource
     private readonly TimeProvider _time;
     private readonly ILog _log;
     private readonly JobConfig _reader;
+    private readonly HostOpener _host;
     private readonly TaskCompletionSource _counted = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly Lock _gate = new();
     private readonly ChangingFiles _changing = ChangingFiles.OfShare();
@@ -46,6 +47,7 @@ internal sealed class ShareWatch : IWatchSource
     {
         (_store, IsEphemeral, _stores, _session, _time, _log) = (store, isEphemeral, stores, session, time, log);
         _reader = new JobConfig { Name = store.Share!, Kind = JobKind.Backup, From = store.Name };
+        _host = new HostOpener(store.Name, cancellation => stores.OpenSourceAsync(store.Name, _reader, cancellation), time);
         Trees = [.. Enumerable.Range(1, store.Parts).Select(number => new SharedTree(this, store.Share!, new SharePart(number, store.Parts), session, time))];
     }
 
@@ -71,7 +73,7 @@ internal sealed class ShareWatch : IWatchSource
     public string? Machine => _store.Network?.Machine;
 
     /// <summary>Why changes may be missed; null when none are.</summary>
-    public string? Problem => _problem;
+    public string? Problem => _problem ?? _host.Problem;
 
     /// <summary>Ends when the files were counted, or could not be.</summary>
     public Task Counted => _counted.Task;
@@ -128,7 +130,11 @@ internal sealed class ShareWatch : IWatchSource
 
     /// <summary>Opens the store for reading; databases in use are read as consistent snapshots. The caller disposes it.</summary>
     /// <exception cref="StoreException">It is not there or cannot be opened.</exception>
-    public ValueTask<IStore> OpenAsync(CancellationToken cancellation) => _stores.OpenSourceAsync(_store.Name, _reader, cancellation);
+    public ValueTask<IStore> OpenAsync(CancellationToken cancellation) => _host.OpenAsync(cancellation);
+
+    /// <summary>Opens it in the same way, but does not wait long for a host that does not answer.</summary>
+    /// <exception cref="StoreException">It is not there or cannot be opened.</exception>
+    public ValueTask<IStore> OpenSoonAsync(CancellationToken cancellation) => IsRemote ? _host.OpenSoonAsync(cancellation) : OpenAsync(cancellation);
 
     /// <summary>Opens all that is shared for reading, also if it is copied in parts. The caller disposes it.</summary>
     /// <exception cref="StoreException">It is not there or cannot be opened.</exception>
@@ -138,8 +144,13 @@ internal sealed class ShareWatch : IWatchSource
     async ValueTask<IStoreWatcher?> IWatchSource.OpenAsync(string name, CancellationToken cancellation)
     {
         // Opened as for copying: in a listing, a change of a database's log is then a change of the database.
-        return await OwningWatcher.OpenAsync(_stores.Releases, _store.Name, OpenAsync, async opened => opened.GetCapability<IWatchingStore>() is { } watching
-            ? await watching.WatchAsync(FilterSet.Empty, cancellation) : new PollingWatcher(opened, IsEphemeral ? PollEphemeral : Poll, _time), cancellation);
+        var polling = new PollingWatcher(OpenAsync, IsEphemeral ? PollEphemeral : Poll, _time);
+        if (!IsRemote)
+            return await OwningWatcher.OpenAsync(_stores.Releases, _store.Name, OpenAsync,
+                async opened => opened.GetCapability<IWatchingStore>() is { } watching ? await watching.WatchAsync(FilterSet.Empty, cancellation) : polling, cancellation);
+        // A host that is away does not count as watched.
+        await (await OpenAsync(cancellation)).DisposeAsync();
+        return polling;
     }
 
     // Without filters more is copied than was asked for, and nothing is missing.
@@ -202,7 +213,7 @@ internal sealed class ShareWatch : IWatchSource
         while (true)
         {
             await Task.Delay(IsEphemeral ? PollEphemeral : Poll, _time, cancellation);
-            if (watch is { WasTried: true, IsHealthy: false }) Add(Scope.All);
+            if (watch is { WasTried: true, IsHealthy: false } || _host.Problem is not null) Add(Scope.All);
         }
     }
 

@@ -59,7 +59,7 @@ internal sealed class SharedTree(ShareWatch watch, string share, SharePart part,
     /// <inheritdoc/>
     public async ValueTask<IStore> OpenAsync(CancellationToken cancellation)
     {
-        var store = await watch.OpenAsync(cancellation);
+        var store = await watch.OpenSoonAsync(cancellation);
         var filters = watch.Filters;
         return part.Count > 1 || filters.Rules.Count > 0 ? new TreeStore(store, part, filters) : store;
     }

@@ -25,13 +25,13 @@ internal sealed class ArchiveRules(HoldfastConfig config, FindMerged? findMerged
     public bool HasSource(JobConfig job) => !job.KindInfo.RemovesSource || config.FindStore(job.From!) is not null;
 
     /// <summary>Which files of the source are archived; null for jobs that take all.</summary>
-    /// <exception cref="JobException">It cannot be told which databases are merged.</exception>
+    /// <exception cref="JobException">It is not known which databases are merged.</exception>
     public async ValueTask<Func<TreePath, bool>?> SelectAsync(JobConfig job, CancellationToken cancellation)
     {
         if (!job.MovesFiles) return null;
         MergedName[] merged = [.. config.Jobs.Where(other => MergesInto(other, job.From!)).Select(other => MergedName.Parse(other.OptionsOf<ConsolidateOptions>().Into))];
         if (job.OptionsOf<ArchiveOptions>().OnlyIf is not { } name) return merged.Length == 0 ? null : path => !IsMerged(merged, path);
-        if (config.FindJob(name) is not { } consolidation || findMerged is null) throw new JobException($"job '{job.Name}': it cannot be told which databases job '{name}' has merged");
+        if (config.FindJob(name) is not { } consolidation || findMerged is null) throw new JobException($"job '{job.Name}': cannot find out which databases job '{name}' has merged");
         var before = (time.GetUtcNow() - job.MinAge!.Value - DateTimeOffset.UnixEpoch).Ticks * TimeSpan.NanosecondsPerTick;
         var complete = await findMerged(consolidation, entry => entry.Mtime < before && !IsMerged(merged, entry.Path) && job.Filters.DecideFromRoot(entry.Path, false).Included, cancellation);
         return complete.Contains;

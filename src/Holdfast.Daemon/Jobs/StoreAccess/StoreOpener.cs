@@ -1,6 +1,7 @@
 using Holdfast.Adapters;
 using Holdfast.Adapters.Captures;
 using Holdfast.Adapters.Files;
+using Holdfast.Adapters.Networking;
 using Holdfast.Adapters.Stores;
 using Holdfast.Adapters.Stores.GoogleDrive;
 using Holdfast.Adapters.Stores.Rclone;
@@ -42,6 +43,9 @@ public sealed class StoreOpener(HoldfastConfig config, TimeProvider time, string
     /// <summary>A directory of ours for the block lists of large files; null to send changed files as a whole.</summary>
     public string? BlockLists { get; init; }
 
+    /// <summary>Keeps connections to SSH servers for their next use; null to close them with their store.</summary>
+    public SshConnections? SshConnections { get; init; }
+
     /// <summary>Whether a removable directory counts as absent while it is on the system's disk, or that of the data to copy.</summary>
     public bool ExpectsMounts { get; init; }
 
@@ -60,7 +64,7 @@ public sealed class StoreOpener(HoldfastConfig config, TimeProvider time, string
 
     /// <summary>Opens the stores of another configuration in the same way.</summary>
     internal StoreOpener For(HoldfastConfig other, IReadOnlyDictionary<string, Func<CancellationToken, ValueTask<IStore>>>? others = null) =>
-        new(other, time, holder, note, databases) { Releases = Releases, Temporary = Temporary, Lists = Lists, BlockLists = BlockLists, ExpectsMounts = ExpectsMounts, Adjust = Adjust, Others = others ?? Others };
+        new(other, time, holder, note, databases) { Releases = Releases, Temporary = Temporary, Lists = Lists, BlockLists = BlockLists, SshConnections = SshConnections, ExpectsMounts = ExpectsMounts, Adjust = Adjust, Others = others ?? Others };
 
     /// <summary>Opens the stores in the same way, but one of them to change only a part of it.</summary>
     /// <param name="part">Name of the part.</param>
@@ -71,6 +75,7 @@ public sealed class StoreOpener(HoldfastConfig config, TimeProvider time, string
         Temporary = Temporary,
         Lists = Lists,
         BlockLists = BlockLists,
+        SshConnections = SshConnections,
         ExpectsMounts = ExpectsMounts,
         Others = Others,
         Adjust = settings => (Adjust?.Invoke(settings) ?? settings) is var own && own.Writable && own.Name == changed ? own with { Part = part, MayChange = mayChange } : own,
@@ -137,6 +142,7 @@ public sealed class StoreOpener(HoldfastConfig config, TimeProvider time, string
         WholeEvery = writable && store.IsRemote ? job?.WholeEvery : null,
         Compresses = writable && job?.KindInfo.RemovesSource == true && job.To.Contains(store.Name),
         BlockLists = BlockLists,
+        SshConnections = SshConnections,
         Mounts = job is null ? store.Mounts : HoldfastConfig.MountsOf(job, store),
         Temporary = Temporary,
         OwnDirectories = _ownDirectories,

@@ -48,6 +48,21 @@ public sealed class OpenTreesTests : ISharedTrees, ISharedTree
         foreach (var lease in leases) lease.Dispose();
     }
 
+    [Fact]
+    public async Task A_new_reading_closes_earlier_ones_that_are_no_longer_used()
+    {
+        await using var trees = new OpenTrees(this, _time);
+        (await OpenAsync(trees, 1)).Dispose();
+        using var running = await OpenAsync(trees, 2);
+        _time.Advance(TimeSpan.FromSeconds(10));
+        (await OpenAsync(trees, 3)).Dispose();
+
+        (await OpenAsync(trees, 2)).Dispose();
+        Assert.Equal(3, _opened);
+        (await OpenAsync(trees, 1)).Dispose();
+        Assert.Equal(4, _opened);
+    }
+
     ISharedTree? ISharedTrees.Find(TreeId tree) => this;
 
     ValueTask<IStore> ISharedTree.OpenAsync(CancellationToken cancellation)

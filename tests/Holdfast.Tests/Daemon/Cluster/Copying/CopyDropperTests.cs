@@ -224,6 +224,7 @@ public sealed class CopyDropperTests : IAsyncDisposable
                 Room = new VersionRoom(_state.Versions, _state.Stores, copies, runs, log),
                 Baselines = _state.Baselines,
                 Slots = new CopySlots(1),
+                FirstSlots = new CopySlots(1),
                 Network = _network,
                 View = () => _view,
                 Changed = () => { },

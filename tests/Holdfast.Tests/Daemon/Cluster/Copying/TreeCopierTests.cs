@@ -57,6 +57,31 @@ public sealed class TreeCopierTests : CopyFixture
         await copying;
     }
 
+    [Fact]
+    public async Task A_complete_copy_is_updated_while_first_copies_take_all_their_slots()
+    {
+        Directory.CreateDirectory(In("games"));
+        await File.WriteAllTextAsync(In("games/one"), "one", Cancellation);
+        var (network, changed) = (new Network(In("games")) { IsThere = true }, new Eventually());
+        var services = Services(network, new Lines()) with { Changed = changed.Notify };
+        using var end = CancellationTokenSource.CreateLinkedTokenSource(Cancellation);
+        Task Copy(string node) => new TreeCopier(new Assignment(new TreeId(node, "games"), "copies", "keep", [node]), services).RunAsync(CancellationToken.None, end.Token);
+        var complete = Copy("n1");
+        await changed.UntilAsync(() => Copies.Report().Any(copy => copy.Generation == 1), "the first copy");
+        await Time.TimersChanged.UntilAsync(() => Time.NextDue is not null, "the copier to wait");
+
+        using var large = await services.FirstSlots.EnterAsync(2, Cancellation);
+        var waiting = Copy("n2");
+        await File.WriteAllTextAsync(In("games/two"), "two", Cancellation);
+        network.Generation++;
+        Time.Advance(TimeSpan.FromSeconds(1));
+
+        await changed.UntilAsync(() => File.Exists(In("copies/n1/games/two")), "the update");
+        Assert.False(Directory.Exists(In("copies/n2")));
+        await end.CancelAsync();
+        await Task.WhenAll(complete, waiting);
+    }
+
     private CopyServices Services(IPeerNetwork network, ILogSink sink) => new()
     {
         Runs = Runs,
@@ -64,6 +89,7 @@ public sealed class TreeCopierTests : CopyFixture
         Room = new VersionRoom(State.Versions, State.Stores, Copies, Runs, Log.Silent),
         Baselines = State.Baselines,
         Slots = new CopySlots(1),
+        FirstSlots = new CopySlots(1),
         Network = network,
         View = () => null,
         Changed = () => { },
@@ -92,6 +118,8 @@ public sealed class TreeCopierTests : CopyFixture
     {
         public bool IsThere { get; set; }
 
+        public long Generation { get; set; } = 1;
+
         public Faults Faults { get; } = new();
 
         public ValueTask<IStore> OpenTreeAsync(string node, TreeId tree, IStore? basis, CancellationToken cancellation) => IsThere
@@ -100,8 +128,8 @@ public sealed class TreeCopierTests : CopyFixture
 
         public async ValueTask<TreeChanges> ChangesAsync(string node, TreeId tree, TreePosition? after, TimeSpan patience, CancellationToken cancellation)
         {
-            if (after is not null) await Task.Delay(Timeout.Infinite, cancellation);
-            return new TreeChanges(new TreePosition("session", 1), Scope.All);
+            if (after?.Generation == Generation) await Task.Delay(Timeout.Infinite, cancellation);
+            return new TreeChanges(new TreePosition("session", Generation), Scope.All);
         }
 
         public ValueTask<ArchivedAmount> ArchivedAsync(TreeId tree, TimeSpan within, CancellationToken cancellation) => ValueTask.FromResult(ArchivedAmount.None);

@@ -24,7 +24,7 @@ public sealed class PollingWatcherTests : IAsyncDisposable
         await WriteAsync("kept", 1);
         var changed = await WriteAsync("changed", 1);
         var gone = await WriteAsync("gone", 1);
-        await using var watcher = new PollingWatcher(_store, Interval, _time);
+        await using var watcher = new PollingWatcher(OpenAsync, Interval, _time);
         var waiting = watcher.WaitAsync(cancellation);
         await _store.WriteAsync(new WriteRequest { Wanted = changed with { Size = 0, Mtime = 2 }, Replaces = changed }, cancellation);
         await _store.DeleteAsync(gone, cancellation);
@@ -39,7 +39,7 @@ public sealed class PollingWatcherTests : IAsyncDisposable
     public async Task Without_a_change_it_goes_on_waiting()
     {
         await WriteAsync("kept", 1);
-        await using var watcher = new PollingWatcher(_store, Interval, _time);
+        await using var watcher = new PollingWatcher(OpenAsync, Interval, _time);
         var waiting = watcher.WaitAsync(TestContext.Current.CancellationToken);
         for (var i = 0; i < 3; i++) _time.Advance(Interval);
         Assert.False(waiting.IsCompleted);
@@ -54,7 +54,7 @@ public sealed class PollingWatcherTests : IAsyncDisposable
     {
         var cancellation = TestContext.Current.CancellationToken;
         await WriteAsync("kept", 1);
-        await using var watcher = new PollingWatcher(_store, Interval, _time);
+        await using var watcher = new PollingWatcher(OpenAsync, Interval, _time);
         var waiting = watcher.WaitAsync(cancellation);
         await WriteAsync("new", (_time.GetUtcNow() + Interval - DateTimeOffset.UnixEpoch).Ticks * TimeSpan.NanosecondsPerTick);
         for (var i = 0; i < 2; i++)
@@ -67,6 +67,8 @@ public sealed class PollingWatcherTests : IAsyncDisposable
         for (var i = 0; i < 3; i++) _time.Advance(Interval);
         Assert.False(waiting.IsCompleted);
     }
+
+    private ValueTask<IStore> OpenAsync(CancellationToken cancellation) => new(_store);
 
     private async Task<Entry> WriteAsync(string name, long mtime) =>
         (await _store.WriteAsync(new WriteRequest { Wanted = new Entry { Path = TreePath.From(name), Kind = EntryKind.File, Mtime = mtime, Mode = Modes.O644 } }, TestContext.Current.CancellationToken)).Entry;
