@@ -14,10 +14,14 @@ public sealed class WholeClusterTests(ITestOutputHelper output) : IDisposable
 {
     private const string Exporter = "nebius-backbone-1";
     private const string Vanishing = "vast-20002222";
+    private const string Rented = "vast-20004444";
+    private const string Paused = "vast-20012221";
+    private const string Sets = "/home/ubuntu/boardgame/ai-service/data/training";
     private static readonly TimeSpan Usual = TimeSpan.FromMinutes(5);
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(10);
     private readonly Stopwatch _watch = Stopwatch.StartNew();
     private readonly HostedCluster _cluster = new();
+    private int _probes;
 
     public void Dispose() => _cluster.Dispose();
 
@@ -44,6 +48,8 @@ public sealed class WholeClusterTests(ITestOutputHelper output) : IDisposable
         await WatchAsync("the drive to be back", row => row.Nodes.Any(node => node.Stores.Any(store => store is { Name: "drive", Present: true })));
 
         await BringAboutMistakesAsync();
+        await CutOffProviderAsync();
+        await SpoilSetsAsync();
 
         await RestAsync(duration / 5);
         await _cluster.Hub.Daemon!.KillAsync();
@@ -70,21 +76,72 @@ public sealed class WholeClusterTests(ITestOutputHelper output) : IDisposable
         var trainer = _cluster.Hosts.Single(host => host.Name == "nebius-h100-1");
         var tournament = $"{HostedCluster.PlacesOf(trainer)["games"]}/tournament";
         await _cluster.Machines[trainer.Name].RunAsync($"mkdir {tournament} && for i in $(seq 80); do echo $i >{tournament}/$i.jsonl; done");
-        await WatchAsync("files with new names to have two copies", () => Task.FromResult(_cluster.CopiesOf(trainer.Name, "games", "").Count(copy => File.Exists($"{copy}/tournament/80.jsonl")) >= 2));
+        await WatchAsync("files with new names to have two copies", () => _cluster.HasTwoCopiesAsync(trainer.Name, "tournament/80.jsonl"));
         await _cluster.Machines[trainer.Name].RunAsync($"rm -r {tournament}");
         await WatchFindingAsync("their deletion to be reported", "files-deleted");
+        Assert.True(await _cluster.HasTwoCopiesAsync(trainer.Name, "tournament/80.jsonl"), "the deletion has reached the copies");
 
         var drive = _cluster.Machines[HostedCluster.Studio];
-        await drive.RunAsync($"fallocate -l $(($(df -B1 --output=avail {HostedCluster.Drive} | tail -n 1) - 300000000)) {HostedCluster.Drive}/../filler");
+        await drive.RunAsync(Fill("/Volumes/Lab-Data", left: 300_000_000));
         await WatchFindingAsync("the full drive to be reported", "store-full");
-        await drive.RunAsync($"rm {HostedCluster.Drive}/../filler");
+        await _cluster.HubMachine.RunAsync(Fill(HostedCluster.Copies, left: 900_000_000));
+        await WatchAsync("the full disk of the coordinator to be reported", async () => (await FindingsAsync()).Split('\n').Count(line => line.Contains("store-full", StringComparison.Ordinal)) == 2);
+        await ProbeAsync("beside full disks");
+        await drive.RunAsync("rm /Volumes/Lab-Data/filler");
+        await _cluster.HubMachine.RunAsync($"rm {HostedCluster.Copies}/filler");
 
-        var rented = _cluster.Hosts.First(host => host.Name.StartsWith("vast-", StringComparison.Ordinal) && !_cluster.Nodes.ContainsKey(host.Name));
-        var games = HostedCluster.PlacesOf(rented)["games"];
-        await _cluster.Machines[rented.Name].RunAsync($"(head -c 8192 {games}/selfplay.db; head -c 90112 /dev/urandom) >{games}/broken.db");
+        var games = GamesOf(Rented);
+        await _cluster.Machines[Rented].RunAsync($"(head -c 8192 {games}/selfplay.db; head -c 90112 /dev/urandom) >{games}/broken.db");
         await WatchFindingAsync("a damaged database to be reported", "broken.db");
-        await _cluster.Machines[rented.Name].RunAsync($"rm {games}/broken.db");
+        await ProbeAsync("beside a damaged database");
+        await _cluster.Machines[Rented].RunAsync($"rm {games}/broken.db");
+
+        // Both are then above their max-full, and keep their min-free.
+        static string Fill(string disk, long left) => $"fallocate -l $(($(df -B1 --output=avail {disk} | tail -n 1) - {left})) {disk}/filler";
     }
+
+    // An account is closed: its hosts neither answer nor refuse.
+    private async Task CutOffProviderAsync()
+    {
+        string[] closed = [.. _cluster.Machines.Keys.Where(host => host.StartsWith("lambda-", StringComparison.Ordinal) && !_cluster.Nodes.ContainsKey(host)), Paused];
+        bool Has(ClusterRow row, string host, string state) => row.Trees.Any(tree => tree.Share == $"games.{host}" && tree.State == state);
+        foreach (var host in closed) await _cluster.Machines[host].RunAsync("ip route replace blackhole default");
+        await WatchAsync("a rented host without Holdfast to be named", row => Has(row, Paused, "at_risk"));
+        await WatchAsync($"all {closed.Length} hosts to be named", row => closed.All(host => Has(row, host, "at_risk")));
+        await ProbeAsync("while they are away");
+        foreach (var host in closed) await _cluster.Machines[host].RunAsync("ip route replace default dev eth0");
+        await WatchAsync("them to be copied again", row => !closed.Any(host => Has(row, host, "at_risk")));
+    }
+
+    // Training sets are cut short, written by two programs at once, and deleted. The trainers keep what they have.
+    private async Task SpoilSetsAsync()
+    {
+        var (exporter, trainer) = (_cluster.Machines[Exporter], _cluster.Nodes["nebius-h100-1"]);
+        string Current() => new DirectoryInfo(trainer.At("sets", "current")).LinkTarget ?? "";
+        await exporter.RunAsync($"touch {SelfPlay.NoExports}");
+        await WatchAsync("the trainer to have the newest set", () => Task.FromResult(Hashes(trainer.At("sets", "current")).SetEquals(Hashes(exporter.At(Sets)))));
+        var good = Current();
+        await exporter.RunAsync($"cp -a {Sets} /var/tmp/sets && dd if=/dev/urandom of={Sets}/hex8_2p.npz bs=4096 seek=100 count=1 conv=notrunc");
+        await WatchJobAsync("a damaged set to be held back", "is damaged");
+        await exporter.RunAsync($"cp /var/tmp/sets/hex8_2p.npz {Sets} && rm {Sets}/square8_2p.npz");
+        await WatchJobAsync("a smaller set to be held back", "the new set has 1 file");
+        await exporter.RunAsync($"rm {Sets}/*");
+        await WatchFindingAsync("the deletion of all sets to be reported", $"of training on {Exporter} were deleted");
+        Assert.Equal(good, Current());
+        await exporter.RunAsync($"rm {SelfPlay.NoExports}");
+
+        Task WatchJobAsync(string what, string text) => WatchAsync(what, async () => (await _cluster.Hub.RunAsync("cluster")).Output.Contains(text, StringComparison.Ordinal));
+    }
+
+    // How long new files of a rented host, a lasting one and a node wait for their copies.
+    private Task ProbeAsync(string when) => Task.WhenAll(new[] { Rented, "hetzner-cpu1", "vast-20001111" }.Select(async host =>
+    {
+        var name = string.Create(CultureInfo.InvariantCulture, $"probe-{Interlocked.Increment(ref _probes)}.jsonl");
+        await _cluster.Machines[host].RunAsync($"date >{GamesOf(host)}/{name}");
+        await WatchAsync($"two copies of a new file on {host}, {when}", () => _cluster.HasTwoCopiesAsync(host, name));
+    }));
+
+    private string GamesOf(string host) => HostedCluster.PlacesOf(_cluster.Hosts.Single(one => one.Name == host))["games"];
 
     // A month later, with stores that are too full.
     private async Task ArchiveAsync(string retired)
@@ -120,7 +177,7 @@ public sealed class WholeClusterTests(ITestOutputHelper output) : IDisposable
         await Eventually.PollAsync(() => Task.FromResult(made.Except(ReadMerged()).ToArray()), missing => missing.Length == 0, missing => $"{missing.Length} of {made.Count} games to be merged, such as {missing[0]}", Patience);
         Say($"all {made.Count} games are merged");
 
-        var set = Hashes(_cluster.Machines[Exporter].At("/home/ubuntu/boardgame/ai-service/data/training"));
+        var set = Hashes(_cluster.Machines[Exporter].At(Sets));
         foreach (var trainer in new[] { "nebius-h100-1", "lambda-gh200-3" })
             await Eventually.PollAsync(() => Task.FromResult(Hashes(_cluster.Nodes[trainer].At("sets", "current"))), found => found.SetEquals(set), found => $"the newest set on {trainer}: {string.Join(' ', found)}");
     }
@@ -161,7 +218,9 @@ public sealed class WholeClusterTests(ITestOutputHelper output) : IDisposable
         _cluster.Hub.ReadAsync, condition, row => $"{what}\n{string.Join('\n', row.Trees.Select(tree => $"{tree.Share} of {tree.Node}: {tree.State}, {tree.Holders.Count} copies; {tree.Reason}"))}", Patience));
 
     private Task WatchFindingAsync(string what, string text) =>
-        WatchAsync(what, async () => (await _cluster.Hub.RunAsync("findings", "--json")).Output.Contains(text, StringComparison.Ordinal));
+        WatchAsync(what, async () => (await FindingsAsync()).Contains(text, StringComparison.Ordinal));
+
+    private async Task<string> FindingsAsync() => (await _cluster.Hub.RunAsync("findings", "--json")).Output;
 
     private Task WatchAsync(string what, Func<Task<bool>> condition) => TimeAsync(what, Eventually.PollAsync(condition, isMet => isMet, _ => what, Patience));
 
@@ -172,10 +231,12 @@ public sealed class WholeClusterTests(ITestOutputHelper output) : IDisposable
         Say(string.Create(CultureInfo.InvariantCulture, $"{what}: after {(_watch.Elapsed - began).TotalSeconds:0.0} s"));
     }
 
-    private static async Task RestAsync(TimeSpan duration)
+    private async Task RestAsync(TimeSpan duration)
     {
         using var pace = new PeriodicTimer(duration);
+        await ProbeAsync("as usual");
         await pace.WaitForNextTickAsync();
+        Say($"{_cluster.CountLogins()} logins so far");
     }
 
     private async Task<int> SayAsync(params string[] command)

@@ -21,6 +21,7 @@ internal sealed class HostedCluster : IDisposable
     public const string Copies = "/srv/copies";
 
     private const string HubAddress = "192.0.2.1";
+    private const string SshLog = "/var/lib/sshd.log";
     private const string Bucket = "lab-cold";
     private const string Endpoint = "http://127.0.0.1:9000";
     private static readonly string[] Copied = ["games", "models", "training"];
@@ -65,7 +66,7 @@ internal sealed class HostedCluster : IDisposable
                 mkdir -p /home/ubuntu /Users/ada && ssh-keygen -q -t ed25519 -N '' -f /etc/ssh/host && echo '{key}' >/etc/ssh/authorized
                 printf 'Port {Sftp(host).Port ?? 22}\nHostKey /etc/ssh/host\nAuthorizedKeysFile /etc/ssh/authorized\nPidFile none\nStrictModes no\nUsePAM no\nPasswordAuthentication no\nSubsystem sftp internal-sftp\n' >/etc/ssh/sshd_config
                 """);
-            _servers.Add(machine.Start("/usr/sbin/sshd", "-D", "-E", "/var/lib/sshd.log"));
+            _servers.Add(machine.Start("/usr/sbin/sshd", "-D", "-E", SshLog));
         }
         await HubMachine.MountAsync(Copies);
         await Machines[Studio].MountAsync("/Volumes/Lab-Data");
@@ -120,10 +121,22 @@ internal sealed class HostedCluster : IDisposable
     public IReadOnlyList<string> CopiesOf(string host, string kind, string bucket)
     {
         var stores = new[] { HubMachine.At(Copies), Machines[Studio].At(Drive), bucket }.Concat(Nodes.Values.Select(node => node.At("copies")));
-        var isNode = Nodes.ContainsKey(host);
-        return [.. stores.Where(Directory.Exists).SelectMany(Directory.GetDirectories).Where(node => !isNode || Path.GetFileName(node).StartsWith(host + ".", StringComparison.Ordinal))
-            .Select(node => Path.Combine(node, isNode ? kind : HostTree.NameOf(kind, ClusterHost.Legal(host)))).Where(Directory.Exists)];
+        var (node, tree) = TreeOf(host, kind);
+        return [.. stores.Where(Directory.Exists).SelectMany(store => Directory.GetDirectories(store, $"{node}.*")).Select(directory => Path.Combine(directory, tree)).Where(Directory.Exists)];
     }
+
+    /// <summary>Whether two stores have a file of a host's games. One of them is always the coordinator's, which merges them.</summary>
+    public async Task<bool> HasTwoCopiesAsync(string host, string name)
+    {
+        var onDisks = CopiesOf(host, "games", "").Count(copy => File.Exists($"{copy}/{name}"));
+        if (onDisks != 1) return onDisks > 1;
+        var (node, tree) = TreeOf(host, "games");
+        var directory = Path.GetFileName(Directory.GetDirectories(HubMachine.At(Copies), $"{node}.*").Single());
+        return (await RcloneAsync($"lsf cold:{Bucket}/{directory}/{tree}/{name}")).Length > 0;
+    }
+
+    /// <summary>The logins that all hosts have accepted so far.</summary>
+    public int CountLogins() => Machines.Values.Sum(machine => File.ReadLines(machine.At(SshLog)).Count(line => line.StartsWith("Accepted ", StringComparison.Ordinal)));
 
     /// <summary>Copies all that is in the bucket to a directory.</summary>
     public async Task<string> ReadBucketAsync()
@@ -170,6 +183,8 @@ internal sealed class HostedCluster : IDisposable
         { Launcher = HubMachine.Launcher, Variables = OnMachine });
         Hub.Write("distributed_hosts.yaml", HostsText);
     }
+
+    private (string Node, string Tree) TreeOf(string host, string kind) => Nodes.ContainsKey(host) ? (host, kind) : ("hub", HostTree.NameOf(kind, ClusterHost.Legal(host)));
 
     private static SftpStoreOptions Sftp(InventoryHost host) => (SftpStoreOptions)host.Stores[0].Network!;
 

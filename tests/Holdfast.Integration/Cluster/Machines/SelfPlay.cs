@@ -7,6 +7,9 @@ namespace Holdfast.Integration.Cluster.Machines;
 /// <summary>What machines that let a program play against itself do with their files: new games in a live database, others as text, new models in the place of old ones, and new training sets.</summary>
 internal static class SelfPlay
 {
+    /// <summary>While this file exists on a machine, it makes no training sets.</summary>
+    public const string NoExports = "/var/tmp/no-exports";
+
     private const string Script = """
         import json, os, random, sqlite3, sys, time, zipfile
 
@@ -43,7 +46,7 @@ internal static class SelfPlay
         if models: replace(f"{models}/canonical_hex8_2p.pth", 2_000_000)
         exported = 0.0
         for step in range(1, 1 << 30):
-            if sys.argv[3] == "export" and time.time() - exported > 200:
+            if sys.argv[3] == "export" and time.time() - exported > 200 and not os.path.exists(sys.argv[4]):
                 export()
                 exported = time.time()
             time.sleep(chance.uniform(3, 9))
@@ -64,7 +67,7 @@ internal static class SelfPlay
     /// <param name="places">Directories there, by kind: <c>games</c>, <c>models</c>, <c>training</c>.</param>
     /// <param name="exports">Whether it makes training sets.</param>
     public static Process Start(Machine machine, int number, IReadOnlyDictionary<string, string> places, bool exports) =>
-        machine.Start("/usr/bin/python3", "-c", Script, number.ToString(CultureInfo.InvariantCulture), JsonSerializer.Serialize(places), exports ? "export" : "");
+        machine.Start("/usr/bin/python3", "-c", Script, number.ToString(CultureInfo.InvariantCulture), JsonSerializer.Serialize(places), exports ? "export" : "", NoExports);
 
     /// <summary>The games of a database with the number of their moves, and a line that says what is wrong if it is damaged.</summary>
     /// <param name="path">The database.</param>
