@@ -31,7 +31,7 @@ internal interface IPeerNetwork : IAsyncDisposable
     /// <summary>Opens a tree of another node as a read-only store. The caller disposes it.</summary>
     /// <param name="node">Id of the node to read from: the tree's own, or one that holds a copy.</param>
     /// <param name="tree">The tree.</param>
-    /// <param name="basis">An earlier copy on this machine, whose unchanged blocks are not transferred again; null for none.</param>
+    /// <param name="basis">An earlier copy on this machine, whose unchanged blocks are not transferred again; null for none. The caller disposes it.</param>
     /// <param name="cancellation">Gives up.</param>
     /// <exception cref="StoreException">The node cannot be reached, or does not have the tree.</exception>
     ValueTask<IStore> OpenTreeAsync(string node, TreeId tree, IStore? basis, CancellationToken cancellation);

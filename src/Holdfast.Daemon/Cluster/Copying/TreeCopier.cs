@@ -143,21 +143,26 @@ internal sealed class TreeCopier(Assignment assignment, CopyServices services)
         changes = await services.Network.ChangesAsync(node, _tree, _copy?.Position, TimeSpan.Zero, waiting);
         if (isOrigin && changes.IsOfCopy) return "its node has just stopped sharing it";
         var scope = ScopeOf(changes.Scope);
-        // That a host is asleep or lacks the directory is reported once by the job that asks for copies, and not as a failed run of each holder.
-        var opened = (IStore?)await OpenTreeAsync(node, _copy, waiting);
-        try { return await UpdateAsync(node, changes, isOrigin, scope, Open, waiting, cancellation); }
+        var (opened, basis) = ((IStore?)null, (IStore?)null);
+        try
+        {
+            // That a host is asleep or lacks the directory is reported once by the job that asks for copies, and not as a failed run of each holder.
+            opened = await OpenTreeAsync(_copy, waiting);
+            return await UpdateAsync(node, changes, isOrigin, scope, Open, waiting, cancellation);
+        }
         finally
         {
             if (opened is not null) await opened.DisposeAsync();
+            if (basis is not null) await basis.DisposeAsync();
         }
 
-        async ValueTask<IStore> Open(HeldCopy copy, CancellationToken token) => Interlocked.Exchange(ref opened, null) ?? await OpenTreeAsync(node, copy, token);
-    }
+        async ValueTask<IStore> Open(HeldCopy copy, CancellationToken token) => Interlocked.Exchange(ref opened, null) ?? await OpenTreeAsync(copy, token);
 
-    private async ValueTask<IStore> OpenTreeAsync(string node, HeldCopy? copy, CancellationToken cancellation)
-    {
-        var basis = copy is null ? null : await services.Runs.OpenAsync(copy, cancellation);
-        return await services.Network.OpenTreeAsync(node, _tree, basis, cancellation);
+        async ValueTask<IStore> OpenTreeAsync(HeldCopy? copy, CancellationToken token)
+        {
+            if (copy is not null) basis ??= await services.Runs.OpenAsync(copy, token);
+            return await services.Network.OpenTreeAsync(node, _tree, basis, token);
+        }
     }
 
     private async Task<string?> UpdateAsync(string node, TreeChanges changes, bool isOrigin, Scope scope, Func<HeldCopy, CancellationToken, ValueTask<IStore>> open, CancellationToken waiting, CancellationToken cancellation)

@@ -80,6 +80,8 @@ public sealed class TreeCopierTests : CopyFixture
         Assert.False(Directory.Exists(In("copies/n2")));
         await end.CancelAsync();
         await Task.WhenAll(complete, waiting);
+        // On a server, a copy that stayed open would keep its connection for ever.
+        await Assert.ThrowsAsync<ObjectDisposedException>(() => network.Basis!.StatAsync(TreePath.From("one"), Cancellation).AsTask());
     }
 
     private CopyServices Services(IPeerNetwork network, ILogSink sink) => new()
@@ -122,9 +124,15 @@ public sealed class TreeCopierTests : CopyFixture
 
         public Faults Faults { get; } = new();
 
-        public ValueTask<IStore> OpenTreeAsync(string node, TreeId tree, IStore? basis, CancellationToken cancellation) => IsThere
-            ? ValueTask.FromResult<IStore>(new FaultyStore(LocalStore.Open(tree.Share, directory, new LocalStoreOptions()), Faults))
-            : throw new StoreException(tree.Share, TreePath.Root, StoreFault.Unavailable, "the directory does not exist");
+        /// <summary>The earlier copy that the last reading had.</summary>
+        public IStore? Basis { get; private set; }
+
+        public ValueTask<IStore> OpenTreeAsync(string node, TreeId tree, IStore? basis, CancellationToken cancellation)
+        {
+            if (!IsThere) throw new StoreException(tree.Share, TreePath.Root, StoreFault.Unavailable, "the directory does not exist");
+            Basis = basis;
+            return ValueTask.FromResult<IStore>(new FaultyStore(LocalStore.Open(tree.Share, directory, new LocalStoreOptions()), Faults));
+        }
 
         public async ValueTask<TreeChanges> ChangesAsync(string node, TreeId tree, TreePosition? after, TimeSpan patience, CancellationToken cancellation)
         {
