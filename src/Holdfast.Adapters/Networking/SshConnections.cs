@@ -140,18 +140,21 @@ public sealed class SshConnections : IAsyncDisposable
                 Notify();
             }
         }
-        try
+        T connection;
+        try { connection = await login; }
+        // The server may allow only as many connections as are kept.
+        catch (IOException) when (HasIdle(account))
         {
-            var connection = await login;
-            connection.LoggedIn = _time.GetTimestamp();
-            return connection;
-        }
-        catch (IOException)
-        {
-            // The server may allow only as many connections as are kept.
             await CloseAsync(idle => idle.Account == account);
-            throw;
+            connection = await logIn(cancellation);
         }
+        connection.LoggedIn = _time.GetTimestamp();
+        return connection;
+    }
+
+    private bool HasIdle(string account)
+    {
+        lock (_gate) return _idle.Exists(idle => idle.Account == account);
     }
 
     private async Task<bool> AnswersAsync(string account, ReusableConnection kept, CancellationToken cancellation)

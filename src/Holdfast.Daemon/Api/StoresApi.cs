@@ -63,7 +63,7 @@ internal static class StoresApi
         var services = parts.Services;
         var began = services.Time.GetTimestamp();
         var checks = new List<CheckRow>();
-        await foreach (var check in new StoreTester(services.Config, services.State, services.OpenAsync).TestAsync(store.Name, cancellation)) checks.Add(check);
+        await foreach (var check in new StoreTester(services.Config, services.State, services.Stores.OpenAnewAsync).TestAsync(store.Name, cancellation)) checks.Add(check);
         return new StoreTest
         {
             Store = store.Name,

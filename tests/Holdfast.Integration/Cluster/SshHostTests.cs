@@ -21,18 +21,8 @@ public sealed class SshHostTests : IAsyncLifetime
     [Fact]
     public async Task Each_copy_of_a_database_in_use_is_consistent_and_newer_than_the_last()
     {
-        var hub = _scene.Make("hub", $$"""
-            cluster: { listen: "127.0.0.1:{{ClusterFixture.FreePort()}}" }
-            stores:
-              copies: { kind: local, path: "{data}/copies", max-full: 99%, target-full: 98%, min-free: 1% }
-              bare:   { kind: sftp, host: direct, path: "{{_ssh.Root}}", ssh-config: "{{_ssh.ConfigFile}}", share: games, ephemeral: true }
-            jobs:
-              keep: { kind: replicate, shares: games, to: copies, copies: 1 }
-            """);
-        Directory.CreateDirectory(hub.At("copies"));
         using var writer = new GameWriter(Path.Combine(_ssh.Root, "selfplay.db"));
-        Assert.Equal(0, (await hub.RunAsync("cluster", "init", "--name", "hub")).Code);
-        await hub.StartAsync();
+        var hub = await StartHubAsync();
 
         var last = DateTime.MinValue;
         for (var copy = 0; copy < 3; copy++)
@@ -43,5 +33,33 @@ public sealed class SshHostTests : IAsyncLifetime
             Assert.Equal("ok", GameWriter.Check(path));
             Assert.Equal(["selfplay.db"], Directory.GetFiles(Path.GetDirectoryName(path)!).Select(Path.GetFileName));
         }
+    }
+
+    [Fact]
+    public async Task A_test_of_a_store_logs_in_although_the_daemon_has_a_connection()
+    {
+        await File.WriteAllTextAsync(Path.Combine(_ssh.Root, "game"), "e4", TestContext.Current.CancellationToken);
+        var hub = await StartHubAsync();
+        await Eventually.PollAsync(() => Task.FromResult(hub.FindCopies("game")), found => found.Length == 1, _ => $"the copy\n{hub.Daemon?.Log}", ClusterFixture.Patience);
+
+        await _ssh.ForgeKnownHostsAsync();
+
+        Assert.Contains("Host key verification failed", (await hub.RunAsync("stores", "test", "bare")).Output, StringComparison.Ordinal);
+    }
+
+    private async Task<ClusterMachine> StartHubAsync()
+    {
+        var hub = _scene.Make("hub", $$"""
+            cluster: { listen: "127.0.0.1:{{ClusterFixture.FreePort()}}" }
+            stores:
+              copies: { kind: local, path: "{data}/copies", max-full: 99%, target-full: 98%, min-free: 1% }
+              bare:   { kind: sftp, host: direct, path: "{{_ssh.Root}}", ssh-config: "{{_ssh.ConfigFile}}", share: games, ephemeral: true }
+            jobs:
+              keep: { kind: replicate, shares: games, to: copies, copies: 1 }
+            """);
+        Directory.CreateDirectory(hub.At("copies"));
+        Assert.Equal(0, (await hub.RunAsync("cluster", "init", "--name", "hub")).Code);
+        await hub.StartAsync();
+        return hub;
     }
 }

@@ -53,7 +53,7 @@ internal static class StoresHandler
     private static async Task<ExitCode> TestAsync(CommandCall call, string name, CancellationToken cancellation)
     {
         var rows = new List<CheckRow>();
-        await foreach (var row in new StoreTester(call.Services.Config, call.Services.State, call.Services.OpenAsync).TestAsync(name, cancellation))
+        await foreach (var row in new StoreTester(call.Services.Config, call.Services.State, call.Services.Stores.OpenAnewAsync).TestAsync(name, cancellation))
         {
             rows.Add(row);
             await call.RowAsync(row, RowJson.Default.CheckRow, cancellation);

@@ -63,8 +63,10 @@ public sealed class StoreOpener(HoldfastConfig config, TimeProvider time, string
         new(other, time, holder, note, databases) { Releases = Releases, Temporary = Temporary, ExpectsMounts = ExpectsMounts, Adjust = Adjust, Others = Others, TriesOnce = true };
 
     /// <summary>Opens the stores of another configuration in the same way.</summary>
-    internal StoreOpener For(HoldfastConfig other, IReadOnlyDictionary<string, Func<CancellationToken, ValueTask<IStore>>>? others = null) =>
-        new(other, time, holder, note, databases) { Releases = Releases, Temporary = Temporary, Lists = Lists, BlockLists = BlockLists, SshConnections = SshConnections, ExpectsMounts = ExpectsMounts, Adjust = Adjust, Others = others ?? Others };
+    internal StoreOpener For(HoldfastConfig other, IReadOnlyDictionary<string, Func<CancellationToken, ValueTask<IStore>>>? others = null) => For(other, others ?? Others, SshConnections);
+
+    private StoreOpener For(HoldfastConfig other, IReadOnlyDictionary<string, Func<CancellationToken, ValueTask<IStore>>> others, SshConnections? connections) =>
+        new(other, time, holder, note, databases) { Releases = Releases, Temporary = Temporary, Lists = Lists, BlockLists = BlockLists, SshConnections = connections, ExpectsMounts = ExpectsMounts, Adjust = Adjust, Others = others };
 
     /// <summary>Opens the stores in the same way, but one of them to change only a part of it.</summary>
     /// <param name="part">Name of the part.</param>
@@ -84,6 +86,10 @@ public sealed class StoreOpener(HoldfastConfig config, TimeProvider time, string
     /// <summary>Opens a store by its name; the caller disposes it.</summary>
     /// <exception cref="StoreException">It is not there or cannot be opened.</exception>
     public ValueTask<IStore> OpenAsync(string name, JobConfig? job, bool writable, CancellationToken cancellation) => OpenAsync(name, job, writable, null, cancellation);
+
+    /// <summary>Opens a store with a new login, which shows whether its keys are still accepted; the caller disposes it.</summary>
+    /// <exception cref="StoreException">It is not there or cannot be opened.</exception>
+    public ValueTask<IStore> OpenAnewAsync(string name, bool writable, CancellationToken cancellation) => For(config, Others, connections: null).OpenAsync(name, null, writable, cancellation);
 
     /// <summary>Opens the store a job reads what it carries from; the caller disposes it.</summary>
     /// <exception cref="StoreException">It is not there or cannot be opened.</exception>

@@ -106,11 +106,16 @@ public sealed class SshConnectionsTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_refused_login_frees_the_places_that_kept_connections_take()
+    public async Task Kept_connections_make_way_on_a_server_that_allows_no_more()
     {
         var lines = await KeepAsync(2);
-        await Assert.ThrowsAsync<SftpConnectionException>(() => _kept.TakeAsync<SftpConnection>("a", _ => Task.FromException<SftpConnection>(new SftpConnectionException("too many logins")), Cancellation));
-        Assert.All(lines, line => Assert.True(line.IsClosed));
+        Task<SftpConnection> LogInAsync(CancellationToken cancellation) => lines.TrueForAll(line => line.IsClosed)
+            ? SftpConnection.OpenAsync(_sftp.Server.Connect(), _sftp.Time, cancellation)
+            : Task.FromException<SftpConnection>(new SftpConnectionException("too many logins"));
+
+        await using var connection = await _kept.TakeAsync("a", LogInAsync, Cancellation);
+
+        Assert.True(connection.IsAlive);
     }
 
     [Fact]
