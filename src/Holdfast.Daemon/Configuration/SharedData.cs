@@ -16,7 +16,8 @@ internal static class SharedData
     {
         var isMerging = job.KindInfo.Effect == JobEffect.MergesDatabases;
         if ((!isMerging && !job.KindInfo.RemovesSource) || job.From is not { } name || config.FindStore(name) is not null) return job;
-        if (config.Stores.FirstOrDefault(store => store.Share == name) is { } own) return job with { From = own.Name };
+        // Of a share on another host, the jobs use the copies.
+        if (config.Stores.FirstOrDefault(store => store.Share == name && !store.IsRemote) is { } own) return job with { From = own.Name };
         if (!isMerging || job.To.Count > 0) return job;
         var keeping = config.Jobs.Where(other => other.Kind == JobKind.Replicate && other.OptionsOf<ReplicateOptions>().Shares.Contains(name)).SelectMany(other => other.To);
         return keeping.Select(config.FindStore).FirstOrDefault(store => store is { IsLocal: true, Encrypt: null }) is { } copies ? job with { To = [copies.Name] } : job;

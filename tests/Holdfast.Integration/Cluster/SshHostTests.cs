@@ -1,3 +1,4 @@
+using Holdfast.Integration.Hostile;
 using Holdfast.Integration.Sftp;
 using Holdfast.TestKit;
 
@@ -47,7 +48,19 @@ public sealed class SshHostTests : IAsyncLifetime
         Assert.Contains("Host key verification failed", (await hub.RunAsync("stores", "test", "bare")).Output, StringComparison.Ordinal);
     }
 
-    private async Task<ClusterMachine> StartHubAsync()
+    [Fact]
+    public async Task The_databases_of_a_shared_host_are_merged_from_their_copies()
+    {
+        Shell.Run("sqlite3 \"$1/games.db\" \"CREATE TABLE games (id TEXT PRIMARY KEY); INSERT INTO games VALUES ('first')\"", _ssh.Root);
+        var hub = await StartHubAsync("merge: { kind: consolidate, from: games, key: games.id, into: all.db }");
+        await Eventually.PollAsync(() => Task.FromResult(hub.FindCopies("games.db")), found => found.Length == 1, _ => $"the copy\n{hub.Daemon?.Log}", ClusterFixture.Patience);
+
+        Assert.Equal(0, (await hub.RunAsync("run", "merge")).Code);
+
+        Assert.Equal("first", Shell.Run("sqlite3 \"$1\" 'SELECT id FROM games'", hub.At("copies", "all.db")).Trim());
+    }
+
+    private async Task<ClusterMachine> StartHubAsync(string job = "")
     {
         var hub = _scene.Make("hub", $$"""
             cluster: { listen: "127.0.0.1:{{ClusterFixture.FreePort()}}" }
@@ -56,6 +69,7 @@ public sealed class SshHostTests : IAsyncLifetime
               bare:   { kind: sftp, host: direct, path: "{{_ssh.Root}}", ssh-config: "{{_ssh.ConfigFile}}", share: games, ephemeral: true }
             jobs:
               keep: { kind: replicate, shares: games, to: copies, copies: 1 }
+              {{job}}
             """);
         Directory.CreateDirectory(hub.At("copies"));
         Assert.Equal(0, (await hub.RunAsync("cluster", "init", "--name", "hub")).Code);
