@@ -205,8 +205,8 @@ internal sealed class LimitShape : ScalarShape<MassLimit>
     /// <inheritdoc/>
     public override object? Parse(string text, ParseContext context)
     {
-        if (text == "none") return new MassLimit(null, null);
-        var limit = new MassLimit(null, null);
+        if (text == "none") return MassLimit.None;
+        var limit = MassLimit.None;
         foreach (var part in text.Split(',', StringSplitOptions.TrimEntries))
         {
             if (part.EndsWith('%') && limit.Percent is null && Percent.Parse(part, context) is double percent) limit = limit with { Percent = percent };

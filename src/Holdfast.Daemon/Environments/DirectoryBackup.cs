@@ -79,7 +79,7 @@ internal sealed class DirectoryBackup(HoldfastConfig config, IStateDb state, Sto
             new MirrorRules { IsCopy = true, Conflict = ConflictRule.Overwrite, Check = CheckRule.Strict, Verify = VerifyRule.Readback, Acl = AclRule.Overwrite },
             Fidelity.Common(source.Facts.Fidelity, destination.Facts.Fidelity)),
         Scope = Scope.Of([new ScopeItem(removed.Copy, true)]).WithParents(),
-        Guards = new GuardRules { MaxDelete = new MassLimit(null, null), MaxOverwrite = new MassLimit(null, null) },
+        Guards = new GuardRules { MaxDelete = MassLimit.None, MaxOverwrite = MassLimit.None },
         Verify = VerifyRule.Readback,
         Acl = AclRule.Overwrite,
         Pairs = true,

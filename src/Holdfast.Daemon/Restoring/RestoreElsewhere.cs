@@ -133,7 +133,7 @@ internal sealed class RestoreElsewhere(IStateDb state, IStateDb record, Func<str
             Planner = new CopyBackPlanner(new MirrorPlanner(
                 new MirrorRules { IsCopy = true, Conflict = request.Force ? ConflictRule.Overwrite : ConflictRule.Keep, Check = check }, common), await RefusedAsync(past, to, scope, cancellation), request, takesTop, await UnfinishedAsync(to, cancellation), common, to.Facts, planned),
             // Whoever brings something back over what stands there has said so.
-            Guards = new GuardRules { MaxOverwrite = new MassLimit(null, null), MaxDelete = new MassLimit(null, null) },
+            Guards = new GuardRules { MaxOverwrite = MassLimit.None, MaxDelete = MassLimit.None },
             Scope = scope,
             // Of the past it is not known which names were one file.
             Pairs = past is not PointInTimeStore,

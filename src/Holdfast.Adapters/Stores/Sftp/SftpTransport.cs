@@ -93,7 +93,7 @@ internal sealed class ProcessTransport : SftpTransport
         }
         catch (Exception e) when (e is IOException or InvalidOperationException) { /* it has ended already */ }
         await _process.WaitForExitAsync();
-        // Its children may be blocked by output that nobody reads.
+        // Child processes that are blocked on the full output pipe would keep the error pipe open.
         await FromServer.DisposeAsync();
         await _listening;
         _process.StandardError.Dispose();

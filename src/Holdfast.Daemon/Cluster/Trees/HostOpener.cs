@@ -52,7 +52,7 @@ internal sealed class HostOpener(string store, Func<CancellationToken, ValueTask
         }
     }
 
-    /// <summary>Opens the store if the host answers soon. Otherwise the attempt goes on, and a later call profits from its connection.</summary>
+    /// <summary>Opens the store if the host answers soon. Otherwise the attempt continues in the background, and a later call reuses its connection.</summary>
     /// <exception cref="StoreException">It is not there, cannot be opened, or its host does not answer.</exception>
     public async ValueTask<IStore> OpenSoonAsync(CancellationToken cancellation)
     {

@@ -90,7 +90,7 @@ internal sealed class SectionReader(string file, ParseContext context, SettingsM
     private void ReadLimit(Field field, LimitShape shape, string path, YamlPiece piece)
     {
         if (Pairs(path + ".", piece, shape.Expected) is not { } pairs) return;
-        var limit = new MassLimit(null, null);
+        var limit = MassLimit.None;
         foreach (var (key, place, value) in pairs)
         {
             var text = (value as YamlScalar)?.Text ?? "";

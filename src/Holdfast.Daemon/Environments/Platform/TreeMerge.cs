@@ -50,7 +50,7 @@ internal sealed class TreeMerge(IStateDb record, Func<string> nextId, TimeProvid
             Before = before,
             Planner = new MergePlanner(Fidelity.Common(from.Facts.Fidelity, to.Facts.Fidelity), met),
             Filters = new FilterSet([FilterRule.Parse("- .holdfast/", "")]),
-            Guards = new GuardRules { MaxOverwrite = new MassLimit(null, null), MaxDelete = new MassLimit(null, null) },
+            Guards = new GuardRules { MaxOverwrite = MassLimit.None, MaxDelete = MassLimit.None },
             Verify = VerifyRule.Readback,
             MayBeEmpty = true,
             PlanOnly = planOnly,

@@ -31,7 +31,7 @@ internal sealed class ArchiveRules(HoldfastConfig config, FindMerged? findMerged
         if (!job.MovesFiles) return null;
         MergedName[] merged = [.. config.Jobs.Where(other => MergesInto(other, job.From!)).Select(other => MergedName.Parse(other.OptionsOf<ConsolidateOptions>().Into))];
         if (job.OptionsOf<ArchiveOptions>().OnlyIf is not { } name) return merged.Length == 0 ? null : path => !IsMerged(merged, path);
-        if (config.FindJob(name) is not { } consolidation || findMerged is null) throw new JobException($"job '{job.Name}': cannot find out which databases job '{name}' has merged");
+        if (config.FindJob(name) is not { } consolidation || findMerged is null) throw new JobException($"job '{job.Name}': cannot determine which databases job '{name}' has merged");
         var before = (time.GetUtcNow() - job.MinAge!.Value - DateTimeOffset.UnixEpoch).Ticks * TimeSpan.NanosecondsPerTick;
         var complete = await findMerged(consolidation, entry => entry.Mtime < before && !IsMerged(merged, entry.Path) && job.Filters.DecideFromRoot(entry.Path, false).Included, cancellation);
         return complete.Contains;
