@@ -85,7 +85,7 @@ internal sealed class ClusterService
         var trees = new NodeTrees(identity.Id, shares, copies, runs, Time, hosts);
         PeerNetwork? network = null;
         IReadOnlyList<SetDelivery> Deliveries() => agent?.View?.Deliveries ?? identity.View?.Deliveries ?? [];
-        var slots = new CopySlots(ParallelCopies);
+        var slots = new CopySlots(ParallelCopies, Time);
         var receiving = new SetServices
         {
             Role = identity.Role,

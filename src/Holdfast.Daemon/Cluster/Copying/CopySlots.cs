@@ -5,18 +5,25 @@ namespace Holdfast.Daemon.Cluster.Copying;
 /// machines would otherwise keep all others waiting for ever. Only a machine that is about to end goes before that.
 /// </summary>
 /// <param name="count">How many run at once.</param>
-internal sealed class CopySlots(int count)
+/// <param name="time">With a clock, as many again may run while they take long: large files, and machines that vanish during a copy, then do not hold up the others.</param>
+internal sealed class CopySlots(int count, TimeProvider? time = null)
 {
     /// <summary>The urgency of copies that nothing else goes before.</summary>
     public const int Leaving = 0;
+
+    /// <summary>After how much time a copy takes long.</summary>
+    internal static readonly TimeSpan Long = TimeSpan.FromSeconds(10);
 
     private const int MaxOvertaking = 2;
     private readonly Lock _gate = new();
 
     // In the order of their arrival.
     private readonly List<(TaskCompletionSource Turn, int Urgency)> _waiting = [];
-    private int _free = count;
+    private int _running;
+    private int _long;
     private int _overtaking;
+
+    private bool HasRoom => _running < count + Math.Min(_long, count);
 
     /// <summary>Waits for a slot.</summary>
     /// <param name="urgency">The lower, the more urgent.</param>
@@ -27,40 +34,64 @@ internal sealed class CopySlots(int count)
         TaskCompletionSource? turn = null;
         lock (_gate)
         {
-            if (_free > 0) _free--;
+            if (HasRoom) _running++;
             else _waiting.Add((turn = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously), urgency));
         }
-        if (turn is null) return new Slot(this);
+        if (turn is null) return new Slot(this, time);
         await using var given = cancellation.Register(() => turn.TrySetCanceled(cancellation));
         await turn.Task;
-        return new Slot(this);
+        return new Slot(this, time);
     }
 
-    private void Leave()
+    private void Admit()
     {
-        lock (_gate)
+        while (_waiting.Count > 0 && HasRoom)
         {
-            while (_waiting.Count > 0)
-            {
-                var urgency = _waiting.Min(one => one.Urgency);
-                var next = urgency != Leaving && _overtaking >= MaxOvertaking ? 0 : _waiting.FindIndex(one => one.Urgency == urgency);
-                var turn = _waiting[next].Turn;
-                _waiting.RemoveAt(next);
-                if (!turn.TrySetResult()) continue;
-                _overtaking = next == 0 ? 0 : _overtaking + 1;
-                return;
-            }
-            _free++;
+            var urgency = _waiting.Min(one => one.Urgency);
+            var next = urgency != Leaving && _overtaking >= MaxOvertaking ? 0 : _waiting.FindIndex(one => one.Urgency == urgency);
+            var turn = _waiting[next].Turn;
+            _waiting.RemoveAt(next);
+            if (!turn.TrySetResult()) continue;
+            _overtaking = next == 0 ? 0 : _overtaking + 1;
+            _running++;
         }
     }
 
-    private sealed class Slot(CopySlots slots) : IDisposable
+    private sealed class Slot : IDisposable
     {
-        private int _isGiven;
+        private readonly CopySlots _slots;
+        private readonly ITimer? _timer;
+        private bool _isLong;
+        private bool _isGiven;
+
+        public Slot(CopySlots slots, TimeProvider? time)
+        {
+            _slots = slots;
+            _timer = time?.CreateTimer(_ => CountAsLong(), null, Long, Timeout.InfiniteTimeSpan);
+        }
 
         public void Dispose()
         {
-            if (Interlocked.Exchange(ref _isGiven, 1) == 0) slots.Leave();
+            _timer?.Dispose();
+            lock (_slots._gate)
+            {
+                if (_isGiven) return;
+                _isGiven = true;
+                _slots._running--;
+                if (_isLong) _slots._long--;
+                _slots.Admit();
+            }
+        }
+
+        private void CountAsLong()
+        {
+            lock (_slots._gate)
+            {
+                if (_isGiven) return;
+                _isLong = true;
+                _slots._long++;
+                _slots.Admit();
+            }
         }
     }
 }

@@ -1,4 +1,5 @@
 using Holdfast.Daemon.Cluster.Copying;
+using Holdfast.TestKit;
 
 namespace Holdfast.Tests.Daemon.Cluster.Copying;
 
@@ -39,6 +40,30 @@ public sealed class CopySlotsTests
             slot = await order[^1];
         }
         Assert.Equal(overtaking, order.IndexOf(ordinary));
+    }
+
+    [Fact]
+    public async Task Copies_that_take_long_let_as_many_others_run_and_no_more()
+    {
+        var (time, cancellation) = (new TestTime(), TestContext.Current.CancellationToken);
+        var slots = new CopySlots(1, time);
+        var stalled = await slots.EnterAsync(1, cancellation);
+        var (second, third, fourth) = (Enter(), Enter(), Enter());
+        time.Advance(CopySlots.Long - TimeSpan.FromSeconds(1));
+        Assert.False(second.IsCompleted);
+        time.Advance(TimeSpan.FromSeconds(1));
+        var large = await second;
+        time.Advance(CopySlots.Long);
+        Assert.False(third.IsCompleted);
+
+        stalled.Dispose();
+        var small = await third;
+        large.Dispose();
+        Assert.False(fourth.IsCompleted);
+        small.Dispose();
+        (await fourth).Dispose();
+
+        Task<IDisposable> Enter() => slots.EnterAsync(1, cancellation).AsTask();
     }
 
     [Fact]
