@@ -43,6 +43,19 @@ public static class SetRules
         return delivery.From.Count == 0 && (origin is null || origin.Silence > Patience.Lost) ? newest : null;
     }
 
+    /// <summary>The age of the set that is distributed, or of the newest files while none is, if that is above a limit.</summary>
+    /// <param name="sets">What nodes have.</param>
+    /// <param name="delivery">What is distributed now.</param>
+    /// <param name="limit">How old a set may get; null for any age.</param>
+    /// <returns>The age; null when it is within the limit, or there are no files.</returns>
+    public static TimeSpan? FindStaleAge(IReadOnlyList<KnownSet> sets, SetDelivery delivery, TimeSpan? limit)
+    {
+        ArgumentNullException.ThrowIfNull(sets);
+        ArgumentNullException.ThrowIfNull(delivery);
+        var age = delivery.Set is not null ? delivery.Age : sets.Where(set => set.Report.Share == delivery.Share && set.Report.Set is { Files: > 0 }).Min(set => (TimeSpan?)set.Report.Age);
+        return age > limit ? age : null;
+    }
+
     /// <summary>Why a share has no complete set; null when it has one.</summary>
     public static string? Explain(SetReport report, TimeSpan quiet, string? marker)
     {

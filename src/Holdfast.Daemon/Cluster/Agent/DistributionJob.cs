@@ -121,8 +121,9 @@ internal sealed class DistributionJob(string stateDirectory, IStateDb state, Fun
         var options = job.OptionsOf<DistributeOptions>();
         var findings = lacking.Where(one => !one.IsExpected)
             .Select(one => new Finding(Missing, Severity.Warning, TreePath.From($"{one.Receiver.Node.Name}/{one.Receiver.Report.Store}"), $"{one.Name} lacks the newest set of {delivery.Share}: {one.Reason}", "see: holdfast cluster nodes") { Store = run.Destination }).ToList();
-        var isStale = options.FreshWithin is { } limit && delivery.Set is not null && delivery.Age > limit;
-        if (isStale) findings.Add(new Finding(Stale, Severity.Warning, TreePath.From(delivery.Share), $"the newest set of {delivery.Share} is {HumanFormat.Time(delivery.Age)} old{SetExports.Explain(delivery, known)}", null) { Store = run.Destination });
+        var staleAge = SetRules.FindStaleAge(known.Sets, delivery, options.FreshWithin);
+        var isStale = staleAge is not null;
+        if (staleAge is { } age) findings.Add(new Finding(Stale, Severity.Warning, TreePath.From(delivery.Share), $"the newest set of {delivery.Share} is {HumanFormat.Time(age)} old{SetExports.Explain(delivery, known)}", null) { Store = run.Destination });
         await state.Findings.ReplaceAsync(job.Name, run.Destination, Scope.All, findings, time.GetUtcNow(), cancellation);
         var receivers = known.Receivers.Count(receiver => delivery.IsFor(receiver.Report, receiver.Node.Role));
         var missing = lacking.Count(one => !one.IsExpected);

@@ -3,7 +3,7 @@ using Holdfast.Engine.Cluster;
 
 namespace Holdfast.Daemon.Cluster.Agent;
 
-/// <summary>Starts jobs that distribute sets as soon as a new set is complete. Their own turns come once a minute.</summary>
+/// <summary>Starts jobs that distribute sets as soon as a new set is complete, or the newest one is too old. Their own turns come once a minute.</summary>
 /// <param name="config">The configuration.</param>
 /// <param name="open">Opens the registry.</param>
 /// <param name="start">Starts a job soon.</param>
@@ -11,6 +11,7 @@ namespace Holdfast.Daemon.Cluster.Agent;
 internal sealed class SetMonitor(HoldfastConfig config, Func<CancellationToken, ValueTask<IRegistry>> open, Action<JobConfig> start, TimeProvider time)
 {
     private const string NotTold = "";
+    private const string TooOld = "too old: ";
     private static readonly TimeSpan LookEvery = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(30);
     private readonly Dictionary<string, string> _started = new(StringComparer.Ordinal);
@@ -39,6 +40,7 @@ internal sealed class SetMonitor(HoldfastConfig config, Func<CancellationToken, 
         // Nodes look for sets only after a run has told them what is distributed.
         var isTold = delivery.To.SequenceEqual(job.To, StringComparer.Ordinal);
         var reason = isTold ? SetRules.FindNewer(known.Sets, delivery, options.Quiet, options.Marker)?.Report.Set?.Id : NotTold;
+        if (reason is null && SetRules.FindStaleAge(known.Sets, delivery, options.FreshWithin) is not null) reason = TooOld + delivery.Set?.Id;
         // A set that waits for approval stays the newest one. It is no reason to start again.
         if (reason is null || _started.GetValueOrDefault(job.Name) == reason) return;
         _started[job.Name] = reason;

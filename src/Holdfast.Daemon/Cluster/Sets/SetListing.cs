@@ -10,8 +10,8 @@ namespace Holdfast.Daemon.Cluster.Sets;
 /// <summary>The files of a set, as they were listed once.</summary>
 /// <param name="Set">The set.</param>
 /// <param name="Mtime">The latest time of a file, in nanoseconds since 1970; 0 without files.</param>
-/// <param name="Ctime">When the metadata of that file last changed.</param>
-internal sealed record SetListing(FileSet Set, long Mtime, long Ctime)
+/// <param name="Written">The latest time of a file that is not after the last change of its metadata.</param>
+internal sealed record SetListing(FileSet Set, long Mtime, long Written)
 {
     private const long NanosecondsPerSecond = 1_000_000_000;
 
@@ -22,7 +22,7 @@ internal sealed record SetListing(FileSet Set, long Mtime, long Ctime)
     public TimeSpan AgeAt(DateTimeOffset now)
     {
         var limit = (now - DateTimeOffset.UnixEpoch).Ticks * TimeSpan.NanosecondsPerTick;
-        var written = Mtime <= limit ? Mtime : Math.Min(Ctime, limit);
+        var written = Mtime <= limit ? Mtime : Math.Min(Written, limit);
         return Set.Files == 0 ? TimeSpan.Zero : TimeSpan.FromTicks((limit - written) / TimeSpan.NanosecondsPerTick);
     }
 
@@ -33,7 +33,7 @@ internal sealed record SetListing(FileSet Set, long Mtime, long Ctime)
     public static async Task<SetListing> ReadAsync(IStore store, CancellationToken cancellation)
     {
         using var digest = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
-        var (files, bytes, names, newest) = (0L, 0L, new List<SetFile>(), (Entry?)null);
+        var (files, bytes, written, names, newest) = (0L, 0L, 0L, new List<SetFile>(), (Entry?)null);
         await foreach (var entry in store.ListAsync(ListRequest.Everything, cancellation))
         {
             // What is not listed would be missing everywhere, and nobody would know.
@@ -45,11 +45,12 @@ internal sealed record SetListing(FileSet Set, long Mtime, long Ctime)
             files++;
             bytes += entry.IsFile ? entry.Size : 0;
             if (names.Count <= FileSet.MaxNames) names.Add(new SetFile(entry.Path.ToString(), entry.Size));
+            written = Math.Max(written, Math.Min(entry.Mtime, entry.Ctime));
             if (newest is null || entry.Mtime >= newest.Mtime) newest = entry;
         }
         var second = Math.Clamp((newest?.Mtime ?? 0) / NanosecondsPerSecond, 0, LastSecond);
         var id = string.Create(CultureInfo.InvariantCulture, $"{DateTimeOffset.FromUnixTimeSeconds(second):yyyyMMdd-HHmmss}-{Convert.ToHexStringLower(digest.GetHashAndReset().AsSpan(0, 8))}");
-        return new SetListing(new FileSet { Id = id, Files = files, Bytes = bytes, Newest = newest?.Path.ToString(), Names = names.Count > FileSet.MaxNames ? [] : names }, newest?.Mtime ?? 0, newest?.Ctime ?? 0);
+        return new SetListing(new FileSet { Id = id, Files = files, Bytes = bytes, Newest = newest?.Path.ToString(), Names = names.Count > FileSet.MaxNames ? [] : names }, newest?.Mtime ?? 0, written);
     }
 
     private static void Append(IncrementalHash digest, Entry entry)

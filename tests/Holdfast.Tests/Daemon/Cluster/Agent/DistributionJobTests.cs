@@ -138,16 +138,38 @@ public sealed class DistributionJobTests : IAsyncDisposable
         Assert.Equal(2, started.Count);
         await end.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => running);
+    }
 
-        async Task LookAsync(int times)
-        {
-            for (var i = 0; i < times; i++)
-            {
-                await Eventually.PollAsync(() => Task.FromResult(_time.NextDue), due => due is not null, _ => "it does not wait for its next look");
-                _time.Advance(TimeSpan.FromSeconds(1));
-            }
-            await Eventually.PollAsync(() => Task.FromResult(_time.NextDue), due => due is not null, _ => "it does not wait for its next look");
-        }
+    [Fact]
+    public async Task A_set_that_gets_too_old_starts_the_job_once()
+    {
+        await JoinAsync();
+        await ReportAsync(_first, Set("one"), hours: 6);
+        await RunAsync();
+        var started = new List<string>();
+        var config = new HoldfastConfig { File = "holdfast.yaml", StateDirectory = _directory.Path, Stores = [], Jobs = [_job with { Options = new DistributeOptions { FreshWithin = TimeSpan.FromHours(6) + TimeSpan.FromSeconds(3) } }] };
+        using var end = new CancellationTokenSource();
+        var running = new SetMonitor(config, _ => ValueTask.FromResult<IRegistry>(_registry), job => started.Add(job.Name), _time).RunAsync(end.Token);
+        await LookAsync(2);
+        Assert.Empty(started);
+        await LookAsync(5);
+        Assert.Equal(["sets"], started);
+        await end.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => running);
+    }
+
+    [Fact]
+    public async Task Old_files_are_reported_before_they_count_as_a_set()
+    {
+        await JoinAsync();
+        await ReportAsync(_first, Set("old"), hours: 7 * 24, quiet: 2);
+        await RunAsync();
+        Assert.Null(await DeliveredAsync());
+        Assert.Equal("the newest set of training is 7 d old", Assert.Single(await _state.Findings.OpenAsync("sets", 10, Cancellation)).Finding.Message);
+
+        await ReportAsync(_second, Set("new"), hours: 0, quiet: 2);
+        await RunAsync();
+        Assert.Empty(await _state.Findings.OpenAsync("sets", 10, Cancellation));
     }
 
     [Fact]
@@ -176,6 +198,16 @@ public sealed class DistributionJobTests : IAsyncDisposable
         await ReportAsync(other, Set("older"), hours: 8);
         await RunAsync();
         Assert.Equal((other.Id, asked.Number + 1), ((await ExportAsync())!.Node, (await ExportAsync())!.Number));
+    }
+
+    private async Task LookAsync(int times)
+    {
+        for (var i = 0; i < times; i++)
+        {
+            await Eventually.PollAsync(() => Task.FromResult(_time.NextDue), due => due is not null, _ => "it does not wait for its next look");
+            _time.Advance(TimeSpan.FromSeconds(1));
+        }
+        await Eventually.PollAsync(() => Task.FromResult(_time.NextDue), due => due is not null, _ => "it does not wait for its next look");
     }
 
     private async Task JoinAsync()
