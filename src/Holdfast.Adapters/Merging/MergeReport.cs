@@ -26,6 +26,15 @@ public sealed record MergeReport
     /// <summary>Number of rows in the merged database; null for a report of something else.</summary>
     public long? Rows { get; init; }
 
+    /// <summary>The table in which some merged rows have nothing that refers to them; null when all have something, or none were checked.</summary>
+    public string? Table { get; init; }
+
+    /// <summary>Number of those rows.</summary>
+    public long Empty { get; init; }
+
+    /// <summary>Number of merged rows that were checked for that.</summary>
+    public long Checked { get; init; }
+
     /// <summary>Rows that were added.</summary>
     public long Added { get; init; }
 
@@ -56,6 +65,9 @@ public sealed record MergeReport
             if (Temporary is not null) json.WriteString("temporary", Temporary);
             if (Key is not null) json.WriteString("key", Key);
             if (Rows is { } rows) json.WriteNumber("rows", rows);
+            if (Table is not null) json.WriteString("table", Table);
+            json.WriteNumber("empty", Empty);
+            json.WriteNumber("checked", Checked);
             json.WriteNumber("added", Added);
             json.WriteNumber("replaced", Replaced);
             json.WriteNumber("rejected", Rejected);
@@ -83,6 +95,9 @@ public sealed record MergeReport
                 Temporary = Text("temporary"),
                 Key = Text("key"),
                 Rows = root.TryGetProperty("rows", out var rows) ? rows.GetInt64() : null,
+                Table = Text("table"),
+                Empty = root.GetProperty("empty").GetInt64(),
+                Checked = root.GetProperty("checked").GetInt64(),
                 Added = root.GetProperty("added").GetInt64(),
                 Replaced = root.GetProperty("replaced").GetInt64(),
                 Rejected = root.GetProperty("rejected").GetInt64(),

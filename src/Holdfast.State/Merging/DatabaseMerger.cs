@@ -12,6 +12,7 @@ public sealed class DatabaseMerger : IDisposable
 {
     private const int ChunkRows = 20_000;
     private const int RecentRows = 5_000;
+    private const int MinChecked = 1_000;
     private static readonly TimeSpan BetweenChecks = TimeSpan.FromDays(1);
     private readonly MergeRule _rule;
     private readonly MergePlaces _places;
@@ -24,6 +25,7 @@ public sealed class DatabaseMerger : IDisposable
     private readonly Dictionary<string, string> _located = new(StringComparer.Ordinal);
     private readonly Dictionary<string, string> _failedTargets = new(StringComparer.Ordinal);
     private readonly List<RejectedKey> _planned = [];
+    private long _added;
 
     /// <summary>Prepares to merge.</summary>
     /// <param name="rule">What is merged.</param>
@@ -92,6 +94,7 @@ public sealed class DatabaseMerger : IDisposable
                 problem = found.Message;
             }
         }
+        _added += counts.Added;
         return new MergeResult { Added = counts.Added, Replaced = counts.Replaced, Rejected = _isPlan ? Rejected(source.Path).LongCount() : _notes.CountRejected(source.Path), IsOther = isOther, Problem = problem };
     }
 
@@ -126,20 +129,25 @@ public sealed class DatabaseMerger : IDisposable
         return built;
     }
 
-    /// <summary>Number of rows in each merged database to which this job has added some, as far as it can be read now.</summary>
-    public IEnumerable<(string Name, long Rows)> CountRows()
+    /// <summary>
+    /// Number of rows in each merged database to which this job has added some, as far as it can be read now. Unless a condition says which rows are
+    /// complete, the latest ones are checked.
+    /// </summary>
+    public IEnumerable<(string Name, long Rows, EmptyRows? Empty)> CountRows()
     {
         foreach (var name in _notes.Targets.Keys.Where(name => !_failedTargets.ContainsKey(name)))
         {
             long? rows;
+            EmptyRows? empty;
             try
             {
                 using var merged = OpenExisting(_built.GetValueOrDefault(name) ?? name);
                 rows = MergeMarker.ReadRows(merged, "main");
+                empty = _rule.Where is null && !_isPlan ? EmptyRows.Find(merged, _rule, Math.Max(_added, MinChecked)) : null;
             }
             // Another program may use it just now. What is wrong with it is reported when it is written.
             catch (Exception failure) when (failure is StateException or MergeException) { continue; }
-            if (rows is { } count) yield return (name, count);
+            if (rows is { } count) yield return (name, count, empty);
         }
     }
 

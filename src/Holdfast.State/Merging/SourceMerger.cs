@@ -62,7 +62,14 @@ internal sealed class SourceMerger : IDisposable
     {
         var bytes = _connection.Scalar("PRAGMA main.page_count") * _connection.Scalar("PRAGMA main.page_size");
         if (bytes > MaxLockedBytes && _source.IsUnused is null && _connection.Column("PRAGMA main.journal_mode") is not ["wal"]) return;
-        if (_connection.Column("PRAGMA main.quick_check(1)") is not ["ok"] and [var problem, ..]) throw new MergeException($"is damaged: {problem}");
+        try
+        {
+            if (_connection.Column("PRAGMA main.quick_check(1)") is not ["ok"] and [var problem, ..]) throw new MergeException($"is damaged: {problem}");
+        }
+        catch (StateException failure) when ((failure.Code & 0xff) == SQLitePCL.raw.SQLITE_ERROR)
+        {
+            // The check needs a collation or function that only the application has. Reading the rows does not, and notices damaged pages too.
+        }
     }
 
     /// <summary>The foreign keys that a database declares for what is merged.</summary>

@@ -77,10 +77,20 @@ internal sealed class StagedRows(Connection connection, TableTree tree, string s
         var (shape, parent, link) = (tree.Members[member].Shape, tree.Members[member].Parent, tree.Members[member].Link!);
         var other = tree.Members[parent].Shape;
         var isIndexed = shape.IsIndexed(link.Columns);
-        var on = string.Join(" AND ", link.Columns.Select((column, i) => $"{(isIndexed ? "" : "+")}d.{TableShape.Quote(column)} = p.{Column(other.IndexOf(link.Referenced[i]))}"));
+        var on = string.Join(" AND ", link.Columns.Select((column, i) => Refers(shape.Columns[shape.IndexOf(column)], other, other.IndexOf(link.Referenced[i]), isIndexed)));
         var (outer, inner) = ($"temp.{Table(parent)} p", $"{schema}.{TableShape.Quote(shape.Name)} d");
         if (!isIndexed) (outer, inner) = (inner, outer);
         return $"INSERT INTO temp.{Table(member)} SELECT p.n, {Columns(member, "d")} FROM {outer} CROSS JOIN {inner} ON {on}";
+    }
+
+    // As in a foreign key, the number 7 and the text '7' are the same if the two columns have different types.
+    private static string Refers(ColumnShape column, TableShape parent, int referenced, bool isIndexed)
+    {
+        var (value, key, affinity) = ($"d.{TableShape.Quote(column.Name)}", $"p.{Column(referenced)}", parent.Columns[referenced].Affinity);
+        if (affinity is null || affinity == column.Affinity) return $"{(isIndexed ? "" : "+")}{value} = {key}";
+        var isConvertible = affinity == "TEXT" ? $"typeof({value}) IN ('integer', 'real')" : $"{value} = CAST({value} AS NUMERIC)";
+        var converted = $"CASE WHEN {isConvertible} THEN CAST({value} AS {affinity}) ELSE {value} END = {key}";
+        return isIndexed ? $"{value} IN (CAST({key} AS TEXT), CAST({key} AS NUMERIC), {key}) AND {converted}" : converted;
     }
 
     private string Columns(int member, string table) => string.Join(", ", tree.Members[member].Shape.Columns.Select(column => $"{table}.{TableShape.Quote(column.Name)}"));

@@ -6,7 +6,13 @@ namespace Holdfast.State.Merging;
 /// <param name="Name">Its name.</param>
 /// <param name="Type">The declared type, which may be empty.</param>
 /// <param name="KeyPart">Its place in the primary key, from 1; 0 when it is not part of it.</param>
-internal sealed record ColumnShape(string Name, string Type, int KeyPart);
+internal sealed record ColumnShape(string Name, string Type, int KeyPart)
+{
+    /// <summary>What SQLite converts its values to where it can: <c>TEXT</c>, <c>NUMERIC</c>, or null for nothing.</summary>
+    public string? Affinity => Has("INT") ? "NUMERIC" : Has("CHAR") || Has("CLOB") || Has("TEXT") ? "TEXT" : Type.Length == 0 || Has("BLOB") || Has("ANY") ? null : "NUMERIC";
+
+    private bool Has(string word) => Type.Contains(word, StringComparison.OrdinalIgnoreCase);
+}
 
 /// <summary>Columns that refer to another table.</summary>
 /// <param name="Table">The other table.</param>

@@ -139,6 +139,7 @@ internal sealed class ConsolidationJob(HoldfastConfig config, IStateDb state, St
         }
         var merged = new MergeSummary(reports);
         if (isPlan) return await PlanAsync(run, merged, cancellation);
+        findings.AddRange(merged.IncompleteFindings.Select(finding => finding with { Store = to.Facts.Name }));
         await state.Runs.AddOperationsAsync(run.Id, [.. outcomes.Select(outcome => outcome.Operation)], cancellation);
         await state.Runs.CommitAsync(run.Id, null, outcomes, [], cancellation);
         foreach (var store in read.Append(to.Facts.Name).Distinct(StringComparer.Ordinal))

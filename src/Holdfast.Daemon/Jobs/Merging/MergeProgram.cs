@@ -98,7 +98,8 @@ public static class MergeProgram
         }
         var known = files.Select(file => file.Path).ToHashSet();
         foreach (var built in merger.Finish(known.Contains)) Say(output, new MergeReport { Merged = built.Name, Temporary = built.Temporary }.Write());
-        foreach (var (name, rows) in merger.CountRows()) Say(output, new MergeReport { Merged = name, Rows = rows }.Write());
+        foreach (var (name, rows, empty) in merger.CountRows())
+            Say(output, new MergeReport { Merged = name, Rows = rows, Table = empty?.Table, Empty = empty?.Count ?? 0, Checked = empty?.Checked ?? 0 }.Write());
         foreach (var (name, problem) in merger.FailedTargets) Say(output, new MergeReport { Merged = name, Problem = problem }.Write());
     }
 

@@ -9,6 +9,9 @@ internal sealed class MergeSummary(IReadOnlyList<MergeReport> reports)
 {
     private const int MaxReasons = 2;
 
+    // Applications may insert a row before those that refer to it, so a few are always on their way.
+    private const int UsualEmptyPercent = 1;
+
     /// <summary>Reports of whole databases that were merged.</summary>
     private IReadOnlyList<MergeReport> Databases { get; } = [.. reports.Where(report => report is { Database: not null, Key: null })];
 
@@ -20,6 +23,10 @@ internal sealed class MergeSummary(IReadOnlyList<MergeReport> reports)
 
     /// <summary>Number of rows in all merged databases; 0 when it is not known. The databases of several stores are merged into the same ones.</summary>
     private long Rows => reports.Where(report => report is { Merged: not null, Rows: not null }).GroupBy(report => report.Merged, StringComparer.Ordinal).Sum(same => same.Last().Rows!.Value);
+
+    /// <summary>Merged databases with rows to which nothing in their largest table refers.</summary>
+    private IReadOnlyList<MergeReport> Incomplete { get; } =
+        [.. reports.Where(report => report.Table is not null).GroupBy(report => report.Merged, StringComparer.Ordinal).Select(same => same.MaxBy(report => report.Empty)!)];
 
     /// <summary>Rows that were rejected, as many as are listed.</summary>
     public IReadOnlyList<MergeReport> Rejected { get; } = [.. reports.Where(report => report.Key is not null)];
@@ -53,6 +60,7 @@ internal sealed class MergeSummary(IReadOnlyList<MergeReport> reports)
             var parts = new List<string> { $"{HumanFormat.Of(Tally.Creates, "new row")} in {HumanFormat.Of(Databases.Count, "database")}" };
             if (Tally.Replaces > 0) parts.Add($"{HumanFormat.Of(Tally.Replaces, "row")} replaced by more complete or newer ones");
             if (Rows > 0) parts.Add($"{HumanFormat.Of(Rows, "row")} merged in all");
+            parts.AddRange(Incomplete.GroupBy(report => report.Table, StringComparer.Ordinal).Select(same => $"{HumanFormat.Count(same.Sum(report => report.Empty))} of the latest without {same.Key}"));
             if (Tally.Skipped > 0) parts.Add($"{HumanFormat.Of(Tally.Skipped, "row")} rejected{WhyRejected}");
             if (Databases.FirstOrDefault(report => report.Problem is not null) is { } waiting) parts.Add($"{HumanFormat.Of(Databases.Count(report => report.Problem is not null), "database")} not merged, such as {waiting.Database}, which {waiting.Problem}");
             return string.Join("; ", parts);
@@ -72,7 +80,13 @@ internal sealed class MergeSummary(IReadOnlyList<MergeReport> reports)
 
     private static bool IsFailure(MergeReport report) => report is { Problem: not null, IsForeign: false };
 
-    /// <summary>What people should know.</summary>
+    /// <summary>Merged databases in which more rows lack their content than applications can be writing just now.</summary>
+    public IEnumerable<Finding> IncompleteFindings =>
+        Incomplete.Where(report => report.Empty * 100 > report.Checked * UsualEmptyPercent).Select(report => new Finding(
+            "rows-incomplete", Severity.Warning, TreePath.From(report.Merged!), $"has no rows in {report.Table} for {HumanFormat.Count(report.Empty)} of the last {HumanFormat.Of(report.Checked, "merged row")}",
+            "say with 'where' which rows are complete, or acknowledge this if it is intended"));
+
+    /// <summary>What people should know of the databases of one store.</summary>
     /// <param name="job">The job.</param>
     public IEnumerable<Finding> Findings(string job)
     {

@@ -1,3 +1,4 @@
+using Holdfast.State.Merging;
 using Holdfast.State.Sqlite;
 
 namespace Holdfast.Tests.State.Merging;
@@ -21,6 +22,96 @@ public sealed class DatabaseMergerTests : IDisposable
         Assert.Equal(["3"], _lab.Query("merged_hex8_2p.db", "SELECT count(*) FROM snapshots JOIN moves USING (game_id, move_number)"));
         Assert.Equal(["4"], _lab.Query("merged_hex8_2p.db", "SELECT count(*) FROM choices one JOIN choices other ON one.previous = other.id AND one.game_id = other.game_id"));
         Assert.Equal(["merged_hex8_2p.db", "merged_square8_3p.db"], Directory.GetFiles(_lab.To("")).Select(Path.GetFileName).Order(StringComparer.Ordinal));
+    }
+
+    [Fact]
+    public void Games_without_moves_are_counted_until_they_have_some()
+    {
+        _lab.Create("a.db", 2, new Game("1", 9), new Game("2", 0), new Game("3", 9));
+        _lab.Merge();
+        Assert.Equal([new EmptyRows("moves", 1, 3)], _lab.Empty);
+        _lab.Merge();
+        Assert.Single(_lab.Empty);
+
+        _lab.Create("b.db", 2, new Game("2", 4));
+        _lab.Merge();
+        Assert.Empty(_lab.Empty);
+    }
+
+    [Fact]
+    public void All_new_games_are_checked_for_moves_and_later_only_the_last_ones()
+    {
+        _lab.Create("a.db", 1, [.. Enumerable.Range(0, 1200).Select(number => new Game($"{number}", number < 100 ? 0 : 1))]);
+        _lab.Merge();
+        Assert.Equal([new EmptyRows("moves", 100, 1200)], _lab.Empty);
+        _lab.Merge();
+        Assert.Empty(_lab.Empty);
+    }
+
+    [Fact]
+    public void A_condition_decides_alone_which_games_are_complete()
+    {
+        _lab.Rule = _lab.Rule with { Where = "status = 'completed'" };
+        _lab.Create("a.db", 1, new Game("1", 9), new Game("2", 0));
+        Assert.Equal(2, _lab.Merge().Added);
+        Assert.Empty(_lab.Empty);
+    }
+
+    [Theory]
+    [InlineData("TEXT", "INTEGER", "7", true)]
+    [InlineData("TEXT", "INTEGER", "7", false)]
+    [InlineData("BIGINT", "VARCHAR(9)", "'7'", true)]
+    [InlineData("BIGINT", "VARCHAR(9)", "'7'", false)]
+    [InlineData("BIGINT", "", "'7'", true)]
+    [InlineData("BIGINT", "", "'7'", false)]
+    public void Moves_belong_to_their_game_also_if_the_two_columns_have_different_types(string keyType, string referenceType, string reference, bool isIndexed)
+    {
+        _lab.Rule = new MergeRule("games", "game_id", MergedName.Parse("all.db"));
+        _lab.Open("a.db", schema: $"""
+            CREATE TABLE games (game_id {keyType} PRIMARY KEY);
+            CREATE TABLE moves (game_id {referenceType} REFERENCES games, move TEXT);
+            {(isIndexed ? "CREATE INDEX moves_by_game ON moves (game_id);" : "")}
+            INSERT INTO games VALUES ('7'), ('7x'), ('y'), ('0');
+            INSERT INTO moves VALUES ({reference}, 'first'), ({reference}, 'second'), ('y', 'other');
+            """).Dispose();
+
+        Assert.Equal(4, _lab.Merge().Added);
+
+        Assert.Equal(["7 first", "7 second", "y other"], _lab.Query("all.db", "SELECT game_id || ' ' || move FROM moves ORDER BY 1"));
+    }
+
+    [Fact]
+    public void A_game_whose_moves_the_merged_database_cannot_relate_to_it_is_rejected_with_them()
+    {
+        _lab.Rule = new MergeRule("games", "game_id", MergedName.Parse("all.db"));
+        _lab.Open("a.db", schema: """
+            CREATE TABLE games (game_id TEXT PRIMARY KEY);
+            CREATE TABLE moves (game_id REFERENCES games, move TEXT);
+            INSERT INTO games VALUES ('7'), ('y');
+            INSERT INTO moves VALUES (7, 'first'), ('y', 'other');
+            """).Dispose();
+
+        _lab.Merge();
+
+        Assert.StartsWith("a.db 7: ", Assert.Single(_lab.Rejected), StringComparison.Ordinal);
+        Assert.Equal(["y"], _lab.Query("all.db", "SELECT game_id FROM games"));
+    }
+
+    [Fact]
+    public void A_database_with_a_collation_of_its_application_is_merged()
+    {
+        _lab.Rule = new MergeRule("games", "game_id", MergedName.Parse("all.db"));
+        _lab.Open("a.db", schema: """
+            CREATE TABLE games (game_id TEXT PRIMARY KEY, name TEXT COLLATE NOCASE);
+            CREATE INDEX games_by_name ON games (name);
+            INSERT INTO games VALUES ('1', 'first');
+            PRAGMA writable_schema = ON;
+            UPDATE sqlite_schema SET sql = replace(sql, 'NOCASE', 'LOCALIZED');
+            """).Dispose();
+
+        Assert.Equal(1, _lab.Merge().Added);
+
+        Assert.Equal(["first"], _lab.Query("all.db", "SELECT name FROM games"));
     }
 
     [Fact]

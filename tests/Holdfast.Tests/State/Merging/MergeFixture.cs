@@ -32,6 +32,9 @@ internal sealed class MergeFixture : IDisposable
     /// <summary>Number of rows in each merged database, as the last run counted them.</summary>
     public Dictionary<string, long> Rows { get; private set; } = [];
 
+    /// <summary>The rows without content that the last run found.</summary>
+    public IReadOnlyList<EmptyRows> Empty { get; private set; } = [];
+
     public string From(string name) => Path.Combine(_directory.FullName, "from", name);
 
     public string To(string name) => Path.Combine(_directory.FullName, "to", name);
@@ -54,7 +57,9 @@ internal sealed class MergeFixture : IDisposable
         foreach (var source in sources) merger.Learn(source);
         foreach (var source in sources) Results[source.Path.ToString()] = merger.Merge(source);
         var complete = merger.Finish(path => File.Exists(From(path.ToString())));
-        Rows = merger.CountRows().ToDictionary();
+        var counted = merger.CountRows().ToList();
+        Rows = counted.ToDictionary(one => one.Name, one => one.Rows);
+        Empty = [.. counted.Select(one => one.Empty).OfType<EmptyRows>()];
         foreach (var built in complete) File.Move(To(built.Temporary), To(built.Name), overwrite: built.Replaces);
         foreach (var (name, problem) in merger.FailedTargets) FailedTargets[name] = problem;
         Rejected = [.. sources.SelectMany(source => merger.Rejected(source.Path)).Select(row => $"{row.Database} {row.Key}: {row.Reason}")];

@@ -33,5 +33,21 @@ public sealed class MergeSummaryTests
         Assert.Equal("0 new rows in 0 databases; 120 rows merged in all", new MergeSummary([new MergeReport { Merged = "all.db", Rows = 100 }, new MergeReport { Merged = "all.db", Rows = 120 }]).Text);
 
     [Fact]
+    public void Rows_without_content_are_counted_and_many_are_a_finding()
+    {
+        MergeReport[] reports =
+        [
+            new() { Merged = "few.db", Rows = 5000, Table = "moves", Empty = 10, Checked = 1000 },
+            new() { Merged = "many.db", Rows = 5000, Table = "moves", Empty = 11, Checked = 1000 },
+        ];
+        // The second store is merged into the same databases.
+        var summary = new MergeSummary([.. reports.Concat(reports).Select(report => MergeReport.Read(report.Write()))]);
+
+        Assert.Equal("0 new rows in 0 databases; 10,000 rows merged in all; 21 of the latest without moves", summary.Text);
+        var finding = Assert.Single(summary.IncompleteFindings);
+        Assert.Equal((TreePath.From("many.db"), "has no rows in moves for 11 of the last 1,000 merged rows"), (finding.Path, finding.Message));
+    }
+
+    [Fact]
     public void A_report_keeps_the_number_of_rows() => Assert.Equal(7, MergeReport.Read(new MergeReport { Merged = "all.db", Rows = 7 }.Write()).Rows);
 }
