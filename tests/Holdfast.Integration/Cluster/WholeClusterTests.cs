@@ -19,6 +19,7 @@ public sealed class WholeClusterTests(ITestOutputHelper output) : IDisposable
     private const string Sets = "/home/ubuntu/boardgame/ai-service/data/training";
     private static readonly TimeSpan Usual = TimeSpan.FromMinutes(5);
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(10);
+    private static readonly TimeSpan ReportDelay = TimeSpan.FromSeconds(2);
     private readonly Stopwatch _watch = Stopwatch.StartNew();
     private readonly HostedCluster _cluster = new();
     private int _probes;
@@ -96,6 +97,11 @@ public sealed class WholeClusterTests(ITestOutputHelper output) : IDisposable
         await ProbeAsync("beside a damaged database");
         await _cluster.Machines[Rented].RunAsync($"rm {games}/broken.db");
 
+        await _cluster.Machines[Rented].RunAsync($"/usr/bin/python3 -c '{SelfPlay.WithoutMoves}' {games}/tournament.db");
+        await WatchAsync("games without moves to have two copies", () => _cluster.HasTwoCopiesAsync(Rented, "tournament.db"));
+        await SayAsync("run", "merge");
+        Assert.Contains("has no rows in game_moves", await FindingsAsync(), StringComparison.Ordinal);
+
         // Both are then above their max-full, and keep their min-free.
         static string Fill(string disk, long left) => $"fallocate -l $(($(df -B1 --output=avail {disk} | tail -n 1) - {left})) {disk}/filler";
     }
@@ -106,8 +112,10 @@ public sealed class WholeClusterTests(ITestOutputHelper output) : IDisposable
         string[] closed = [.. _cluster.Machines.Keys.Where(host => host.StartsWith("lambda-", StringComparison.Ordinal) && !_cluster.Nodes.ContainsKey(host)), Paused];
         bool Has(ClusterRow row, string host, string state) => row.Trees.Any(tree => tree.Share == $"games.{host}" && tree.State == state);
         foreach (var host in closed) await _cluster.Machines[host].RunAsync("ip route replace blackhole default");
-        await WatchAsync("a rented host without Holdfast to be named", row => Has(row, Paused, "at_risk"));
-        await WatchAsync($"all {closed.Length} hosts to be named", row => closed.All(host => Has(row, host, "at_risk")));
+        await Task.WhenAll(
+            ProbeAsync("just after they were cut off"),
+            WatchAsync("a rented host without Holdfast to be named", row => Has(row, Paused, "at_risk")),
+            WatchAsync($"all {closed.Length} hosts to be named", row => closed.All(host => Has(row, host, "at_risk"))));
         await ProbeAsync("while they are away");
         foreach (var host in closed) await _cluster.Machines[host].RunAsync("ip route replace default dev eth0");
         await WatchAsync("them to be copied again", row => !closed.Any(host => Has(row, host, "at_risk")));
@@ -172,6 +180,7 @@ public sealed class WholeClusterTests(ITestOutputHelper output) : IDisposable
             return wrong = [.. _cluster.Hosts.Where(host => host.Name != retired).SelectMany(host => HostedCluster.PlacesOf(host).SelectMany(place => Compare(host.Name, place.Key, place.Value, bucket)))];
         }, found => found.All(line => line.StartsWith(Vanishing, StringComparison.Ordinal)), found => $"all copies to be right\n{string.Join('\n', found)}", Patience);
         foreach (var line in wrong) Say(line);
+        await CheckLossAsync(wrong);
 
         var made = _cluster.Hosts.Where(host => host.Name != Vanishing && host.Name != retired).SelectMany(host => SelfPlay.Read(_cluster.Machines[host.Name].At($"{HostedCluster.PlacesOf(host)["games"]}/selfplay.db"))).ToHashSet(StringComparer.Ordinal);
         await Eventually.PollAsync(() => Task.FromResult(made.Except(ReadMerged()).ToArray()), missing => missing.Length == 0, missing => $"{missing.Length} of {made.Count} games to be merged, such as {missing[0]}", Patience);
@@ -180,6 +189,23 @@ public sealed class WholeClusterTests(ITestOutputHelper output) : IDisposable
         var set = Hashes(_cluster.Machines[Exporter].At(Sets));
         foreach (var trainer in new[] { "nebius-h100-1", "lambda-gh200-3" })
             await Eventually.PollAsync(() => Task.FromResult(Hashes(_cluster.Nodes[trainer].At("sets", "current"))), found => found.SetEquals(set), found => $"the newest set on {trainer}: {string.Join(' ', found)}");
+    }
+
+    // What the vanished machine took with it is listed as lost, unless it was written too late for its last report.
+    private async Task CheckLossAsync(IReadOnlyList<string> wrong)
+    {
+        var row = await _cluster.Hub.ReadAsync();
+        var seen = row.Nodes.Single(node => node.Name == Vanishing).Seen!.Value;
+        foreach (var (kind, place) in HostedCluster.PlacesOf(_cluster.Hosts.Single(host => host.Name == Vanishing)))
+        {
+            var listed = row.Trees.Single(tree => tree.Node == Vanishing && tree.Share == kind).Files.Select(file => file.Path).ToHashSet(StringComparer.Ordinal);
+            foreach (var file in new DirectoryInfo(_cluster.Machines[Vanishing].At(place)).GetFiles().Where(file => wrong.Any(line => line.Contains($" {kind}/{file.Name}:", StringComparison.Ordinal))))
+            {
+                var written = file.Directory!.GetFiles($"{file.Name}*").Max(part => part.LastWriteTimeUtc) - seen.UtcDateTime;
+                Say(string.Create(CultureInfo.InvariantCulture, $"{file.Name} was written {written.TotalSeconds:0.0} s after the last report; listed as lost: {listed.Contains(file.Name)}"));
+                Assert.True(listed.Contains(file.Name) || written > -ReportDelay, $"{file.Name} is not listed as lost");
+            }
+        }
     }
 
     private HashSet<string> ReadMerged()

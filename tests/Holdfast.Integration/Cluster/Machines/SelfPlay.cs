@@ -10,6 +10,15 @@ internal static class SelfPlay
     /// <summary>While this file exists on a machine, it makes no training sets.</summary>
     public const string NoExports = "/var/tmp/no-exports";
 
+    /// <summary>A Python program that writes finished games without their moves into the database that its argument names.</summary>
+    public const string WithoutMoves = """
+        import sqlite3, sys
+        db = sqlite3.connect(sys.argv[1])
+        db.execute("CREATE TABLE games (game_id TEXT PRIMARY KEY, board_type TEXT, num_players INTEGER, game_status TEXT)")
+        db.executemany("INSERT INTO games VALUES (?, ?, 2, ?)", [(f"empty-{number}", "hex8", "completed") for number in range(200)])
+        db.commit()
+        """;
+
     private const string Script = """
         import json, os, random, sqlite3, sys, time, zipfile
 
