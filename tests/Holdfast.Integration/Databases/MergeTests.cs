@@ -49,6 +49,42 @@ public sealed class MergeTests
     }
 
     [Fact]
+    public async Task All_versions_of_a_real_schema_are_merged_while_in_use_and_two_mergers_have_every_value()
+    {
+        Assert.SkipUnless(File.Exists(Python), "python3 is not installed");
+        using var lab = MakeLab();
+        using var other = MakeLab();
+        var script = Script("game-versions.py");
+        using var writer = Process.Start(Shell.Info(Python, [script, "write", lab.Source("")]))!;
+        Assert.Equal("working", await writer.StandardOutput.ReadLineAsync(TestContext.Current.CancellationToken));
+        for (var round = 0; round < 3; round++)
+        {
+            using var run = lab.Start("run", "merge");
+            await UntilWrittenAsync(lab, run);
+            run.Kill(entireProcessTree: true);
+            await run.WaitForExitAsync(TestContext.Current.CancellationToken);
+        }
+        (await lab.RunAsync("run", "merge")).Ended(0);
+        writer.StandardInput.Close();
+        await writer.WaitForExitAsync(TestContext.Current.CancellationToken);
+        Assert.Equal(0, writer.ExitCode);
+        var databases = Directory.GetFiles(lab.Source(""), "*.db");
+        Assert.Equal(18, databases.Length);
+        var played = Read(lab.Source(""));
+        // The other one reads the newest version first.
+        foreach (var database in databases) File.Copy(database, other.Source($"{99 - int.Parse(Path.GetFileNameWithoutExtension(database)[1..], CultureInfo.InvariantCulture)}.db"));
+
+        foreach (var merger in new[] { lab, other })
+        {
+            (await merger.RunAsync("run", "merge")).Ended(0);
+            Assert.Equal(played, Read(merger.Copy("")));
+        }
+        Assert.Contains("heuristic_features", played, StringComparison.Ordinal);
+
+        string Read(string directory) => Shell.Run("\"$1\" \"$2\" read \"$3\"/*.db", Python, script, directory);
+    }
+
+    [Fact]
     public async Task A_database_that_cannot_be_merged_is_reported_until_it_is_gone()
     {
         using var lab = MakeLab();
@@ -124,7 +160,7 @@ public sealed class MergeTests
     }
 
     private static Process Write(CliFixture lab, string name, string mode, int version) =>
-        Process.Start(Shell.Info(Python, [Script(), lab.Source(name), mode, version.ToString(CultureInfo.InvariantCulture)]))!;
+        Process.Start(Shell.Info(Python, [Script("game-writer.py"), lab.Source(name), mode, version.ToString(CultureInfo.InvariantCulture)]))!;
 
     private static async Task UntilWrittenAsync(CliFixture lab, Process run)
     {
@@ -136,5 +172,5 @@ public sealed class MergeTests
     private static int Count(CliFixture lab, string what) => new[] { "merged_2p.db", "merged_3p.db" }
         .Sum(name => int.Parse(Shell.Run("sqlite3 \"$1\" \"SELECT count(*) FROM $2\"", lab.Copy(name), what), CultureInfo.InvariantCulture));
 
-    private static string Script([CallerFilePath] string here = "") => Path.Combine(Path.GetDirectoryName(here)!, "game-writer.py");
+    private static string Script(string name, [CallerFilePath] string here = "") => Path.Combine(Path.GetDirectoryName(here)!, name);
 }
