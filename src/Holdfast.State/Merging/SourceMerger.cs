@@ -15,7 +15,7 @@ internal sealed class SourceMerger : IDisposable
     /// <summary>The temporary table with the numbers and keys of the rows that are merged, and their marks when they were merged earlier.</summary>
     public const string Keys = "temp.holdfast_keys";
 
-
+    private static readonly string[] MissingExtensions = ["no such collation sequence", "no such function", "unknown function"];
     private readonly Connection _connection;
     private readonly MergeSource _source;
     private readonly MergeRule _rule;
@@ -66,9 +66,9 @@ internal sealed class SourceMerger : IDisposable
         {
             if (_connection.Column("PRAGMA main.quick_check(1)") is not ["ok"] and [var problem, ..]) throw new MergeException($"is damaged: {problem}");
         }
-        catch (StateException failure) when ((failure.Code & 0xff) == SQLitePCL.raw.SQLITE_ERROR)
+        catch (StateException failure) when (MissingExtensions.Any(text => failure.Message.Contains(text, StringComparison.Ordinal)))
         {
-            // The check needs a collation or function that only the application has. Reading the rows does not, and notices damaged pages too.
+            // The check needs a collation or function that only the application has. Reading the rows does not, and fails at damaged pages among those it reads.
         }
     }
 

@@ -97,16 +97,18 @@ public sealed class DatabaseMergerTests : IDisposable
         Assert.Equal(["y"], _lab.Query("all.db", "SELECT game_id FROM games"));
     }
 
-    [Fact]
-    public void A_database_with_a_collation_of_its_application_is_merged()
+    [Theory]
+    [InlineData("NOCASE", "LOCALIZED")]
+    [InlineData("lower", "slug")]
+    public void A_database_with_a_collation_or_function_of_its_application_is_merged(string builtIn, string own)
     {
         _lab.Rule = new MergeRule("games", "game_id", MergedName.Parse("all.db"));
-        _lab.Open("a.db", schema: """
-            CREATE TABLE games (game_id TEXT PRIMARY KEY, name TEXT COLLATE NOCASE);
+        _lab.Open("a.db", schema: $"""
+            CREATE TABLE games (game_id TEXT PRIMARY KEY, name TEXT COLLATE NOCASE CHECK (lower(name) != ''));
             CREATE INDEX games_by_name ON games (name);
             INSERT INTO games VALUES ('1', 'first');
             PRAGMA writable_schema = ON;
-            UPDATE sqlite_schema SET sql = replace(sql, 'NOCASE', 'LOCALIZED');
+            UPDATE sqlite_schema SET sql = replace(sql, '{builtIn}', '{own}');
             """).Dispose();
 
         Assert.Equal(1, _lab.Merge().Added);
