@@ -89,10 +89,13 @@ public sealed class CaptureSite : IDisposable
         foreach (var suffix in (byte[][])[[.. DatabaseFiles.Log], [.. DatabaseFiles.Journal]])
         {
             var result = Calls.StatX(Directory, [.. Name.Span, .. suffix], At.SymlinkNoFollow, EntryStat.Mask, out var stat);
-            if (!EntryStat.IsNothing(result) && (result < 0 || stat.Size > 0)) return false;
+            if (!EntryStat.IsNothing(result) && (result < 0 || stat.Size > DatabaseFiles.LogHeaderSize)) return false;
         }
         return true;
     }
+
+    /// <summary>Whether another process uses the shared memory that has this descriptor.</summary>
+    public static bool IsAttached(int shared) => Calls.TestLock(shared, DatabaseFiles.AttachedLock, 1) > 0;
 
     /// <summary>Bytes of the log of the database; 0 if it has none.</summary>
     public long LogSize() => Calls.StatX(Directory, [.. Name.Span, .. DatabaseFiles.Log], At.SymlinkNoFollow, EntryStat.Mask, out var stat) < 0 ? 0 : (long)stat.Size;
@@ -143,10 +146,19 @@ public sealed class CaptureSite : IDisposable
     /// <param name="pageCount">Pages of the database.</param>
     /// <param name="numbers">Numbers of the pages, in ascending order.</param>
     /// <param name="read">Reads a page.</param>
+    /// <returns>Reads the database as it is copied: from the pages that were written, and from its file.</returns>
     /// <exception cref="CaptureException">There is no room, or it failed for another reason.</exception>
-    public void WritePages(int pageSize, long pageCount, IReadOnlyCollection<uint> numbers, Action<uint, byte[]> read)
+    public Func<Span<byte>, long, int> WritePages(int pageSize, long pageCount, IReadOnlyCollection<uint> numbers, Action<uint, byte[]> read)
     {
-        try { LoggedPages.Write(Calls, Staging, pageSize, pageCount, numbers, read); }
+        try
+        {
+            LoggedPages.Write(Calls, Staging, pageSize, pageCount, numbers, read);
+            var name = TreePath.From(CaptureRequest.CopyName);
+            var how = new OpenHow { Flags = OpenFlags.ReadOnly | OpenFlags.NoFollow | OpenFlags.CloseOnExec };
+            var file = new Descriptor(Calls, SystemCallException.Check(Calls.OpenAt2(Staging, name.Bytes, how), "openat2", name));
+            var pages = Keep(LoggedPages.Read(Calls, file, EntryStat.Of(Calls, file.Number, name, out _).Size));
+            return (buffer, offset) => pages.ReadWith(File, buffer, offset);
+        }
         catch (SystemCallException failure) { throw Failed(failure); }
     }
 

@@ -24,6 +24,18 @@ public static class DatabaseFiles
     /// <summary>Where the bytes begin on which its users lock each other out, as its format says, and how many there are.</summary>
     public static (long Start, long Length) Locks => (0x40000000, 512);
 
+    /// <summary>The byte of the shared memory that is locked by each process that uses it.</summary>
+    public const int AttachedLock = 128;
+
+    /// <summary>
+    /// Version of the way logs are read, and part of the identity of a database with a log: copies made in an earlier
+    /// way are compared with their source again. The first one could lose commits after a power cut.
+    /// </summary>
+    public const byte LogReading = 2;
+
+    /// <summary>Bytes of a log before its first frame.</summary>
+    public const int LogHeaderSize = 32;
+
     /// <summary>What stands behind the name of its log of changes that are not yet in it.</summary>
     public static ReadOnlySpan<byte> Log => "-wal"u8;
 

@@ -78,18 +78,9 @@ internal sealed class HeldDatabase : CapturedDatabase
         }
     }
 
-    // From the log, or up to the next page that it has from the file.
     private int ReadHeld(Span<byte> buffer, long offset)
     {
-        var done = 0;
-        while (done < buffer.Length && offset + done < Size)
-        {
-            var part = buffer[done..];
-            var read = _logged.Read(part, offset + done);
-            if (read < 0) read = SystemCallException.Check(_calls.PRead(_database.Number, part[..(int)Math.Min(part.Length, -read)], offset + done), "pread", TreePath.Root);
-            if (read == 0) break;
-            done += (int)read;
-        }
+        var done = _logged.ReadWith(_database.Number, buffer, offset);
         _check.Add(buffer[..done], offset);
         return done;
     }

@@ -71,6 +71,27 @@ internal sealed class LoggedPages : IDisposable
         return new LoggedPages(calls, file, pageSize, pageCount, numbers);
     }
 
+    /// <summary>Reads bytes of the database: from these pages, and all others from its file.</summary>
+    /// <returns>How many were read; fewer than asked for only at the end.</returns>
+    /// <exception cref="SystemCallException">They cannot be read.</exception>
+    public int ReadWith(int database, Span<byte> buffer, long offset)
+    {
+        var done = 0;
+        while (done < buffer.Length && offset + done < Size)
+        {
+            var part = buffer[done..];
+            var read = Read(part, offset + done);
+            if (read < 0)
+            {
+                part = part[..(int)Math.Min(part.Length, -read)];
+                read = SystemCallException.Check(_calls.PRead(database, part, offset + done), "pread", TreePath.Root);
+            }
+            if (read == 0) break;
+            done += (int)read;
+        }
+        return done;
+    }
+
     /// <summary>Reads bytes of the database if they are in one of these pages.</summary>
     /// <param name="buffer">Takes them.</param>
     /// <param name="offset">Where they are in the database.</param>

@@ -54,6 +54,8 @@ public static class CaptureProgram
             });
             try
             {
+                // A power cut can leave a log without frames, which a reader takes for one that is being reset.
+                if (site.LogSize() > 0 && site.IsUnused()) throw new SnapshotException(SnapshotFault.Unfinished, "its log is incomplete");
                 if (request.MayHold && Hold(request, site, place, output, order, time, Beat)) return null;
                 if (!request.MayCopy) throw new CaptureException(CaptureFault.Full, "there is no room for a copy of it");
                 new SnapshotTaker(place, time, Beat).Take();
@@ -69,14 +71,15 @@ public static class CaptureProgram
     // False if it has to be copied.
     private static bool Hold(CaptureRequest request, CaptureSite site, SnapshotPlace place, TextWriter output, EndOrder order, TimeProvider time, Action beat)
     {
-        using var holder = new SnapshotHolder(place, site.OpenBeside, time, beat);
+        using var holder = new SnapshotHolder(place, site.OpenBeside, CaptureSite.IsAttached, beat);
         if (!holder.TryHold()) return false;
-        site.WritePages(holder.PageSize, holder.PageCount, holder.Logged, (number, page) => holder.ReadLogged(number, page));
+        var read = site.WritePages(holder.PageSize, holder.PageCount, holder.Logged, (number, page) => holder.ReadLogged(number, page));
+        void Check() => new SnapshotTaker(place, time, beat).CheckComposed(holder.PageSize * holder.PageCount, read);
         Write(output, CaptureAnswer.Held);
-        if (!request.IsCheckedLater) holder.Check();
+        if (!request.IsCheckedLater) Check();
         var longest = request.LongestHold + Grace;
         if (!order.Wait(longest)) throw new CaptureException(CaptureFault.Busy, $"it was not read within {longest.TotalMinutes:0} minutes");
-        if (request.IsCheckedLater && order.MustCheck) holder.Check();
+        if (request.IsCheckedLater && order.MustCheck) Check();
         return true;
     }
 

@@ -19,7 +19,8 @@ public sealed class MergeException(string message) : Exception(message)
         raw.SQLITE_CORRUPT => new($"is damaged: {failure.Message}"),
         raw.SQLITE_BUSY or raw.SQLITE_LOCKED => new("is locked by another program; the next run tries again"),
         raw.SQLITE_FULL => new("cannot be merged: the disk is full"),
-        raw.SQLITE_CANTOPEN or raw.SQLITE_READONLY => new($"cannot be opened: {failure.Message}") { NeedsRecovery = true },
+        raw.SQLITE_CANTOPEN or raw.SQLITE_READONLY or raw.SQLITE_PROTOCOL =>
+            new($"cannot be opened: {failure.Message}") { NeedsRecovery = true },
         _ => new($"cannot be merged: {failure.Message}"),
     };
 }

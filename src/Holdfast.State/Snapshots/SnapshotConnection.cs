@@ -72,6 +72,9 @@ internal sealed class SnapshotConnection : IDisposable
             raw.SQLITE_FULL => SnapshotFault.Full,
             // What is only read is never mended; a log without the memory that belongs to it cannot be opened so.
             raw.SQLITE_READONLY or raw.SQLITE_CANTOPEN => SnapshotFault.Unfinished,
+            // A reader gives up on a log without a valid beginning, which recovery discards.
+            raw.SQLITE_PROTOCOL => SnapshotFault.Unfinished,
+            raw.SQLITE_ERROR => SnapshotFault.Unsupported,
             _ => SnapshotFault.Failed,
         }, message);
     }

@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using System.Runtime.InteropServices;
 using Microsoft.Win32.SafeHandles;
 
 namespace Holdfast.State.Snapshots;
@@ -10,24 +9,16 @@ namespace Holdfast.State.Snapshots;
 /// </summary>
 /// <param name="place">Where the database is.</param>
 /// <param name="open">Opens a file beside the database by the end of its name; negative if that is not possible. It is never closed: that would drop SQLite's locks.</param>
-/// <param name="time">The clock.</param>
+/// <param name="isAttached">Whether another process uses the shared memory that has this descriptor.</param>
 /// <param name="beat">Called now and then while it goes on.</param>
-public sealed class SnapshotHolder(SnapshotPlace place, Func<string, int> open, TimeProvider time, Action beat) : IDisposable
+public sealed class SnapshotHolder(SnapshotPlace place, Func<string, int> open, Func<int, bool> isAttached, Action beat)
+    : IDisposable
 {
-    // The header of the shared memory: two copies of what is committed, and the number of frames that are in the database.
-    private const int HeaderSize = 48;
-    private const int SharedSize = 100;
-    private const int PageSizeAt = 14;
-    private const int FramesAt = 16;
-    private const int PagesAt = 20;
-    private const int DoneAt = 96;
-    private const int LogHeader = 32;
-    private const int FrameHeader = 24;
-    private const int MaxTries = 1000;
     private const int FramesBetweenBeats = 10_000;
     private readonly SortedDictionary<uint, long> _newest = [];
     private SnapshotConnection? _database;
     private SafeFileHandle? _log;
+    private CommittedLog _committed;
 
     /// <summary>Bytes of a page.</summary>
     public int PageSize { get; private set; }
@@ -43,20 +34,24 @@ public sealed class SnapshotHolder(SnapshotPlace place, Func<string, int> open, 
     /// <exception cref="SnapshotException">It cannot be read.</exception>
     public bool TryHold()
     {
+        var shared = open("-shm");
+        var wasAttached = shared >= 0 && isAttached(shared);
         _database = SnapshotTaker.OpenSource(place);
         SnapshotTaker.Begin(_database);
-        if (_database.Column("PRAGMA journal_mode") is not ["wal"]) return false;
-        var (log, shared) = (open("-wal"), open("-shm"));
-        if (log < 0 || shared < 0 || ReadCommitted(Of(shared)) is not { } committed) return false;
-        (_log, PageSize) = (Of(log), committed.PageSize);
-        PageCount = committed.Frames > 0 ? committed.Pages : RandomAccess.GetLength(Of(place.File)) / PageSize;
+        if (_database.Column("PRAGMA journal_mode") is not ["wal"] || open("-wal") is not (>= 0 and var log)) return false;
+        (_log, PageSize) = (Of(log), (int)_database.Scalar("PRAGMA page_size"));
+        // The shared memory is never flushed: what a power cut leaves of it says nothing about the log.
+        // The first process to open it clears it, which is complete by now if that process came before the transaction.
+        var index = wasAttached && isAttached(shared) ? CommittedLog.ReadIndex(Of(shared)) : null;
+        _committed = index ?? CommittedLog.Scan(_log, PageSize, beat);
+        PageCount = _committed.Frames > 0 ? _committed.Pages : RandomAccess.GetLength(Of(place.File)) / PageSize;
         Span<byte> number = stackalloc byte[sizeof(uint)];
-        for (long frame = committed.Done; frame < committed.Frames; frame++)
+        for (long frame = _committed.Checkpointed; frame < _committed.Frames; frame++)
         {
-            var at = LogHeader + (frame * (FrameHeader + PageSize));
+            var at = CommittedLog.HeaderSize + (frame * (CommittedLog.FrameHeaderSize + PageSize));
             if (RandomAccess.Read(_log, number, at) != number.Length) throw Truncated();
             var page = BinaryPrimitives.ReadUInt32BigEndian(number);
-            if (page <= PageCount) _newest[page] = at + FrameHeader;
+            if (page <= PageCount) _newest[page] = at + CommittedLog.FrameHeaderSize;
             if (frame % FramesBetweenBeats == 0) beat();
         }
         return true;
@@ -66,12 +61,8 @@ public sealed class SnapshotHolder(SnapshotPlace place, Func<string, int> open, 
     /// <exception cref="SnapshotException">It cannot be read.</exception>
     public void ReadLogged(uint page, Span<byte> content)
     {
-        if (RandomAccess.Read(_log!, content, _newest[page]) != PageSize) throw Truncated();
+        if (RandomAccess.Read(_log!, content, _newest[page]) != PageSize || !_committed.IsCurrent(_log!)) throw Truncated();
     }
-
-    /// <summary>Checks the state that is held.</summary>
-    /// <exception cref="SnapshotException">It is damaged.</exception>
-    public void Check() => SnapshotTaker.Check(_database!, time, beat);
 
     /// <inheritdoc/>
     public void Dispose()
@@ -80,22 +71,7 @@ public sealed class SnapshotHolder(SnapshotPlace place, Func<string, int> open, 
         _database?.Dispose();
     }
 
-    // Null if SQLite keeps it in another form.
-    private static (int PageSize, uint Frames, uint Pages, uint Done)? ReadCommitted(SafeFileHandle shared)
-    {
-        Span<byte> first = stackalloc byte[SharedSize], second = stackalloc byte[SharedSize];
-        for (var tries = 0; tries < MaxTries; tries++)
-        {
-            if (RandomAccess.Read(shared, first, 0) < SharedSize || RandomAccess.Read(shared, second, 0) < SharedSize) return null;
-            if (!first.SequenceEqual(second) || !first[..HeaderSize].SequenceEqual(first[HeaderSize..(2 * HeaderSize)])) continue;
-            var size = MemoryMarshal.Read<ushort>(first[PageSizeAt..]);
-            var pageSize = (size & 0xFE00) + ((size & 1) << 16);
-            return pageSize == 0 ? null : (pageSize, MemoryMarshal.Read<uint>(first[FramesAt..]), MemoryMarshal.Read<uint>(first[PagesAt..]), MemoryMarshal.Read<uint>(first[DoneAt..]));
-        }
-        throw new SnapshotException(SnapshotFault.Busy, "its log changes constantly");
-    }
-
     private static SafeFileHandle Of(int descriptor) => new(descriptor, ownsHandle: false);
 
-    private static SnapshotException Truncated() => new(SnapshotFault.Busy, "its log was truncated while it was read");
+    private static SnapshotException Truncated() => new(SnapshotFault.Busy, "its log was reset while it was read");
 }

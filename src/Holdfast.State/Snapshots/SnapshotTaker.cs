@@ -49,6 +49,18 @@ public sealed class SnapshotTaker(SnapshotPlace place, TimeProvider time, Action
         Check();
     }
 
+    /// <summary>Checks a snapshot that is put together as it is read.</summary>
+    /// <param name="size">Its bytes.</param>
+    /// <param name="read">Fills a buffer from an offset, and returns the number of bytes.</param>
+    /// <exception cref="SnapshotException">It is damaged.</exception>
+    public void CheckComposed(long size, Func<Span<byte>, long, int> read)
+    {
+        HeldVfs.Use();
+        ComposedFile.Define(size, read);
+        using var composed = SnapshotConnection.Open($"file:{ComposedFile.Placeholder}?immutable=1");
+        Check(composed, time, beat);
+    }
+
     private string Target => string.Create(CultureInfo.InvariantCulture, $"/proc/self/fd/{place.Target}/{place.TargetName}");
 
     // Whoever writes to a log waits for no reader, and the state that was begun with stays.
@@ -125,7 +137,7 @@ public sealed class SnapshotTaker(SnapshotPlace place, TimeProvider time, Action
         using var beats = time.CreateTimer(_ => beat(), null, BetweenBeats, BetweenBeats);
         IReadOnlyList<string> problems;
         try { problems = database.Column("PRAGMA quick_check(3)"); }
-        catch (SnapshotException e) when (e.Fault == SnapshotFault.Failed)
+        catch (SnapshotException e) when (e.Fault == SnapshotFault.Unsupported)
         {
             // It needs something of the program it belongs to, such as an order of words; its pages are all there.
             return;

@@ -65,8 +65,12 @@ internal static unsafe class HeldVfs
         IsOurs(name) ? _delete(table, name, syncs) : CannotDelete;
 
     [UnmanagedCallersOnly(CallConvs = [typeof(CallConvCdecl)])]
-    private static int Open(nint table, byte* name, nint file, int flags, int* opened) =>
-        _open(table, name, file, name is null || IsOurs(name) ? flags : (flags & ~Changing) | ReadOnly, opened);
+    private static int Open(nint table, byte* name, nint file, int flags, int* opened)
+    {
+        var code = _open(table, name, file, name is null || IsOurs(name) ? flags : (flags & ~Changing) | ReadOnly, opened);
+        if (code == 0) ComposedFile.Redirect(name, file);
+        return code;
+    }
 
     private static bool IsOurs(byte* name)
     {

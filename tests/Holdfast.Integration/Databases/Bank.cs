@@ -49,6 +49,15 @@ internal sealed class Bank : IDisposable
     /// <summary>Lets a process die in the middle of a transfer.</summary>
     public void Cut() => Say("cut", _path);
 
+    /// <summary>Fills a directory with what power cuts leave of databases.</summary>
+    /// <returns>For each name, the number of the last transfer that SQLite finds in a copy of its files.</returns>
+    public static Dictionary<string, int> CutPower(string directory) =>
+        Say("power", directory).Split('\n').Select(line => line.Split(' '))
+            .ToDictionary(words => words[0], words => int.Parse(words[1], CultureInfo.InvariantCulture));
+
+    /// <summary>Names, times and content of the files in a directory.</summary>
+    public static string Files(string directory) => Shell.Run("cd \"$1\"; ls -l --time-style=full-iso; cksum *", directory);
+
     /// <summary>The number of the last transfer in a copy, or what is wrong with it.</summary>
     public static (int? Last, string Output) Check(string copy)
     {

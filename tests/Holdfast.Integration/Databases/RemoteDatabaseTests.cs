@@ -140,6 +140,23 @@ public sealed class RemoteDatabaseTests : IAsyncDisposable
     }
 
     [Theory]
+    [InlineData("python3")]
+    [InlineData("sqlite3")]
+    public async Task After_a_power_cut_a_copy_has_what_SQLite_recovers_and_the_files_stay_as_they_are(string program)
+    {
+        var place = _directory.Make("data");
+        var expected = Bank.CutPower(place);
+        var before = Bank.Files(place);
+        await using var kept = new SshConnections(new TestTime());
+        var sender = new DatabaseSender(Start([program]), DatabaseLimits.Default, TimeProvider.System, new SshAccount(kept, "server"));
+
+        foreach (var (name, last) in expected)
+            Assert.Equal((name, last), (name, await CopyAsync(sender, Encoding.UTF8.GetBytes(Path.Combine(place, name)))));
+
+        Assert.Equal(before, Bank.Files(place));
+    }
+
+    [Theory]
     [InlineData("delete")]
     [InlineData("wal")]
     public async Task A_database_with_several_names_is_copied_while_nobody_uses_it(string mode)
@@ -243,7 +260,7 @@ public sealed class RemoteDatabaseTests : IAsyncDisposable
     private Func<string, SftpTransport> Start(string[] programs)
     {
         var path = _directory.Make($"bin-{string.Join('-', programs)}");
-        foreach (var program in programs.Concat(["cat", "head", "mktemp", "od", "rm", "timeout", "tr", "wc"]))
+        foreach (var program in programs.Concat(["cat", "head", "mktemp", "od", "rm", "sleep", "timeout", "tr", "wc"]))
             if (!File.Exists(Path.Combine(path, program))) File.CreateSymbolicLink(Path.Combine(path, program), $"/usr/bin/{program}");
         return command => ProcessTransport.Start("/usr/bin/env", ["-i", $"PATH={path}", "/bin/sh", "-c", command], "", TimeProvider.System);
     }

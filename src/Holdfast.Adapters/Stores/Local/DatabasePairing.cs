@@ -102,7 +102,8 @@ internal sealed class DatabasePairing(LocalTree tree)
 
     private static ulong Mix(ulong inode, Entry log)
     {
-        Span<byte> bytes = stackalloc byte[32];
+        Span<byte> bytes = stackalloc byte[33];
+        bytes[32] = DatabaseFiles.LogReading;
         BitConverter.TryWriteBytes(bytes, inode);
         BitConverter.TryWriteBytes(bytes[8..], log.Inode);
         BitConverter.TryWriteBytes(bytes[16..], log.Size);

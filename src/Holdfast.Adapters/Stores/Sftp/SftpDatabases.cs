@@ -134,7 +134,8 @@ internal sealed class SftpDatabases(string store, SftpService service, SftpPaths
     {
         var log = beside.FirstOrDefault(one => one.Size > 0 && one.Path.Name.EndsWith(DatabaseFiles.Log));
         if (log is null) return beside.Any(one => one.Size > 0 && one.Path.Name.EndsWith(DatabaseFiles.Journal)) ? entry with { Allocated = -1, IsSizeUnknown = true } : entry;
-        Span<byte> bytes = stackalloc byte[32];
+        Span<byte> bytes = stackalloc byte[33];
+        bytes[32] = DatabaseFiles.LogReading;
         BitConverter.TryWriteBytes(bytes, entry.Size);
         BitConverter.TryWriteBytes(bytes[8..], entry.Mtime);
         BitConverter.TryWriteBytes(bytes[16..], log.Size);

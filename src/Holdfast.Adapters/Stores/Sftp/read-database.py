@@ -7,6 +7,7 @@
 import errno, fcntl, os, shutil, sqlite3, stat, struct, sys, tempfile, threading, time
 
 BLOCK, SMALL, HELD = 1 << 20, 32 << 20, 10
+PAGE_SIZES = [512 << shift for shift in range(8)]
 moved = [0.0]
 aside = []
 
@@ -108,12 +109,17 @@ def send_all(file):
     send(file, 0, os.fstat(file).st_size)
 
 
-# Whether a process has it open, by whichever name, or left something beside this one. Only Linux is known to lay out the question so.
-def in_use(file):
-    if not sys.platform.startswith("linux") or size(path + b"-wal") or size(path + b"-journal"):
-        return True
-    lock = fcntl.fcntl(file, fcntl.F_GETLK, struct.pack("hhqqi4x", fcntl.F_WRLCK, os.SEEK_SET, 0x40000000, 512, 0))
+# Whether another process has a lock on some bytes; None if that is unknown. Only Linux is known to lay out the question so.
+def is_locked(file, start, length):
+    if not sys.platform.startswith("linux"):
+        return None
+    lock = fcntl.fcntl(file, fcntl.F_GETLK, struct.pack("hhqqi4x", fcntl.F_WRLCK, os.SEEK_SET, start, length, 0))
     return struct.unpack_from("h", lock)[0] != fcntl.F_UNLCK
+
+
+# Whether a process may have it open, by whichever name, or left something beside this one.
+def in_use(file):
+    return size(path + b"-wal") or size(path + b"-journal") or is_locked(file, 0x40000000, 512) is not False
 
 
 # The log or journal of a database with several names could belong to any of them, so it is only read while nobody uses it.
@@ -130,45 +136,80 @@ def send_unused(file):
         fail("Busy", "it was opened by another process while it was copied")
 
 
-# The shared memory tells how many frames of the log are committed, and whether all are in the database already. As long as a reader's
-# transaction lasts, these frames stay, and the database gets no others.
-def committed():
-    shared = os.open(path + b"-shm", os.O_RDONLY | os.O_NOFOLLOW)
+# The committed part of the log: bytes of a page, frames, pages of the database, and the salt, which changes when the log is reset.
+# No frames are needed if all are in the database already. None if the shared memory is not initialized.
+def read_index(shared):
     for _ in range(1000):
         head = os.pread(shared, 100, 0)
-        if len(head) == 100 and head[:48] == head[48:96] and head == os.pread(shared, 100, 0):
+        if len(head) < 100 or not head[12]:
+            return None
+        if head[:48] == head[48:96] and head == os.pread(shared, 100, 0):
             page, frames, pages = struct.unpack("=H2I", head[14:24])
-            return (page & 0xFE00) + ((page & 1) << 16), frames, pages, struct.unpack("=I", head[96:])[0]
+            is_done = frames == struct.unpack("=I", head[96:])[0]
+            return (page & 0xFE00) + ((page & 1) << 16), 0 if is_done else frames, pages if frames else 0, head[32:40]
         time.sleep(0.001)
     fail("Busy", "its log changes constantly")
 
 
+# The same from the log itself, as SQLite's recovery reads it: up to the last commit before an invalid frame.
+def scan_log(log):
+    def checksum(data, first, second):
+        for one, other in struct.iter_unpack(">2I" if magic & 1 else "<2I", data):
+            first = (first + one + second) & 0xFFFFFFFF
+            second = (second + other + first) & 0xFFFFFFFF
+        return first, second
+
+    head = os.pread(log, 32, 0).ljust(32, b"\0")
+    magic, _, page = struct.unpack_from(">3I", head)
+    found, total = (page, 0, 0, head[16:24]), checksum(head[:24], 0, 0)
+    if magic | 1 != 0x377F0683 or page not in PAGE_SIZES or total != struct.unpack_from(">2I", head, 24):
+        return found
+    for number in range((os.fstat(log).st_size - 32) // (24 + page)):
+        frame = os.pread(log, 24 + page, 32 + number * (24 + page)).ljust(24 + page, b"\0")
+        total = checksum(frame[:8] + frame[24:], *total)
+        if frame[8:16] != head[16:24] or total != struct.unpack_from(">2I", frame, 16):
+            break
+        pages = int.from_bytes(frame[4:8], "big")
+        if pages:
+            found = page, number + 1, pages, head[16:24]
+        if number % 1000 == 999:
+            say(b".")
+    return found
+
+
+# As long as a reader's transaction lasts, the committed frames stay, and the database gets no others.
 def send_beside_log(file):
     before = seen()
     if not (before[1] and before[3]):
-        if before[1] and before[1][1] > 0:
+        if size(path + b"-wal") or size(path + b"-journal"):
             return send_mended()
         send_all(file)
         if seen() != before:
             fail("Busy", "it was opened by another process while it was copied")
         return
+    shared = os.open(path + b"-shm", os.O_RDONLY | os.O_NOFOLLOW)
+    was_attached = is_locked(shared, 128, 1)
+    # A power cut can leave a log without frames, which a reader takes for one that is being reset.
+    if not was_attached and before[1][1] == 32:
+        return send_mended()
     try:
-        source = connect()
-    except sqlite3.OperationalError:
         source = connect("&readonly_shm=1")
+    except sqlite3.OperationalError:
+        return send_mended()
     if look(path)[0] != os.fstat(file).st_ino:
         fail("Changed", "it was replaced by another file")
-    page, frames, pages, done = committed()
-    if frames == 0 or frames == done:
-        send(file, 0, pages * page if frames else os.fstat(file).st_size)
-    else:
-        send_both(file, page, frames, pages)
+    log = os.open(path + b"-wal", os.O_RDONLY | os.O_NOFOLLOW)
+    # The shared memory is never flushed: what a power cut leaves of it says nothing about the log.
+    # The first process to open it clears it, which is complete by now if that process came before the transaction.
+    index = was_attached and is_locked(shared, 128, 1) and read_index(shared)
+    send_both(file, log, *(index or scan_log(log)))
     source.execute("COMMIT")
 
 
 # Each page as the last frame has it, or the database.
-def send_both(file, page, frames, pages):
-    log = os.open(path + b"-wal", os.O_RDONLY | os.O_NOFOLLOW)
+def send_both(file, log, page, frames, pages, salt):
+    if not pages:
+        return send_all(file)
     newest = {}
     for frame in range(frames):
         at = 32 + frame * (24 + page)
@@ -176,10 +217,12 @@ def send_both(file, page, frames, pages):
         if frame % 10000 == 0:
             moved[0] = time.monotonic()
     first = 0
-    for number in sorted(number for number in newest if number <= pages):
+    for number in sorted(number for number in newest if 0 < number <= pages):
         send(file, first * page, (number - 1) * page)
         send(log, newest[number], newest[number] + page)
         first = number
+    if frames and os.pread(log, 8, 16) != salt:
+        fail("Busy", "its log was reset while it was copied")
     send(file, first * page, pages * page)
 
 
@@ -229,6 +272,8 @@ def send_mended():
         fail("Busy", "it was opened by another process while it was copied")
     mended = sqlite3.connect(name, isolation_level=None)
     mended.execute("SELECT count(*) FROM sqlite_master").fetchone()
+    # Closing does this too, but hides a failure.
+    mended.execute("PRAGMA wal_checkpoint").fetchone()
     mended.close()
     copy = os.open(name, os.O_RDONLY)
     shutil.rmtree(aside.pop())
@@ -301,8 +346,9 @@ def run():
         fail("NotADatabase", "it is no database")
     threading.Thread(target=limit, args=(size(path + b"-wal"),), daemon=True).start()
     threading.Thread(target=end_with_input, daemon=True).start()
+    has_log = head[19] == 2 or size(path + b"-wal")
     try:
-        (send_unused if found.st_nlink > 1 else send_beside_log if head[19] == 2 else send_beside_journal)(file)
+        (send_unused if found.st_nlink > 1 else send_beside_log if has_log else send_beside_journal)(file)
     except sqlite3.DatabaseError as e:
         cause = str(e)
         if "locked" in cause or "busy" in cause:

@@ -37,6 +37,28 @@ public sealed class SnapshotTakerTests : IDisposable
         Assert.Equal(Writes + 1, taken.Scalar("select count(*) from games"));
     }
 
+    [Fact]
+    public void The_bytes_that_are_put_together_for_a_copy_are_checked_and_not_their_source()
+    {
+        var path = Path.Combine(_directory.Path, "game");
+        using (var database = Connection.OpenForeign(path, null))
+            database.Execute("create table games(moves); insert into games values (randomblob(20000))");
+        var content = File.ReadAllBytes(path);
+        var place = new SnapshotPlace(Open(_directory.Path), "game"u8.ToArray(), Open(path), -1, "copy");
+        var taker = new SnapshotTaker(place, TimeProvider.System, () => { });
+        int Read(Span<byte> buffer, long offset)
+        {
+            content.AsSpan((int)offset, buffer.Length).CopyTo(buffer);
+            return buffer.Length;
+        }
+
+        taker.CheckComposed(content.Length, Read);
+        content.AsSpan(4096, 4096).Clear();
+
+        var failure = Assert.Throws<SnapshotException>(() => taker.CheckComposed(content.Length, Read));
+        Assert.Equal(SnapshotFault.Damaged, failure.Fault);
+    }
+
     // Closing one would end the locks of the database in this process.
     private static int Open(string path) => LinuxSystemCalls.Instance.OpenAt2(At.WorkingDirectory, Encoding.UTF8.GetBytes(path), new OpenHow { Flags = OpenFlags.CloseOnExec });
 }
