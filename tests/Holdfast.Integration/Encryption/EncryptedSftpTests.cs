@@ -9,12 +9,15 @@ namespace Holdfast.Integration.Encryption;
 
 /// <summary>What every store promises, seen through encryption, on OpenSSH's server.</summary>
 [Trait("row", "N15")]
+[Abilities(
+    (StoreAbilities.Sftp & ~Ability.DirectoryStagingStore) | Ability.EncryptedStore,
+    AsRoot = Ability.Owner,
+    MtimeGrain = AbilitiesAttribute.Second,
+    LongestName = 143)]
 public sealed class EncryptedSftpTests : StoreContract
 {
     private static readonly EncryptionKey Key = new(new byte[EncryptionKey.Size]);
     private readonly SftpPlace _place = new() { ClientEncryption = new StoreEncryption(Key.Id, true) };
-
-    protected override int LongestName => 143;
 
     protected override async ValueTask<IStore> OpenAsync() => new EncryptedStore(await _place.OpenAsync(), [Key]);
 

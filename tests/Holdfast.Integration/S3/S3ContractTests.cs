@@ -13,11 +13,10 @@ using Holdfast.TestKit.Stores;
 namespace Holdfast.Integration.S3;
 
 /// <summary>What every store promises, on a real server.</summary>
+[Abilities(StoreAbilities.S3)]
 public abstract class S3ContractTests(CephServer server) : StoreContract
 {
     private readonly S3Place _place = new(server);
-
-    protected override bool MovesDirectories => false;
 
     protected override async ValueTask<IStore> OpenAsync() => await _place.OpenAsync();
 

@@ -9,6 +9,7 @@ namespace Holdfast.Integration.Sftp;
 [Trait("row", "C2")]
 [Trait("row", "C4")]
 [Trait("lane", "long")]
+[Abilities(StoreAbilities.Sftp, AsRoot = Ability.Owner, MtimeGrain = AbilitiesAttribute.Second)]
 public sealed class NoFurtherNamesContractTests : StoreContract
 {
     private readonly SftpPlace _place = new() { Denied = ["hardlink"] };

@@ -6,6 +6,7 @@ namespace Holdfast.Integration.Sftp;
 
 /// <summary>What every store promises, on OpenSSH's server.</summary>
 [Trait("row", "C2")]
+[Abilities(StoreAbilities.Sftp | Ability.EditInPlace, AsRoot = Ability.Owner, MtimeGrain = AbilitiesAttribute.Second)]
 public sealed class SftpContractTests : StoreContract
 {
     private readonly SftpPlace _place = new();
@@ -19,11 +20,7 @@ public sealed class SftpContractTests : StoreContract
         Assert.Equal(["./", "in/", "in/doc", "other/", "other/.holdfast/", "other/.holdfast/doc"], await Names());
     }
 
-    protected override bool EditInPlace(TreePath path, byte[] content)
-    {
-        File.WriteAllBytes(_place.At(path), content);
-        return true;
-    }
+    protected override void EditInPlace(TreePath path, byte[] content) => File.WriteAllBytes(_place.At(path), content);
 
     public override async ValueTask DisposeAsync()
     {
@@ -34,6 +31,7 @@ public sealed class SftpContractTests : StoreContract
 
 /// <summary>The same on a server that has none of OpenSSH's own requests.</summary>
 [Trait("row", "C2")]
+[Abilities(StoreAbilities.PlainSftp, AsRoot = Ability.Owner, MtimeGrain = AbilitiesAttribute.Second)]
 public sealed class PlainServerContractTests : StoreContract
 {
     private readonly SftpPlace _place = new() { Denied = ["posix-rename", "hardlink", "fsync", "statvfs", "lsetstat", "limits", "copy-data"] };

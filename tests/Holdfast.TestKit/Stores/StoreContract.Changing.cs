@@ -12,7 +12,7 @@ public abstract partial class StoreContract
         Path = P(path), Kind = EntryKind.Directory, Mode = mode, Uid = Posix.UserId, Gid = Posix.GroupId, Mtime = FileEntry(path).Mtime,
     };
 
-    [Fact]
+    [FactIf(Ability.DirectoryStore)]
     public async Task A_new_directory_is_writable_for_us_at_first()
     {
         var directories = Need<IDirectoryStore>();
@@ -26,7 +26,7 @@ public abstract partial class StoreContract
         }
     }
 
-    [Fact]
+    [FactIf(Ability.DirectoryStore)]
     public async Task A_directory_is_made_once_and_below_one_that_is_there()
     {
         var directories = Need<IDirectoryStore>();
@@ -37,11 +37,10 @@ public abstract partial class StoreContract
         }
     }
 
-    [Fact]
+    [FactIf(Ability.MetadataStore | Ability.Mode | Ability.NanosecondTimes)]
     public async Task Only_the_named_parts_of_metadata_are_set()
     {
         var metadata = Need<IMetadataStore>();
-        Assert.SkipUnless(Store.Facts.Fidelity is { Mode: true, MtimeGrain: 1 }, "keeps no modes or times");
         var first = (await Write("f", "hello")).Entry;
         var second = await metadata.SetMetadataAsync(first, new Metadata { Parts = MetadataParts.Mode, Mode = Modes.O600, Mtime = 1 }, AclRule.Skip, Cancellation);
         Assert.Equal((Modes.O600, first.Mtime, first.Inode), (second.Mode, second.Mtime, second.Inode));
@@ -50,20 +49,18 @@ public abstract partial class StoreContract
         Assert.Equal("hello", await Read("f"));
     }
 
-    [Fact]
+    [FactIf(Ability.MetadataStore | Ability.NanosecondTimes)]
     public async Task Times_before_1970_are_kept()
     {
         var metadata = Need<IMetadataStore>();
-        Assert.SkipUnless(Store.Facts.Fidelity.MtimeGrain == 1, "keeps no such times");
         var entry = (await Write("f", "1")).Entry;
         Assert.Equal(-1_500_000_001, (await metadata.SetMetadataAsync(entry, new Metadata { Parts = MetadataParts.Mtime, Mtime = -1_500_000_001 }, AclRule.Skip, Cancellation)).Mtime);
     }
 
-    [Fact]
+    [FactIf(Ability.MetadataStore | Ability.Owner)]
     public async Task Owners_are_set_and_a_minus_one_leaves_them()
     {
         var metadata = Need<IMetadataStore>();
-        Assert.SkipUnless(Store.Facts.Fidelity.Owner, "may not give files away");
         await Build("f = 1\nd/");
         foreach (var name in new[] { "f", "d" })
         {
@@ -74,28 +71,26 @@ public abstract partial class StoreContract
         }
     }
 
-    [Fact]
+    [FactIf(Ability.MetadataStore | Ability.Symlinks | Ability.NanosecondTimes)]
     public async Task A_links_own_metadata_is_set_and_not_its_targets()
     {
         var metadata = Need<IMetadataStore>();
-        Assert.SkipUnless(Store.Facts.Fidelity is { Symlinks: true, MtimeGrain: 1 }, "keeps no symbolic links");
         await Build("f mtime=1000 = 1\nl -> f");
         var link = await metadata.SetMetadataAsync(await Stat("l"), new Metadata { Parts = MetadataParts.Mtime, Mtime = 5_000_000_000 }, AclRule.Skip, Cancellation);
         Assert.Equal((EntryKind.Symlink, 5_000_000_000), (link.Kind, link.Mtime));
         Assert.Equal(1000_000_000_000, (await Stat("f")).Mtime);
     }
 
-    [Fact]
+    [FactIf(Ability.MetadataStore | Ability.Mode)]
     public async Task Set_id_bits_stay_away_from_files_and_setgid_stays_on_directories()
     {
         var metadata = Need<IMetadataStore>();
-        Assert.SkipUnless(Store.Facts.Fidelity.Mode, "keeps no modes");
         await Build("f = 1\nd/");
         Assert.Equal(Modes.O755, (await metadata.SetMetadataAsync(await Stat("f"), new Metadata { Parts = MetadataParts.Mode, Mode = Modes.O6755 }, AclRule.Skip, Cancellation)).Mode);
         Assert.Equal(Modes.O2775, (await metadata.SetMetadataAsync(await Stat("d"), new Metadata { Parts = MetadataParts.Mode, Mode = Modes.O2775 }, AclRule.Skip, Cancellation)).Mode);
     }
 
-    [Fact]
+    [FactIf(Ability.MetadataStore)]
     public async Task Metadata_is_not_set_on_what_has_changed()
     {
         var metadata = Need<IMetadataStore>();
@@ -106,10 +101,10 @@ public abstract partial class StoreContract
         await Refused<StoreException>(() => Drop(metadata.SetMetadataAsync(FileEntry("absent"), wanted, AclRule.Skip, Cancellation)));
     }
 
-    [Fact]
+    [FactIf(Ability.PlantSpecial)]
     public async Task Special_files_are_listed_and_never_touched()
     {
-        Assert.SkipUnless(PlantSpecial(P("pipe")), "no way to make one here");
+        PlantSpecial(P("pipe"));
         var pipe = await Stat("pipe");
         Assert.Equal(EntryKind.Special, pipe.Kind);
         Assert.Equal(["./", "pipe"], await Names());
@@ -121,11 +116,10 @@ public abstract partial class StoreContract
         await Refused<StoreException>(() => Drop(Store.WriteAsync(Request("pipe", "1"), Cancellation)));
     }
 
-    [Fact]
+    [FactIf(Ability.MetadataStore | Ability.Xattrs)]
     public async Task Extended_attributes_are_written_read_replaced_and_removed()
     {
         var metadata = Need<IMetadataStore>();
-        Assert.SkipUnless(Store.Facts.Fidelity.Xattrs, "keeps no extended attributes");
         var wanted = new Entry { Path = P("f"), Kind = EntryKind.File, Mode = Modes.O644, Uid = Posix.UserId, Gid = Posix.GroupId, Mtime = 1_000, Xattrs = Attributes(("user.a", "1"), ("user.b", "\0\xff")) };
         var written = (await Store.WriteAsync(new WriteRequest { Wanted = wanted }, Cancellation)).Entry;
         Assert.Equal(wanted.Xattrs.Digest().ToArray(), (await metadata.ReadXattrsAsync(written, Cancellation)).Xattrs!.Digest().ToArray());
@@ -134,7 +128,7 @@ public abstract partial class StoreContract
         Assert.Equal(next.Digest().ToArray(), (await metadata.ReadXattrsAsync(set, Cancellation)).Xattrs!.Digest().ToArray());
     }
 
-    [Fact]
+    [FactIf(Ability.MovingStore)]
     public async Task A_move_keeps_the_object()
     {
         var moving = Need<IMovingStore>();
@@ -145,13 +139,13 @@ public abstract partial class StoreContract
         Assert.Equal("hello", await Read("e/g"));
     }
 
-    [Fact]
+    [FactIf(Ability.MovingStore)]
     public async Task A_directory_moves_with_everything_below_it()
     {
         var moving = Need<IMovingStore>();
         await Build("d/g = hello\ne/");
         var directory = await Stat("d");
-        if (!MovesDirectories)
+        if (!Declares(Ability.MovesDirectories))
         {
             await Refused<StoreException>(() => Drop(moving.MoveAsync(directory, P("e/h"), Cancellation)));
             return;
@@ -162,7 +156,7 @@ public abstract partial class StoreContract
         Assert.Equal("hello", await Read("e/h/g"));
     }
 
-    [Fact]
+    [FactIf(Ability.MovingStore)]
     public async Task A_move_refuses_taken_names_and_changed_entries()
     {
         var moving = Need<IMovingStore>();
@@ -176,7 +170,7 @@ public abstract partial class StoreContract
         await Refused<PreconditionFailedException>(() => Drop(moving.MoveAsync(old, P("free"), Cancellation)));
     }
 
-    [Fact]
+    [FactIf(Ability.LinkingStore)]
     public async Task A_link_is_a_further_name_of_the_same_file()
     {
         var linking = Need<ILinkingStore>();
@@ -189,7 +183,7 @@ public abstract partial class StoreContract
         Assert.Equal("hello", await Read("g"));
     }
 
-    [Fact]
+    [FactIf(Ability.LinkingStore)]
     public async Task A_link_replaces_what_it_expects_and_nothing_else()
     {
         var linking = Need<ILinkingStore>();

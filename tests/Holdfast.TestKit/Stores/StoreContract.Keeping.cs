@@ -10,12 +10,13 @@ public abstract partial class StoreContract
     private static readonly DateTimeOffset Long = new(2200, 1, 1, 0, 0, 0, TimeSpan.Zero);
     private static readonly DateTimeOffset Ago = new(1980, 1, 1, 0, 0, 0, TimeSpan.Zero);
 
-    [Fact]
+    [FactIf(Ability.TrashStore)]
     public async Task What_is_discarded_can_be_recovered_as_it_was()
     {
         var trash = Need<ITrashStore>();
-        string[] names = KeepsLinks ? ["d/f", "d/l", "d/empty"] : ["d/f", "d/empty"];
-        await Build("d/f mode=640 mtime=1700000000.5 = hello\nd/empty/ mode=755" + (KeepsLinks ? "\nd/l -> f" : ""));
+        var keepsLinks = Declares(Ability.WritesSymlinks);
+        string[] names = keepsLinks ? ["d/f", "d/l", "d/empty"] : ["d/f", "d/empty"];
+        await Build("d/f mode=640 mtime=1700000000.5 = hello\nd/empty/ mode=755" + (keepsLinks ? "\nd/l -> f" : ""));
         var before = await Snapshot();
         var directory = await Stat("d");
         var places = new List<(TreePath Trash, TreePath To)>();
@@ -29,7 +30,7 @@ public abstract partial class StoreContract
         static string Strip(string snapshot) => snapshot[snapshot.IndexOf('\n', StringComparison.Ordinal)..];
     }
 
-    [Fact]
+    [FactIf(Ability.TrashStore | Ability.DirectoryTrashStore)]
     public async Task A_directory_goes_to_the_trash_and_comes_back_with_everything_in_it()
     {
         var (trash, whole) = (Need<ITrashStore>(), Need<IDirectoryTrashStore>());
@@ -45,7 +46,7 @@ public abstract partial class StoreContract
         Assert.Equal(0, await trash.MeasureAsync(Run, Cancellation));
     }
 
-    [Fact]
+    [FactIf(Ability.DirectoryDeletingStore)]
     public async Task A_directory_is_deleted_with_everything_in_it()
     {
         var whole = Need<IDirectoryDeletingStore>();
@@ -56,7 +57,7 @@ public abstract partial class StoreContract
         Assert.Equal(["./", "d.txt", "other/"], await Names());
     }
 
-    [Fact]
+    [FactIf(Ability.TrashStore)]
     public async Task What_is_replaced_goes_to_the_trash_of_the_run()
     {
         var trash = Need<ITrashStore>();
@@ -68,7 +69,7 @@ public abstract partial class StoreContract
         Assert.Equal("new", await Read("d.f"));
     }
 
-    [Fact]
+    [FactIf(Ability.TrashStore)]
     public async Task What_a_run_discarded_is_found_in_its_trash_as_long_as_it_lies_there()
     {
         var trash = Need<ITrashStore>();
@@ -85,7 +86,7 @@ public abstract partial class StoreContract
         Assert.Null(await trash.FindAsync(Run, file, Cancellation));
     }
 
-    [Fact]
+    [FactIf(Ability.TrashStore)]
     public async Task One_name_discarded_twice_in_a_run_is_kept_twice()
     {
         var trash = Need<ITrashStore>();
@@ -98,7 +99,7 @@ public abstract partial class StoreContract
         }
     }
 
-    [Fact]
+    [FactIf(Ability.TrashStore)]
     public async Task A_name_discarded_as_a_file_and_as_a_directory_is_kept_as_both()
     {
         var trash = Need<ITrashStore>();
@@ -113,7 +114,7 @@ public abstract partial class StoreContract
         Assert.Equal(("below", "a file"), (await Read("x/y"), await Read("z")));
     }
 
-    [Fact]
+    [FactIf(Ability.TrashStore)]
     public async Task What_has_changed_or_is_not_empty_is_not_discarded()
     {
         var trash = Need<ITrashStore>();
@@ -124,7 +125,7 @@ public abstract partial class StoreContract
         await Refused<PreconditionFailedException>(async () => await trash.DiscardAsync(await Stat("d"), Run, Cancellation));
     }
 
-    [Fact]
+    [FactIf(Ability.TrashStore)]
     public async Task Nothing_is_recovered_over_what_is_there()
     {
         var trash = Need<ITrashStore>();
@@ -136,7 +137,7 @@ public abstract partial class StoreContract
         await Refused<StoreException>(() => Drop(trash.RecoverAsync(place, P("h"), Cancellation)));
     }
 
-    [Fact]
+    [FactIf(Ability.TrashStore | Ability.VersionStore)]
     [Trait("row", "D2")]
     public async Task What_the_trash_keeps_can_be_read_where_it_lies_and_let_go_one_by_one()
     {
@@ -161,7 +162,7 @@ public abstract partial class StoreContract
         }
     }
 
-    [Fact]
+    [FactIf(Ability.TrashStore)]
     public async Task The_trash_is_emptied_run_by_run()
     {
         var trash = Need<ITrashStore>();
@@ -190,7 +191,7 @@ public abstract partial class StoreContract
         Assert.Equal(["./", "f", "kept"], await Names());
     }
 
-    [Fact]
+    [FactIf(Ability.TrashStore)]
     public async Task The_trash_tells_what_it_holds_of_one_run()
     {
         var trash = Need<ITrashStore>();
@@ -201,7 +202,7 @@ public abstract partial class StoreContract
         Assert.InRange(await trash.MeasureAsync(Run, Cancellation), 64 << 10, 100 << 10);
     }
 
-    [Fact]
+    [FactIf(Ability.CapacityStore)]
     public async Task The_store_tells_its_room()
     {
         var room = await Need<ICapacityStore>().CapacityAsync(Cancellation);
@@ -209,7 +210,7 @@ public abstract partial class StoreContract
         Assert.InRange(room.FreeFiles, 0, Math.Max(room.TotalFiles, 0));
     }
 
-    [Fact]
+    [FactIf(Ability.LockingStore)]
     public async Task One_at_a_time_holds_the_store()
     {
         var locking = Need<ILockingStore>();
@@ -234,7 +235,7 @@ public abstract partial class StoreContract
         Assert.Equal("hello"u8.ToArray(), await ReadBytes(again, (await again.StatAsync(P("f"), Cancellation))!));
     }
 
-    [Fact]
+    [FactIf(Ability.WatchingStore)]
     public async Task A_watcher_hears_of_every_change_after_it_began()
     {
         var watching = Need<IWatchingStore>();
@@ -256,7 +257,7 @@ public abstract partial class StoreContract
         }
     }
 
-    [Fact]
+    [FactIf(Ability.WatchingStore)]
     public async Task A_watcher_hears_of_what_happens_in_directories_made_since()
     {
         var watching = Need<IWatchingStore>();
@@ -267,7 +268,7 @@ public abstract partial class StoreContract
         await Hears(watcher, "a/b/c/later");
     }
 
-    [Fact]
+    [FactIf(Ability.WatchingStore)]
     public async Task A_watcher_says_nothing_of_what_filters_keep_out_nor_of_the_stores_own()
     {
         var watching = Need<IWatchingStore>();

@@ -45,7 +45,7 @@ public abstract partial class StoreContract
     [Fact]
     public async Task Names_are_bytes_up_to_the_most_it_can_keep()
     {
-        var names = new[] { new byte[LongestName], [0xFF], [1], "é"u8.ToArray(), "e\u0301"u8.ToArray(), "A"u8.ToArray(), "a"u8.ToArray() };
+        var names = new[] { new byte[Declaration.LongestName], [0xFF], [1], "é"u8.ToArray(), "e\u0301"u8.ToArray(), "A"u8.ToArray(), "a"u8.ToArray() };
         Array.Fill(names[0], (byte)'x');
         foreach (var name in names)
         {
@@ -107,10 +107,9 @@ public abstract partial class StoreContract
         Assert.Equal(["keep"], await Names(Items(("skip/deep/d", false), ("skip/deep", true), ("keep", false)), "- skip/"));
     }
 
-    [Fact]
+    [FactIf(Ability.Symlinks)]
     public async Task A_link_to_a_directory_is_listed_and_not_entered()
     {
-        Assert.SkipUnless(Store.Facts.Fidelity.Symlinks, "keeps no symbolic links");
         await Build("d/f = 1\nlink -> d\nloop -> .");
         var entries = await List();
         Assert.Equal(["./", "d/", "d/f", "link", "loop"], entries.Select(entry => entry.ToString()));
@@ -118,11 +117,11 @@ public abstract partial class StoreContract
         Assert.Null(await Store.StatAsync(P("link/f"), Cancellation));
     }
 
-    [Fact]
+    [FactIf(Ability.MakeUnlistable)]
     public async Task A_directory_that_cannot_be_listed_is_marked_and_the_rest_is_listed()
     {
         await Build("a = 1\nclosed/x = 1\nz = 1");
-        Assert.SkipUnless(MakeUnlistable(P("closed")), "no way to make one here");
+        MakeUnlistable(P("closed"));
         var entries = await List();
         Assert.Equal(["./", "a", "closed/", "z"], entries.Select(entry => entry.ToString()));
         Assert.NotNull(entries[2].Unlisted);
@@ -192,15 +191,16 @@ public abstract partial class StoreContract
         var now = (await Write("f", "newer content", seen)).Entry;
         await using var reader = await Store.OpenReadAsync(seen, Cancellation);
         Assert.Equal((now.Size, now.Inode, now.Mtime), (reader.Entry.Size, reader.Entry.Inode, reader.Entry.Mtime));
+        Assert.Equal(now.Size, (await reader.StatAsync(Cancellation)).Size);
     }
 
-    [Fact]
+    [FactIf(Ability.EditInPlace)]
     public async Task A_reader_tells_that_the_file_changed_while_it_was_read()
     {
         var seen = (await Write("f", "old")).Entry;
         await using var reader = await Store.OpenReadAsync(seen, Cancellation);
         Assert.Equal(reader.Entry.Size, (await reader.StatAsync(Cancellation)).Size);
-        Assert.SkipUnless(EditInPlace(P("f"), "changed under the reader"u8.ToArray()), "no way to do that here");
+        EditInPlace(P("f"), "changed under the reader"u8.ToArray());
         Assert.NotEqual(reader.Entry.Size, (await reader.StatAsync(Cancellation)).Size);
     }
 
@@ -210,7 +210,11 @@ public abstract partial class StoreContract
         await Build("d/");
         Assert.Equal(StoreFault.NotFound, (await Refused<StoreException>(() => Drop(Store.OpenReadAsync(FileEntry("absent"), Cancellation)))).Fault);
         await Refused<StoreException>(() => Drop(Store.OpenReadAsync(FileEntry("d"), Cancellation)));
-        if (PlantSpecial(P("pipe"))) await Refused<StoreException>(() => Drop(Store.OpenReadAsync(FileEntry("pipe"), Cancellation)));
+        if (Declares(Ability.PlantSpecial))
+        {
+            PlantSpecial(P("pipe"));
+            await Refused<StoreException>(() => Drop(Store.OpenReadAsync(FileEntry("pipe"), Cancellation)));
+        }
         if (!Store.Facts.Fidelity.Symlinks) return;
         await Build("target = secret\nlink -> target");
         await Refused<StoreException>(() => Drop(Store.OpenReadAsync(FileEntry("link"), Cancellation)));

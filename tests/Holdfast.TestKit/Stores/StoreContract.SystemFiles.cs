@@ -8,7 +8,7 @@ public abstract partial class StoreContract
 {
     private const string Folder = "test-files";
 
-    [Fact]
+    [FactIf(Ability.SystemFileStore)]
     public async Task A_system_file_reads_as_it_was_written_and_is_replaced_whole()
     {
         var files = Need<ISystemFileStore>();
@@ -28,7 +28,7 @@ public abstract partial class StoreContract
         Assert.Null(await files.ReadSystemFileAsync("other-files", "one.json", Cancellation));
     }
 
-    [Fact]
+    [FactIf(Ability.SystemFileStore)]
     public async Task System_files_are_listed_by_name_in_byte_order()
     {
         var files = Need<ISystemFileStore>();
@@ -42,7 +42,7 @@ public abstract partial class StoreContract
         Assert.Equal(["10", "9", "a.2", "b"], (await files.ListSystemFilesAsync(Folder, Cancellation)).Select(file => file.Name));
     }
 
-    [Fact]
+    [FactIf(Ability.SystemFileStore)]
     public async Task System_files_are_nobody_elses_and_outlive_every_clearing()
     {
         var files = Need<ISystemFileStore>();
@@ -69,7 +69,7 @@ public abstract partial class StoreContract
         }
     }
 
-    [Theory]
+    [TheoryIf(Ability.SystemFileStore)]
     [InlineData("trash", "a")]
     [InlineData("tmp", "a")]
     [InlineData("..", "a")]
@@ -87,7 +87,7 @@ public abstract partial class StoreContract
         await Assert.ThrowsAsync<ArgumentException>(async () => await files.DeleteSystemFileAsync(folder, name, Cancellation));
     }
 
-    [Fact]
+    [FactIf(Ability.SystemFileStore)]
     public async Task A_system_file_that_is_too_large_is_refused()
     {
         var files = Need<ISystemFileStore>();

@@ -34,10 +34,9 @@ public abstract partial class StoreContract
         Assert.Equal(0, (await Stat("f")).Size);
     }
 
-    [Fact]
+    [FactIf(Ability.Symlinks)]
     public async Task A_symbolic_link_is_written_with_its_target_as_bytes()
     {
-        Assert.SkipUnless(Store.Facts.Fidelity.Symlinks, "keeps no symbolic links");
         byte[] target = [(byte)'/', 0xFF, (byte)'\n', (byte)'.', (byte)'.'];
         var wanted = new Entry { Path = P("l"), Kind = EntryKind.Symlink, Target = target, Mtime = FileEntry("l").Mtime, Uid = Posix.UserId, Gid = Posix.GroupId };
         var written = await Store.WriteAsync(new WriteRequest { Wanted = wanted }, Cancellation);
@@ -76,11 +75,11 @@ public abstract partial class StoreContract
         await Refused<PreconditionFailedException>(() => Drop(Store.WriteAsync(Request("f", "mine", old, Run), Cancellation)));
     }
 
-    [Fact]
+    [FactIf(Ability.EditInPlace)]
     public async Task A_file_edited_in_place_is_not_replaced()
     {
         var seen = (await Write("f", "old")).Entry;
-        Assert.SkipUnless(EditInPlace(P("f"), "edited"u8.ToArray()), "no way to do that here");
+        EditInPlace(P("f"), "edited"u8.ToArray());
         await Refused<PreconditionFailedException>(() => Drop(Store.WriteAsync(Request("f", "mine", seen, Run), Cancellation)));
         Assert.Equal("edited", await Read("f"));
     }
@@ -128,10 +127,9 @@ public abstract partial class StoreContract
         await Refused<StoreException>(() => Drop(Store.WriteAsync(Request("link/x", "1"), Cancellation)));
     }
 
-    [Fact]
+    [FactIf(Ability.Mode)]
     public async Task Set_id_bits_of_files_are_never_set()
     {
-        Assert.SkipUnless(Store.Facts.Fidelity.Mode, "keeps no modes");
         var written = await Store.WriteAsync(new WriteRequest { Wanted = FileEntry("f", Modes.O6755), Content = new BytesReader("x"u8.ToArray()) }, Cancellation);
         Assert.Equal(Modes.O755, written.Entry.Mode);
     }
@@ -190,17 +188,16 @@ public abstract partial class StoreContract
         await Refused<PreconditionFailedException>(async () => await Store.DeleteAsync(await Stat("d"), Cancellation));
     }
 
-    [Fact]
+    [FactIf(Ability.Symlinks)]
     public async Task A_link_is_deleted_and_not_what_it_points_to()
     {
-        Assert.SkipUnless(Store.Facts.Fidelity.Symlinks, "keeps no symbolic links");
         await Build("f = 1\nl -> f\nd/x = 1\nk -> d");
         await Store.DeleteAsync(await Stat("l"), Cancellation);
         await Store.DeleteAsync(await Stat("k"), Cancellation);
         Assert.Equal(["./", "d/", "d/x", "f"], await Names());
     }
 
-    [Fact]
+    [FactIf(Ability.StagingStore)]
     public async Task What_is_staged_is_invisible_until_it_is_published()
     {
         var staging = Need<IStagingStore>();
@@ -218,7 +215,7 @@ public abstract partial class StoreContract
         Assert.Equal(["./", "f", "g"], await Names());
     }
 
-    [Fact]
+    [FactIf(Ability.StagingStore)]
     public async Task An_abandoned_stage_leaves_nothing()
     {
         var staging = Need<IStagingStore>();
@@ -228,7 +225,7 @@ public abstract partial class StoreContract
         if (free >= 0) Assert.Equal(free, (await Need<ICapacityStore>().CapacityAsync(Cancellation)).FreeBytes);
     }
 
-    [Fact]
+    [FactIf(Ability.StagingStore)]
     public async Task Publishing_refuses_a_world_that_changed_since_staging()
     {
         var staging = Need<IStagingStore>();

@@ -7,8 +7,8 @@ namespace Holdfast.TestKit.Stores;
 
 /// <summary>
 /// What every kind of store promises (see <see cref="IStore"/> and its capabilities), as tests. A kind of store passes it by
-/// a small class that says how one is opened; promises of a capability the store does not have are skipped. The store is
-/// fresh for every test, and held for writing.
+/// a small class that says how one is opened, and declares its abilities with <see cref="AbilitiesAttribute"/>. Tests
+/// of other abilities are not cases of that class. The store is fresh for every test, and held for writing.
 /// </summary>
 public abstract partial class StoreContract : IAsyncLifetime
 {
@@ -42,30 +42,18 @@ public abstract partial class StoreContract : IAsyncLifetime
     /// <summary>Opens a store: on the first call of a test a fresh and empty one, on further calls the same place again.</summary>
     protected abstract ValueTask<IStore> OpenAsync();
 
-    /// <summary>Whether a directory can be renamed in one step; a store that cannot refuses it.</summary>
-    protected virtual bool MovesDirectories => true;
+    /// <summary>Changes a file in place as another program would. For <see cref="Ability.EditInPlace"/>.</summary>
+    protected virtual void EditInPlace(TreePath path, byte[] content) => throw new NotSupportedException();
 
-    /// <summary>Most bytes a name can have.</summary>
-    protected virtual int LongestName => 255;
-    /// <summary>Whether a symbolic link can be written at all, be its time kept or not.</summary>
-    protected virtual bool KeepsLinks => true;
+    /// <summary>Makes a directory unreadable. For <see cref="Ability.MakeUnlistable"/>.</summary>
+    protected virtual void MakeUnlistable(TreePath path) => throw new NotSupportedException();
 
-    /// <summary>Changes a file in place as another program would; false when the test has no such way.</summary>
-    protected virtual bool EditInPlace(TreePath path, byte[] content) => false;
+    /// <summary>Creates a FIFO. For <see cref="Ability.PlantSpecial"/>.</summary>
+    protected virtual void PlantSpecial(TreePath path) => throw new NotSupportedException();
 
-    /// <summary>Makes a directory that cannot be listed; false when the test has no such way.</summary>
-    protected virtual bool MakeUnlistable(TreePath path) => false;
-
-    /// <summary>Puts a FIFO there; false when the test has no such way.</summary>
-    protected virtual bool PlantSpecial(TreePath path) => false;
-
-    /// <summary>A capability; the test is skipped when the store does not have it.</summary>
-    protected T Need<T>() where T : class
-    {
-        var capability = Store.GetCapability<T>();
-        Assert.SkipWhen(capability is null, $"{Store.Facts.Kind} stores are no {typeof(T).Name}");
-        return capability!;
-    }
+    /// <summary>A capability; the test fails if the store does not have it.</summary>
+    protected T Need<T>() where T : class =>
+        Store.GetCapability<T>() ?? throw new InvalidOperationException($"the store has no {typeof(T).Name}");
 
     protected static TreePath P(string path) => TreePath.From(path);
 

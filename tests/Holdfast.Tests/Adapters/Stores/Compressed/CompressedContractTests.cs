@@ -9,6 +9,7 @@ using Holdfast.Engine.Model;
 using Holdfast.TestKit;
 using Holdfast.TestKit.Stores;
 using Holdfast.Tests.Adapters.Encryption;
+using Holdfast.Tests.Adapters.Stores.Encrypted;
 using Holdfast.Tests.Adapters.Stores.GoogleDrive;
 using Holdfast.Tests.Adapters.Stores.Rclone;
 using Holdfast.Tests.Adapters.Stores.S3;
@@ -20,28 +21,24 @@ namespace Holdfast.Tests.Adapters.Stores.Compressed;
 [Trait("row", "C10")]
 public abstract class CompressedContract : StoreContract
 {
-    protected override int LongestName => 243;
+    /// <summary>The abilities of the inner store that this layer does not have.</summary>
+    protected const Ability Lost =
+        Ability.DirectoryStagingStore | Ability.DividedStore | Ability.LinkingStore | Ability.WatchingStore
+        | Ability.HardLinks;
 
     private protected static CompressedStore Seen(IStore inner) => new(inner, compresses: true);
 }
 
+[Abilities((StoreAbilities.Memory & ~Lost) | Ability.MakeUnlistable | Ability.PlantSpecial, LongestName = 243)]
 public sealed class CompressedMemoryTests : CompressedContract
 {
     private readonly MemoryDisk _disk = new("test", new TestTime(), capacity: 100 << 20);
 
     protected override ValueTask<IStore> OpenAsync() => ValueTask.FromResult<IStore>(Seen(new MemoryStore("test", _disk)));
 
-    protected override bool MakeUnlistable(TreePath path)
-    {
-        _disk.Unlist(path, "closed");
-        return true;
-    }
+    protected override void MakeUnlistable(TreePath path) => _disk.Unlist(path, "closed");
 
-    protected override bool PlantSpecial(TreePath path)
-    {
-        _disk.Plant(path, Modes.O644);
-        return true;
-    }
+    protected override void PlantSpecial(TreePath path) => _disk.Plant(path, Modes.O644);
 
     [Fact]
     public async Task A_file_is_stored_as_gzip_under_a_name_that_says_so()
@@ -84,28 +81,25 @@ public sealed class CompressedMemoryTests : CompressedContract
     }
 }
 
+[Abilities(StoreAbilities.S3 & ~Lost, LongestName = 243)]
 public sealed class CompressedS3Tests : CompressedContract
 {
     private readonly S3Fixture _fixture = new();
-
-    protected override bool MovesDirectories => false;
 
     protected override async ValueTask<IStore> OpenAsync() => Seen(await _fixture.OpenAsync());
 }
 
 /// <summary>Content is compressed before it is encrypted.</summary>
+[Abilities((StoreAbilities.S3 & ~SealedContract.Lost & ~Lost) | Ability.EncryptedStore, LongestName = 130)]
 public sealed class CompressedEncryptedTests : CompressedContract
 {
     private readonly S3Fixture _fixture = new();
-
-    protected override bool MovesDirectories => false;
-
-    protected override int LongestName => 130;
 
     protected override async ValueTask<IStore> OpenAsync() =>
         Seen(new EncryptedStore(await _fixture.OpenAsync(_fixture.Options with { ClientEncryption = new StoreEncryption(Samples.Key.Id, true) }), [Samples.Key]));
 }
 
+[Abilities((StoreAbilities.Sftp | Ability.Owner) & ~Lost, MtimeGrain = AbilitiesAttribute.Second, LongestName = 243)]
 public sealed class CompressedSftpTests : CompressedContract
 {
     private readonly SftpFixture _fixture = new();
@@ -113,13 +107,10 @@ public sealed class CompressedSftpTests : CompressedContract
     protected override async ValueTask<IStore> OpenAsync() => Seen(await _fixture.OpenAsync());
 }
 
+[Abilities(StoreAbilities.Rclone & ~Lost, MtimeGrain = AbilitiesAttribute.Second, LongestName = 243)]
 public abstract class CompressedRcloneTests(bool isBucket) : CompressedContract
 {
     private readonly RcloneFixture _fixture = new(isBucket);
-
-    protected override bool MovesDirectories => false;
-
-    protected override bool KeepsLinks => false;
 
     protected override async ValueTask<IStore> OpenAsync() => Seen(await _fixture.OpenAsync());
 
@@ -134,6 +125,7 @@ public sealed class CompressedRcloneDirectoryTests() : CompressedRcloneTests(isB
 
 public sealed class CompressedRcloneObjectTests() : CompressedRcloneTests(isBucket: true);
 
+[Abilities(StoreAbilities.Drive & ~Lost, LongestName = 243)]
 public sealed class CompressedDriveTests : CompressedContract
 {
     private readonly DriveFixture _fixture = new();

@@ -16,12 +16,16 @@ namespace Holdfast.Tests.Adapters.Stores.Encrypted;
 /// <summary>What every store promises, seen through encryption.</summary>
 public abstract class SealedContract : StoreContract
 {
+    /// <summary>The abilities of the inner store that are lost if names are encrypted.</summary>
+    public const Ability Lost =
+        Ability.DirectoryStagingStore | Ability.DividedStore | Ability.MountStore | Ability.ReadableTrashStore
+        | Ability.UnusedFileStore | Ability.VersionReducingStore | Ability.WatchingStore | Ability.Headers
+        | Ability.Xattrs;
+
     /// <summary>What the store's marker says.</summary>
     protected static StoreEncryption ClientEncryption { get; } = new(Samples.Key.Id, true);
 
     private static readonly PathCipher Paths = new(new NameCipher(Samples.Key));
-
-    protected override int LongestName => 143;
 
     private protected static EncryptedStore Seen(IStore inner) => new(inner, [Samples.Key]);
 
@@ -30,29 +34,22 @@ public abstract class SealedContract : StoreContract
 }
 
 [Trait("row", "N15")]
+[Abilities(
+    (StoreAbilities.Memory & ~Lost) | Ability.EncryptedStore
+    | Ability.EditInPlace | Ability.MakeUnlistable | Ability.PlantSpecial,
+    LongestName = 143)]
 public sealed class SealedMemoryTests : SealedContract
 {
     private readonly MemoryDisk _disk = new("test", new TestTime(), capacity: 100 << 20);
 
     protected override ValueTask<IStore> OpenAsync() => ValueTask.FromResult<IStore>(Seen(new MemoryStore("test", _disk, encryption: ClientEncryption)));
 
-    protected override bool EditInPlace(TreePath path, byte[] content)
-    {
+    protected override void EditInPlace(TreePath path, byte[] content) =>
         _disk.EditInPlace(Inside(path), Samples.SealAsync(content).GetAwaiter().GetResult());
-        return true;
-    }
 
-    protected override bool MakeUnlistable(TreePath path)
-    {
-        _disk.Unlist(Inside(path), "closed");
-        return true;
-    }
+    protected override void MakeUnlistable(TreePath path) => _disk.Unlist(Inside(path), "closed");
 
-    protected override bool PlantSpecial(TreePath path)
-    {
-        _disk.Plant(Inside(path), Modes.O644);
-        return true;
-    }
+    protected override void PlantSpecial(TreePath path) => _disk.Plant(Inside(path), Modes.O644);
 
     [Fact]
     public async Task A_system_file_keeps_its_name_and_hides_its_content()
@@ -68,6 +65,7 @@ public sealed class SealedMemoryTests : SealedContract
 
 /// <summary>The same with names as they are, and with listings that do not fit into memory.</summary>
 [Trait("row", "N15")]
+[Abilities((StoreAbilities.Memory & ~Ability.Xattrs) | Ability.EncryptedStore)]
 public sealed class SealedContentAloneTests : StoreContract
 {
     private readonly MemoryDisk _disk = new("test", new TestTime(), capacity: 100 << 20);
@@ -77,6 +75,7 @@ public sealed class SealedContentAloneTests : StoreContract
 }
 
 [Trait("row", "N15")]
+[Abilities((StoreAbilities.Memory & ~Lost) | Ability.EncryptedStore | Ability.MakeUnlistable, LongestName = 143)]
 public sealed class SealedLargeListingTests : SealedContract
 {
     private readonly MemoryDisk _disk = new("test", new TestTime(), capacity: 100 << 20);
@@ -84,15 +83,15 @@ public sealed class SealedLargeListingTests : SealedContract
     protected override ValueTask<IStore> OpenAsync() =>
         ValueTask.FromResult<IStore>(new EncryptedStore(new MemoryStore("test", _disk, encryption: ClientEncryption), [Samples.Key], new EncryptedStoreOptions { SortInMemory = 3 }));
 
-    protected override bool MakeUnlistable(TreePath path)
-    {
-        _disk.Unlist(Inside(path), "closed");
-        return true;
-    }
+    protected override void MakeUnlistable(TreePath path) => _disk.Unlist(Inside(path), "closed");
 }
 
 [Trait("row", "N15")]
 [Trait("user", "any")]
+[Abilities(
+    (StoreAbilities.Local & ~Lost) | Ability.EncryptedStore | Ability.PlantSpecial,
+    AsRoot = StoreAbilities.LocalAsRoot,
+    LongestName = 143)]
 public sealed class SealedLocalTests : SealedContract
 {
     private readonly TempDirectory _directory = new();
@@ -120,24 +119,21 @@ public sealed class SealedLocalTests : SealedContract
         Assert.Contains("names: false", refused.Cause, StringComparison.Ordinal);
     }
 
-    protected override bool PlantSpecial(TreePath path)
-    {
+    protected override void PlantSpecial(TreePath path) =>
         Posix.Mkfifo(Posix.Join(_directory.Path, Inside(path).Bytes), Modes.O666);
-        return true;
-    }
 }
 
 [Trait("row", "N15")]
+[Abilities((StoreAbilities.S3 & ~Lost) | Ability.EncryptedStore, LongestName = 143)]
 public sealed class SealedS3Tests : SealedContract
 {
     private readonly S3Fixture _bench = new();
-
-    protected override bool MovesDirectories => false;
 
     protected override async ValueTask<IStore> OpenAsync() => Seen(await _bench.OpenAsync(_bench.Options with { ClientEncryption = ClientEncryption }));
 }
 
 [Trait("row", "N15")]
+[Abilities((StoreAbilities.Drive & ~Lost) | Ability.EncryptedStore, LongestName = 143)]
 public sealed class SealedDriveTests : SealedContract
 {
     private readonly DriveFixture _bench = new();

@@ -8,6 +8,7 @@ using Holdfast.Engine.Model;
 using Holdfast.TestKit;
 using Holdfast.TestKit.Stores;
 using Holdfast.Tests.Adapters.Encryption;
+using Holdfast.Tests.Adapters.Stores.Encrypted;
 using Holdfast.Tests.Adapters.Stores.GoogleDrive;
 using Holdfast.Tests.Adapters.Stores.Rclone;
 using Holdfast.Tests.Adapters.Stores.S3;
@@ -19,6 +20,11 @@ namespace Holdfast.Tests.Adapters.Stores.Incremental;
 [Trait("row", "C5")]
 public abstract class IncrementalContract : StoreContract
 {
+    /// <summary>The abilities of the inner store that this layer does not have.</summary>
+    protected const Ability Lost =
+        Ability.DirectoryStagingStore | Ability.DividedStore | Ability.LinkingStore | Ability.MarkedStore
+        | Ability.HardLinks | Ability.Xattrs;
+
     private readonly TempDirectory _lists = new();
 
     private protected static IncrementalOptions Options { get; } = new() { WholeEvery = TimeSpan.FromDays(1), MinSize = 1, SmallestBlock = 4 };
@@ -32,53 +38,45 @@ public abstract class IncrementalContract : StoreContract
     private protected IncrementalStore Seen(IStore inner) => new(inner, new BlockLists(LinuxSystemCalls.Instance, $"{_lists.Path}/blocks", null), new TestTime(), Options);
 }
 
+[Abilities(
+    (StoreAbilities.Memory & ~Lost) | Ability.IncrementalStore
+    | Ability.EditInPlace | Ability.MakeUnlistable | Ability.PlantSpecial)]
 public sealed class IncrementalMemoryTests : IncrementalContract
 {
     private readonly MemoryDisk _disk = new("test", new TestTime(), capacity: 100 << 20);
 
     protected override ValueTask<IStore> OpenAsync() => ValueTask.FromResult<IStore>(Seen(new MemoryStore("test", _disk)));
 
-    protected override bool EditInPlace(TreePath path, byte[] content)
-    {
-        _disk.EditInPlace(path, content);
-        return true;
-    }
+    protected override void EditInPlace(TreePath path, byte[] content) => _disk.EditInPlace(path, content);
 
-    protected override bool MakeUnlistable(TreePath path)
-    {
-        _disk.Unlist(path, "closed");
-        return true;
-    }
+    protected override void MakeUnlistable(TreePath path) => _disk.Unlist(path, "closed");
 
-    protected override bool PlantSpecial(TreePath path)
-    {
-        _disk.Plant(path, Modes.O644);
-        return true;
-    }
+    protected override void PlantSpecial(TreePath path) => _disk.Plant(path, Modes.O644);
 }
 
+[Abilities((StoreAbilities.S3 & ~Lost) | Ability.IncrementalStore)]
 public sealed class IncrementalS3Tests : IncrementalContract
 {
     private readonly S3Fixture _fixture = new();
-
-    protected override bool MovesDirectories => false;
 
     protected override async ValueTask<IStore> OpenAsync() => Seen(await _fixture.OpenAsync());
 }
 
 /// <summary>Changes are encrypted like content.</summary>
+[Abilities(
+    (StoreAbilities.S3 & ~SealedContract.Lost & ~Lost) | Ability.EncryptedStore | Ability.IncrementalStore,
+    LongestName = 143)]
 public sealed class IncrementalEncryptedTests : IncrementalContract
 {
     private readonly S3Fixture _fixture = new();
-
-    protected override bool MovesDirectories => false;
-
-    protected override int LongestName => 143;
 
     protected override async ValueTask<IStore> OpenAsync() =>
         Seen(new EncryptedStore(await _fixture.OpenAsync(_fixture.Options with { ClientEncryption = new StoreEncryption(Samples.Key.Id, true) }), [Samples.Key]));
 }
 
+[Abilities(
+    (StoreAbilities.Sftp & ~Lost) | Ability.IncrementalStore | Ability.Owner,
+    MtimeGrain = AbilitiesAttribute.Second)]
 public sealed class IncrementalSftpTests : IncrementalContract
 {
     private readonly SftpFixture _fixture = new();
@@ -86,13 +84,10 @@ public sealed class IncrementalSftpTests : IncrementalContract
     protected override async ValueTask<IStore> OpenAsync() => Seen(await _fixture.OpenAsync());
 }
 
+[Abilities((StoreAbilities.Rclone & ~Lost) | Ability.IncrementalStore, MtimeGrain = AbilitiesAttribute.Second)]
 public abstract class IncrementalRcloneTests(bool isBucket) : IncrementalContract
 {
     private readonly RcloneFixture _fixture = new(isBucket);
-
-    protected override bool MovesDirectories => false;
-
-    protected override bool KeepsLinks => false;
 
     protected override async ValueTask<IStore> OpenAsync() => Seen(await _fixture.OpenAsync());
 
@@ -107,6 +102,7 @@ public sealed class IncrementalRcloneDirectoryTests() : IncrementalRcloneTests(i
 
 public sealed class IncrementalRcloneObjectTests() : IncrementalRcloneTests(isBucket: true);
 
+[Abilities((StoreAbilities.Drive & ~Lost) | Ability.IncrementalStore)]
 public sealed class IncrementalDriveTests : IncrementalContract
 {
     private readonly DriveFixture _fixture = new();

@@ -8,6 +8,10 @@ namespace Holdfast.Tests.Adapters.Stores.Local;
 
 /// <summary>A directory of this machine keeps the contract of all stores.</summary>
 [Trait("user", "any")]
+[Abilities(
+    StoreAbilities.Local | Ability.EditInPlace | Ability.PlantSpecial,
+    AsRoot = StoreAbilities.LocalAsRoot,
+    AsOrdinaryUser = Ability.MakeUnlistable)]
 public sealed class LocalStoreTests : StoreContract
 {
     private readonly TempDirectory _directory = new();
@@ -21,22 +25,11 @@ public sealed class LocalStoreTests : StoreContract
     protected override ValueTask<IStore> OpenAsync() =>
         ValueTask.FromResult<IStore>(LocalStore.Open("lab", _directory.Path, new LocalStoreOptions { Writable = true }));
 
-    protected override bool EditInPlace(TreePath path, byte[] content)
-    {
+    protected override void EditInPlace(TreePath path, byte[] content) =>
         Posix.WriteFile(Posix.Join(_directory.Path, path.Bytes), content);
-        return true;
-    }
 
-    protected override bool MakeUnlistable(TreePath path)
-    {
-        if (Posix.IsRoot) return false;
-        Posix.Chmod(Posix.Join(_directory.Path, path.Bytes), 0);
-        return true;
-    }
+    protected override void MakeUnlistable(TreePath path) => Posix.Chmod(Posix.Join(_directory.Path, path.Bytes), 0);
 
-    protected override bool PlantSpecial(TreePath path)
-    {
+    protected override void PlantSpecial(TreePath path) =>
         Posix.Mkfifo(Posix.Join(_directory.Path, path.Bytes), Modes.O666);
-        return true;
-    }
 }

@@ -8,29 +8,18 @@ using Holdfast.TestKit.Stores;
 
 namespace Holdfast.Tests.Adapters.Stores.Memory;
 
+[Abilities(StoreAbilities.Memory | Ability.EditInPlace | Ability.MakeUnlistable | Ability.PlantSpecial)]
 public sealed class MemoryStoreTests : StoreContract
 {
     private readonly MemoryDisk _disk = new("test", new TestTime(), capacity: 100 << 20);
 
     protected override ValueTask<IStore> OpenAsync() => ValueTask.FromResult<IStore>(new MemoryStore("test", _disk));
 
-    protected override bool EditInPlace(TreePath path, byte[] content)
-    {
-        _disk.EditInPlace(path, content);
-        return true;
-    }
+    protected override void EditInPlace(TreePath path, byte[] content) => _disk.EditInPlace(path, content);
 
-    protected override bool MakeUnlistable(TreePath path)
-    {
-        _disk.Unlist(path, "closed");
-        return true;
-    }
+    protected override void MakeUnlistable(TreePath path) => _disk.Unlist(path, "closed");
 
-    protected override bool PlantSpecial(TreePath path)
-    {
-        _disk.Plant(path, Modes.O644);
-        return true;
-    }
+    protected override void PlantSpecial(TreePath path) => _disk.Plant(path, Modes.O644);
 
     [Fact]
     public async Task A_full_disk_refuses_content_and_gives_the_room_back()

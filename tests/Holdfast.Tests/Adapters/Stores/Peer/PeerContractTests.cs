@@ -8,6 +8,7 @@ using Holdfast.TestKit.Stores;
 namespace Holdfast.Tests.Adapters.Stores.Peer;
 
 /// <summary>What every store promises to those who read it, seen from another node. What is written goes to the directory itself.</summary>
+[Abilities(StoreAbilities.Local | Ability.EditInPlace | Ability.PlantSpecial, AsRoot = StoreAbilities.LocalAsRoot)]
 public sealed class PeerContractTests : StoreContract
 {
     private readonly TempDirectory _directory = new();
@@ -24,17 +25,11 @@ public sealed class PeerContractTests : StoreContract
         return new ReadFromAfar(local, await new PeerLoopback(local).OpenAsync(null, Cancellation, "lab"));
     }
 
-    protected override bool EditInPlace(TreePath path, byte[] content)
-    {
+    protected override void EditInPlace(TreePath path, byte[] content) =>
         Posix.WriteFile(Posix.Join(_directory.Path, path.Bytes), content);
-        return true;
-    }
 
-    protected override bool PlantSpecial(TreePath path)
-    {
+    protected override void PlantSpecial(TreePath path) =>
         Posix.Mkfifo(Posix.Join(_directory.Path, path.Bytes), Modes.O666);
-        return true;
-    }
 
     /// <summary>Lists and reads over the network, and writes without it.</summary>
     private sealed class ReadFromAfar(LocalStore local, PeerStore peer) : IStore

@@ -5,13 +5,10 @@ namespace Holdfast.Tests.Adapters.Stores.Rclone;
 
 /// <summary>What every store promises, on the rclone that the faults are scripted for.</summary>
 /// <param name="isBucket">Whether its remote is one of objects, not of directories.</param>
+[Abilities(StoreAbilities.Rclone, MtimeGrain = AbilitiesAttribute.Second)]
 public abstract class RcloneStoreTests(bool isBucket) : StoreContract
 {
     private readonly RcloneFixture _bench = new(isBucket);
-
-    protected override bool MovesDirectories => false;
-
-    protected override bool KeepsLinks => false;
 
     protected override async ValueTask<IStore> OpenAsync() => await _bench.OpenAsync();
 

@@ -4,11 +4,10 @@ using Holdfast.TestKit.Stores;
 namespace Holdfast.Tests.Adapters.Stores.S3;
 
 [Trait("row", "D4")]
+[Abilities(StoreAbilities.S3)]
 public sealed class S3StoreTests : StoreContract
 {
     private readonly S3Fixture _bench = new();
-
-    protected override bool MovesDirectories => false;
 
     protected override async ValueTask<IStore> OpenAsync() => await _bench.OpenAsync();
 }

@@ -8,6 +8,7 @@ namespace Holdfast.Tests.Adapters.Stores.Sftp;
 
 /// <summary>What every store promises, on the server that the faults are scripted for.</summary>
 [Trait("row", "C2")]
+[Abilities(StoreAbilities.Sftp | Ability.Owner | Ability.EditInPlace, MtimeGrain = AbilitiesAttribute.Second)]
 public sealed class SftpStoreTests : StoreContract
 {
     private readonly SftpFixture _bench = new();
@@ -29,18 +30,18 @@ public sealed class SftpStoreTests : StoreContract
         Assert.Contains("restore it on the server", reduced.Message, StringComparison.Ordinal);
     }
 
-    protected override bool EditInPlace(TreePath path, byte[] content)
+    protected override void EditInPlace(TreePath path, byte[] content)
     {
         var node = _bench.Server.Disk.Find("/lab/" + Encoding.Latin1.GetString(path.Bytes), follow: false);
         node.Data.SetLength(0);
         node.Write(0, content);
         node.Mtime++;
-        return true;
     }
 }
 
 /// <summary>The same on a server that has none of OpenSSH's own requests.</summary>
 [Trait("row", "C2")]
+[Abilities(StoreAbilities.PlainSftp | Ability.Owner, MtimeGrain = AbilitiesAttribute.Second)]
 public sealed class PlainSftpStoreTests : StoreContract
 {
     private readonly SftpFixture _bench = new();
