@@ -8,9 +8,13 @@ public sealed class HostileTreeTests(ITestOutputHelper output)
 {
     private const string Bystanders = "echo plain > $S/a-plain; mkdir $S/z; echo last > $S/z/last; chmod 600 $S/z/last; ";
 
-    public static TheoryData<string> ForMirrors => [.. HostileKinds.All.Where(kind => kind.Mirror is not null).Select(kind => kind.Name)];
+    public static TheoryData<string> ForMirrors => [.. Kinds.Where(kind => kind.Mirror is not null).Select(kind => kind.Name)];
 
-    public static TheoryData<string> ForPermissions => [.. HostileKinds.All.Where(kind => kind.Permissions is not null).Select(kind => kind.Name)];
+    public static TheoryData<string> ForPermissions => [.. Kinds.Where(kind => kind.Permissions is not null).Select(kind => kind.Name)];
+
+    // The repetition as an ordinary user leaves out what only root can make, and the large trees, which are slow.
+    private static IEnumerable<HostileKind> Kinds =>
+        HostileKinds.All.Where(kind => !OrdinaryUserTests.IsChild || !(kind.NeedsRoot || kind.IsBig));
 
     [Fact]
     public void There_are_at_least_forty_kinds() => Assert.True(HostileKinds.All.DistinctBy(kind => kind.Name).Count() >= 40);
@@ -37,7 +41,6 @@ public sealed class HostileTreeTests(ITestOutputHelper output)
     private async Task MeetAsync(HostileKind kind, string job, Outcome expected)
     {
         Assert.SkipWhen(kind.NeedsRoot && !Posix.IsRoot, "only the superuser can make it");
-        Assert.SkipWhen(kind.IsBig && OrdinaryUserTests.IsChild, "large trees were walked before");
         using var stage = new HostileFixture(kind);
         if (kind.OnDestination && job == "permissions") stage.Do("mkdir $D/z; echo last > $D/z/last; chmod 600 $D/z/last; echo plain > $D/a-plain");
         stage.Do(Bystanders.Replace("$S/z;", "-p $S/z;", StringComparison.Ordinal) + kind.Prepare);

@@ -16,7 +16,7 @@ public sealed class OrdinaryUserTests(ITestOutputHelper output)
     [Trait("lane", "slow")]
     public void Every_kind_has_its_outcome_for_an_ordinary_user_too()
     {
-        Assert.SkipUnless(Posix.IsRoot, "the other tests have run as an ordinary user already");
+        Assert.SkipUnless(Posix.IsRoot, "needs root, to become another user");
         // The build may lie where nobody else can reach it, so the tests are copied.
         var (code, said) = Shell.Try("""
             at=$(mktemp -d /tmp/holdfast-ordinary-XXXXXX); trap 'rm -rf "$at"' EXIT
@@ -25,6 +25,6 @@ public sealed class OrdinaryUserTests(ITestOutputHelper output)
             """, AppContext.BaseDirectory, Child, typeof(HostileTreeTests).FullName!);
         output.WriteLine(said);
         Assert.Equal(0, code);
-        Assert.Matches("Total: [1-9][0-9]+, Errors: 0, Failed: 0", said);
+        Assert.Matches("Total: [1-9][0-9]+, Errors: 0, Failed: 0, Skipped: 0", said);
     }
 }
