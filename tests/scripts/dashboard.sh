@@ -48,7 +48,8 @@ if [ -z "$CHROMIUM" ]; then
     exit $status
 fi
 export CHROMIUM SCREENS=$root/artifacts/test/screens EMULATOR=$root/tests/Holdfast.Integration/bin/Release/net10.0/Holdfast.Integration
-browser() { npx vitest run --config tests/vitest.config.ts "$@"; }
+# TAP reports a skipped test as "ok … # SKIP", which would count as passed.
+browser() { npx vitest run --config tests/vitest.config.ts "$@" | sed -uE 's/^ok [0-9]+ - (.*) # SKIP/skip \1/'; }
 
 # Tests that only read run beside those that change data. Both parts have a daemon and a browser of their own.
 reading=(pages.test.ts environments.test.ts cluster.test.ts keyboard.test.ts size.test.ts broken.test.ts)
