@@ -79,8 +79,10 @@ internal static class DownloadsApi
 
     private static async Task<FileDownload> OpenAsync(Services services, FoundCopy copy, StorePath where, IReadOnlyList<Func<CancellationToken, Task<FileDownload>>> others, CancellationToken cancellation)
     {
-        var store = await services.OpenCopyAsync(new RestoreRequest { Store = copy.Store, Path = where.Path, At = copy.At }, cancellation);
-        try { return await FileDownload.OpenAsync(services.State, store, where.Path, copy.At, others, cancellation); }
+        var request = new RestoreRequest { Store = copy.Store, Path = where.Path, At = copy.At };
+        var opened = await services.OpenCopyAsync(request, cancellation);
+        var store = await services.WithRecordsAsync(opened, request, cancellation);
+        try { return await FileDownload.OpenAsync(store, where.Path, copy.At, others, cancellation); }
         catch
         {
             await store.DisposeAsync();

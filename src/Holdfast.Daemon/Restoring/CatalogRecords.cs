@@ -65,6 +65,24 @@ internal sealed class CatalogRecords : IAsyncDisposable
         return null;
     }
 
+    /// <summary>Reads the catalogs of an open store; null if the state knows all that they tell.</summary>
+    public static async Task<CatalogRecords?> ReadAsync(
+        IStateDb state, IStore store, TimeProvider time, CancellationToken cancellation)
+    {
+        if (!await StoreRecords.HasNewsAsync(state, time, store, cancellation)) return null;
+        var records = new CatalogRecords();
+        try
+        {
+            await new CatalogKeeper(records.State, time).ReadAllAsync(store, cancellation);
+            return records;
+        }
+        catch
+        {
+            await records.DisposeAsync();
+            throw;
+        }
+    }
+
     /// <summary>What runs did to a path, the latest first.</summary>
     /// <param name="records">Records from catalogs, which count for their stores; null for none.</param>
     /// <param name="state">The state, which counts for all others.</param>

@@ -30,20 +30,16 @@ internal sealed class FileDownload : IAsyncDisposable
     public string Name => _path.IsRoot ? _store.Facts.Name : Encoding.UTF8.GetString(_path.Name);
 
     /// <summary>Finds what is to be sent.</summary>
-    /// <param name="state">What runs did with the store.</param>
-    /// <param name="from">The store; closed with the download.</param>
+    /// <param name="store">The store at that time; closed with the download.</param>
     /// <param name="path">The path in it.</param>
     /// <param name="at">As it was then; null for as it is.</param>
     /// <param name="others">Open the same path in other copies, which replace what is damaged in this one.</param>
     /// <param name="cancellation">Gives up.</param>
     /// <exception cref="RestoreException">Nothing of that name is there, or was then.</exception>
-    public static async Task<FileDownload> OpenAsync(IStateDb state, IStore from, TreePath path, DateTimeOffset? at, IReadOnlyList<Func<CancellationToken, Task<FileDownload>>> others, CancellationToken cancellation)
+    public static async Task<FileDownload> OpenAsync(PointInTimeStore store, TreePath path, DateTimeOffset? at, IReadOnlyList<Func<CancellationToken, Task<FileDownload>>> others, CancellationToken cancellation)
     {
-        var planner = new RestorePlanner(state);
-        await planner.CheckMomentAsync(at, from.Facts, cancellation);
-        var store = new PointInTimeStore(from, state, await RecordedRows.OfAsync(state, from.Facts, cancellation), path, at);
         var first = await store.ListAsync(ListRequest.Everything, cancellation).FirstOrDefaultAsync(cancellation)
-            ?? throw RestoreElsewhere.Nothing(new RestoreRequest { Store = from.Facts.Name, Path = path, At = at });
+            ?? throw RestoreElsewhere.Nothing(new RestoreRequest { Store = store.Facts.Name, Path = path, At = at });
         return new FileDownload(store, path, path.IsRoot ? new Entry { Path = path, Kind = EntryKind.Directory } : first, others);
     }
 

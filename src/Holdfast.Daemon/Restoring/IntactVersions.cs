@@ -58,7 +58,7 @@ internal sealed class IntactVersions(IStateDb state, Func<string, CancellationTo
                 try { stores[name] = await open(name, cancellation); }
                 catch (StoreException) { continue; /* the restore has reported it */ }
                 await foreach (var version in state.Versions.OfStoreAsync(stores[name].Facts.Uuid, Scope.Of([new ScopeItem(path, false)]), cancellation))
-                    if (version is { Was.IsFile: true, Hash: not null } && version.Path == path && version.Span.From < version.Span.Until) versions.Add((name, version));
+                    if (version is { Was.IsFile: true } && version.Path == path && version.Span.From < version.Span.Until) versions.Add((name, version));
             }
             foreach (var one in versions.OrderByDescending(one => one.Version.Span.Until))
                 if (await IsIntactAsync(stores[one.Store], one.Version, cancellation)) return one;
@@ -70,16 +70,9 @@ internal sealed class IntactVersions(IStateDb state, Func<string, CancellationTo
         }
     }
 
-    private static async Task<bool> IsIntactAsync(IStore store, TrashedVersion version, CancellationToken cancellation)
+    private async Task<bool> IsIntactAsync(IStore store, TrashedVersion version, CancellationToken cancellation)
     {
-        if (store.GetCapability<IVersionReader>() is not { } versions) return false;
-        try
-        {
-            await using var content = new CheckedReader(await versions.OpenKeptAsync(version.Place, cancellation), version.Hash!,
-                () => new StoreException(store.Facts.Name, version.Path, StoreFault.Other, "its content does not match the recorded hash"));
-            await CheckedReader.ReadToEndAsync(content, cancellation);
-            return true;
-        }
+        try { return await new RecordedHashes(state, store).CheckAsync(version, cancellation) is not null; }
         catch (StoreException) { return false; }
     }
 }

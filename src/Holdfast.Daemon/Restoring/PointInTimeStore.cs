@@ -12,9 +12,9 @@ namespace Holdfast.Daemon.Restoring;
 /// </summary>
 internal sealed class PointInTimeStore(IStore inner, IStateDb state, RecordedRows recorded, TreePath top, DateTimeOffset? at, bool keepsPaths = false) : IStore, IRecordedHashStore
 {
-    private const int HistoryDepth = 20;
     private const int MaxRunning = 100;
     private readonly bool _isShownAsIs = keepsPaths || top.IsRoot || top.Parent.IsRoot;
+    private readonly RecordedHashes _hashes = new(state, inner);
     private readonly HashSet<TreePath> _renamed = [];
     private readonly HashSet<TreePath>? _only;
     private readonly HashSet<TreePath>? _chosen;
@@ -56,6 +56,9 @@ internal sealed class PointInTimeStore(IStore inner, IStateDb state, RecordedRow
 
     public async ValueTask<Entry?> StatAsync(TreePath path, CancellationToken cancellation) =>
         (await ElsewhereAsync(cancellation)).TryGetValue(path, out var found) ? found.Entry : Shown(await inner.StatAsync(Inside(path), cancellation));
+
+    /// <summary>Records that were read for this store alone, and are closed with it; null for none.</summary>
+    public IAsyncDisposable? Catalogs { get; init; }
 
     /// <summary>Whether the top directory of the store is listed too, for its owner and mode.</summary>
     public bool IncludesTop { get; init; }
@@ -143,7 +146,11 @@ internal sealed class PointInTimeStore(IStore inner, IStateDb state, RecordedRow
 
     public ValueTask DeleteAsync(Entry expected, CancellationToken cancellation) => throw Past(expected.Path);
 
-    public ValueTask DisposeAsync() => inner.DisposeAsync();
+    public async ValueTask DisposeAsync()
+    {
+        await inner.DisposeAsync();
+        if (Catalogs is not null) await Catalogs.DisposeAsync();
+    }
 
     private Scope ScopeOfTop => top.IsRoot ? Scope.All : Scope.Of([new ScopeItem(top, true)]);
 
@@ -187,7 +194,7 @@ internal sealed class PointInTimeStore(IStore inner, IStateDb state, RecordedRow
             await content.DisposeAsync();
         }
         catch (StoreException e) when (e is PreconditionFailedException || e.Fault == StoreFault.NotFound) { /* it is a version now */ }
-        await foreach (var version in state.Versions.OfStoreAsync(Facts.Uuid, Scope.Of([new ScopeItem(place, false)]), cancellation))
+        await foreach (var version in VersionsAsync(Scope.Of([new ScopeItem(place, false)]), cancellation))
         {
             if (version.Was is not { IsDirectory: false } || !_time.Includes(version.Span.From, version.Span.Until)) continue;
             _replaced[expected.Path] = version;
@@ -211,7 +218,10 @@ internal sealed class PointInTimeStore(IStore inner, IStateDb state, RecordedRow
         if (await RowAsync(place, cancellation) is not { } row) return await FindReadAsync(place, entry, cancellation);
         if (row.Hash is not { } hash) return null;
         var isChanged = row.Size != entry.Size || row.Destination.Mtime != entry.Mtime;
-        return isChanged && await IsRestoredAsync(place, entry, cancellation) ? null : new RecordedHash(hash, isChanged, row.Headers);
+        // A version that was restored in the store itself is no change by others.
+        if (isChanged && await _hashes.FindRestoreAsync(place, entry, cancellation) is { } restore)
+            return restore.Hash is { } restored ? new RecordedHash(restored, false, "") : null;
+        return new RecordedHash(hash, isChanged, row.Headers);
     }
 
     // What jobs read in a store that they copy from. A file that was written since has a later status time.
@@ -226,10 +236,12 @@ internal sealed class PointInTimeStore(IStore inner, IStateDb state, RecordedRow
         return null;
     }
 
-    // A version that was restored in the store itself is no change by others.
-    private async ValueTask<bool> IsRestoredAsync(TreePath path, Entry entry, CancellationToken cancellation) =>
-        (await state.Runs.HistoryAsync(path, HistoryDepth, cancellation)).Any(one =>
-            one.Run.IsTo(Facts) && one.Run.Kind == Restorer.Kind && one.Outcome.Written is { } written && written.Size == entry.Size && written.Mtime == entry.Mtime);
+    private async IAsyncEnumerable<TrashedVersion> VersionsAsync(
+        Scope scope, [EnumeratorCancellation] CancellationToken cancellation)
+    {
+        await foreach (var version in state.Versions.OfStoreAsync(Facts.Uuid, scope, cancellation))
+            yield return version with { Hash = await _hashes.FindAsync(version, cancellation) };
+    }
 
     private StoreException? Differs(TreePath path, RecordedHash recorded)
     {
@@ -292,7 +304,7 @@ internal sealed class PointInTimeStore(IStore inner, IStateDb state, RecordedRow
         _time = await PointInTime.ReadAsync(state, Facts.Uuid, moment, cancellation);
         _earlier = await EarlierEntries.ReadAsync(state, Facts, _time, cancellation);
         var others = new List<TrashedVersion>();
-        await foreach (var version in state.Versions.OfStoreAsync(Facts.Uuid, _time.ScopeOf(top), cancellation))
+        await foreach (var version in VersionsAsync(_time.ScopeOf(top), cancellation))
         {
             if (version.Was is not { IsDirectory: false } was || version.Span.From == version.Span.Until) continue;
             if (!_time.Includes(version.Span.From, version.Span.Until)) others.Add(version);

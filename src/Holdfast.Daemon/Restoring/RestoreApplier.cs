@@ -16,8 +16,7 @@ internal sealed class RestoreApplier(IStateDb state, IStore store, string run)
             {
                 OperationKind.Create when operation.Source is { IsDirectory: true } =>
                     new Outcome(operation, OutcomeKind.Done, Written: await Need<IDirectoryTrashStore>(operation).RecoverWholeAsync(operation.From!.Value, operation.Path, cancellation)),
-                OperationKind.Create => new Outcome(operation, OutcomeKind.Done, Written: await RecoverAsync(operation, cancellation)),
-                OperationKind.Replace => await ReplaceAsync(operation, cancellation),
+                OperationKind.Create or OperationKind.Replace => await RecoverAsync(operation, cancellation),
                 OperationKind.MakeDirectory => await MakeAsync(operation, cancellation),
                 OperationKind.Move => await MoveAsync(operation, cancellation),
                 OperationKind.SetMetadata => await SetAsync(operation, operation.Destination!, cancellation),
@@ -30,37 +29,31 @@ internal sealed class RestoreApplier(IStateDb state, IStore store, string run)
         catch (StoreException e) when (e.Fault is not (StoreFault.Full or StoreFault.Unavailable)) { return new Outcome(operation, OutcomeKind.Failed, e.Message) { Advice = e.Advice }; }
     }
 
-    private async ValueTask<Entry> RecoverAsync(Operation operation, CancellationToken cancellation)
+    /// <summary>Reads a version before it gets its name back. A server would move a damaged one as well.</summary>
+    /// <returns>Its hash; null if none is recorded.</returns>
+    private async ValueTask<ContentHash?> CheckContentAsync(Operation operation, CancellationToken cancellation)
     {
-        await CheckContentAsync(operation, cancellation);
-        return await Need<ITrashStore>(operation).RecoverAsync(operation.From!.Value, operation.Path, cancellation);
+        if (operation.Source is { IsFile: false }) return null;
+        var scope = Scope.Of([new ScopeItem(operation.Path, false)]);
+        var version = await state.Versions.OfStoreAsync(store.Facts.Uuid, scope, cancellation)
+            .FirstOrDefaultAsync(version => version.Place == operation.From, cancellation);
+        return version is null ? null : await new RecordedHashes(state, store).CheckAsync(version, cancellation);
     }
 
-    /// <summary>Reads what the trash keeps before it gets its name back. A server moves it by itself: nothing is read there.</summary>
-    private async ValueTask CheckContentAsync(Operation operation, CancellationToken cancellation)
+    private async ValueTask<Outcome> RecoverAsync(Operation operation, CancellationToken cancellation)
     {
-        if (operation is not { Source: not { IsFile: false }, From: { } place } || store.GetCapability<IRemoteStore>() is not null || store.GetCapability<IVersionStore>() is not { } versions) return;
-        var version = await state.Versions.OfStoreAsync(store.Facts.Uuid, Scope.Of([new ScopeItem(operation.Path, false)]), cancellation).FirstOrDefaultAsync(version => version.Place == place, cancellation);
-        if (version?.Hash is not { } recorded) return;
-        await using var content = new CheckedReader(await versions.OpenKeptAsync(place, cancellation), recorded, () => new StoreException(
-            store.Facts.Name, operation.Path, StoreFault.Other, $"its content does not match the recorded hash: the version in {place} is damaged"));
-        await CheckedReader.ReadToEndAsync(content, cancellation);
-    }
-
-    private async ValueTask<Outcome> ReplaceAsync(Operation operation, CancellationToken cancellation)
-    {
-        await CheckContentAsync(operation, cancellation);
-        var trash = Need<ITrashStore>(operation);
-        var aside = await trash.DiscardAsync(operation.Destination!, run, cancellation);
+        var hash = await CheckContentAsync(operation, cancellation);
+        var (trash, replaced) = (Need<ITrashStore>(operation), operation.Destination);
+        TreePath? aside = replaced is null ? null : await trash.DiscardAsync(replaced, run, cancellation);
         try
         {
             var written = await trash.RecoverAsync(operation.From!.Value, operation.Path, cancellation);
-            return new Outcome(operation, OutcomeKind.Done, Written: written, TrashPath: aside) { Before = operation.Destination };
+            return new Outcome(operation, OutcomeKind.Done, null, written, hash, aside) { Before = replaced };
         }
-        catch (Exception)
+        catch (Exception) when (aside is not null)
         {
             // Nothing came back: what made way must not be missing too.
-            await trash.RecoverAsync(aside, operation.Path, CancellationToken.None);
+            await trash.RecoverAsync(aside.Value, operation.Path, CancellationToken.None);
             throw;
         }
     }

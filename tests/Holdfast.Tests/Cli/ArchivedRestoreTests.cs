@@ -48,6 +48,20 @@ public sealed class ArchivedRestoreTests : IDisposable
     }
 
     [Fact]
+    public async Task An_archived_file_is_compared_with_the_hash_in_the_catalog_after_the_state_was_lost()
+    {
+        WriteOld("year/march", "archived");
+        await _stage.RunAsync(ExitCode.Done, "run", "old");
+        Directory.Delete(_stage.Place("state"), recursive: true);
+        foreach (var copy in Directory.GetFiles(_stage.Place("one", "year"))) File.Delete(copy);
+        _stage.Write("one/year/march", "replaced");
+
+        await _stage.RunAsync(ExitCode.Failed, "restore", "files:year", "--to", _stage.Place("back"));
+
+        Assert.Empty(_stage.Tree("back"));
+    }
+
+    [Fact]
     public async Task The_name_of_a_store_lists_it_unless_a_file_here_has_that_name()
     {
         WriteOld("march", "archived");

@@ -108,6 +108,29 @@ public sealed class DamagedCopyTests : IDisposable
     }
 
     [Fact]
+    public async Task A_version_that_was_restored_once_is_still_compared_with_its_hash()
+    {
+        _stage.Write("data/f", "first");
+        await _stage.DayAsync();
+        _stage.Write("data/f", "second one");
+        await _stage.DayAsync();
+        var restore = await RunIdAsync("restore", "one:f");
+        Damage("one", "f");
+        Damage("two", "f");
+
+        await _stage.RunAsync(ExitCode.Failed, "restore", "one:f", "--to", "./back");
+        var undo = await RunIdAsync("undo", restore);
+        Assert.Contains("is damaged", await _stage.RunAsync(ExitCode.Failed, "undo", undo), StringComparison.Ordinal);
+
+        Assert.Empty(_stage.Tree("back"));
+        Assert.Equal("second one", _stage.Read("one/f"));
+
+        async Task<string> RunIdAsync(params string[] command) =>
+            BackupFixture.Rows(await _stage.RunAsync(ExitCode.Done, [.. command, "--json"]))[0]
+                .GetProperty("id").GetString()!;
+    }
+
+    [Fact]
     public async Task A_file_that_is_there_is_compared_by_content()
     {
         _stage.Write("data/f", "content");

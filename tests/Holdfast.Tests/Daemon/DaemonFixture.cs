@@ -41,15 +41,16 @@ internal sealed class DaemonFixture : IAsyncDisposable
 
     public ValueTask<IStore> OpenAsync(string name, bool writable, CancellationToken cancellation) => ValueTask.FromResult<IStore>(name == "lab" ? Source : Destination);
 
-    public async Task<RunRecord> MirrorAsync(MirrorRules? rules = null, string job = "mirror")
+    public async Task<RunRecord> MirrorAsync(MirrorRules? rules = null, string job = "mirror", IStore? to = null)
     {
         Time.Advance(TimeSpan.FromMinutes(5));
-        var common = Fidelity.Common(Source.Facts.Fidelity, Destination.Facts.Fidelity);
+        to ??= Destination;
+        var common = Fidelity.Common(Source.Facts.Fidelity, to.Facts.Fidelity);
         return await new SyncEngine(State, Time).RunAsync(new RunRequest
         {
             Run = new RunRecord { Id = NextId(), Job = job, Kind = "mirror", Source = "lab", Destination = "legacy", Started = Time.GetUtcNow() },
             Source = Source,
-            Destination = Destination,
+            Destination = to,
             Before = await StoresBefore.ReadAsync(State.Stores, None),
             Planner = new MirrorPlanner(rules ?? new MirrorRules { Extraneous = ExtraneousRule.Delete }, common),
             Guards = new GuardRules { MaxDelete = new MassLimit(100, 1000), MaxOverwrite = new MassLimit(100, 1000) },

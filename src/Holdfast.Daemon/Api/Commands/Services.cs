@@ -191,6 +191,31 @@ internal sealed record Services
         }
     }
 
+    /// <summary>Adds its records to a store, from its catalogs if necessary, so that all reads are checked.</summary>
+    /// <param name="store">The store; closed with the result, and if this fails.</param>
+    /// <param name="request">The path and the time that are read.</param>
+    /// <param name="cancellation">Cancels the call.</param>
+    /// <exception cref="RestoreException">Nothing is recorded of that time.</exception>
+    internal async ValueTask<PointInTimeStore> WithRecordsAsync(
+        IStore store, RestoreRequest request, CancellationToken cancellation)
+    {
+        CatalogRecords? catalogs = null;
+        try
+        {
+            catalogs = await CatalogRecords.ReadAsync(State, store, Time, cancellation);
+            var known = catalogs?.State ?? State;
+            await new RestorePlanner(known).CheckMomentAsync(request.At, store.Facts, cancellation);
+            var rows = await RecordedRows.OfAsync(known, store.Facts, cancellation);
+            return new(store, known, rows, request.Path, request.At, request.KeepsPath) { Catalogs = catalogs };
+        }
+        catch
+        {
+            await store.DisposeAsync();
+            if (catalogs is not null) await catalogs.DisposeAsync();
+            throw;
+        }
+    }
+
     // Each of the stores has all archived files.
     private async ValueTask<IStore> OpenArchiveAsync(IReadOnlyList<string> stores, RestoreRequest request, CancellationToken cancellation)
     {
@@ -199,7 +224,7 @@ internal sealed record Services
             try
             {
                 var archive = await Restorer.OpenAsync(stores[i], writable: false, cancellation, request.Retrieval);
-                return new PointInTimeStore(archive, State, await RecordedRows.OfAsync(State, archive.Facts, cancellation), request.Path, null, keepsPaths: true);
+                return await WithRecordsAsync(archive, request with { KeepsPath = true }, cancellation);
             }
             catch (StoreException) when (i < stores.Count - 1) { /* the next one has the same files */ }
             catch (StoreException e)

@@ -25,7 +25,10 @@ public sealed class ReplacedMeanwhileTests : IDisposable
         await _stage.DayAsync();
         await using var state = SqliteStateDb.Open(_stage.Place("state"));
         await using var copies = LocalStore.Open("one", _stage.Place("one"), new LocalStoreOptions());
-        var download = await FileDownload.OpenAsync(state, copies, TreePath.From("notes"), _stage.Time.GetUtcNow(), [], Cancellation);
+        var (path, now) = (TreePath.From("notes"), _stage.Time.GetUtcNow());
+        var rows = await RecordedRows.OfAsync(state, copies.Facts, Cancellation);
+        var past = new PointInTimeStore(copies, state, rows, path, now);
+        var download = await FileDownload.OpenAsync(past, path, now, [], Cancellation);
         _stage.Time.Advance(TimeSpan.FromHours(1));
         _stage.Write("data/notes", "second, and longer");
         await _stage.RunAsync(ExitCode.Done, "run", "backup");

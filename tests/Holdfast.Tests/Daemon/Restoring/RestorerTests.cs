@@ -1,6 +1,7 @@
 using Holdfast.Daemon.Restoring;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
+using Holdfast.Tests.Adapters.Stores.S3;
 
 namespace Holdfast.Tests.Daemon.Restoring;
 
@@ -32,6 +33,28 @@ public sealed class RestorerTests : IAsyncDisposable
         await _lab.MirrorAsync();
         Assert.Equal("first", await _lab.ReadAsync(_lab.Destination, "d/f"));
         Assert.Contains(await _lab.State.Findings.OpenAsync("mirror", 10, DaemonFixture.None), open => open.Finding.Code == "conflict");
+    }
+
+    [Fact]
+    [Trait("row", "L13")]
+    public async Task A_damaged_version_on_a_server_does_not_replace_the_good_copy()
+    {
+        var bucket = new S3Fixture();
+        await using var server = await bucket.OpenAsync();
+        var run = default(RunRecord);
+        foreach (var content in new[] { "first", "second one" })
+        {
+            await _lab.WriteAsync(_lab.Source, "f", content);
+            run = await _lab.MirrorAsync(to: server);
+        }
+        var version = bucket.Server.Contents.Single(one => one.Value.SequenceEqual("first"u8.ToArray())).Key;
+        bucket.Server.Plant(version, "worst"u8.ToArray());
+        var restorer = new Restorer(_lab.State, async (_, _, _) => await bucket.OpenAsync(), _lab.NextId, _lab.Time);
+
+        var (restore, _) = await restorer.RunAsync(new RestoreRequest { Run = run!.Id }, null, DaemonFixture.None);
+
+        Assert.Equal((RunState.Partial, 1), (restore.State, (int)restore.Tally.Failed));
+        Assert.Equal("second one"u8.ToArray(), bucket.Server.Contents["lab/f"]);
     }
 
     [Theory]

@@ -1,0 +1,58 @@
+using Holdfast.Engine.Abstractions;
+using Holdfast.Engine.Model;
+
+namespace Holdfast.Daemon.Restoring;
+
+/// <summary>Finds the hashes that the versions in a store must have, and compares versions with them.</summary>
+internal sealed class RecordedHashes(IStateDb state, IStore store)
+{
+    private const int HistoryDepth = 50;
+
+    /// <summary>The hash of a version; null if no run copied or restored its content.</summary>
+    public async ValueTask<ContentHash?> FindAsync(TrashedVersion version, CancellationToken cancellation)
+    {
+        if (version is not { Hash: null, Was: { IsFile: true } was })
+            return version.Hash;
+
+        // The baseline does not know a file that a restore put in place.
+        var history = await state.Runs.HistoryAsync(version.Path, HistoryDepth, cancellation);
+        var earlier = history.SkipWhile(one => one.Run.Id != version.Run).Where(one => one.Run.Id != version.Run);
+        return FindRestore(earlier, was)?.Hash;
+    }
+
+    /// <summary>The operation of a restore that put a file in its place; null if none did.</summary>
+    public async ValueTask<Outcome?> FindRestoreAsync(TreePath path, Entry file, CancellationToken cancellation) =>
+        FindRestore(await state.Runs.HistoryAsync(path, HistoryDepth, cancellation), file);
+
+    /// <summary>Reads a version to its end, unless it has no recorded hash.</summary>
+    /// <returns>Its hash; null if none is recorded.</returns>
+    /// <exception cref="StoreException">It is damaged or cannot be read.</exception>
+    public async ValueTask<ContentHash?> CheckAsync(TrashedVersion version, CancellationToken cancellation)
+    {
+        if (await FindAsync(version, cancellation) is not { } recorded)
+            return null;
+
+        var versions = store.GetCapability<IVersionReader>() ?? throw Error("its versions cannot be read");
+        await using var content = new CheckedReader(
+            await versions.OpenKeptAsync(version.Place, cancellation),
+            recorded,
+            () => Error($"its content does not match the recorded hash: the version in {version.Place} is damaged")
+        );
+        await CheckedReader.ReadToEndAsync(content, cancellation);
+        return recorded;
+
+        StoreException Error(string cause) =>
+            new(store.Facts.Name, version.Path, StoreFault.Other, cause)
+            {
+                Advice = "'holdfast versions' shows other copies",
+            };
+    }
+
+    private Outcome? FindRestore(IEnumerable<(RunRecord Run, Outcome Outcome)> history, Entry file) =>
+        history
+            .Where(one => one.Run.IsTo(store.Facts) && one.Run.Kind == Restorer.Kind)
+            .Select(one => one.Outcome)
+            .FirstOrDefault(one =>
+                one.Written is { } written && written.Size == file.Size && written.Mtime == file.Mtime
+            );
+}
