@@ -42,6 +42,9 @@ it("a store is added and removed; one in use says which jobs use it [D6]", async
   await page.getByText("This field is required").waitFor();
   await page.waitForFunction(() => document.activeElement?.getAttribute("aria-invalid") === "true");
   expect(await dashboard().accessibilityViolations()).toEqual([]);
+  await page.getByLabel("Name", { exact: true }).fill("lab");
+  await page.getByRole("button", { name: "Save" }).click();
+  await page.getByLabel("Name", { exact: true }).and(page.locator(":focus")).waitFor();
   await page.getByLabel("Name", { exact: true }).fill("spare");
   await page.getByLabel("Path", { exact: true }).fill("heap");
   await page.getByRole("button", { name: "Save" }).click();

@@ -59,14 +59,12 @@ interface Change {
 
 interface Outcome {
   readonly saved: (answer: SettingsAnswer) => void;
-  /** The configuration is not valid. */
-  readonly refused?: () => void;
   /** Someone else changed the file in the meantime. */
   readonly outdated?: () => void;
 }
 
 /** Saves a configuration if it is valid, says when it takes effect, and refreshes everything that shows it. */
-export function useSaveConfiguration({ saved, refused, outdated }: Outcome) {
+export function useSaveConfiguration({ saved, outdated }: Outcome) {
   const client = useQueryClient();
   const toast = useToast();
   return useMutation({
@@ -78,10 +76,7 @@ export function useSaveConfiguration({ saved, refused, outdated }: Outcome) {
       return { ...answer, applied: (await connection.throughRestart(proposalApplied)) ? "now" : "proposal" };
     },
     onSuccess: async (answer) => {
-      if (!answer.is_valid) {
-        refused?.();
-        return;
-      }
+      if (!answer.is_valid) return;
       // Everything is asked again from the daemon as it is then.
       const trouble = answer.applied === "now" ? await connection.throughRestart(applied) : undefined;
       if (trouble === undefined) toast.done(effectText(answer));

@@ -1,6 +1,6 @@
 import { Button } from "@mantine/core";
 import { IconCopy, IconDeviceFloppy, IconFileAlert, IconFileUnknown } from "@tabler/icons-react";
-import { useMemo, useRef, type ReactNode } from "react";
+import { useEffect, useMemo, useRef, type ReactNode } from "react";
 import { Link, useNavigate } from "react-router";
 import type { SettingsText } from "../../api/model";
 import { sentence } from "../../api/problem";
@@ -17,7 +17,7 @@ import { problemText } from "../settings/diagnostics";
 import { EntryFields } from "./EntryFields";
 import { EntryTest } from "./EntryTest";
 import { RemoveEntry } from "./RemoveEntry";
-import { useEntryDraft, type Subject } from "./useEntryDraft";
+import { useEntryDraft, type EntryDraft, type Subject } from "./useEntryDraft";
 import css from "./EntryForm.module.css";
 
 interface Props extends Omit<Subject, "text" | "values"> {
@@ -48,14 +48,12 @@ function Form({ file, ...subject }: Subject & Pick<Props, "file">): ReactNode {
   const { section, name, text, values } = subject;
   const draft = useEntryDraft(subject);
   const { edited, nameError, newName, otherProblems } = draft;
-  const form = useRef<HTMLFormElement>(null);
+  const form = useFocusOnError(draft);
   const navigate = useNavigate();
   const { refetch } = useConfigurationFile();
   const toast = useToast();
   const save = useSaveConfiguration({
     saved: ({ applied }) => void navigate(section === "jobs" && applied === "now" ? `/jobs/${encodeURIComponent(name ?? newName)}` : sections[section].page),
-    // The errors are shown by then.
-    refused: () => requestAnimationFrame(() => form.current?.querySelector<HTMLElement>('[aria-invalid="true"]')?.focus()),
     // The change is applied to the new text, and can be saved then.
     outdated: () => void refetch(),
   });
@@ -103,6 +101,18 @@ function Form({ file, ...subject }: Subject & Pick<Props, "file">): ReactNode {
       </div>
     </form>
   );
+}
+
+/** Moves the focus to the first invalid field once for each submission, when its errors have been rendered. */
+function useFocusOnError({ submissions, isChecked }: EntryDraft) {
+  const form = useRef<HTMLFormElement>(null);
+  const handled = useRef(0);
+  useEffect(() => {
+    if (!isChecked || handled.current === submissions) return;
+    handled.current = submissions;
+    form.current?.querySelector<HTMLElement>('[aria-invalid="true"]')?.focus();
+  }, [submissions, isChecked]);
+  return form;
 }
 
 function FileLink(): ReactNode {

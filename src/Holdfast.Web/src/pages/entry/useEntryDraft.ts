@@ -44,6 +44,10 @@ export interface EntryDraft extends Subject {
   readonly secure: () => Promise<string>;
   /** Shows all errors, also those of fields that are still empty. */
   readonly submit: () => void;
+  /** How often the form was submitted. */
+  readonly submissions: number;
+  /** Whether the errors are those of the current text, and not of an earlier one. */
+  readonly isChecked: boolean;
 }
 
 export function useEntryDraft(subject: Subject): EntryDraft {
@@ -55,7 +59,7 @@ export function useEntryDraft(subject: Subject): EntryDraft {
   const [before] = useState(() => (name === undefined ? {} : entryOf(valueAt(values, [...path, name]))));
   const [entry, setEntry] = useState(() => (name !== undefined ? before : copy !== "" ? withoutPrograms(entryOf(valueAt(values, [...path, copy])), entrySchema) : initial(section, initialKind ?? Object.keys(kindsOf(entrySchema))[0])));
   const [typedName, setTypedName] = useState<string>();
-  const [isSubmitted, setSubmitted] = useState(false);
+  const [submissions, setSubmissions] = useState(0);
   const newName = typedName ?? freeName(copy !== "" ? copy : textOf(entry.kind) || noun, taken);
   const nameError = name === undefined ? nameProblem(newName, taken) : undefined;
   const target = [...path, name ?? newName];
@@ -69,7 +73,7 @@ export function useEntryDraft(subject: Subject): EntryDraft {
     const error = errorAt(problems, `${address}.${field}`);
     if (error === undefined || valueAt(entry, field.split(".")) !== undefined) return error;
     // An empty field of a new entry is no error before the form is submitted.
-    return isSubmitted || name !== undefined ? "This field is required" : undefined;
+    return submissions > 0 || name !== undefined ? "This field is required" : undefined;
   };
   return {
     ...subject,
@@ -84,10 +88,12 @@ export function useEntryDraft(subject: Subject): EntryDraft {
     nameError,
     edited,
     errorOf,
+    submissions,
+    isChecked: settled === edited && verdict.data !== undefined && !verdict.isPlaceholderData,
     otherProblems: problems.filter(({ field, is_warning: isWarning }) => isWarning || !Object.keys(entrySchema.properties ?? {}).some((key) => `${field}.`.startsWith(`${address}.${key}.`) || field.startsWith(`${address}.${key}[`))),
     secure: async () => textWith(await saveSecrets(entry, entrySchema, (field, secret) => holdfast.settings.saveSecret(`${name ?? newName}-${field}`.replaceAll("_", "-"), secret))),
     submit: () => {
-      setSubmitted(true);
+      setSubmissions((count) => count + 1);
       settle();
     },
   };
