@@ -191,11 +191,13 @@ internal static class S3Marker
         return text.AsMemory(0, length);
     }
 
-    /// <summary>Writes the marker, unless another process was faster.</summary>
+    /// <summary>Writes the marker, unless there is one by now.</summary>
     /// <returns>The UUID in the marker.</returns>
     public static async ValueTask<Guid> WriteAsync(string store, S3Service service, ObjectKeys keys,
         Guid uuid, DateTimeOffset now, StoreEncryption? encryption, CancellationToken cancellation)
     {
+        // Not every server refuses to replace it, and it may say by now that files are compressed or kept as changes.
+        if (await ReadAsync(store, service, keys, encryption, cancellation) is { } there) return there.Uuid;
         try
         {
             var content = MarkerText.Write(uuid, now, encryption);

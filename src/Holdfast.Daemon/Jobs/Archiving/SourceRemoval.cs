@@ -29,16 +29,15 @@ internal sealed class SourceRemoval(IStateDb state, StoreOpener stores, Func<str
     /// <summary>Removes what may be removed after a run of the job.</summary>
     /// <param name="job">The job.</param>
     /// <param name="copied">The run.</param>
-    /// <param name="destination">Its destination.</param>
     /// <param name="selects">Which files the job takes; null for all.</param>
     /// <param name="hasJumped">Whether the clock may be wrong. By a wrong clock all files are old.</param>
     /// <param name="cancellation">Ends it between two files.</param>
     /// <returns>The run that removed files, or asks, and null if there was nothing to do; then what could be removed as well.</returns>
-    public async Task<(RunRecord? Removed, string? Left)> AfterAsync(JobConfig job, RunRecord copied, IStore destination, Func<TreePath, bool>? selects, bool hasJumped, CancellationToken cancellation)
+    public async Task<(RunRecord? Removed, string? Left)> AfterAsync(JobConfig job, RunRecord copied, Func<TreePath, bool>? selects, bool hasJumped, CancellationToken cancellation)
     {
         if (!job.MovesFiles || copied.State is not (RunState.Succeeded or RunState.Partial)) return default;
         string? left = null;
-        var removed = await WithStoresAsync(job, destination, async (source, copies) =>
+        var removed = await WithStoresAsync(job, async (source, copies) =>
         {
             var (planner, files) = await FindAsync(job, source, copies, selects, cancellation);
             left = DescribeLeft(job, planner, files);
@@ -93,7 +92,7 @@ internal sealed class SourceRemoval(IStateDb state, StoreOpener stores, Func<str
     {
         await Questions.TakePlanAsync(state, waiting, cancellation);
         var run = waiting with { State = RunState.Running, ApprovedDigest = waiting.PlanDigest, Message = null, Ended = null };
-        var ended = await WithStoresAsync(job, null, async (source, copies) =>
+        var ended = await WithStoresAsync(job, async (source, copies) =>
         {
             var operations = await state.Runs.PendingAsync(run.Id, cancellation).ToDictionaryAsync(operation => operation.Path, cancellationToken: cancellation);
             var (_, found) = await FindAsync(job, source, copies, path => operations.ContainsKey(path) && selects?.Invoke(path) != false, cancellation, isApproved: true);
@@ -130,7 +129,7 @@ internal sealed class SourceRemoval(IStateDb state, StoreOpener stores, Func<str
         return planned;
     }
 
-    private async Task<RunRecord?> WithStoresAsync(JobConfig job, IStore? open, Func<IStore, IReadOnlyList<ArchiveReadback>, Task<RunRecord?>> work, CancellationToken cancellation)
+    private async Task<RunRecord?> WithStoresAsync(JobConfig job, Func<IStore, IReadOnlyList<ArchiveReadback>, Task<RunRecord?>> work, CancellationToken cancellation)
     {
         var opened = new List<IStore>();
         try
@@ -139,7 +138,8 @@ internal sealed class SourceRemoval(IStateDb state, StoreOpener stores, Func<str
             var copies = new List<ArchiveReadback>();
             foreach (var name in job.To)
             {
-                var store = open?.Facts.Name == name ? open : await OpenAsync(name, writable: false);
+                // Opened anew, as a restore does it: the run that wrote a store knows more than the store tells.
+                var store = await OpenAsync(name, writable: false);
                 if (await state.Baselines.FindPairAsync(job.Name, store.Facts.Uuid, cancellation) is not { } pair) return null;
                 copies.Add(new ArchiveReadback(state, store, pair, time));
             }

@@ -158,14 +158,14 @@ internal sealed class DestinationRun(RunParts parts, RunOrder order)
         await parts.Trash.AfterAsync(_job, ended with { Trashed = ended.Trashed - freed }, stores.Destination, cancellation);
         await parts.Retention.AfterAsync(_job, stores.Destination, cancellation);
         await parts.Renewal.AfterAsync(_job, stores.Source, stores.Destination, cancellation);
-        return await RemoveArchivedAsync(ended, stores.Destination, selects, clock.Any(finding => finding.Severity == Severity.Warning), cancellation);
+        return await RemoveArchivedAsync(ended, selects, clock.Any(finding => finding.Severity == Severity.Warning), cancellation);
     }
 
     /// <summary>Removes archived files from the source.</summary>
     /// <returns>The run that people have to know of: the one that removed files, if it asks or could not remove all of them.</returns>
-    private async Task<RunRecord> RemoveArchivedAsync(RunRecord copied, IStore destination, Func<TreePath, bool>? selects, bool hasJumped, CancellationToken cancellation)
+    private async Task<RunRecord> RemoveArchivedAsync(RunRecord copied, Func<TreePath, bool>? selects, bool hasJumped, CancellationToken cancellation)
     {
-        var (removed, left) = await parts.Removal.AfterAsync(_job, copied, destination, selects, hasJumped, cancellation);
+        var (removed, left) = await parts.Removal.AfterAsync(_job, copied, selects, hasJumped, cancellation);
         if (removed is not null && parts.Reporter is not null) await parts.Reporter.Begin(removed).EndAsync(removed);
         if (removed is not null && removed.State != RunState.Succeeded) return removed;
         if (removed is null && left is null) return copied;
