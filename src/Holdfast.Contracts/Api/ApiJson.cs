@@ -50,6 +50,7 @@ namespace Holdfast.Contracts.Api;
 [JsonSerializable(typeof(FileRestore))]
 [JsonSerializable(typeof(RunRestore))]
 [JsonSerializable(typeof(RestoreAnswer))]
+[JsonSerializable(typeof(RestoreReport))]
 [JsonSerializable(typeof(Listing<LogRow>))]
 [JsonSerializable(typeof(Settings))]
 [JsonSerializable(typeof(SettingsText))]

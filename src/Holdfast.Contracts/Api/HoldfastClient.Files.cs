@@ -75,5 +75,9 @@ public sealed partial class HoldfastClient
     public Task<RestoreAnswer> RestoreFileAsync(FileRestore what, CancellationToken cancellation) =>
         PostAsync("api/v1/files/restore", what, ApiJson.Default.FileRestore, ApiJson.Default.RestoreAnswer, cancellation);
 
+    /// <summary>The result of a restore or an undo, by its <see cref="RestoreAnswer.Id"/>.</summary>
+    public Task<RestoreReport> RestoreReportAsync(string id, CancellationToken cancellation) =>
+        GetAsync($"api/v1/restores/{Part(id)}", ApiJson.Default.RestoreReport, cancellation);
+
     private static string? Time(DateTimeOffset? moment) => moment?.ToString("O", System.Globalization.CultureInfo.InvariantCulture);
 }

@@ -46,9 +46,31 @@ public sealed record RestoreAnswer
     /// <summary>The run that restores; null for a preview.</summary>
     public RunAccepted? Accepted { get; init; }
 
-    /// <summary>The steps of a preview, at most 1,000; empty otherwise.</summary>
+    /// <summary>Identifies the <see cref="RestoreReport"/>; null for a preview.</summary>
+    public string? Id { get; init; }
+
+    /// <summary>The steps of a preview, at most 1,000. What is not restored has the outcome <c>skipped</c>.</summary>
     public IReadOnlyList<OperationRow> Steps { get => field ?? []; init; } = [];
 
     /// <summary>Whether there are more steps.</summary>
     public bool HasMore { get; init; }
+}
+
+/// <summary>What a restore did. It can take several runs: files that are damaged in one copy come from the next.</summary>
+public sealed record RestoreReport
+{
+    /// <summary><c>running</c>, <c>succeeded</c>, <c>partial</c> if something was not restored, or <c>failed</c>.</summary>
+    public required string State { get; init; }
+
+    /// <summary>Files and directories that were missing and are back.</summary>
+    public long Added { get; init; }
+
+    /// <summary>Files that were replaced. Their previous content is in the trash.</summary>
+    public long Replaced { get; init; }
+
+    /// <summary>Files and directories that got their name, owner, mode or time back.</summary>
+    public long Corrected { get; init; }
+
+    /// <summary>What was not restored, and why; at most 100 messages.</summary>
+    public IReadOnlyList<string> Problems { get => field ?? []; init; } = [];
 }

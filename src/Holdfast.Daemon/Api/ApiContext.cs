@@ -17,6 +17,9 @@ internal sealed record ApiContext : IDisposable
     /// <summary>Runs that were asked for and go on by themselves.</summary>
     public required BackgroundRuns BackgroundRuns { get; init; }
 
+    /// <summary>Restores that clients asked for, with their results.</summary>
+    public RestoreReports Restores { get; } = new();
+
     /// <summary>Commands that clients gave and wait for.</summary>
     public required ActiveCommands Commands { get; init; }
 

@@ -4,7 +4,6 @@ using Holdfast.Contracts.Commands;
 using Holdfast.Daemon.Api.Accounts;
 using Holdfast.Daemon.Api.Commands;
 using Holdfast.Daemon.Configuration;
-using Holdfast.Daemon.Jobs.Logging;
 using Holdfast.Daemon.Jobs.Running;
 using Holdfast.Daemon.Restoring;
 using Holdfast.Engine.Abstractions;
@@ -18,7 +17,6 @@ namespace Holdfast.Daemon.Api;
 /// <summary>Files: where they are, why, what became of them, and bringing them back.</summary>
 internal static class FilesApi
 {
-    private const int MaxSteps = 1000;
     private const int HistoryDepth = 100;
 
     /// <summary>Adds the routes.</summary>
@@ -41,7 +39,13 @@ internal static class FilesApi
             .WithName("restoreFile").WithSummary("Restores a file or directory. Returns before the restore completes.");
         api.MapPost("/runs/{id}/restore", (string id, RunRestore restore, CancellationToken cancellation) => RestoreAsync(parts, id, restore, cancellation)).RequireRole(Role.Operator)
             .WithName("undoRun").WithSummary("Undoes a run. Returns before that completes.");
+        api.MapGet("/restores/{id}", (string id) => parts.Restores.Find(id) ?? throw UnknownRestore())
+            .RequireRole(Role.Operator)
+            .WithName("getRestore").WithSummary("The result of a restore or an undo, by the id in its response.");
     }
+
+    private static ProblemDetailsException UnknownRestore() =>
+        ProblemDetailsException.NotFound("restore not found: results are kept until the daemon restarts; see its runs");
 
     private static async Task<Listing<FileRow>> SearchAsync(ApiContext parts, string? text, string? store, string? state, string? after, int? limit, CancellationToken cancellation)
     {
@@ -118,94 +122,15 @@ internal static class FilesApi
         var where = Find(parts, asked.Path, asked.PathB64, asked.Store);
         var request = new RestoreRequest { Store = where.Store, Path = where.Path, At = asked.At, Force = asked.Force };
         if (asked is { To: null, ChosenB64: not null }) throw ProblemDetailsException.Wrong("chosen_b64 requires to");
-        if (asked.To is not { } to) return RestoreAsync(parts, request, where.Store, asked.DryRun, cancellation);
+        if (asked.To is not { } to) return RestoresApi.InPlaceAsync(parts, request, where.Store, asked.DryRun, cancellation);
         if (parts.Services.Config.FindStore(to) is null) throw ProblemDetailsException.NotFound("store not found");
         if (to == where.Store) throw ProblemDetailsException.Wrong("to must be another store");
-        return RestoreToAsync(parts, request with { KeepsPath = true, Chosen = asked.ChosenB64?.Select(bytes => Find(parts, null, bytes, where.Store).Path).ToArray() }, to, asked.DryRun, cancellation);
+        return RestoresApi.ToStoreAsync(parts, request with { KeepsPath = true, Chosen = asked.ChosenB64?.Select(bytes => Find(parts, null, bytes, where.Store).Path).ToArray() }, to, asked.DryRun, cancellation);
     }
-
-    private static async Task<RestoreAnswer> RestoreToAsync(ApiContext parts, RestoreRequest request, string to, bool isDry, CancellationToken cancellation)
-    {
-        var services = parts.Services;
-        if (!isDry)
-        {
-            var accepted = await parts.BackgroundRuns.BeginAsync(Restorer.Kind, (begun, token) => RestoreAsync(services, request, to, begun, token));
-            parts.Overview.Forget();
-            return new RestoreAnswer { Accepted = accepted };
-        }
-        var (planned, steps) = (await PlanAsync(services, request, to, cancellation), new List<OperationRow>());
-        await foreach (var outcome in services.State.Runs.OutcomesAsync(planned.Run.Id, cancellation))
-        {
-            // Files that are the same are only compared.
-            if (outcome.Operation.Kind == OperationKind.Adopt) continue;
-            if (steps.Count == MaxSteps) return new RestoreAnswer { Steps = steps, HasMore = true };
-            steps.Add(Rows.Of("", outcome.Operation) with { Seq = steps.Count + 1 });
-        }
-        return new RestoreAnswer { Steps = [.. steps, .. planned.Left.Take(MaxSteps - steps.Count).Select((left, i) => Kept(left, steps.Count + i + 1))] };
-    }
-
-    // If the store cannot be used any more, its server may have kept what it was.
-    private static async Task<ElsewhereResult> PlanAsync(Services services, RestoreRequest request, string to, CancellationToken cancellation)
-    {
-        try { return await StoreRestore.RunAsync(services, request, to, true, null, null, cancellation); }
-        catch (Exception e) when (e is StoreException or RestoreException && request.At is { } at && services.Config.FindStore(request.Store!)?.Network?.AsOf(at) is not null)
-        {
-            return await StoreRestore.RunAsync(services, request with { IsServerVersion = true }, to, true, null, null, cancellation);
-        }
-    }
-
-    private static async Task<IReadOnlyList<RunRecord>> RestoreAsync(Services services, RestoreRequest request, string to, RunBegun begun, CancellationToken cancellation)
-    {
-        var runs = new List<RunRecord>();
-        var others = new CopyFinder(services.Config, services.State).Siblings(request.Store!).Where(other => other != to);
-        FoundCopy[] copies = [new FoundCopy(request.Store!, request.At), .. others.Select(other => new FoundCopy(other, request.At))];
-        await RestoreFromCopies.RunAsync(services, ReportAsync, request, copies, isChosen: true, FromAsync,
-            (files, stores) => services.IntactVersions.DescribeAsync(files, stores, (holder, path) => IntactVersions.ToOrigin(to, holder, path, request.Force), cancellation), cancellation);
-        return runs;
-
-        Task ReportAsync(string message)
-        {
-            services.Log.Warn("api", message);
-            return Task.CompletedTask;
-        }
-
-        async Task<ElsewhereResult> FromAsync(RestoreRequest wanted)
-        {
-            var ended = await StoreRestore.RunAsync(services, wanted, to, false, null, (run, progress) => begun(run, progress), cancellation);
-            runs.Add(ended.Run);
-            return ended;
-        }
-    }
-
-    private static OperationRow Kept(Finding left, int number) => new() { Run = "", Seq = number, Kind = "replace", Path = Rows.Text(left.Path), PathB64 = Rows.Base64(left.Path), Reason = "already there", Message = left.Message };
 
     private static async Task<RestoreAnswer> RestoreAsync(ApiContext parts, string id, RunRestore asked, CancellationToken cancellation)
     {
         var run = await parts.Services.State.Runs.FindAsync(id, cancellation) ?? throw ProblemDetailsException.NotFound("run not found");
-        return await RestoreAsync(parts, new RestoreRequest { Run = run.Id, Force = asked.Force }, run.Destination, asked.DryRun, cancellation);
-    }
-
-    private static async Task<RestoreAnswer> RestoreAsync(ApiContext parts, RestoreRequest request, string store, bool isDry, CancellationToken cancellation)
-    {
-        var services = parts.Services;
-        var restorer = services.Restorer;
-        if (!isDry)
-        {
-            var accepted = await parts.BackgroundRuns.BeginAsync(Restorer.Kind, async (begun, token) =>
-            {
-                var result = await services.Gate.ReserveAsync([store], within => restorer.RunAsync(request, (run, progress) => begun(run, progress), within), token);
-                RunLog.Write(services.Log, result.Run);
-                return [result.Run];
-            });
-            parts.Overview.Forget();
-            return new RestoreAnswer { Accepted = accepted };
-        }
-        var steps = new List<OperationRow>();
-        await foreach (var step in restorer.PlanAsync(request, cancellation))
-        {
-            if (steps.Count == MaxSteps) return new RestoreAnswer { Steps = steps, HasMore = true };
-            steps.Add(Rows.Of("", step.Operation) with { Seq = steps.Count + 1, Message = step.Refusal });
-        }
-        return new RestoreAnswer { Steps = steps };
+        return await RestoresApi.InPlaceAsync(parts, new RestoreRequest { Run = run.Id, Force = asked.Force }, run.Destination, asked.DryRun, cancellation);
     }
 }

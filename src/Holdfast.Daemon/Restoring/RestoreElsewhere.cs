@@ -147,6 +147,12 @@ internal sealed class RestoreElsewhere(IStateDb state, IStateDb record, Func<str
         var left = (await record.Findings.OpenAsync(Restorer.Kind, MaxLeft, cancellation)).Select(open => open.Finding).Where(finding => finding.Severity > Severity.Info).ToList();
         // What it met is told now; it is nothing that stays open until somebody looks.
         await record.Findings.ReplaceAsync(Restorer.Kind, to.Facts.Name, Scope.All, [], time.GetUtcNow(), cancellation);
+        // For a copy, files of others in the way are normal. A restore was asked for just these.
+        if (ended.State == RunState.Succeeded && left.Find(finding => finding.Code == Finding.Conflict) is { } first)
+        {
+            ended = ended with { State = RunState.Partial, Message = $"{first.Path}: {first.Message}" };
+            await record.Runs.UpdateAsync(ended, cancellation);
+        }
         return new ElsewhereResult(ended, left) { Failed = ended.Tally.Failed == 0 ? [] : await FailedAsync(ended.Id, cancellation) };
     }
 

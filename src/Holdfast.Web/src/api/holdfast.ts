@@ -85,6 +85,7 @@ export const holdfast = {
     downloadAddress: (query: Download) => `/api/v1/files/download?${new URLSearchParams({ ...query }).toString()}`,
     explain: (query: FilePath, signal: Signal) => dataOf(api.GET("/api/v1/files/explain", { params: { query }, signal })),
     restore: (what: FileRestore) => dataOf(api.POST("/api/v1/files/restore", { body: what })),
+    restoreReport: (id: string) => dataOf(api.GET("/api/v1/restores/{id}", { params: { path: { id } } })),
   },
   logs: (query: Paging & { q?: string; level?: string }, signal: Signal) => dataOf(api.GET("/api/v1/logs", { params: { query }, signal })),
   reports: {

@@ -35,6 +35,7 @@ export type Operation = Plain<Schemas["OperationRow"]>;
 export type Overview = Plain<Schemas["Overview"]>;
 export type JobCopy = Plain<Schemas["CopyStatus"]>;
 export type Progress = Plain<Schemas["ProgressRow"]>;
+export type RestoreReport = Plain<Schemas["RestoreReport"]>;
 export type RestoreAnswer = Plain<Schemas["RestoreAnswer"]>;
 export type Run = Plain<Schemas["RunRow"]>;
 export type RunAccepted = Plain<Schemas["RunAccepted"]>;

@@ -585,6 +585,23 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/api/v1/restores/{id}": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /** The result of a restore or an undo, by the id in its response. */
+        get: operations["getRestore"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/api/v1/uploads": {
         parameters: {
             query?: never;
@@ -2038,6 +2055,7 @@ export interface components {
             to?: null | string;
             /** Format: date-time */
             at?: null | string;
+            with_deleted?: boolean;
             force?: boolean;
             dry_run?: boolean;
         };
@@ -2385,8 +2403,19 @@ export interface components {
         };
         RestoreAnswer: {
             accepted?: null | components["schemas"]["RunAccepted"];
+            id?: null | string;
             steps: components["schemas"]["OperationRow"][];
             has_more: boolean;
+        };
+        RestoreReport: {
+            state: string;
+            /** Format: int64 */
+            added: number;
+            /** Format: int64 */
+            replaced: number;
+            /** Format: int64 */
+            corrected: number;
+            problems: string[];
         };
         RunAccepted: {
             job: string;
@@ -3928,6 +3957,37 @@ export interface operations {
                 };
                 content: {
                     "application/json": components["schemas"]["RestoreAnswer"];
+                };
+            };
+            /** @description Error. */
+            default: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    getRestore: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                id: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description OK */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["RestoreReport"];
                 };
             };
             /** @description Error. */

@@ -1,11 +1,13 @@
-import { Text } from "@mantine/core";
+import { Stack, Text } from "@mantine/core";
 import { useQuery } from "@tanstack/react-query";
 import type { ReactNode } from "react";
-import type { RestoreAnswer } from "../api/model";
+import type { Operation, RestoreAnswer } from "../api/model";
 import { effect } from "../formatting/operations";
 import { QueryResult } from "./QueryResult";
 import { ConfirmDialog } from "./ConfirmDialog";
+import layout from "./layout.module.css";
 import { OperationTable } from "./OperationTable";
+import { Table, type Column } from "./Table";
 import { useAction } from "./useAction";
 import { useRestoreResult } from "./useRestoreResult";
 
@@ -20,43 +22,77 @@ interface Props {
   readonly nothing: string;
   /** Whether the options allow no restore from here; there is no preview then. */
   readonly isBlocked?: boolean;
-  readonly restore: (isDry: boolean) => Promise<RestoreAnswer>;
+  /** Sends the requests of the restore, as a preview or for real. */
+  readonly restore: (isDry: boolean) => Promise<RestoreAnswer | readonly RestoreAnswer[]>;
 }
 
-const replaces = (kind: string): boolean => ["changed", "removed"].includes(effect(kind));
+const mayReplace = ({ kind }: Operation): boolean => ["changed", "removed", "checked"].includes(effect(kind));
+
+const skippedColumns: readonly Column<Operation>[] = [
+  { name: "Path", kind: "wide", cell: ({ path }) => <span className={layout.path}>{path === "" ? "." : path}</span> },
+  { name: "Reason", cell: ({ message }) => <span className={layout.faint}>{message}</span> },
+];
 
 /** Previews a restore, and starts it after confirmation. */
 export function RestoreDialog({ title, id, close, children, nothing, isBlocked = false, restore }: Props): ReactNode {
-  const preview = useQuery({ queryKey: ["restore", id], queryFn: () => restore(true), gcTime: 0, enabled: !isBlocked });
+  const send = async (isDry: boolean) => [await restore(isDry)].flat();
+  const preview = useQuery({
+    queryKey: ["restore", id],
+    queryFn: async () => previewOf(await send(true)),
+    gcTime: 0,
+    enabled: !isBlocked,
+  });
   const report = useRestoreResult();
   const act = useAction({
-    act: () => restore(false),
+    act: () => send(false),
     done: () => "Restore started. See its progress under Runs.",
     changes: ["runs", "files", "status"],
-    then: ({ accepted }) => {
+    then: (answers) => {
       close();
-      void report(accepted?.run);
+      void report(answers.flatMap((answer) => answer.id ?? []));
     },
   });
-  const none = preview.data?.steps.length === 0;
+  const hasChanges = preview.data !== undefined && preview.data.changes.length > 0;
   return (
-    <ConfirmDialog title={title} isOpen close={close} size="xl" yes="Restore" isBusy={act.isPending} isBlocked={isBlocked || preview.data === undefined || none} onYes={() => act.mutate()}>
+    <ConfirmDialog title={title} isOpen close={close} size="xl" yes="Restore" isBusy={act.isPending} isBlocked={isBlocked || !hasChanges} onYes={() => act.mutate()}>
       {children}
       {!isBlocked && (
         <QueryResult of={preview} what="the preview">
-          {({ steps, has_more: hasMore }) =>
-            none ? (
-              <Text>{nothing}</Text>
-            ) : (
-              <>
-                <Text mb="sm">Restoring makes these changes.{steps.some(({ kind }) => replaces(kind)) && " Current files are moved to the trash first, so you can undo it."}</Text>
-                <OperationTable operations={steps} hasOutcomes={false} />
-                {hasMore && <Text mt="sm">More changes than are shown here.</Text>}
-              </>
-            )
-          }
+          {(steps) => (steps.changes.length + steps.skipped.length === 0 ? <Text>{nothing}</Text> : <Steps {...steps} />)}
         </QueryResult>
       )}
     </ConfirmDialog>
+  );
+}
+
+function previewOf(answers: readonly RestoreAnswer[]) {
+  const steps = answers.flatMap((answer) => answer.steps).map((step, seq) => ({ ...step, seq }));
+  return {
+    changes: steps.filter(({ outcome }) => outcome !== "skipped"),
+    skipped: steps.filter(({ outcome }) => outcome === "skipped"),
+    hasMore: answers.some((answer) => answer.has_more),
+  };
+}
+
+function Steps({ changes, skipped, hasMore }: ReturnType<typeof previewOf>): ReactNode {
+  return (
+    <Stack gap="sm">
+      {changes.length > 0 && (
+        <>
+          <Text>
+            Restoring makes these changes.
+            {changes.some(mayReplace) && " Files that it replaces are moved to the trash first, so you can undo it."}
+          </Text>
+          <OperationTable operations={changes} hasOutcomes={false} />
+        </>
+      )}
+      {skipped.length > 0 && (
+        <>
+          <Text>{changes.length > 0 ? "These are not restored, or not fully." : "Restoring would change nothing."}</Text>
+          <Table label="Not restored" columns={skippedColumns} rows={skipped} rowKey={({ seq }) => String(seq)} />
+        </>
+      )}
+      {hasMore && <Text>There are more files than are shown here.</Text>}
+    </Stack>
   );
 }

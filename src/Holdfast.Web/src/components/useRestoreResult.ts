@@ -1,43 +1,42 @@
 import { useQueryClient } from "@tanstack/react-query";
 import { holdfast } from "../api/holdfast";
-import type { Run } from "../api/model";
+import type { RestoreReport } from "../api/model";
 import { Unreachable } from "../api/problem";
-import { changesLine } from "../formatting/operations";
+import { restoreResult } from "../formatting/restores";
 import { useToast } from "./toast";
 
 const firstWait = 500;
 const longestWait = 10_000;
 
-/** Says how a restore has ended, on whichever page the user is then. */
-export function useRestoreResult(): (run: string | undefined) => Promise<void> {
+/** Says how restores have ended, on whichever page the user is then. */
+export function useRestoreResult(): (ids: readonly string[]) => Promise<void> {
   const client = useQueryClient();
   const toast = useToast();
-  return async (id) => {
-    if (id === undefined) return;
+  return async (ids) => {
     try {
-      const run = await ended(id);
+      const { isComplete, text } = restoreResult(await Promise.all(ids.map(ended)));
       await client.invalidateQueries();
-      if (run.state === "succeeded") toast.done(`Restored: ${changesLine(run)}.`);
-      else toast.problem(new Error(`The restore ${run.state === "cancelled" ? "was cancelled" : "did not succeed"}: ${run.message ?? changesLine(run)}`));
+      if (isComplete) toast.done(text);
+      else toast.problem(new Error(text));
     } catch (error) {
       toast.problem(error);
     }
   };
 }
 
-async function ended(id: string): Promise<Run> {
+async function ended(id: string): Promise<RestoreReport> {
   for (let wait = firstWait; ; wait = Math.min(wait * 1.5, longestWait)) {
     await new Promise((resolve) => setTimeout(resolve, wait));
-    const run = await current(id);
-    if (run !== undefined && run.state !== "running" && run.state !== "planned") return run;
+    const report = await current(id);
+    if (report !== undefined && report.state !== "running") return report;
   }
 }
 
-async function current(id: string): Promise<Run | undefined> {
+async function current(id: string): Promise<RestoreReport | undefined> {
   try {
-    return (await holdfast.runs.get(id, new AbortController().signal)).run;
+    return await holdfast.files.restoreReport(id);
   } catch (error) {
-    // The run goes on while the daemon cannot be reached.
+    // The restore goes on while the daemon cannot be reached.
     if (error instanceof Unreachable) return undefined;
     throw error;
   }

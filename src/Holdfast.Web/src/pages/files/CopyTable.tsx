@@ -49,10 +49,11 @@ function Name({ copy }: { readonly copy: Copy }): ReactNode {
 function Actions({ copy, origin }: { readonly copy: Copy; readonly origin: string }): ReactNode {
   if (copy.state !== "present" && copy.state !== "trash") return null;
   const place = { store: copy.store, path: copy.path, bytes: copy.path_b64, at: copy.until === undefined ? undefined : before(copy.until) };
+  const isDirectory = copy.state === "present" && copy.bytes === undefined;
   return (
     <span className={css.actions}>
-      <DownloadButton place={place} isDirectory={copy.state === "present" && copy.bytes === undefined} size="xs" />
-      <FileRestore place={place} origin={copy.store === origin ? undefined : origin} size="xs" />
+      <DownloadButton place={place} isDirectory={isDirectory} size="xs" />
+      <FileRestore place={place} origin={copy.store === origin ? undefined : origin} isDirectory={isDirectory} size="xs" />
     </span>
   );
 }

@@ -70,7 +70,7 @@ export function DeletedFiles({ name, store }: Props): ReactNode {
           restore={async (isDry) => {
             const answers = [];
             for (const restore of restoresOf(selected, jobs.data.items)) answers.push(await holdfast.files.restore({ ...restore, dry_run: isDry, force: false }));
-            return { steps: answers.flatMap(({ steps }) => steps), has_more: answers.some(({ has_more: hasMore }) => hasMore) };
+            return answers;
           }}
         />
       )}

@@ -40,13 +40,14 @@ function Dialog({ place, origin, isDirectory, close }: Required<Omit<Props, "siz
   // Without a time, all that was ever deleted from a directory comes back.
   const [moment, setMoment] = useState(() => fieldValue(place.at ?? (isDirectory ? new Date().toISOString() : undefined)));
   const [chosen, choose] = useState("");
-  const [force, setForce] = useState(false);
+  const [force, setForce] = useState<boolean>();
   const { store } = place;
   const others = (stores.data?.items ?? []).map(({ name }) => name).filter((name) => name !== store && name !== origin);
   const other = chosen === "" ? others[0] : chosen;
   const at = momentOf(moment);
   const to = target === "origin" ? origin : target === "store" ? other : undefined;
-  const isForced = to !== undefined && force;
+  // Whoever picks a version of one file wants it in the place of the current one.
+  const isForced = force ?? (target === "origin" && !isDirectory);
   const name = place.path === "" ? store : place.path;
   return (
     <RestoreDialog
@@ -54,7 +55,7 @@ function Dialog({ place, origin, isDirectory, close }: Required<Omit<Props, "siz
       id={[store, to, place.bytes ?? place.path, at, isForced].join(" ")}
       close={close}
       isBlocked={target === "directory"}
-      nothing={to === undefined ? "Nothing to restore: there is no older version in the trash." : `Nothing to restore: ${to} has the same files.`}
+      nothing={to === undefined ? "Nothing to restore: there is no older version in the trash." : `Nothing to restore: ${to} has these files.`}
       restore={(isDry) => holdfast.files.restore({ ...pathQuery(place), store, dry_run: isDry, force: isForced, ...(to !== undefined && { to }), ...(at !== undefined && { at }) })}
     >
       <Stack gap="sm" mb="md">
@@ -75,7 +76,7 @@ function Dialog({ place, origin, isDirectory, close }: Required<Omit<Props, "siz
           value={moment}
           onChange={(event) => setMoment(event.currentTarget.value)}
         />
-        {to !== undefined && <Checkbox checked={force} onChange={(event) => setForce(event.currentTarget.checked)} label="Replace files that are still there (moved to trash)" />}
+        {target !== "directory" && <Checkbox checked={isForced} onChange={(event) => setForce(event.currentTarget.checked)} label="Replace files that are still there (moved to trash)" />}
         {target === "directory" && (
           <Text component="div">
             The daemon writes to configured stores only. On the server, run:

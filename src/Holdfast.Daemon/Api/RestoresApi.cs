@@ -1,0 +1,290 @@
+using Holdfast.Contracts;
+using Holdfast.Contracts.Api;
+using Holdfast.Contracts.Commands;
+using Holdfast.Daemon.Api.Commands;
+using Holdfast.Daemon.Jobs.Logging;
+using Holdfast.Daemon.Jobs.Running;
+using Holdfast.Daemon.Restoring;
+using Holdfast.Engine.Model;
+using Holdfast.Formatting;
+
+namespace Holdfast.Daemon.Api;
+
+/// <summary>Previews and starts restores for clients of the API, and reports what they did.</summary>
+internal static class RestoresApi
+{
+    private const int MaxSteps = 1000;
+    private const int MaxProblems = 100;
+
+    // The coarsest times that a store keeps, in nanoseconds.
+    private const long TimeResolution = 2_000_000_000;
+    private static readonly string Skipped = Rows.Word(OutcomeKind.Skipped);
+
+    /// <summary>Restores from the trash of a store, or undoes a run there.</summary>
+    public static async Task<RestoreAnswer> InPlaceAsync(
+        ApiContext parts,
+        RestoreRequest request,
+        string store,
+        bool isDry,
+        CancellationToken cancellation
+    )
+    {
+        var services = parts.Services;
+        if (isDry)
+        {
+            var steps = services
+                .Restorer.PlanAsync(request, cancellation)
+                .Select(step =>
+                    Rows.Of("", step.Operation) with
+                    {
+                        Message = step.Refusal,
+                        Outcome = step.Refusal is null ? null : Skipped,
+                    }
+                );
+            return Preview(await steps.Take(MaxSteps + 1).ToListAsync(cancellation));
+        }
+
+        return await BeginAsync(
+            parts,
+            async (begun, token) =>
+            {
+                var (run, _) = await services.Gate.ReserveAsync(
+                    [store],
+                    within => services.Restorer.RunAsync(request, begun.Invoke, within),
+                    token
+                );
+                RunLog.Write(services.Log, run);
+                var problems = await services
+                    .State.Runs.OutcomesAsync(run.Id, CancellationToken.None)
+                    .Where(outcome => outcome.Kind != OutcomeKind.Done)
+                    .Select(outcome => outcome.Message)
+                    .OfType<string>()
+                    .Take(MaxProblems)
+                    .ToListAsync(CancellationToken.None);
+                return new Ended([run], run.State == RunState.Succeeded, problems);
+            }
+        );
+    }
+
+    /// <summary>Restores from a store to another one.</summary>
+    public static async Task<RestoreAnswer> ToStoreAsync(
+        ApiContext parts,
+        RestoreRequest request,
+        string to,
+        bool isDry,
+        CancellationToken cancellation
+    )
+    {
+        var services = parts.Services;
+        if (!isDry)
+            return await BeginAsync(
+                parts,
+                async (begun, token) => (await CopyAsync(services, request, to, begun, token)).Ended
+            );
+
+        var (ended, left) = await CopyAsync(services, request, to, null, cancellation);
+        if (ended.Runs is not [.., var plan])
+            throw new RestoreException(string.Join("; ", ended.Problems));
+
+        // Files that are only compared come last, so that they cannot crowd out the changes.
+        List<OperationRow> changes = [],
+            skipped = [.. left.Select(finding => SkippedStep(finding.Path, finding.Message))],
+            compared = [];
+        await foreach (var outcome in services.State.Runs.OutcomesAsync(plan.Id, cancellation))
+        {
+            var operation = outcome.Operation;
+            var looksSame =
+                operation is { CompareContent: true, Source: { } copy, Destination: { } there }
+                && Math.Abs(copy.Mtime - there.Mtime) < TimeResolution;
+            if (operation is { Kind: OperationKind.Adopt, CompareContent: true } && !looksSame)
+                Add(
+                    skipped,
+                    SkippedStep(operation.Path, "skipped: a file with another modification time already exists")
+                );
+            else if (operation.Kind == OperationKind.Replace && looksSame)
+                Add(
+                    compared,
+                    Rows.Of(
+                        "",
+                        operation with
+                        {
+                            Kind = OperationKind.Check,
+                            Reason = "replaced if its content differs",
+                        }
+                    )
+                );
+            else if (operation.Kind != OperationKind.Adopt)
+                Add(changes, Rows.Of("", operation));
+        }
+        return Preview([.. changes, .. skipped, .. compared]);
+
+        static void Add(List<OperationRow> steps, OperationRow step)
+        {
+            if (steps.Count <= MaxSteps)
+                steps.Add(step);
+        }
+    }
+
+    /// <summary>Restores from the named copy and, where that fails, from the others. Only plans it if <paramref name="begun"/> is null.</summary>
+    private static async Task<(Ended Ended, IReadOnlyList<Finding> Left)> CopyAsync(
+        Services services,
+        RestoreRequest request,
+        string to,
+        RunBegun? begun,
+        CancellationToken cancellation
+    )
+    {
+        List<RunRecord> runs = [];
+        List<Finding> left = [];
+        List<string> notes = [];
+        var others = new CopyFinder(services.Config, services.State)
+            .Siblings(request.Store!)
+            .Where(other => other != to);
+        FoundCopy[] copies = [.. others.Prepend(request.Store!).Select(store => new FoundCopy(store, request.At))];
+        var exit = await RestoreFromCopies.RunAsync(
+            services,
+            NoteAsync,
+            request,
+            copies,
+            isChosen: true,
+            FromAsync,
+            DescribeAsync,
+            cancellation
+        );
+        var problems = left.Select(finding => $"{finding.Path}: {finding.Message}").Concat(notes);
+        return (new Ended(runs, exit == ExitCode.Done, [.. problems.Take(MaxProblems)]), left);
+
+        Task NoteAsync(string message)
+        {
+            services.Log.Warn("api", message);
+            notes.Add(message);
+            return Task.CompletedTask;
+        }
+
+        async Task<ElsewhereResult> FromAsync(RestoreRequest wanted)
+        {
+            var result = await StoreRestore.RunAsync(
+                services,
+                wanted,
+                to,
+                begun is null,
+                null,
+                begun is null ? null : begun.Invoke,
+                cancellation
+            );
+            // What this run tried again is no longer a problem of the one before.
+            var retried = wanted.Only?.Except(result.Failed).ToHashSet() ?? [];
+            left.RemoveAll(finding => retried.Contains(finding.Path));
+            left.AddRange(result.Left.Where(RestoreElsewhereHandler.IsIncomplete));
+            runs.Add(result.Run);
+            return result;
+        }
+
+        Task<IReadOnlyList<string>> DescribeAsync(
+            IReadOnlyCollection<TreePath> files,
+            IReadOnlyCollection<string> stores
+        ) =>
+            services.IntactVersions.DescribeAsync(
+                files,
+                stores,
+                (holder, path) => IntactVersions.ToOrigin(to, holder, path, request.Force),
+                cancellation
+            );
+    }
+
+    private static async Task<RestoreAnswer> BeginAsync(
+        ApiContext parts,
+        Func<RunBegun, CancellationToken, Task<Ended>> restore
+    )
+    {
+        var id = parts.Services.Ids.Next();
+        parts.Restores.Set(id, new RestoreReport { State = Rows.Word(RunState.Running) });
+        var accepted = await parts.BackgroundRuns.BeginAsync(
+            Restorer.Kind,
+            async (begun, token) =>
+            {
+                try
+                {
+                    var ended = await restore(begun, token);
+                    parts.Restores.Set(id, await ReportAsync(parts.Services, ended));
+                    return ended.Runs;
+                }
+                catch (Exception e)
+                {
+                    parts.Restores.Set(
+                        id,
+                        new RestoreReport { State = Rows.Word(RunState.Failed), Problems = [ErrorText.Of(e)] }
+                    );
+                    throw;
+                }
+            }
+        );
+        parts.Overview.Forget();
+        return new RestoreAnswer { Accepted = accepted, Id = id };
+    }
+
+    // The tally of a run counts what was planned; the outcomes tell what was done.
+    private static async Task<RestoreReport> ReportAsync(Services services, Ended ended)
+    {
+        long added = 0,
+            replaced = 0,
+            corrected = 0;
+        foreach (var run in ended.Runs)
+        {
+            await foreach (var outcome in services.State.Runs.OutcomesAsync(run.Id, CancellationToken.None))
+            {
+                if (outcome.Kind != OutcomeKind.Done)
+                    continue;
+                if (outcome.Operation.Kind is OperationKind.Create or OperationKind.MakeDirectory)
+                    added++;
+                else if (outcome is { Operation.Kind: OperationKind.Replace, TrashPath: not null })
+                    replaced++;
+                else if (
+                    outcome.Operation
+                    is { Kind: OperationKind.Move or OperationKind.SetMetadata }
+                        or { Kind: OperationKind.FinishDirectory, Source: null }
+                )
+                    corrected++;
+            }
+        }
+
+        var state =
+            ended.IsComplete ? RunState.Succeeded
+            : added + replaced + corrected > 0 ? RunState.Partial
+            : RunState.Failed;
+        var problems =
+            ended.Problems.Count > 0 ? ended.Problems : [.. ended.Runs.Select(run => run.Message).OfType<string>()];
+        return new RestoreReport
+        {
+            State = Rows.Word(state),
+            Added = added,
+            Replaced = replaced,
+            Corrected = corrected,
+            Problems = ended.IsComplete ? [] : problems,
+        };
+    }
+
+    private static RestoreAnswer Preview(List<OperationRow> steps) =>
+        new()
+        {
+            Steps = [.. steps.Take(MaxSteps).Select((step, i) => step with { Seq = i + 1 })],
+            HasMore = steps.Count > MaxSteps,
+        };
+
+    private static OperationRow SkippedStep(TreePath path, string why) =>
+        Rows.Of(
+            "",
+            new Operation
+            {
+                Kind = OperationKind.Replace,
+                Path = path,
+                Reason = "already there",
+            }
+        ) with
+        {
+            Outcome = Skipped,
+            Message = why,
+        };
+
+    private sealed record Ended(IReadOnlyList<RunRecord> Runs, bool IsComplete, IReadOnlyList<string> Problems);
+}

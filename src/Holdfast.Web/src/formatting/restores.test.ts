@@ -1,0 +1,23 @@
+import { expect, it } from "vitest";
+import { restoreResult } from "./restores";
+
+const nothing = { state: "succeeded", added: 0, replaced: 0, corrected: 0, problems: [] };
+
+it("the changes of several restores are added up", () => {
+  const reports = [
+    { ...nothing, added: 2 },
+    { ...nothing, added: 1, replaced: 1 },
+  ];
+  expect(restoreResult(reports)).toEqual({ isComplete: true, text: "Restored: 3 added, 1 replaced." });
+});
+
+it("a file that was left out is named, and the restore is no success", () => {
+  const reports = [
+    { ...nothing, added: 2 },
+    { ...nothing, state: "failed", problems: ["a: damaged"] },
+  ];
+  expect(restoreResult(reports)).toEqual({
+    isComplete: false,
+    text: "Restored in part: 2 added. Left out: a: damaged",
+  });
+});

@@ -1,0 +1,75 @@
+using System.Net.Http.Json;
+using Holdfast.Contracts.Api;
+using Holdfast.Daemon.Api.Accounts;
+
+namespace Holdfast.Tests.Daemon.Api;
+
+/// <summary>The preview of a restore tells what it will do, and its report what it did.</summary>
+[Trait("row", "L13")]
+public sealed class RestoresTests
+{
+    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
+
+    [Theory]
+    [InlineData("spoilt")]
+    [InlineData("gone")]
+    public async Task A_file_that_stays_is_skipped_in_the_preview_and_named_in_the_report(string now)
+    {
+        await using var stage = await ApiFixture.OpenAsync();
+        await stage.WriteAsync("thesis", "good");
+        await MirrorAsync(stage);
+        await stage.WriteAsync("thesis", now);
+
+        var (preview, report) = await RestoreAsync(stage, ToSource(stage, "thesis"));
+
+        Assert.Equal("skipped", Assert.Single(preview.Steps).Outcome);
+        Assert.Equal(("failed", 0), (report.State, report.Replaced));
+        Assert.StartsWith("thesis: ", Assert.Single(report.Problems), StringComparison.Ordinal);
+        Assert.Equal(now, await stage.ReadAsync(stage.Config.Stores[0].Name, "thesis"));
+    }
+
+    [Fact]
+    public async Task A_forced_restore_counts_only_the_files_that_it_replaced()
+    {
+        await using var stage = await ApiFixture.OpenAsync();
+        await stage.WriteAsync("same", "good");
+        await stage.WriteAsync("thesis", "good");
+        await MirrorAsync(stage);
+        await stage.WriteAsync("thesis", "spoilt");
+
+        var (preview, report) = await RestoreAsync(stage, ToSource(stage, "") with { Force = true });
+
+        Assert.Equal(["thesis"], preview.Steps.Where(step => step.Kind == "replace").Select(step => step.Path));
+        Assert.Equal(("succeeded", 0, 1), (report.State, report.Added, report.Replaced));
+        Assert.Equal("good", await stage.ReadAsync(stage.Config.Stores[0].Name, "thesis"));
+    }
+
+    private static FileRestore ToSource(ApiFixture stage, string path) =>
+        new() { Store = stage.Config.Stores[1].Name, To = stage.Config.Stores[0].Name, Path = path };
+
+    private static async Task MirrorAsync(ApiFixture stage)
+    {
+        var client = await stage.TokenAsync(Role.Operator);
+        using var asked = await client.PostAsync("/api/v1/jobs/mirror/run", null, Cancellation);
+        asked.EnsureSuccessStatusCode();
+        await stage.QuietAsync();
+        stage.Time.Advance(TimeSpan.FromHours(1));
+    }
+
+    private static async Task<(RestoreAnswer Preview, RestoreReport Report)> RestoreAsync(ApiFixture stage, FileRestore what)
+    {
+        var client = await stage.TokenAsync(Role.Operator);
+        var preview = await PostAsync(what with { DryRun = true });
+        var started = await PostAsync(what);
+        await stage.QuietAsync();
+        var report = await client.GetFromJsonAsync($"/api/v1/restores/{started.Id}", ApiJson.Default.RestoreReport, Cancellation);
+        return (preview, report!);
+
+        async Task<RestoreAnswer> PostAsync(FileRestore request)
+        {
+            using var answer = await client.PostAsJsonAsync("/api/v1/files/restore", request, ApiJson.Default.FileRestore, Cancellation);
+            answer.EnsureSuccessStatusCode();
+            return (await answer.Content.ReadFromJsonAsync(ApiJson.Default.RestoreAnswer, Cancellation))!;
+        }
+    }
+}
