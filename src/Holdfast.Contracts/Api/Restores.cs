@@ -23,6 +23,9 @@ public sealed record FileRestore
     /// <summary>Restores the version from this time; null for the latest older version, or for the current one when restoring to another store.</summary>
     public DateTimeOffset? At { get; init; }
 
+    /// <summary>Also restores deleted files that only the trash has. Requires <see cref="To"/>, and no time.</summary>
+    public bool WithDeleted { get; init; }
+
     /// <summary>Overwrites newer changes, which move to the trash.</summary>
     public bool Force { get; init; }
 

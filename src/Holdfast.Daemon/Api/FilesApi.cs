@@ -121,6 +121,9 @@ internal static class FilesApi
     {
         var where = Find(parts, asked.Path, asked.PathB64, asked.Store);
         var request = new RestoreRequest { Store = where.Store, Path = where.Path, At = asked.At, Force = asked.Force };
+        if (asked.WithDeleted && asked is { To: null } or { At: not null })
+            throw ProblemDetailsException.Wrong("with_deleted requires to, and cannot be combined with at");
+        request = request with { WithDeleted = asked.WithDeleted };
         if (asked is { To: null, ChosenB64: not null }) throw ProblemDetailsException.Wrong("chosen_b64 requires to");
         if (asked.To is not { } to) return RestoresApi.InPlaceAsync(parts, request, where.Store, asked.DryRun, cancellation);
         if (parts.Services.Config.FindStore(to) is null) throw ProblemDetailsException.NotFound("store not found");

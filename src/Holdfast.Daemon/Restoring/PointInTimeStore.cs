@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Runtime.CompilerServices;
+using Holdfast.Adapters.Captures;
 using Holdfast.Adapters.Files;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
@@ -12,6 +13,7 @@ namespace Holdfast.Daemon.Restoring;
 /// </summary>
 internal sealed class PointInTimeStore(IStore inner, IStateDb state, RecordedRows recorded, TreePath top, DateTimeOffset? at, bool keepsPaths = false) : IStore, IRecordedHashStore
 {
+    private const int HistoryDepth = 20;
     private const int MaxRunning = 100;
     private readonly bool _isShownAsIs = keepsPaths || top.IsRoot || top.Parent.IsRoot;
     private readonly RecordedHashes _hashes = new(state, inner);
@@ -62,6 +64,9 @@ internal sealed class PointInTimeStore(IStore inner, IStateDb state, RecordedRow
 
     /// <summary>Whether the top directory of the store is listed too, for its owner and mode.</summary>
     public bool IncludesTop { get; init; }
+
+    /// <summary>Whether the last versions of deleted files are returned too; not used with a moment.</summary>
+    public bool WithDeleted { get; init; }
 
     /// <summary>Whether files that had another name then are returned under the one they have now, if that is the one that was asked for.</summary>
     public bool FollowsRenames { get; init; }
@@ -300,6 +305,7 @@ internal sealed class PointInTimeStore(IStore inner, IStateDb state, RecordedRow
     {
         if (_elsewhere is not null) return _elsewhere;
         var found = new Dictionary<TreePath, Elsewhere>();
+        if (WithDeleted) await TakeDeletedAsync(found, cancellation);
         if (at is not { } moment) return _elsewhere = found;
         _time = await PointInTime.ReadAsync(state, Facts.Uuid, moment, cancellation);
         _earlier = await EarlierEntries.ReadAsync(state, Facts, _time, cancellation);
@@ -324,6 +330,35 @@ internal sealed class PointInTimeStore(IStore inner, IStateDb state, RecordedRow
         if (Earlier is not null) await TakeLostAsync(found, otherVersions, Earlier, cancellation);
         return _elsewhere = found;
     }
+
+    /// <summary>Takes the last versions of files that runs removed, where nothing else has their name now.</summary>
+    private async ValueTask TakeDeletedAsync(Dictionary<TreePath, Elsewhere> found, CancellationToken cancellation)
+    {
+        var last = new Dictionary<TreePath, TrashedVersion>();
+        await foreach (var version in VersionsAsync(ScopeOfTop, cancellation))
+        {
+            if (version is { WasDeleted: true, Was.IsDirectory: false }) last[version.Path] = version;
+            else last.Remove(version.Path);
+        }
+        foreach (var (path, version) in last)
+        {
+            // The log of an earlier state of a database would damage the database that is there now.
+            var rivals = AndAbove(path).Append(DatabaseFiles.OwnerOf(path) ?? path).Distinct().ToAsyncEnumerable();
+            if (await rivals.AnyAsync(async (name, token) => await RowAsync(name, token) is not null, cancellation)
+                || AndAbove(path.Parent).Any(last.ContainsKey)
+                || await inner.StatAsync(path, cancellation) is not null) continue;
+            Take(found, path, path, WithHeaders(version), version.Place, isKept: true, version.Hash);
+            foreach (var directory in AndAbove(path.Parent).Where(directory => !_earlier.ContainsKey(directory)))
+                _earlier[directory] = await FindRemovedAsync(directory, cancellation);
+        }
+    }
+
+    // A directory as it was when a run removed it; null if it is still recorded, or was never removed.
+    private async ValueTask<Entry?> FindRemovedAsync(TreePath directory, CancellationToken cancellation) =>
+        await recorded.HasDirectoryAsync(directory, cancellation) ? null
+        : (await state.Runs.HistoryAsync(directory, HistoryDepth, cancellation))
+            .Where(one => one.Run.IsTo(Facts) && one.Outcome.Operation.Kind == OperationKind.RemoveDirectory)
+            .Select(one => one.Outcome.Before ?? one.Outcome.Operation.Destination).FirstOrDefault();
 
     /// <summary>Takes directories that were there, and the nearest version of files that were there, but whose version of that time is no longer kept.</summary>
     private async ValueTask TakeNearestAsync(Dictionary<TreePath, Elsewhere> found, ILookup<TreePath, TrashedVersion> others, CancellationToken cancellation)

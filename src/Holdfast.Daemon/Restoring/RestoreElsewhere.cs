@@ -89,6 +89,7 @@ internal sealed class RestoreElsewhere(IStateDb state, IStateDb record, Func<str
             AwaitsRuns = request.AwaitsRuns,
             ExpectsAll = request.ExpectsAll,
             Earlier = Earlier,
+            WithDeleted = request.WithDeleted,
         };
     }
 

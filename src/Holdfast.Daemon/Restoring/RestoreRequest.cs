@@ -18,6 +18,9 @@ public sealed record RestoreRequest
     /// <summary>As it stood at this moment; null for the newest version the trash keeps.</summary>
     public DateTimeOffset? At { get; init; }
 
+    /// <summary>Whether deleted files that only the trash has come back too; not used with a moment.</summary>
+    public bool WithDeleted { get; init; }
+
     /// <summary>Whether what somebody changed since makes way too. It goes to the trash, as everything does that makes way.</summary>
     public bool Force { get; init; }
 

@@ -1,9 +1,9 @@
-import { Button, Stack, Text, TextInput, type ButtonProps } from "@mantine/core";
+import { Radio, Stack, Text, TextInput, type ButtonProps } from "@mantine/core";
 import { useDisclosure } from "@mantine/hooks";
 import { IconArrowBackUp } from "@tabler/icons-react";
 import { useState, type ReactNode } from "react";
 import { holdfast } from "../api/holdfast";
-import { fieldValue, momentOf } from "../formatting/places";
+import { fieldValue, momentOf, versionAt } from "../formatting/places";
 import { ActionButton } from "./ActionButton";
 import type { SourceCopy } from "./copies";
 import { RestoreDialog } from "./RestoreDialog";
@@ -33,33 +33,33 @@ const labelOf = ({ source, store }: Pair): string => `${source}, from ${store}`;
 
 function Dialog({ copies, close }: Pick<Props, "copies"> & { readonly close: () => void }): ReactNode {
   const [chosen, choose] = useState(0);
-  // Without a time, everything that was ever deleted comes back.
+  const [isAtTime, setAtTime] = useState(false);
   const [moment, setMoment] = useState(() => fieldValue(new Date().toISOString()));
-  const [isEarlier, earlier] = useDisclosure(false);
   const copy = copies[chosen];
-  const at = momentOf(moment);
+  const at = isAtTime ? momentOf(moment) : undefined;
   if (copy === undefined) return null;
+  const request = { store: copy.store, to: copy.source, path: "", force: false, ...versionAt(at) };
   return (
     <RestoreDialog
       title={`Restore everything to ${copy.source}?`}
-      id={`everything ${copy.store} ${copy.source} ${at ?? ""}`}
+      id={JSON.stringify(request)}
       close={close}
-      isBlocked={at === undefined}
-      nothing={`Nothing to restore: ${copy.source} has all files of this copy.`}
-      restore={(isDry) => holdfast.files.restore({ store: copy.store, to: copy.source, path: "", force: false, dry_run: isDry, ...(at !== undefined && { at }) })}
+      isBlocked={isAtTime && at === undefined}
+      nothing={`Nothing to restore: ${copy.source} has all files ${isAtTime ? "of that time" : "of this copy"}.`}
+      restore={(isDry) => holdfast.files.restore({ ...request, dry_run: isDry })}
     >
       <Stack gap="sm" mb="md">
         <Text>
           Puts back what is missing in {copy.source}, from the copy in {copy.store}. Files that are there stay as they are.
         </Text>
         {copies.length > 1 && <SelectField label="What to restore" value={String(chosen)} onChange={(value) => choose(Number(value))} options={copies.map((each, at) => [String(at), labelOf(each)] as const)} />}
-        {isEarlier ? (
-          <TextInput type="datetime-local" step={1} label="As it was at" value={moment} onChange={(event) => setMoment(event.currentTarget.value)} />
-        ) : (
-          <Button variant="subtle" size="compact-sm" w="fit-content" onClick={earlier.open}>
-            Choose an earlier time
-          </Button>
-        )}
+        <Radio.Group label="Which files" value={isAtTime ? "time" : "all"} onChange={(value) => setAtTime(value === "time")}>
+          <Stack gap={6} mt={6}>
+            <Radio value="all" label="all that the copy keeps, also those deleted before the last run" />
+            <Radio value="time" label="only those that were there at a certain time" />
+          </Stack>
+        </Radio.Group>
+        {isAtTime && <TextInput type="datetime-local" step={1} label="As it was at" value={moment} onChange={(event) => setMoment(event.currentTarget.value)} />}
       </Stack>
     </RestoreDialog>
   );

@@ -59,6 +59,11 @@ export function momentOf(value: string): string | undefined {
   return value === "" || Number.isNaN(date.getTime()) ? undefined : date.toISOString();
 }
 
+/** What a restore to another store asks for: the files of a time, or without one all, also deleted ones. */
+export function versionAt(at: string | undefined): { at?: string; with_deleted: boolean } {
+  return at === undefined ? { with_deleted: true } : { at, with_deleted: false };
+}
+
 /** The last second in which something was there that was deleted or replaced at this time. */
 export function before(moment: string): string {
   return new Date(new Date(moment).getTime() - 1000).toISOString();

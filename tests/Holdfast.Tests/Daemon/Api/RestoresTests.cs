@@ -1,6 +1,8 @@
 using System.Net.Http.Json;
+using Holdfast.Adapters.Stores.Memory;
 using Holdfast.Contracts.Api;
 using Holdfast.Daemon.Api.Accounts;
+using Holdfast.Engine.Model;
 
 namespace Holdfast.Tests.Daemon.Api;
 
@@ -44,8 +46,38 @@ public sealed class RestoresTests
         Assert.Equal("good", await stage.ReadAsync(stage.Config.Stores[0].Name, "thesis"));
     }
 
+    [Fact]
+    public async Task Deleted_files_come_back_in_their_last_version_after_runs_have_removed_their_copies()
+    {
+        await using var stage = await ApiFixture.OpenAsync();
+        string[] lost = ["photos/a", "app.db-wal", "taken/below"];
+        foreach (var name in lost.Append("app.db"))
+            await stage.WriteAsync(name, "first");
+        await MirrorAsync(stage);
+        await stage.WriteAsync("photos/a", "second one");
+        await MirrorAsync(stage);
+        foreach (var name in lost.Concat(["photos", "taken"]))
+            await stage.DeleteAsync(name);
+        await stage.WriteAsync("taken", "a file");
+        await MirrorAsync(stage);
+
+        var (preview, report) = await RestoreAsync(stage, ToSource(stage, "") with { WithDeleted = true });
+
+        Assert.Equal(["photos/a"], preview.Steps.Where(step => step.Kind == "create").Select(step => step.Path));
+        Assert.Equal(("succeeded", 2), (report.State, report.Added));
+        var source = stage.Config.Stores[0].Name;
+        Assert.Equal("second one", await stage.ReadAsync(source, "photos/a"));
+        await using var store = new MemoryStore(source, MemoryDisk.Shared(source, stage.Time));
+        Assert.Equal(Modes.O775, (await store.StatAsync(TreePath.From("photos"), Cancellation))!.Mode);
+    }
+
     private static FileRestore ToSource(ApiFixture stage, string path) =>
-        new() { Store = stage.Config.Stores[1].Name, To = stage.Config.Stores[0].Name, Path = path };
+        new()
+        {
+            Store = stage.Config.Stores[1].Name,
+            To = stage.Config.Stores[0].Name,
+            Path = path,
+        };
 
     private static async Task MirrorAsync(ApiFixture stage)
     {
@@ -56,18 +88,30 @@ public sealed class RestoresTests
         stage.Time.Advance(TimeSpan.FromHours(1));
     }
 
-    private static async Task<(RestoreAnswer Preview, RestoreReport Report)> RestoreAsync(ApiFixture stage, FileRestore what)
+    private static async Task<(RestoreAnswer Preview, RestoreReport Report)> RestoreAsync(
+        ApiFixture stage,
+        FileRestore what
+    )
     {
         var client = await stage.TokenAsync(Role.Operator);
         var preview = await PostAsync(what with { DryRun = true });
         var started = await PostAsync(what);
         await stage.QuietAsync();
-        var report = await client.GetFromJsonAsync($"/api/v1/restores/{started.Id}", ApiJson.Default.RestoreReport, Cancellation);
+        var report = await client.GetFromJsonAsync(
+            $"/api/v1/restores/{started.Id}",
+            ApiJson.Default.RestoreReport,
+            Cancellation
+        );
         return (preview, report!);
 
         async Task<RestoreAnswer> PostAsync(FileRestore request)
         {
-            using var answer = await client.PostAsJsonAsync("/api/v1/files/restore", request, ApiJson.Default.FileRestore, Cancellation);
+            using var answer = await client.PostAsJsonAsync(
+                "/api/v1/files/restore",
+                request,
+                ApiJson.Default.FileRestore,
+                Cancellation
+            );
             answer.EnsureSuccessStatusCode();
             return (await answer.Content.ReadFromJsonAsync(ApiJson.Default.RestoreAnswer, Cancellation))!;
         }

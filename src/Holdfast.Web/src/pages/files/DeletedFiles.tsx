@@ -17,7 +17,6 @@ import { Table, type Column } from "../../components/Table";
 import { bytes, counted } from "../../formatting/amounts";
 import { before } from "../../formatting/places";
 import css from "./DeletedFiles.module.css";
-import { useJobs } from "../overview/useStatus";
 import { keyOf, newestFirst, restoresOf } from "./deletions";
 
 interface Props {
@@ -30,11 +29,10 @@ const most = 1000;
 /** Files that were deleted and can be restored, the latest first. All are ticked at once, or some. */
 export function DeletedFiles({ name, store }: Props): ReactNode {
   const found = useQuery({ queryKey: ["files", "deleted", name, store], queryFn: ({ signal }) => holdfast.files.search({ q: name, state: "deleted", limit: most, ...(store !== "" && { store }) }, signal) });
-  const jobs = useJobs();
   const [chosen, setChosen] = useState<ReadonlySet<string>>(new Set());
   const [isRestoring, restoring] = useDisclosure(false);
   const mayRestore = useHasRole("operator");
-  if (found.data === undefined || jobs.data === undefined) return found.isError ? <ErrorNotice error={found.error} again={() => void found.refetch()} /> : <Loading what="the deleted files" lines={6} />;
+  if (found.data === undefined) return found.isError ? <ErrorNotice error={found.error} again={() => void found.refetch()} /> : <Loading what="the deleted files" lines={6} />;
   const files = newestFirst(found.data.items);
   if (files.length === 0)
     return (
@@ -69,7 +67,7 @@ export function DeletedFiles({ name, store }: Props): ReactNode {
           nothing="Nothing to restore: the files are there again."
           restore={async (isDry) => {
             const answers = [];
-            for (const restore of restoresOf(selected, jobs.data.items)) answers.push(await holdfast.files.restore({ ...restore, dry_run: isDry, force: false }));
+            for (const restore of restoresOf(selected)) answers.push(await holdfast.files.restore({ ...restore, dry_run: isDry, force: false }));
             return answers;
           }}
         />

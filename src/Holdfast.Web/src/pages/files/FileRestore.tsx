@@ -7,7 +7,7 @@ import { holdfast } from "../../api/holdfast";
 import { ActionButton } from "../../components/ActionButton";
 import { RestoreDialog } from "../../components/RestoreDialog";
 import { SelectField } from "../../components/SelectField";
-import { fieldValue, momentOf, pathQuery, type Place } from "../../formatting/places";
+import { fieldValue, momentOf, pathQuery, versionAt, type Place } from "../../formatting/places";
 import { restoreCommand } from "./restoreCommand";
 
 interface Props {
@@ -37,8 +37,7 @@ type Target = "origin" | "copy" | "store" | "directory";
 function Dialog({ place, origin, isDirectory, close }: Required<Omit<Props, "size">> & { readonly close: () => void }): ReactNode {
   const stores = useQuery({ queryKey: ["stores"], queryFn: ({ signal }) => holdfast.stores.list(signal) });
   const [target, setTarget] = useState<Target>(origin === undefined ? "copy" : "origin");
-  // Without a time, all that was ever deleted from a directory comes back.
-  const [moment, setMoment] = useState(() => fieldValue(place.at ?? (isDirectory ? new Date().toISOString() : undefined)));
+  const [moment, setMoment] = useState(() => fieldValue(place.at));
   const [chosen, choose] = useState("");
   const [force, setForce] = useState<boolean>();
   const { store } = place;
@@ -56,7 +55,7 @@ function Dialog({ place, origin, isDirectory, close }: Required<Omit<Props, "siz
       close={close}
       isBlocked={target === "directory"}
       nothing={to === undefined ? "Nothing to restore: there is no older version in the trash." : `Nothing to restore: ${to} has these files.`}
-      restore={(isDry) => holdfast.files.restore({ ...pathQuery(place), store, dry_run: isDry, force: isForced, ...(to !== undefined && { to }), ...(at !== undefined && { at }) })}
+      restore={(isDry) => holdfast.files.restore({ ...pathQuery(place), store, dry_run: isDry, force: isForced, ...versionAt(at), ...(to === undefined ? { with_deleted: false } : { to }) })}
     >
       <Stack gap="sm" mb="md">
         <Radio.Group label="Restore" value={target} onChange={(value) => setTarget(value)}>

@@ -1,19 +1,18 @@
 import { expect, it } from "vitest";
-import type { FileRow, Job } from "../../api/model";
+import type { FileRow } from "../../api/model";
 import { newestFirst, restoresOf } from "./deletions";
 
 const file = (path: string, deleted: string, store = "cloud", job = "backup"): FileRow => ({ job, store, path, origin: "data", deleted, state: "kept" });
-const jobs = [{ name: "backup", kind: "backup" }, { name: "mirror", kind: "mirror" }] as Job[];
 
 it("a deleted file with two copies is one file, and the latest come first", () => {
   const files = newestFirst([file("a", "2026-12-01T00:00:00Z"), file("b", "2026-12-02T00:00:00Z"), file("a", "2026-12-01T00:00:00Z", "disk")]);
   expect(files.map(({ path, store }) => `${store}:${path}`)).toEqual(["cloud:b", "cloud:a"]);
 });
 
-it("files of one copy come back with one request; those in a trash need the time of the first deletion", () => {
+it("files of one copy come back with one request, whenever they were deleted", () => {
   const files = [file("ä", "2026-12-02T00:00:00Z"), file("b", "2026-12-01T00:00:00Z"), file("c", "2026-12-02T00:00:00Z", "disk", "mirror"), file("d", "2026-12-01T00:00:00Z", "disk", "mirror")];
-  expect(restoresOf(files, jobs)).toEqual([
-    { store: "cloud", to: "data", path: "", chosen_b64: ["w6Q=", "Yg=="] },
-    { store: "disk", to: "data", path: "", chosen_b64: ["Yw==", "ZA=="], at: "2026-11-30T23:59:59.000Z" },
+  expect(restoresOf(files)).toEqual([
+    { store: "cloud", to: "data", path: "", chosen_b64: ["w6Q=", "Yg=="], with_deleted: true },
+    { store: "disk", to: "data", path: "", chosen_b64: ["Yw==", "ZA=="], with_deleted: true },
   ]);
 });

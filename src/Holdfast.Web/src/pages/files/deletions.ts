@@ -1,5 +1,4 @@
-import type { FileRestore, FileRow, Job } from "../../api/model";
-import { before } from "../../formatting/places";
+import type { FileRestore, FileRow } from "../../api/model";
 
 /** Tells a deleted file from others, whichever copy of it was found. */
 export function keyOf({ origin, path, path_b64: bytes }: FileRow): string {
@@ -14,24 +13,17 @@ export function newestFirst(files: readonly FileRow[]): readonly FileRow[] {
 }
 
 /** The requests that restore deleted files to where they were: one for each copy that they come from. */
-export function restoresOf(files: readonly FileRow[], jobs: readonly Job[]): readonly Omit<FileRestore, "force" | "dry_run">[] {
+export function restoresOf(files: readonly FileRow[]): readonly Omit<FileRestore, "force" | "dry_run">[] {
   const groups = new Map<string, FileRow[]>();
   for (const file of files) {
-    const group = JSON.stringify([file.store, file.origin, isInPlace(file.job, jobs)]);
+    const group = JSON.stringify([file.store, file.origin]);
     groups.set(group, [...(groups.get(group) ?? []), file]);
   }
   return [...groups.values()].flatMap((group) => {
     const [first] = group;
     if (first?.origin === undefined) return [];
-    const deletions = group.flatMap(({ deleted }) => (deleted === undefined ? [] : [deleted])).toSorted((left, right) => left.localeCompare(right));
-    const at = isInPlace(first.job, jobs) || deletions[0] === undefined ? {} : { at: before(deletions[0]) };
-    return [{ store: first.store, to: first.origin, path: "", chosen_b64: group.map(bytesOf), ...at }];
+    return [{ store: first.store, to: first.origin, path: "", chosen_b64: group.map(bytesOf), with_deleted: true }];
   });
-}
-
-// Backups keep deleted files where they were; other jobs have moved them to the trash, where only a time finds them.
-function isInPlace(job: string, jobs: readonly Job[]): boolean {
-  return jobs.find(({ name }) => name === job)?.kind === "backup";
 }
 
 function bytesOf({ path, path_b64: bytes }: FileRow): string {
