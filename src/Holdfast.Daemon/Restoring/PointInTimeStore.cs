@@ -74,6 +74,9 @@ internal sealed class PointInTimeStore(IStore inner, IStateDb state, RecordedRow
     /// <summary>Whether files are returned that are recorded, but that others deleted or changed in the store. Reading them fails, so that another copy is used.</summary>
     public bool ExpectsAll { get; init; }
 
+    /// <summary>Whether recorded files are returned that the store no longer has. Reading them fails.</summary>
+    public bool ListsMissing { get; init; }
+
     /// <summary>The store as its server kept it at that time, which tells what others deleted since; null if it is not known.</summary>
     public IStore? Earlier { get; init; }
 
@@ -135,7 +138,7 @@ internal sealed class PointInTimeStore(IStore inner, IStateDb state, RecordedRow
             if (e is StoreException and not PreconditionFailedException) _unreadable[expected.Path] = Inside(expected.Path);
             if (content is not null) await content.DisposeAsync();
             // It did not vanish just now: another copy may have it.
-            if (ExpectsAll && e is StoreException { Fault: StoreFault.NotFound } missing) throw new StoreException(Facts.Name, missing.Path, StoreFault.Other, $"it was deleted in the store ({missing.Cause})", e) { IsPermanent = true };
+            if ((ExpectsAll || ListsMissing) && e is StoreException { Fault: StoreFault.NotFound } missing) throw new StoreException(Facts.Name, missing.Path, StoreFault.Other, $"it was deleted in the store ({missing.Cause})", e) { IsPermanent = true };
             throw;
         }
     }
@@ -284,7 +287,10 @@ internal sealed class PointInTimeStore(IStore inner, IStateDb state, RecordedRow
 
     // A file that is recorded, and that the store no longer has.
     private Entry? Lost(BaselineEntry row, Dictionary<TreePath, Elsewhere> elsewhere) =>
-        ExpectsAll && !row.IsDirectory && Stood(row) && !_renamed.Contains(row.Path) && Shown(row.AsSeen(row.Destination)) is { } shown && !elsewhere.ContainsKey(shown.Path) ? shown : null;
+        IsExpected(row) && !row.IsDirectory && Stood(row) && !_renamed.Contains(row.Path) && Shown(row.AsSeen(row.Destination)) is { } shown && !elsewhere.ContainsKey(shown.Path) ? shown : null;
+
+    // Retention may have removed a file that the source had lost, after the catalog was last written.
+    private bool IsExpected(BaselineEntry row) => ExpectsAll || (ListsMissing && (row.GoneAt == 0 || at is not null));
 
     // What is not recorded belongs to whoever restores it, if the store does not keep owners.
     private Entry Recorded(BaselineEntry? known, Entry entry)

@@ -88,6 +88,7 @@ internal sealed class RestoreElsewhere(IStateDb state, IStateDb record, Func<str
             FollowsRenames = followsRenames,
             AwaitsRuns = request.AwaitsRuns,
             ExpectsAll = request.ExpectsAll,
+            ListsMissing = true,
             Earlier = Earlier,
             WithDeleted = request.WithDeleted,
         };

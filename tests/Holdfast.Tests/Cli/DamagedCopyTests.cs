@@ -93,6 +93,19 @@ public sealed class DamagedCopyTests : IDisposable
     }
 
     [Fact]
+    public async Task A_recorded_file_that_a_copy_lacks_comes_from_the_next_one_or_is_named()
+    {
+        foreach (var file in new[] { "notes", "other", "thesis" }) _stage.Write($"data/{file}", file);
+        await _stage.DayAsync();
+        foreach (var file in new[] { "one/notes", "one/thesis", "two/thesis" }) File.Delete(_stage.Place(file));
+
+        var told = await _stage.RunAsync(ExitCode.Failed, "restore", "one:.", "--to", "./back");
+
+        Assert.Contains("thesis: no intact copy in one, two", told, StringComparison.Ordinal);
+        Assert.Equal(["notes=notes", "other=other"], _stage.Tree("back"));
+    }
+
+    [Fact]
     public async Task A_damaged_version_is_not_restored_from_the_trash()
     {
         _stage.Write("data/f", "first");
