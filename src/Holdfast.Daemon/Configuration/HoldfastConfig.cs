@@ -109,6 +109,18 @@ public sealed record HoldfastConfig
         return job.Mounts ?? store.Mounts;
     }
 
+    /// <summary>
+    /// The versions that a job keeps in a store. Without rules of its own, it keeps no less than <c>trash.keep</c> says.
+    /// </summary>
+    public KeepRules KeepOf(JobConfig job, string store)
+    {
+        ArgumentNullException.ThrowIfNull(job);
+        var written = job.TrashKeep ?? (FindStore(store)?.Trash is { HasKeep: true } trash ? trash.Keep : null);
+        if (!job.Keep.MayThin || written is null) return job.Keep;
+        if (!job.KindInfo.KeepsVersions) return job.Keep with { For = written, MayThin = false };
+        return written > job.Keep.For ? job.Keep with { For = written } : job.Keep;
+    }
+
     /// <summary>What the trash of a store keeps after a job: what the job says, else what the store says.</summary>
     public static TrashRules TrashOf(JobConfig job, StoreConfig store)
     {

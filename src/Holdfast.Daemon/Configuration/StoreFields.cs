@@ -21,7 +21,7 @@ internal static class StoreFields
     /// <summary>Fields of <c>trash</c>.</summary>
     public static FieldTable Trash { get; } = new(
     [
-        OfTrash.Value("keep", Days, "How long overwritten and removed files are kept.", trash => trash.Keep, (trash, keep) => trash with { Keep = keep }),
+        OfTrash.Value("keep", Days, "How long overwritten and removed files are kept.", trash => trash.Keep, (trash, keep) => trash with { Keep = keep, HasKeep = true }),
         OfTrash.Value("max", new PercentShape(), "Maximum size of the trash as a percentage of the store; the oldest files are deleted first.", trash => trash.MaxPercent, (trash, max) => trash with { MaxPercent = max }),
     ]);
 

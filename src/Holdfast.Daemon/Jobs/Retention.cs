@@ -146,7 +146,7 @@ internal sealed class Retention(HoldfastConfig config, IStateDb state, Func<stri
 
     private async Task DropAsync(RetentionRun run, JobConfig job, SyncPair? pair, StoreFacts store, IVersionStore versions, SteadyTime now, CancellationToken cancellation)
     {
-        var rules = job.Keep;
+        var rules = config.KeepOf(job, store.Name);
         if (!rules.HasRules) return;
         var since = await VersionThinning.SinceAsync(state, store, now, cancellation);
         var planner = new RetentionPlanner(rules, now, config.TimeZone);

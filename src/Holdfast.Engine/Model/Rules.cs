@@ -101,6 +101,9 @@ public sealed record TrashRules(TimeSpan Keep, double MaxPercent)
 {
     /// <summary>30 days, 10 %.</summary>
     public static TrashRules Default { get; } = new(TimeSpan.FromDays(30), 10);
+
+    /// <summary>Whether the configuration sets <see cref="Keep"/>.</summary>
+    public bool HasKeep { get; init; }
 }
 
 /// <summary>Rules of a <c>mirror</c> or <c>copy</c> job.</summary>

@@ -28,6 +28,7 @@ public static class VersionSpacing
     public const long SmallSize = 64 << 10;
 
     private const long BytesPerMinute = 10_000_000;
+    private const int UnfinishedSeconds = 60;
     private const int MaxVersions = 500;
     private const long MaxBytes = 256_000_000;
 
@@ -48,26 +49,21 @@ public static class VersionSpacing
     /// <summary>Whether a version is dispensable because the next change followed at once, and another version of nearly the same time is kept.</summary>
     /// <param name="version">The version.</param>
     /// <param name="next">The state that replaced it. It was replaced too, and is kept.</param>
-    /// <param name="created">When the file was created, seconds since 1970-01-01 UTC; 0 if unknown.</param>
-    public static bool IsBetweenQuickChanges(FileState version, FileState next, long created)
+    public static bool IsBetweenQuickChanges(FileState version, FileState next)
     {
         var distance = (long)DistanceOf(version.Size).TotalSeconds;
-        if (distance == 0 || !IsQuicklyFollowed(version, next)) return false;
-        if (created > 0 && version.Span.Until - created is var age && age >= 0 && age < distance) return true;
+        if (!IsQuicklyFollowed(version, next, distance)) return false;
         // Fixed intervals: whether a version is the last one of its interval can be decided without the versions that were removed.
         return version.Span.Steady / distance == next.Span.Steady / distance;
     }
 
-    /// <summary>Whether a version may be an unfinished copy: the file was being created when it was copied, and has grown since. Its content decides.</summary>
-    /// <param name="version">The version.</param>
+    /// <summary>
+    /// Whether a version may be an unfinished copy: it was replaced by a larger one within a minute. Its content decides.
+    /// </summary>
+    /// <param name="version">The only version of the file.</param>
     /// <param name="current">The state that replaced it.</param>
-    /// <param name="created">When the file was created, seconds since 1970-01-01 UTC; 0 if unknown.</param>
-    public static bool MayBeUnfinished(FileState version, FileState current, long created)
-    {
-        var distance = (long)DistanceOf(version.Size).TotalSeconds;
-        return distance > 0 && created > 0 && current.Size > version.Size && IsQuicklyFollowed(version, current)
-            && version.Span.Until - created is var age && age >= 0 && age < distance;
-    }
+    public static bool MayBeUnfinished(FileState version, FileState current) =>
+        current.Size > version.Size && IsQuicklyFollowed(version, current, UnfinishedSeconds);
 
     /// <summary>Whether a file has so many versions that <see cref="Thin"/> removes some.</summary>
     public static bool AreTooMany(IReadOnlyCollection<FileState> versions)
@@ -118,8 +114,12 @@ public static class VersionSpacing
     // Between states that do not follow each other, others were removed.
     private static bool WasOverwritten(FileState version, FileState next) => version.Span.Until == next.Span.From && IsOverwrite(version, next, MaxDistance);
 
-    private static bool IsQuicklyFollowed(FileState version, FileState next) =>
-        !version.WasDeleted && version.Span.Until == next.Span.From && !IsOverwrite(version, next, DistanceOf(version.Size));
+    // How long a state lasted comes from the record. Programs set the times of files at will, so those can only keep it.
+    private static bool IsQuicklyFollowed(FileState version, FileState next, long seconds) =>
+        version is { WasDeleted: false, Size: >= SmallSize, Span.From: > 0 }
+        && version.Span.Until - version.Span.From is >= 0 and var lasted && lasted < seconds
+        && version.Span.Until == next.Span.From
+        && !IsOverwrite(version, next, DistanceOf(version.Size));
 
     // Not one of many small changes: the file became older or much newer, or lost most of its content.
     private static bool IsOverwrite(FileState version, FileState next, TimeSpan distance) =>

@@ -68,6 +68,7 @@ public static class StoreAbilities
     public const Ability Drive =
         Remote
         | MetadataStore
+        | VersionStore
         | DirectoryDeletingStore
         | CapacityStore
         | WatchingStore

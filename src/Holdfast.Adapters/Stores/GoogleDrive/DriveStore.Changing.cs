@@ -132,6 +132,13 @@ internal sealed partial class DriveStore
     public ValueTask EmptyTrashAsync(string run, CancellationToken cancellation) => _trash.EmptyAsync(run, cancellation);
 
     /// <inheritdoc/>
+    public ValueTask DropKeptAsync(TreePath trashPath, CancellationToken cancellation)
+    {
+        CheckWritable(trashPath);
+        return _trash.DropAsync(trashPath, cancellation);
+    }
+
+    /// <inheritdoc/>
     public IAsyncEnumerable<Finding> ProbeAsync(CancellationToken cancellation) => new DriveProbe(View, _own, _options, NewIdAsync).LookAsync(cancellation);
 
     /// <summary>Returns id and folder of an entry, if it is still the expected one. The folder is null if it is in none, and only shown at the top.</summary>

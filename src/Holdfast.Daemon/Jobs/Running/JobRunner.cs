@@ -40,7 +40,7 @@ public sealed class JobRunner
             Requests = requests,
             OverlappingJobs = new OverlappingJobs(config, state),
             Checks = new CheckFindings(state),
-            Thinning = new VersionThinning(state, time),
+            Thinning = new VersionThinning(config, state, time),
             Reduction = new VersionReduction(state, time),
             Renewal = new WholeFileRenewal(config, state, time),
             Trash = new TrashSweepSchedule(config, state, time),

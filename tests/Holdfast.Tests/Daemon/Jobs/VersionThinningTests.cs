@@ -64,10 +64,38 @@ public sealed class VersionThinningTests : IAsyncDisposable
     [Fact]
     public async Task An_upload_that_arrives_slowly_leaves_no_versions_of_its_parts()
     {
-        Configure(job => job with { Keep = new KeepRules { Last = 100 } });
         for (var i = 1; i <= 10; i++) await ChangeAsync('u', Size * i, TimeSpan.FromSeconds(1));
         Assert.Empty(Versions);
         Assert.Equal(Size * 10, new FileInfo(In("copy/file")).Length);
+    }
+
+    [Theory]
+    [InlineData(JobKind.Backup)]
+    [InlineData(JobKind.Mirror)]
+    public async Task A_keep_rule_keeps_each_state_of_a_growing_file(JobKind kind)
+    {
+        Configure(job => kind == JobKind.Backup
+            ? job with { Keep = new KeepRules { For = TimeSpan.FromDays(30) } }
+            : job with { Kind = kind, TrashKeep = TimeSpan.FromDays(30) });
+        for (var i = 1; i <= 4; i++) await ChangeAsync('u', Size * i, TimeSpan.FromSeconds(1));
+        Assert.Equal(3, Versions.Length);
+    }
+
+    [Fact]
+    public async Task A_dump_that_only_begins_like_the_next_one_is_no_unfinished_copy()
+    {
+        await ChangeAsync('s', Size, TimeSpan.FromSeconds(1), last: '1');
+        await ChangeAsync('s', Size + 1, TimeSpan.FromSeconds(1), last: '2');
+        Assert.EndsWith("1", await File.ReadAllTextAsync(Assert.Single(Versions), Cancellation), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(7, 30)]
+    [InlineData(365, 365)]
+    public void A_backup_without_rules_keeps_versions_at_least_as_long_as_the_trash_is_told_to(int trash, int kept)
+    {
+        Configure(job => job with { TrashKeep = TimeSpan.FromDays(trash) });
+        Assert.Equal(TimeSpan.FromDays(kept), _config.KeepOf(_config.Jobs[0], "copy").For);
     }
 
     [Fact]
@@ -110,9 +138,9 @@ public sealed class VersionThinningTests : IAsyncDisposable
     private void Configure(Func<JobConfig, JobConfig> change) => _config = _config with { Jobs = [change(_config.Jobs[0])] };
 
     // Written in place, as databases and logs are.
-    private async Task ChangeAsync(char content, int size, TimeSpan pause)
+    private async Task ChangeAsync(char content, int size, TimeSpan pause, char? last = null)
     {
-        await using (var file = new FileStream(In("data/file"), FileMode.OpenOrCreate)) await file.WriteAsync(Enumerable.Repeat((byte)content, size).ToArray(), Cancellation);
+        await using (var file = new FileStream(In("data/file"), FileMode.OpenOrCreate)) await file.WriteAsync(Enumerable.Repeat((byte)content, size - 1).Append((byte)(last ?? content)).ToArray(), Cancellation);
         File.SetLastWriteTimeUtc(In("data/file"), _time.GetUtcNow().UtcDateTime);
         var runner = new JobRunner(_config, _state, new StoreOpener(_config, _time), new JobRequests(_config, new SystemAccounts(), _time), _ids, new LiveRuns(), _time);
         var run = Assert.Single(await runner.RunAsync("out", RunTrigger.Watch, Scope.All, planOnly: false, null, Cancellation));

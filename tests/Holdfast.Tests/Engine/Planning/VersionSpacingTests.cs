@@ -22,9 +22,19 @@ public sealed class VersionSpacingTests
     public void Of_quick_changes_one_state_of_each_interval_stays()
     {
         var states = Enumerable.Range(0, 421).Select(i => State(Start + i, Start + i + 1, 7_000_000)).ToArray();
-        Assert.Equal(10, states.Zip(states.Skip(1)).Count(pair => !VersionSpacing.IsBetweenQuickChanges(pair.First, pair.Second, 0)));
-        // Nothing of the time in which the file was created.
-        Assert.Equal(9, states.Zip(states.Skip(1)).Count(pair => !VersionSpacing.IsBetweenQuickChanges(pair.First, pair.Second, Start)));
+        Assert.Equal(10, states.Zip(states.Skip(1)).Count(pair => !VersionSpacing.IsBetweenQuickChanges(pair.First, pair.Second)));
+    }
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(Start - Day)]
+    public void A_state_of_long_or_unknown_duration_stays_whatever_the_times_of_the_file_are(long from)
+    {
+        var until = (Start / 42) * 42;
+        var next = State(until, until + 1, 7_000_001);
+        var state = State(from, until, 7_000_000) with { Mtime = next.Mtime };
+        Assert.False(VersionSpacing.IsBetweenQuickChanges(state, next));
+        Assert.False(VersionSpacing.MayBeUnfinished(state, next));
     }
 
     [Fact]
@@ -33,11 +43,11 @@ public sealed class VersionSpacingTests
         var begin = (Start / 42) * 42;
         var state = State(begin, begin + 1, 7_000_000);
         var next = State(begin + 1, begin + 2, 7_000_000);
-        Assert.True(VersionSpacing.IsBetweenQuickChanges(state, next, 0));
-        Assert.False(VersionSpacing.IsBetweenQuickChanges(state with { WasDeleted = true }, next, 0));
-        Assert.False(VersionSpacing.IsBetweenQuickChanges(state, next with { Mtime = state.Mtime - 1 }, 0));
-        Assert.False(VersionSpacing.IsBetweenQuickChanges(state, next with { Mtime = state.Mtime + (Day * 1_000_000_000L) }, 0));
-        Assert.False(VersionSpacing.IsBetweenQuickChanges(state, next with { Size = 1000 }, 0));
+        Assert.True(VersionSpacing.IsBetweenQuickChanges(state, next));
+        Assert.False(VersionSpacing.IsBetweenQuickChanges(state with { WasDeleted = true }, next));
+        Assert.False(VersionSpacing.IsBetweenQuickChanges(state, next with { Mtime = state.Mtime - 1 }));
+        Assert.False(VersionSpacing.IsBetweenQuickChanges(state, next with { Mtime = state.Mtime + (Day * 1_000_000_000L) }));
+        Assert.False(VersionSpacing.IsBetweenQuickChanges(state, next with { Size = 1000 }));
     }
 
     [Fact]
