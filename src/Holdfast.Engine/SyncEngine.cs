@@ -55,7 +55,7 @@ public sealed class SyncEngine(IStateDb state, TimeProvider time)
             }
             var digest = request.PlanOnly || facts.MayBeEmpty ? await plan.DigestAsync(cancellation) : null;
             run = run with { Tally = facts.Tally, PlanDigest = digest, ApprovedDigest = facts.MayBeEmpty ? digest : null };
-            if (request.PlanOnly) return run with { State = RunState.Planned, Message = RunResults.Text(refusals), Planned = Named(request, plan.Findings) };
+            if (request.PlanOnly) return run with { State = RunState.Planned, Message = await plan.PreviewAsync(refusals, cancellation), Planned = Named(request, plan.Findings) };
 
             // transfer, verify and record the rest, without what needs approval or has no room
             var parts = await plan.HoldAsync(refusals, cancellation);
@@ -113,6 +113,7 @@ public sealed class SyncEngine(IStateDb state, TimeProvider time)
         var unread = plan?.Failing ?? [];
         run = run with { Tally = PlanSum.Recognizing(run.Tally, recorder.Recognized) };
         run = run.Applied(recorder.Undone, plan?.Unlisted ?? 0, held?.Shortage, held?.Lacking ?? 0).Lacking(recorder.Lacking, plan?.Unlisted ?? 0).Again([.. unread, .. recorder.Failing], unread.Count > 0 || recorder.MayPass);
+        run = run with { Message = RunResults.Join(run.Message, held?.Reclaimed) };
         run = run.Missing([.. plan?.MissedNames ?? [], .. recorder.Missed], plan?.Unlisted ?? 0);
         run = await log.WriteCatalogAsync(pair, run, isComplete: plan is { SawAll: true } && request.Scope.IsAll, cancellation);
         // A stored plan is applied without looking at the tree again, so nothing found before is over.

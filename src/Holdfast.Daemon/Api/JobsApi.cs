@@ -57,7 +57,7 @@ internal static class JobsApi
     {
         var (services, name) = (parts.Services, Find(parts, job).Name);
         var accepted = await parts.BackgroundRuns.BeginAsync(name, (begun, token) => makesRoom
-            ? services.Runner.MakeRoomAsync(services.Gate, name, begun, token) : services.Runner.RunAsync(services.Gate, name, planOnly, begun, token));
+            ? services.Runner.MakeRoomAsync(services.Gate, name, planOnly, begun, token) : services.Runner.RunAsync(services.Gate, name, planOnly, begun, token));
         parts.Overview.Forget();
         return TypedResults.Accepted(accepted.Run is { } run ? $"/api/v1/runs/{run}" : (string?)null, accepted);
     }

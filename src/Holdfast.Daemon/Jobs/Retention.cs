@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Holdfast.Adapters.Captures;
 using Holdfast.Daemon.Configuration;
 using Holdfast.Engine.Abstractions;
@@ -17,6 +18,7 @@ internal sealed class Retention(HoldfastConfig config, IStateDb state, Func<stri
     public const string Kind = "retention";
 
     private const int Chunk = 500;
+    private const string Expired = "no longer kept by any rule";
     private static readonly TimeSpan Every = TimeSpan.FromHours(1);
 
     /// <summary>Whether the trash of a store contains versions of a backup.</summary>
@@ -42,39 +44,43 @@ internal sealed class Retention(HoldfastConfig config, IStateDb state, Func<stri
         var run = new RetentionRun(state, store.Facts, nextId, time);
         if (pair is not null) await RemoveStaleLogsAsync(run, pair, store, trash, cancellation);
         if (pair is not null && job.Keep.Deleted is { } longest) await RemoveGoneAsync(run, pair, store, trash, passed.Seconds - (long)longest.TotalSeconds, cancellation);
-        await DropAsync(run, job, pair, store.Facts, versions, passed, cancellation);
+        await DropAsync(run, versions, ExpiredAsync(job, pair, store.Facts, versions, passed, cancellation), Expired, cancellation);
         await run.EndAsync(cancellation);
         await state.Stores.SaveTrashAsync(store.Facts.Uuid, KeyOf(job), new KnownTrash(now, 0), cancellation);
     }
 
-    /// <summary>Deletes versions that no rule keeps, without waiting for the next check. The caller holds the lock of the store.</summary>
-    public async Task ExpireAsync(JobConfig job, IStore store, CancellationToken cancellation)
+    /// <summary>Lists the versions that can make room: first those that no rule keeps.</summary>
+    /// <param name="job">The job.</param>
+    /// <param name="store">Its destination.</param>
+    /// <param name="withKept">Whether somebody asked that the others make room too.</param>
+    /// <param name="cancellation">Cancels the call.</param>
+    public async Task<IReadOnlyList<Reclaimable>> OfferAsync(
+        JobConfig job, IStore store, bool withKept, CancellationToken cancellation)
     {
-        if (!job.KindInfo.KeepsVersions || store.GetCapability<IVersionStore>() is not { } versions) return;
+        if (store.GetCapability<IVersionStore>() is not { } versions || IsArchive(config, store.Facts.Name)) return [];
         var pair = await state.Baselines.FindPairAsync(job.Name, store.Facts.Uuid, cancellation);
-        if (pair is not null && await state.Catalogs.FindAsync(pair, cancellation) is { IsUnconfirmed: true }) return;
-        var run = new RetentionRun(state, store.Facts, nextId, time);
-        await DropAsync(run, job, pair, store.Facts, versions, await state.Runs.TimeAsync(time.GetUtcNow(), cancellation), cancellation);
-        await run.EndAsync(cancellation);
-    }
-
-    /// <summary>Deletes the oldest versions until so many bytes are free, because somebody asked for it. The caller holds the lock of the store.</summary>
-    public async Task FreeAsync(JobConfig job, IStore store, long bytes, CancellationToken cancellation)
-    {
-        if (store.GetCapability<IVersionStore>() is not { } versions || IsArchive(config, store.Facts.Name)) return;
-        var pair = await state.Baselines.FindPairAsync(job.Name, store.Facts.Uuid, cancellation);
+        var isUnconfirmed = pair is not null && await state.Catalogs.FindAsync(pair, cancellation) is { IsUnconfirmed: true };
+        var now = await state.Runs.TimeAsync(time.GetUtcNow(), cancellation);
+        var expired = !job.KindInfo.KeepsVersions || isUnconfirmed ? [] : await ExpiredAsync(job, pair, store.Facts, versions, now, cancellation)
+            .Select(version => version.Place).ToHashSetAsync(cancellationToken: cancellation);
+        var offered = expired.Count == 0 ? [] : await ListAsync(IsExpired, Expired);
+        if (!withKept) return offered;
         var doubted = await DoubtedAsync(pair, store.Facts, cancellation);
         // The last version of a deleted file is all that is left of it.
-        var old = await state.Versions.OfStoreAsync(store.Facts.Uuid, cancellation).Where(version => version is { WasDeleted: false, Was: { IsFile: true, Size: > 0 } } && !IsDoubted(doubted, version.Span)).ToListAsync(cancellation);
-        var run = new RetentionRun(state, store.Facts, nextId, time);
-        foreach (var version in old.OrderBy(version => version.Span.Steady))
-        {
-            if (bytes <= 0) break;
-            bytes -= await versions.DropAsync([version], cancellation);
-            await state.Versions.ForgetAsync([version], cancellation);
-            await run.DroppedAsync([version], "deleted to make room", cancellation);
-        }
-        await run.EndAsync(cancellation);
+        var all = await ListAsync(
+            version => IsExpired(version) || (version is { WasDeleted: false, Was.IsFile: true } && !IsDoubted(doubted, version.Span)),
+            "deleted to make room");
+        return [.. offered, .. all.Where(one => !IsExpired(one.Version!))];
+
+        bool IsExpired(TrashedVersion version) => expired.Contains(version.Place);
+
+        ValueTask<IReadOnlyList<Reclaimable>> ListAsync(Func<TrashedVersion, bool> mayGo, string reason) =>
+            versions.OfferAsync(VersionsOf(job, store.Facts, cancellation), mayGo, async (chosen, token) =>
+            {
+                var run = new RetentionRun(state, store.Facts, nextId, time);
+                await DropAsync(run, versions, chosen.Select(one => one.Version!).ToAsyncEnumerable(), reason, token);
+                await run.EndAsync(token);
+            }, cancellation);
     }
 
     // Files that the source no longer has keep their places, except these: SQLite would apply the log of an earlier moment to the current copy of its database.
@@ -144,41 +150,48 @@ internal sealed class Retention(HoldfastConfig config, IStateDb state, Func<stri
         catch (StoreException e) when (e.Fault != StoreFault.Unavailable) { return new Outcome(operation, OutcomeKind.Failed, e.Message); }
     }
 
-    private async Task DropAsync(RetentionRun run, JobConfig job, SyncPair? pair, StoreFacts store, IVersionStore versions, SteadyTime now, CancellationToken cancellation)
+    private async Task DropAsync(
+        RetentionRun run, IVersionStore store, IAsyncEnumerable<TrashedVersion> versions, string reason, CancellationToken cancellation)
+    {
+        await foreach (var old in versions.Chunk(Chunk).WithCancellation(cancellation))
+        {
+            foreach (var one in old) await store.DropKeptAsync(one.Place, cancellation);
+            await state.Versions.ForgetAsync(old, cancellation);
+            await run.DroppedAsync(old, reason, cancellation);
+        }
+    }
+
+    // What is recorded here of other parts may be outdated.
+    private IAsyncEnumerable<TrashedVersion> VersionsOf(JobConfig job, StoreFacts store, CancellationToken cancellation) =>
+        state.Versions.OfStoreAsync(store.Uuid, cancellation).Where(version =>
+            job.Part is not { } part || DirectoryParts.Of(version.Path.Bytes, isDirectory: false, part.Count) == part.Number);
+
+    private async IAsyncEnumerable<TrashedVersion> ExpiredAsync(
+        JobConfig job, SyncPair? pair, StoreFacts store, IVersionStore versions, SteadyTime now, [EnumeratorCancellation] CancellationToken cancellation)
     {
         var rules = config.KeepOf(job, store.Name);
-        if (!rules.HasRules) return;
+        if (!rules.HasRules) yield break;
         var since = await VersionThinning.SinceAsync(state, store, now, cancellation);
         var planner = new RetentionPlanner(rules, now, config.TimeZone);
         var doubted = await DoubtedAsync(pair, store, cancellation);
-        var (name, old) = (new List<TrashedVersion>(), new List<TrashedVersion>());
-        await foreach (var version in state.Versions.OfStoreAsync(store.Uuid, cancellation))
+        var name = new List<TrashedVersion>();
+        await foreach (var version in VersionsOf(job, store, cancellation))
         {
-            // What is recorded here of other parts may be outdated.
-            if (job.Part is { } part && DirectoryParts.Of(version.Path.Bytes, isDirectory: false, part.Count) != part.Number) continue;
-            if (name.Count > 0 && name[0].Path != version.Path) await SelectExpiredAsync();
+            if (name.Count > 0 && name[0].Path != version.Path)
+                foreach (var one in await SelectExpiredAsync()) yield return one;
             name.Add(version);
         }
-        await SelectExpiredAsync();
-        await LetGoAsync();
+        foreach (var one in await SelectExpiredAsync()) yield return one;
 
-        async Task SelectExpiredAsync()
+        async Task<List<TrashedVersion>> SelectExpiredAsync()
         {
-            if (name.Count == 0) return;
+            var old = new List<TrashedVersion>();
+            if (name.Count == 0) return old;
             var keeps = planner.Keeps([.. name.Select(one => one.Span)], rules.Last is not null && await StandsAsync(pair, name[0].Path, cancellation));
             for (var i = 0; i < name.Count; i++) if (!keeps[i] && !IsDoubted(doubted, name[i].Span) && name[i].Was is { IsDirectory: false }) old.Add(name[i]);
             if (rules.MayThin) old.AddRange(await VersionThinning.FindSurplusAsync(versions, name.Where((one, i) => keeps[i] && !IsDoubted(doubted, one.Span)), since, now, cancellation));
             name.Clear();
-            if (old.Count >= Chunk) await LetGoAsync();
-        }
-
-        async Task LetGoAsync()
-        {
-            if (old.Count == 0) return;
-            foreach (var one in old) await versions.DropKeptAsync(one.Place, cancellation);
-            await state.Versions.ForgetAsync(old, cancellation);
-            await run.DroppedAsync(old, "no longer kept by any rule", cancellation);
-            old.Clear();
+            return old;
         }
     }
 

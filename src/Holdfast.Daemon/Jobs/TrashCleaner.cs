@@ -1,8 +1,11 @@
 using System.Globalization;
+using System.Runtime.CompilerServices;
 using Holdfast.Daemon.Jobs.StoreAccess;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Cluster;
+using Holdfast.Engine.Guarding;
 using Holdfast.Engine.Model;
+using Holdfast.Engine.Running;
 
 namespace Holdfast.Daemon.Jobs;
 
@@ -35,29 +38,39 @@ internal sealed class TrashCleaner(IStateDb state, IStore store, ITrashStore tra
         return left - await DeleteAsync(runs, held, keep, left - most, cancellation);
     }
 
-    /// <summary>Deletes expired runs, then the oldest ones until so many bytes are free.</summary>
-    public async Task FreeAsync(TimeSpan keep, long bytes, CancellationToken cancellation)
+    /// <summary>
+    /// Lists what can make room: older runs, then short-lived versions of the last day, then the runs of the last day.
+    /// </summary>
+    public async Task<IReadOnlyList<Reclaimable>> OfferAsync(CancellationToken cancellation)
     {
         var (runs, held) = await ReadAsync(cancellation);
-        await DeleteAsync(runs, held, keep, bytes, cancellation);
+        var recent = runs.Where(IsRecent).Select(run => run.Run).ToHashSet(StringComparer.Ordinal);
+        var places = await PassingAsync(held, cancellation).Where(version => recent.Contains(version.Run))
+            .Select(version => version.Place).ToHashSetAsync(cancellationToken: cancellation);
+        var all = state.Versions.OfStoreAsync(store.Facts.Uuid, cancellation);
+        var passing = places.Count == 0 || store.GetCapability<IVersionStore>() is not { } versions ? [] : await versions.OfferAsync(
+            all,
+            version => places.Contains(version.Place),
+            async (chosen, token) => await DropAsync(versions, [.. chosen.Select(one => one.Version!)], token),
+            cancellation);
+        var counted = passing.ToLookup(one => one.Run, one => one.Frees, StringComparer.Ordinal);
+        var files = await all.CountBy(version => version.Run, StringComparer.Ordinal).ToDictionaryAsync(StringComparer.Ordinal, cancellation);
+        var chains = await all.Where(VersionDropping.MayBeChained).ToLookupAsync(version => version.Run, version => version.Path, StringComparer.Ordinal, cancellation);
+        Reclaim empty = (chosen, token) => EmptyAsync([.. chosen.Select(one => one.Run)], token);
+        return [.. runs.Where(run => !IsRecent(run)).Select(Offer), .. passing, .. runs.Where(IsRecent).Select(Offer)];
+
+        Reclaimable Offer(AgedRun run)
+        {
+            var bytes = Math.Max(0, run.Bytes - counted[run.Run].Sum(room => room.Bytes));
+            var inodes = files.GetValueOrDefault(run.Run) - counted[run.Run].Count();
+            return new Reclaimable(run.Run, new Room(bytes, inodes), empty) { NeedsApproval = IsRecent(run), Chains = [.. chains[run.Run]] };
+        }
     }
 
-    /// <summary>Bytes of the last day.</summary>
-    public async Task<long> RecentAsync(CancellationToken cancellation) => (await ReadAsync(cancellation)).Runs.Where(IsRecent).Sum(run => run.Bytes);
-
-    /// <summary>Deletes the oldest runs until so many bytes are free, whatever their age.</summary>
-    public async Task FreeRecentAsync(long bytes, CancellationToken cancellation)
+    private async ValueTask EmptyAsync(List<string> runs, CancellationToken cancellation)
     {
-        var freed = 0L;
-        var gone = new List<string>();
-        foreach (var run in (await ReadAsync(cancellation)).Runs)
-        {
-            if (freed >= bytes) break;
-            await trash.EmptyTrashAsync(run.Run, cancellation);
-            freed += run.Bytes;
-            gone.Add(run.Run);
-        }
-        await state.Runs.ForgetTrashAsync(gone, cancellation);
+        foreach (var run in runs) await trash.EmptyTrashAsync(run, cancellation);
+        if (runs.Count > 0) await state.Runs.ForgetTrashAsync(runs, cancellation);
     }
 
     private bool IsRecent(AgedRun run) => run.Since >= now - Protected;
@@ -71,37 +84,42 @@ internal sealed class TrashCleaner(IStateDb state, IStore store, ITrashStore tra
             var isExpired = run.Since < now - keep;
             var makesRoom = freed < excess && !IsRecent(run);
             if (!isExpired && !makesRoom) break;
-            await trash.EmptyTrashAsync(run.Run, cancellation);
             freed += run.Bytes;
             gone.Add(run.Run);
         }
-        if (gone.Count > 0) await state.Runs.ForgetTrashAsync(gone, cancellation);
+        await EmptyAsync(gone, cancellation);
         return freed < excess ? freed + await DropPassingAsync(held, excess - freed, cancellation) : freed;
     }
 
-    // Of a name that was replaced again and again the last version stays, and those that stood for longer.
     private async Task<long> DropPassingAsync(IReadOnlySet<string> held, long excess, CancellationToken cancellation)
     {
         if (store.GetCapability<IVersionStore>() is not { } versions) return 0;
-        var (dropped, old, before) = (0L, new List<TrashedVersion>(), (TrashedVersion?)null);
+        var dropped = 0L;
+        await foreach (var old in PassingAsync(held, cancellation).Chunk(Chunk).WithCancellation(cancellation))
+        {
+            dropped += await DropAsync(versions, old, cancellation);
+            if (dropped >= excess) break;
+        }
+        return dropped;
+    }
+
+    private async ValueTask<long> DropAsync(IVersionStore versions, TrashedVersion[] old, CancellationToken cancellation)
+    {
+        var dropped = await versions.DropAsync(old, cancellation);
+        await state.Versions.ForgetAsync(old, cancellation);
+        return dropped;
+    }
+
+    // Of a name that was replaced again and again the last version stays, and those that stood for longer.
+    private async IAsyncEnumerable<TrashedVersion> PassingAsync(IReadOnlySet<string> held, [EnumeratorCancellation] CancellationToken cancellation)
+    {
+        TrashedVersion? before = null;
         await foreach (var version in state.Versions.OfStoreAsync(store.Facts.Uuid, cancellation))
         {
             // The one before is followed by another: it was replaced, and not deleted.
             if (part is { } own && DirectoryParts.Of(version.Path.Bytes, isDirectory: false, own.Count) != own.Number) continue;
-            if (before is { Was.IsFile: true } passing && version.Path == passing.Path && !held.Contains(passing.Run) && IsPassing(passing.Span)) old.Add(passing);
+            if (before is { Was.IsFile: true } passing && version.Path == passing.Path && !held.Contains(passing.Run) && IsPassing(passing.Span)) yield return passing;
             before = version;
-            if (old.Count >= Chunk) await DropAsync();
-            if (dropped >= excess) break;
-        }
-        await DropAsync();
-        return dropped;
-
-        async Task DropAsync()
-        {
-            if (old.Count == 0) return;
-            dropped += await versions.DropAsync(old, cancellation);
-            await state.Versions.ForgetAsync(old, cancellation);
-            old.Clear();
         }
     }
 

@@ -233,6 +233,12 @@ public interface IVersionStore : IVersionReader
     /// <summary>Bytes that deleting a file frees, if they differ from its size; otherwise null.</summary>
     ValueTask<long?> MeasureKeptAsync(TreePath trashPath, CancellationToken cancellation) => ValueTask.FromResult<long?>(null);
 
+    /// <summary>
+    /// Bytes that deleting a version frees once all older versions of its file are deleted; null if that is its size.
+    /// </summary>
+    ValueTask<long?> MeasureOldestAsync(TreePath trashPath, CancellationToken cancellation) =>
+        MeasureKeptAsync(trashPath, cancellation);
+
     /// <summary>Bytes of versions that are stored as changes, outside the trash.</summary>
     ValueTask<long> MeasureReducedAsync(CancellationToken cancellation) => ValueTask.FromResult(0L);
 }
@@ -287,6 +293,9 @@ public interface ICapacityStore
 {
     /// <summary>The space now.</summary>
     ValueTask<Capacity> CapacityAsync(CancellationToken cancellation);
+
+    /// <summary>Frees the space of deleted files that the store holds back to write faster. Needs the store's lock.</summary>
+    ValueTask ReleaseSpareAsync(CancellationToken cancellation) => ValueTask.CompletedTask;
 }
 
 /// <summary>A store that knows whether programs write to a file.</summary>

@@ -12,6 +12,11 @@ public sealed record Room(long Bytes, long Files)
     /// <inheritdoc/>
     public override string ToString() => Files <= 0 ? "no inodes free" : $"{HumanFormat.Bytes(Math.Max(0, Bytes))} free for new files";
 
+    /// <summary>This room and more. What has no limit stays so.</summary>
+    internal Room Plus(Room more) => new(Sum(Bytes, more.Bytes), Sum(Files, more.Files));
+
+    private static long Sum(long room, long more) => room == long.MaxValue ? room : room + more;
+
     /// <summary>What is free of what does not suffice.</summary>
     /// <param name="demand">Everything that is to be written.</param>
     public string Describe(RoomDemand demand)
@@ -30,6 +35,7 @@ public sealed class RoomDemand
 
     private readonly long[] _bytes = new long[Classes];
     private readonly long[] _created = new long[Classes];
+    private TreePath? _trashed;
 
     /// <summary>Bytes to be written.</summary>
     public long Bytes => _bytes.Sum();
@@ -37,8 +43,8 @@ public sealed class RoomDemand
     /// <summary>Files and links to be written.</summary>
     public long Count { get; private set; }
 
-    /// <summary>Bytes of files that are removed: they are in the trash then.</summary>
-    public long Removed { get; private set; }
+    /// <summary>What the files that are removed take: they are in the trash then.</summary>
+    public Room Removed { get; private set; } = new(0, 0);
 
     /// <summary>Directories to be created.</summary>
     public long Directories { get; private set; }
@@ -48,20 +54,29 @@ public sealed class RoomDemand
     {
         ArgumentNullException.ThrowIfNull(operation);
         if (operation.Kind == OperationKind.MakeDirectory) Directories++;
-        if (operation.Kind == OperationKind.Remove) Removed += operation.Destination?.Data ?? 0;
+        if (operation.Kind == OperationKind.Remove) Removed = Removed.Plus(new Room(operation.Destination?.Data ?? 0, 1));
         if (!NeedsRoom(operation)) return;
+        if (operation.Kind == OperationKind.Replace && operation.Path.Parent != _trashed)
+        {
+            // The trash gets a directory for the run, and those of the path below it.
+            Directories += operation.Path.Depth;
+            _trashed = operation.Path.Parent;
+        }
         Count++;
         _bytes[ClassOf(operation)] += SizeOf(operation);
-        if (operation.Kind == OperationKind.Create) _created[ClassOf(operation)]++;
+        // A replaced file keeps its inode in the trash.
+        _created[ClassOf(operation)]++;
     }
 
-    /// <summary>Bytes that are missing for it; 0 when all of it fits. Where only inodes are missing, nobody knows how many bytes must go.</summary>
-    public long LackIn(Room room)
+    /// <summary>The bytes and inodes that are missing for it.</summary>
+    public Room LackIn(Room room)
     {
         ArgumentNullException.ThrowIfNull(room);
-        if (Bytes > 0 && Bytes > room.Bytes) return Bytes - room.Bytes;
-        return _created.Sum() + Directories > room.Files ? 1 : 0;
+        return new Room(Bytes > 0 && Bytes > room.Bytes ? Bytes - room.Bytes : 0, Math.Max(0, Count + Directories - room.Files));
     }
+
+    /// <summary>Whether all of it fits.</summary>
+    public bool FitsIn(Room room) => LackIn(room) is { Bytes: 0, Files: 0 };
 
     internal static bool NeedsRoom(Operation operation) => operation.Kind is OperationKind.Create or OperationKind.Replace;
 
@@ -103,9 +118,9 @@ public sealed class RoomBudget
     {
         ArgumentNullException.ThrowIfNull(operation);
         if (!RoomDemand.NeedsRoom(operation) || RoomDemand.ClassOf(operation) < _class) return true;
-        var (size, created) = (RoomDemand.SizeOf(operation), operation.Kind == OperationKind.Create ? 1 : 0);
-        if (RoomDemand.ClassOf(operation) > _class || (size > 0 && size > _bytes) || created > _files) return false;
-        (_bytes, _files) = (_bytes - size, _files - created);
+        var size = RoomDemand.SizeOf(operation);
+        if (RoomDemand.ClassOf(operation) > _class || (size > 0 && size > _bytes) || _files == 0) return false;
+        (_bytes, _files) = (_bytes - size, _files - 1);
         return true;
     }
 }

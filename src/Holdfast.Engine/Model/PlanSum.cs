@@ -17,8 +17,8 @@ public sealed class PlanSum
     /// <summary>Files and links that are removed. Directories are only removed once they are empty.</summary>
     public long RemovedFiles => Of(OperationKind.Remove);
 
-    /// <summary>Files, links and directories that are created.</summary>
-    public long NewFiles => Of(OperationKind.Create) + Of(OperationKind.MakeDirectory);
+    /// <summary>Files, links and directories that are created. A replaced file keeps its inode in the trash.</summary>
+    public long NewFiles => Of(OperationKind.Create) + Of(OperationKind.Replace) + Of(OperationKind.MakeDirectory);
 
     /// <summary>Adds an operation.</summary>
     public void Add(Operation operation)

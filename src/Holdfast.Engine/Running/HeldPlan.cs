@@ -42,6 +42,9 @@ internal sealed class HeldPlan
     /// <summary>What does not fit into the destination, for people; null when everything does.</summary>
     public string? Shortage { get; private set; }
 
+    /// <summary>What was deleted to make room, or would be, for people; null when nothing.</summary>
+    public string? Reclaimed { get; private set; }
+
     /// <summary>Finds what waits in a plan.</summary>
     public static async Task<HeldPlan> FindAsync(IStateDb state, RunRequest request, StoredPlan plan, IReadOnlyList<Refusal> refusals, CancellationToken cancellation)
     {
@@ -60,30 +63,51 @@ internal sealed class HeldPlan
     /// <summary>The operations that are applied now, in the order of application. Those for which there is no room have an obstacle.</summary>
     public IAsyncEnumerable<Operation> RestAsync(CancellationToken cancellation) => DivideAsync(cancellation).Where(one => one.Part is Part.Goes or Part.Lacks).Select(one => one.Operation);
 
-    /// <summary>Makes room for new content, and finds out what does not fit all the same.</summary>
-    /// <param name="mayEmptyRecent">Whether somebody approved that recent trash makes room.</param>
+    /// <summary>
+    /// Makes room for the new content that then fits, and finds out what does not fit all the same. A run that only plans
+    /// makes the same choice, and deletes nothing.
+    /// </summary>
+    /// <param name="mayEmptyRecent">Whether somebody approved that recent trash or versions make room.</param>
     /// <param name="cancellation">Gives up.</param>
     public async Task FitAsync(bool mayEmptyRecent, CancellationToken cancellation)
     {
         if (_request.Destination.GetCapability<ICapacityStore>() is not { } store) return;
-        var demand = new RoomDemand();
-        await foreach (var operation in RestAsync(cancellation)) demand.Add(operation);
+        var demand = await DemandAsync(_ => true, cancellation);
         var room = await RoomAsync();
-        if (_request.Room is { } maker && demand.LackIn(room) is > 0 and var lack)
+        if (demand.FitsIn(room)) return;
+        var offered = _request.Room is null ? [] : await _request.Room.ListAsync(mayEmptyRecent, cancellation);
+        Reclaimable[] allowed = [.. offered.Where(one => mayEmptyRecent || !one.NeedsApproval)];
+        var fitting = await DemandAsync(new RoomBudget(demand, Reclaimable.After(allowed, room)).Takes, cancellation);
+        var chosen = Reclaimable.Choose(allowed, fitting.LackIn(room));
+        if (chosen.Count > 0)
         {
-            await maker.MakeAsync(lack, cancellation);
-            room = await RoomAsync();
-            if (mayEmptyRecent && demand.LackIn(room) is > 0 and var left)
-            {
-                await maker.EmptyRecentAsync(left, cancellation);
-                room = await RoomAsync();
-            }
+            Reclaimed = $"{(_request.PlanOnly ? "would delete" : "deleted")} {Reclaimable.Describe(chosen)} to make room";
+            room = _request.PlanOnly ? Reclaimable.After(chosen, room) : await ReclaimAsync();
+            if (demand.FitsIn(room)) return;
         }
-        if (demand.LackIn(room) == 0) return;
-        _room = new RoomShare(demand, room, _request.Room is null ? 0 : demand.Removed + await _request.Room.RecentAsync(cancellation));
+        // What this run removes is recent trash afterwards. In a backup it is a version, about which nobody is asked.
+        var removed = _request.Room is null || _request.KeepsVersions ? new Room(0, 0) : demand.Removed;
+        Reclaimable[] left = [.. offered.Except<Reclaimable>(chosen, ReferenceEqualityComparer.Instance)];
+        var recent = Reclaimable.After(left.Where(one => one.NeedsApproval), removed);
+        var approved = recent is { Bytes: 0, Files: 0 } ? room : Reclaimable.After(left, room.Plus(removed));
+        _room = new RoomShare(demand, room, approved, recent.Bytes);
         await CountAsync(cancellation);
 
         async ValueTask<Room> RoomAsync() => PlanGuard.RoomOf(await store.CapacityAsync(cancellation), _request.Guards);
+
+        async ValueTask<Room> ReclaimAsync()
+        {
+            foreach (var same in chosen.GroupBy(one => one.Delete)) await same.Key([.. same], cancellation);
+            await store.ReleaseSpareAsync(cancellation);
+            return await RoomAsync();
+        }
+    }
+
+    private async Task<RoomDemand> DemandAsync(Func<Operation, bool> counts, CancellationToken cancellation)
+    {
+        var demand = new RoomDemand();
+        await foreach (var operation in RestAsync(cancellation).Where(counts).WithCancellation(cancellation)) demand.Add(operation);
+        return demand;
     }
 
     private async Task CountAsync(CancellationToken cancellation)
@@ -175,12 +199,13 @@ internal sealed class HeldPlan
     /// <summary>Room that is not enough for everything.</summary>
     /// <param name="Demand">Everything that is to be written.</param>
     /// <param name="Room">What is free.</param>
+    /// <param name="Approved">What an approval can make free.</param>
     /// <param name="Recent">Bytes in the trash of the last day, with what this run puts there.</param>
-    private sealed record RoomShare(RoomDemand Demand, Room Room, long Recent)
+    private sealed record RoomShare(RoomDemand Demand, Room Room, Room Approved, long Recent)
     {
         public RoomBudget Now() => new(Demand, Room);
 
-        public RoomBudget WithoutRecent() => new(Demand, Recent == 0 ? Room : Room with { Bytes = Room.Bytes + Recent, Files = long.MaxValue });
+        public RoomBudget WithoutRecent() => new(Demand, Approved);
     }
 
     /// <summary>

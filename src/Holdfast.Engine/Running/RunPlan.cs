@@ -104,7 +104,15 @@ internal sealed class RunPlan(IStateDb state, RunRequest request, SyncPair? pair
         if (refusals.Count == 0 && request is not { Scope.IsAll: false, Question: not null }) return null;
         var held = await HeldPlan.FindAsync(state, request, _stored, [.. refusals.Where(refusal => refusal.MayBeApproved)], cancellation);
         if (refusals.Any(refusal => !refusal.MayBeApproved)) await held.FitAsync(request.MayEmptyRecent, cancellation);
-        return held is { Count: 0, Refusals.Count: 0, Shortage: null } ? null : held;
+        return held is { Count: 0, Refusals.Count: 0, Shortage: null, Reclaimed: null } ? null : held;
+    }
+
+    /// <summary>Tells what a run would ask about, delete to make room, and leave out; null when nothing.</summary>
+    public async Task<string?> PreviewAsync(IReadOnlyList<Refusal> refusals, CancellationToken cancellation)
+    {
+        if (refusals.All(refusal => refusal.MayBeApproved)) return RunResults.Text(refusals);
+        var held = await HoldAsync(refusals, cancellation);
+        return held is null ? null : RunResults.Join(RunResults.Text(held.Refusals), held.Shortage, held.Reclaimed);
     }
 
     /// <summary>Collects what the guards judge.</summary>

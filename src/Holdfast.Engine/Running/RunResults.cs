@@ -36,6 +36,10 @@ internal static class RunResults
         return run with { State = shortfall is null ? RunState.Succeeded : RunState.Partial, Message = shortfall, Tally = PlanSum.Without(run.Tally, undone) };
     }
 
+    /// <summary>Joins the messages that there are; null for none.</summary>
+    public static string? Join(params string?[] messages) =>
+        Array.TrueForAll(messages, message => message is null) ? null : string.Join("; ", messages.OfType<string>());
+
     /// <summary>Records which paths failed, so that only those are tried again.</summary>
     public static RunRecord Again(this RunRecord run, IReadOnlyList<TreePath> failing, bool mayPass) => failing.Count == 0 ? run : run with { MayPass = mayPass, Failing = failing };
 

@@ -1,4 +1,5 @@
 using Holdfast.Engine.Abstractions;
+using Holdfast.Engine.Guarding;
 using Holdfast.Engine.Model;
 using Holdfast.Engine.Running;
 using Holdfast.TestKit.Trees;
@@ -240,8 +241,42 @@ public sealed class HeldPlanTests
         Assert.Equal(["Create:large"], await WaitingAsync(lab, asked));
 
         var approved = await lab.Engine.ApplyPlanAsync(request with { Run = asked, MayEmptyRecent = true }, Cancellation);
-        Assert.Equal((RunState.Succeeded, null), (approved.State, approved.Message));
+        Assert.Equal((RunState.Succeeded, "deleted the trash of 1 run (61 kB) to make room"), (approved.State, approved.Message));
         Assert.Equal("keep large notes", await NamesAsync(lab));
+    }
+
+    [Theory]
+    [InlineData(true, "huge random=200K:5", "keep", "1 30 20")]
+    [InlineData(false, "huge random=200K:5", "keep", "1 30 20")]
+    [InlineData(true, "huge random=200K:5\nnew random=60K:6", "keep new", "1 20")]
+    [InlineData(false, "new random=60K:6", "keep new", "1 20")]
+    [InlineData(false, "new random=85K:6", "keep new", "1")]
+    public async Task Only_what_the_saved_files_need_is_deleted_and_the_plan_says_the_same(
+        bool isAsked, string added, string saved, string kept)
+    {
+        await using var lab = new EngineFixture(room: 100 * 1024);
+        await lab.BuildAsync(lab.Source, "thesis random=1K:1\nfilm random=30K:2\nsong random=20K:3\nkeep = k");
+        await lab.RunAsync();
+        foreach (var name in new[] { "thesis", "film", "song" })
+        {
+            lab.Time.Advance(TimeSpan.FromHours(2));
+            await DeleteAsync(lab, name);
+            await lab.RunAsync(Deletes);
+        }
+        await lab.BuildAsync(lab.Source, added);
+        var trash = lab.Destination.GetCapability<ITrashStore>()!;
+        Task<RunRecord> RunAsync(bool planOnly) => lab.Engine.RunAsync(
+            lab.Request(Deletes) with { Room = new TrashRoom(trash, isAsked), MayEmptyRecent = isAsked, PlanOnly = planOnly },
+            Cancellation);
+        async Task<string> KeptAsync() =>
+            string.Join(' ', (await trash.ListTrashAsync(Cancellation)).OrderBy(run => run.Since).Select(run => run.Bytes / 1024));
+
+        var plan = await RunAsync(planOnly: true);
+        Assert.Equal("1 30 20", await KeptAsync());
+        var run = await RunAsync(planOnly: false);
+
+        Assert.Equal((saved, kept), (await NamesAsync(lab), await KeptAsync()));
+        Assert.Equal(run.Message, plan.Message!.Replace("would delete", "deleted", StringComparison.Ordinal));
     }
 
     [Fact]
@@ -292,16 +327,17 @@ public sealed class HeldPlanTests
     private static async Task<string> NamesAsync(EngineFixture lab) =>
         string.Join(' ', (await EntriesAsync(lab)).Select(entry => entry.Path.ToString()).Where(path => path != "d").Select(path => path.Replace("d/", "", StringComparison.Ordinal)).Order(StringComparer.Ordinal));
 
-    /// <summary>All trash is of the last day.</summary>
-    private sealed class TrashRoom(ITrashStore trash) : IRoomMaker
+    private sealed class TrashRoom(ITrashStore trash, bool isRecent = true) : IRoomMaker
     {
-        public ValueTask MakeAsync(long bytes, CancellationToken cancellation) => ValueTask.CompletedTask;
+        public async ValueTask<IReadOnlyList<Reclaimable>> ListAsync(bool withVersions, CancellationToken cancellation) =>
+        [
+            .. (await trash.ListTrashAsync(cancellation)).OrderBy(run => run.Since)
+                .Select(run => new Reclaimable(run.Run, new Room(run.Bytes, 1), EmptyAsync) { NeedsApproval = isRecent }),
+        ];
 
-        public async ValueTask<long> RecentAsync(CancellationToken cancellation) => (await trash.ListTrashAsync(cancellation)).Sum(run => run.Bytes);
-
-        public async ValueTask EmptyRecentAsync(long bytes, CancellationToken cancellation)
+        private async ValueTask EmptyAsync(IReadOnlyList<Reclaimable> chosen, CancellationToken cancellation)
         {
-            foreach (var run in await trash.ListTrashAsync(cancellation)) await trash.EmptyTrashAsync(run.Run, cancellation);
+            foreach (var one in chosen) await trash.EmptyTrashAsync(one.Run, cancellation);
         }
     }
 }

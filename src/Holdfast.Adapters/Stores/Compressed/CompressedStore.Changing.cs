@@ -92,6 +92,10 @@ internal sealed partial class CompressedStore : IDirectoryStore, IMetadataStore,
         await DecompressingReader.TryOpenAsync(Name, await Inside<IVersionReader>().OpenKeptAsync(trashPath, cancellation), trashPath, cancellation) ?? await Inside<IVersionReader>().OpenKeptAsync(trashPath, cancellation);
 
     /// <inheritdoc/>
+    public ValueTask<long?> MeasureOldestAsync(TreePath trashPath, CancellationToken cancellation) =>
+        Inside<IVersionStore>().MeasureOldestAsync(trashPath, cancellation);
+
+    /// <inheritdoc/>
     public ValueTask DropKeptAsync(TreePath trashPath, CancellationToken cancellation) => Inside<IVersionStore>().DropKeptAsync(trashPath, cancellation);
 
     /// <inheritdoc/>

@@ -34,6 +34,10 @@ internal sealed partial class EncryptedStore : IReadbackStore, IVersionStore
         await OpenAsync(trashPath, await Inside<IVersionReader>().OpenKeptAsync(trashPath, cancellation));
 
     /// <inheritdoc/>
+    public ValueTask<long?> MeasureOldestAsync(TreePath trashPath, CancellationToken cancellation) =>
+        Inside<IVersionStore>().MeasureOldestAsync(trashPath, cancellation);
+
+    /// <inheritdoc/>
     public ValueTask DropKeptAsync(TreePath trashPath, CancellationToken cancellation) => Inside<IVersionStore>().DropKeptAsync(trashPath, cancellation);
 
     private async ValueTask<IContentReader> OpenAsync(TreePath path, IContentReader content)

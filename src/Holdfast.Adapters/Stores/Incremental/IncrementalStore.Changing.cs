@@ -121,6 +121,18 @@ internal sealed partial class IncrementalStore : IMetadataStore, IMovingStore, I
     }
 
     /// <inheritdoc/>
+    public async ValueTask<long?> MeasureOldestAsync(TreePath trashPath, CancellationToken cancellation)
+    {
+        if (FileChain.Parse(trashPath) is not var (id, state))
+            return await Inside<IVersionStore>().MeasureOldestAsync(trashPath, cancellation);
+        // Later states build on earlier ones, so nothing is freed before the last state of an ended chain goes.
+        var chain = await _chains.FindAsync(id, cancellation);
+        return chain?.WholePlace is not null && state == chain.States.Count - 1
+            ? chain.Whole.Size + chain.States.Sum(one => one.Bytes)
+            : 0;
+    }
+
+    /// <inheritdoc/>
     public async ValueTask<long> MeasureReducedAsync(CancellationToken cancellation) => await Inside<IVersionStore>().MeasureReducedAsync(cancellation);
 
     /// <inheritdoc/>

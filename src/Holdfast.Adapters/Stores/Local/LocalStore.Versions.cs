@@ -19,6 +19,18 @@ public sealed partial class LocalStore
     public ValueTask<long?> MeasureKeptAsync(TreePath trashPath, CancellationToken cancellation) => ValueTask.FromResult(Do(trashPath, () => _chains.Measure(trashPath), cancellation));
 
     /// <inheritdoc/>
+    public ValueTask<long?> MeasureOldestAsync(TreePath trashPath, CancellationToken cancellation) =>
+        ValueTask.FromResult<long?>(Do(trashPath, () => _chains.Measure(trashPath, isOldest: true) ?? _trash.MeasureDropping(trashPath), cancellation));
+
+    /// <inheritdoc/>
+    public async ValueTask ReleaseSpareAsync(CancellationToken cancellation) =>
+        await Change(TreePath.Root, () =>
+        {
+            new SpareFiles(_tree).Clean(all: true);
+            return true;
+        }, cancellation);
+
+    /// <inheritdoc/>
     public ValueTask<long> MeasureReducedAsync(CancellationToken cancellation) =>
         ValueTask.FromResult(Do(TreePath.Root, () => _chains.Measure(cancellation).Values.Sum(run => run.Bytes), cancellation));
 

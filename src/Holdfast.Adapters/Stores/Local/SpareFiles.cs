@@ -58,11 +58,11 @@ internal sealed class SpareFiles(LocalTree tree)
     }
 
     /// <summary>Deletes files that were not used for hours, and all if they take too much of the free space.</summary>
-    public void Clean()
+    public void Clean(bool all = false)
     {
         if (!tree.Own.HasSpare) return;
         var files = List();
-        var isTight = !HasRoom(0);
+        var isTight = all || !HasRoom(0);
         foreach (var (name, stat) in files)
             if (isTight || IsOld(stat)) Delete(name);
     }

@@ -110,6 +110,16 @@ internal sealed class Trash(LocalTree tree)
         return was;
     }
 
+    /// <summary>Bytes that deleting a file frees: none if it is gone, or has another name.</summary>
+    public long MeasureDropping(TreePath trashPath)
+    {
+        if (tree.Own.TryOpen() is null) return 0;
+        var number = tree.Own.TrashTree.TryOpen(trashPath.Parent, OpenFlags.Path | OpenFlags.Directory);
+        if (number is -Errno.ENOENT or -Errno.ENOTDIR or -Errno.ELOOP) return 0;
+        using var shelf = new Descriptor(tree.Calls, SystemCallException.Check(number, "openat2", trashPath));
+        return tree.Look(shelf, trashPath.Name, trashPath) is { Links: <= 1 } file ? file.Data : 0;
+    }
+
     /// <summary>Deletes the empty parent directories of a path.</summary>
     public void RemoveEmptyAbove(TreePath trashPath)
     {

@@ -59,12 +59,14 @@ internal sealed class VersionChain : IDisposable
     }
 
     /// <summary>Bytes that removing a version frees; null if the chain does not have it.</summary>
-    public long? MeasureDropping(string run)
+    /// <param name="run">The run in whose trash the version is.</param>
+    /// <param name="isOldest">Whether the older versions are removed before it.</param>
+    public long? MeasureDropping(string run, bool isOldest)
     {
         var links = List();
         var at = links.FindIndex(link => link.Run == run);
         if (at < 0) return null;
-        if (IsNeeded(links, at)) return links[at].IsWhole ? 0 : Measure(links[at]).Bytes;
+        if (!isOldest && IsNeeded(links, at)) return links[at].IsWhole ? 0 : Measure(links[at]).Bytes;
         // Files of versions that were removed earlier go with the last one that needs them.
         var last = at;
         while (last + 1 < links.Count && links[last + 1].Run is null) last++;

@@ -125,10 +125,10 @@ internal sealed class VersionChains(LocalTree tree)
     }
 
     /// <summary>Bytes that removing a version frees; null if no chain has it.</summary>
-    public long? Measure(TreePath place)
+    public long? Measure(TreePath place, bool isOldest = false)
     {
         using var chain = Open(place, out var run);
-        return chain?.MeasureDropping(run);
+        return chain?.MeasureDropping(run, isOldest);
     }
 
     private bool Drop(VersionChain chain, string run, CancellationToken cancellation)

@@ -25,7 +25,10 @@ internal static class PlanHandler
         var worst = ExitCode.Done;
         foreach (var name in jobs)
         {
-            foreach (var run in await call.Services.Runner.RunAsync(call.Services.Gate, name, planOnly: true, null, cancellation))
+            var runs = call.Has("make-room")
+                ? await call.Services.Runner.MakeRoomAsync(call.Services.Gate, name, planOnly: true, null, cancellation)
+                : await call.Services.Runner.RunAsync(call.Services.Gate, name, planOnly: true, null, cancellation);
+            foreach (var run in runs)
             {
                 await ShowAsync(call, run, await AttentionReader.ReadAsync(call.Services, run, cancellation), cancellation);
                 worst = RunHandler.Worse(worst, Rows.Exit(run));

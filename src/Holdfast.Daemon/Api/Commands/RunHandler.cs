@@ -37,7 +37,7 @@ internal static class RunHandler
         var reporters = new ConcurrentBag<ProgressReporter>();
         try
         {
-            return call.Has("make-room") ? await call.Services.Runner.MakeRoomAsync(call.Services.Gate, name, Begun, cancellation)
+            return call.Has("make-room") ? await call.Services.Runner.MakeRoomAsync(call.Services.Gate, name, planOnly: false, Begun, cancellation)
                 : await call.Services.Runner.RunAsync(call.Services.Gate, name, planOnly: false, Begun, cancellation);
         }
         finally { foreach (var reporter in reporters) reporter.Dispose(); }

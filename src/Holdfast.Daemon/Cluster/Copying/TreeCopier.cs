@@ -199,7 +199,7 @@ internal sealed class TreeCopier(Assignment assignment, CopyServices services)
         return run.State == RunState.Partial ? run.Message ?? "some files could not be copied" : null;
 
         Task<RunRecord> RunAsync(Scope names) => services.Runs.RunAsync(copy, keep, source, token => open(copy, token), names, progress => services.Copies.Follow(copy, progress),
-            (store, bytes, token) => services.Room.FreeAsync(copy, store, bytes, token), cancellation);
+            (store, token) => services.Room.OfferAsync(copy, store, token), cancellation);
     }
 
     // Files that failed are tried again without waiting for a change.

@@ -85,8 +85,8 @@ public sealed class JobRunner
         RunAsync(gate, new RunOrder(Find(name), "", RunTrigger.Command, Scope.All) { IsPlanOnly = planOnly, Begun = begun }, cancellation);
 
     /// <summary>Runs a job by command, and deletes the trash of the last day, or the oldest versions of a backup, as far as new files need their space.</summary>
-    internal Task<IReadOnlyList<RunRecord>> MakeRoomAsync(IJobGate gate, string name, RunBegun? begun, CancellationToken cancellation) =>
-        RunAsync(gate, new RunOrder(Find(name), "", RunTrigger.Command, Scope.All) { MakesRoom = true, Begun = begun }, cancellation);
+    internal Task<IReadOnlyList<RunRecord>> MakeRoomAsync(IJobGate gate, string name, bool planOnly, RunBegun? begun, CancellationToken cancellation) =>
+        RunAsync(gate, new RunOrder(Find(name), "", RunTrigger.Command, Scope.All) { MakesRoom = true, IsPlanOnly = planOnly, Begun = begun }, cancellation);
 
     /// <summary>Helps other nodes with the parts of a job.</summary>
     internal Task<RunRecord> HelpAsync(JobConfig job, string destination, CancellationToken cancellation) =>

@@ -35,13 +35,14 @@ public sealed class RetentionTests : IAsyncDisposable
 
     [Theory]
     [Trait("row", "N2")]
-    [InlineData(1, "second third encrypted")]
-    [InlineData(6, "third encrypted")]
-    [InlineData(1000, "third")]
-    public async Task The_oldest_versions_make_room_but_not_those_from_before_a_doubtful_change(long bytes, string kept)
+    [InlineData(false, "third encrypted")]
+    [InlineData(true, "third")]
+    public async Task Kept_versions_make_room_on_request_but_not_those_from_before_a_doubtful_change(bool isAsked, string kept)
     {
         foreach (var content in new[] { "first", "second", "third", "encrypted", "encrypted again" }) await SaveAsync(content);
-        await Retention().FreeAsync(_job, _lab.Destination, bytes, DaemonFixture.None);
+        var offered = await Retention().OfferAsync(_job, _lab.Destination, isAsked, DaemonFixture.None);
+        Assert.Equal(["first".Length, "second".Length], offered.Take(2).Select(one => one.Frees.Bytes));
+        foreach (var one in offered) await one.Delete([one], DaemonFixture.None);
         Assert.Equal(kept.Split(' ').Select(content => (long)content.Length), await VersionsAsync());
     }
 

@@ -32,11 +32,10 @@ public sealed class TrashCleanerTests : IAsyncDisposable
         _lab.Time.Advance(TimeSpan.FromHours(25));
         await WriteAsync("newest");
 
-        await Cleaner.FreeAsync(TimeSpan.FromDays(30), 1000, DaemonFixture.None);
-        Assert.Equal("newer".Length, await Cleaner.RecentAsync(DaemonFixture.None));
-        Assert.Single(await _lab.Destination.ListTrashAsync(DaemonFixture.None));
+        var offered = await Cleaner.OfferAsync(DaemonFixture.None);
+        Assert.Equal([("old".Length, false), ("newer".Length, true)], offered.Select(one => ((int)one.Frees.Bytes, one.NeedsApproval)));
 
-        await Cleaner.FreeRecentAsync(1, DaemonFixture.None);
+        await offered[0].Delete(offered, DaemonFixture.None);
         Assert.Empty(await _lab.Destination.ListTrashAsync(DaemonFixture.None));
     }
 

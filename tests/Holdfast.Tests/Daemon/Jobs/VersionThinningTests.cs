@@ -4,7 +4,9 @@ using Holdfast.Daemon.Jobs;
 using Holdfast.Daemon.Jobs.Running;
 using Holdfast.Daemon.Jobs.StoreAccess;
 using Holdfast.Engine.Abstractions;
+using Holdfast.Engine.Guarding;
 using Holdfast.Engine.Model;
+using Holdfast.Engine.Running;
 using Holdfast.State;
 using Holdfast.TestKit;
 
@@ -111,6 +113,20 @@ public sealed class VersionThinningTests : IAsyncDisposable
     {
         for (var i = 0; i < 30; i++) await ChangeAsync((char)('A' + i), Size * 10, TimeSpan.FromMinutes(3));
         Assert.Equal(29, Versions.Length);
+    }
+
+    [Fact]
+    public async Task Versions_that_are_stored_as_deltas_make_room_together()
+    {
+        const int Large = 2 << 20;
+        Configure(job => job with { Keep = new KeepRules { Last = 100 } });
+        foreach (var last in "1234") await ChangeAsync('d', Large, TimeSpan.FromHours(1), last);
+        await using var store = await new StoreOpener(_config, _time).OpenAsync("copy", _config.Jobs[0], writable: true, Cancellation);
+        var offered = await new Retention(_config, _state, _ids.Next, _time).OfferAsync(_config.Jobs[0], store, withKept: true, Cancellation);
+
+        Assert.InRange(offered.Sum(one => one.Frees.Bytes), Large, Large * 1.1);
+        Assert.Equal(3, Reclaimable.Choose(offered, new Room(Large / 2, 0)).Count);
+        Assert.Empty(Reclaimable.Choose(offered, new Room(Large * 2, 0)));
     }
 
     [Fact]

@@ -22,7 +22,7 @@ public sealed class RoomBudgetTests
         var budget = new RoomBudget(demand, new Room(room, inodes));
 
         Assert.Equal(fitting, string.Join(' ', operations.Where(budget.Takes).Select(operation => operation.Path.ToString())));
-        Assert.Equal(operations.Count == fitting.Split(' ').Length, demand.LackIn(new Room(room, inodes)) == 0);
+        Assert.Equal(operations.Count == fitting.Split(' ').Length, demand.FitsIn(new Room(room, inodes)));
     }
 
     [Theory]
@@ -35,6 +35,15 @@ public sealed class RoomBudgetTests
         foreach (var size in (int[])[10, 20, 900]) demand.Add(Create($"f{size}", size));
 
         Assert.Equal(words, new Room(room, inodes).Describe(demand));
+    }
+
+    [Fact]
+    public void Replaced_files_need_inodes_for_themselves_and_for_their_directories_in_the_trash()
+    {
+        var demand = new RoomDemand();
+        foreach (var path in (string[])["d/a", "d/b"]) demand.Add(Create(path, 1) with { Kind = OperationKind.Replace });
+
+        Assert.Equal(new Room(0, 4), demand.LackIn(new Room(100, 0)));
     }
 
     private static Operation Create(string path, long size) =>

@@ -23,7 +23,10 @@ public sealed class VersionRoomTests : CopyFixture
         Assert.Equal(4 * Size, await room.MeasureAsync("copies", Cancellation));
 
         Assert.Equal(["g0", "g1", "m0", "m1"], Versions());
-        await using (var opened = await new StoreOpener(Config, Time).OpenDirectoryAsync(In($"copies/{games.Directory}"), Cancellation)) await room.FreeAsync(games, opened, (2 * Size) - 1, Cancellation);
+        await using (var opened = await new StoreOpener(Config, Time).OpenDirectoryAsync(In($"copies/{games.Directory}"), Cancellation))
+        {
+            foreach (var one in (await room.OfferAsync(games, opened, Cancellation)).Take(2)) await one.Delete([one], Cancellation);
+        }
 
         Assert.Equal(["g1", "m1"], Versions());
         Assert.Equal(2 * Size, await room.MeasureAsync("copies", Cancellation));
