@@ -52,9 +52,10 @@ internal sealed class EnvironmentLookup(EnvironmentQuery query, IOrphans known, 
 
     private static long CountOf(EnvironmentListing listing) => listing.Users.Count + listing.Environments.Count;
 
+    // A user whose id gives no name is listed with an empty one.
     private static IEnumerable<(string Directory, KnownUser User)> Users(IReadOnlyList<EnvironmentListing> listings, DirectoryNames names) =>
         listings.SelectMany(listing => listing.Users.Concat(listing.Environments.Select(environment => environment.User).OfType<string>()).Distinct(StringComparer.Ordinal)
-            .SelectMany(user => names.Of(user).Select(directory => (directory, new KnownUser(user, listing.Source)))));
+            .SelectMany(user => names.Of(user).DefaultIfEmpty("").Select(directory => (directory, new KnownUser(user, listing.Source)))));
 
     private (MountedDirectory Directory, string? Trouble) Follow(string environment, string source)
     {

@@ -19,6 +19,9 @@ internal sealed class OrphanFindings(JobConfig job, string store, DateTimeOffset
     /// <summary>Code of the finding for a directory whose removal is announced, or whose days are over.</summary>
     public const string Due = "orphan-due";
 
+    /// <summary>Code of the finding, and of the guard, for names that match no or few users.</summary>
+    public const string NamesDoubted = "directory-names";
+
     // Separates what is known of a directory from what becomes of it.
     private const string Then = "; ";
 
@@ -27,13 +30,18 @@ internal sealed class OrphanFindings(JobConfig job, string store, DateTimeOffset
         "environments-unknown", Severity.Warning, TreePath.Root, $"it is not certain which users exist, so nothing is counted or removed: {string.Join("; ", problems)}",
         "correct the source, or remove it from 'alive' if it is no longer used");
 
+    /// <summary>The finding for names that may not tell whose the directories are.</summary>
+    public Finding NamesInDoubt(string doubt) => new(
+        NamesDoubted, Severity.Warning, TreePath.Root, $"{doubt}; no directory is removed without approval",
+        $"compare 'directory-names' of job '{job.Name}' with the directories and users in: holdfast environments");
+
     /// <summary>The finding for a directory; null when there is nothing to tell.</summary>
     public Finding? Of(DirectoryVerdict verdict) => verdict.State switch
     {
         DirectoryState.Orphaned => new Finding(Orphaned, Severity.Info, verdict.Directory.Path, Message(verdict), Advice),
         DirectoryState.Announced => new Finding(Due, Severity.Warning, verdict.Directory.Path, Message(verdict), Advice),
         DirectoryState.Due => new Finding(Due, Severity.Warning, verdict.Directory.Path, Message(verdict), IsAutomatic ? Advice : $"set 'auto-clean: on' to back it up and remove it, or add it to 'protect' of job '{job.Name}'"),
-        DirectoryState.Unclear when verdict.Contents is not null => new Finding("orphan-unclear", Severity.Info, verdict.Directory.Path, $"no user or environment uses it, but it is kept: {verdict.Reason}"),
+        DirectoryState.Unclear => new Finding("orphan-unclear", Severity.Info, verdict.Directory.Path, $"no user or environment uses it, but it is kept: {verdict.Reason}"),
         _ => null,
     };
 

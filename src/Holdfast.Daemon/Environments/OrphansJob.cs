@@ -64,7 +64,9 @@ internal sealed class OrphansJob(
         async Task<OrphanCheck> AskAsync(CancellationToken token)
         {
             var known = await environments.FindAsync(job, token);
-            return new OrphanCheck(new OrphanPlanner(job.OptionsOf<OrphansOptions>().Rules, known.Users, known.Mounts, survey.Above), known.Problems);
+            var options = job.OptionsOf<OrphansOptions>();
+            var names = DirectoryNames.Parse(options.DirectoryNames);
+            return new OrphanCheck(new OrphanPlanner(options.Rules, known.Users, known.Mounts, survey.Above) { Names = names }, known.Problems);
         }
 
         if (isPlan) return await PlanAsync(job, run, survey, await AskAsync(cancellation), progress, cancellation);
@@ -89,7 +91,7 @@ internal sealed class OrphansJob(
         if (run.ApprovedDigest is not null) (due, changed) = await ApprovedAsync(run, due, verdicts, cancellation);
         else await state.Runs.AddOperationsAsync(run.Id, due, cancellation);
         await RecordAsync(run, resumed, due.Count, cancellation);
-        if (run.ApprovedDigest is null && Refuse(due.Count, directories) is { } refusal) return run with { State = RunState.Refused, PlanDigest = Digest(due), Message = refusal };
+        if (run.ApprovedDigest is null && Refuse(due.Count, check.Planner, verdicts) is { } refusal) return run with { State = RunState.Refused, PlanDigest = Digest(due), Message = refusal };
         var contents = verdicts.Where(verdict => due.Exists(operation => operation.Path == verdict.Directory.Path)).Select(verdict => verdict.Contents!).ToList();
         if (due.Count > 0) await backup.CheckAsync(job, store, contents.Sum(one => one.Bytes), contents.Sum(one => one.Entries), cancellation);
         var outcomes = await RemoveAsync(run, removal, due, progress, cancellation);
@@ -107,7 +109,7 @@ internal sealed class OrphansJob(
         var operations = Operations(job, run, verdicts);
         await state.Runs.AddOperationsAsync(run.Id, operations, cancellation);
         var due = operations.Count(operation => operation.Kind == OperationKind.Remove);
-        return run with { State = RunState.Planned, Tally = new Tally { Entries = directories, Removes = due }, PlanDigest = Digest(operations), Message = Refuse(due, directories) };
+        return run with { State = RunState.Planned, Tally = new Tally { Entries = directories, Removes = due }, PlanDigest = Digest(operations), Message = Refuse(due, check.Planner, verdicts) };
     }
 
     private async Task<IReadOnlyList<Outcome>> RemoveAsync(RunRecord run, DirectoryRemoval removal, List<Operation> due, RunProgress progress, CancellationToken cancellation)
@@ -155,6 +157,7 @@ internal sealed class OrphansJob(
         var name = store.Facts.Name;
         var texts = new OrphanFindings(job, name, Today);
         var findings = verdicts.Select(texts.Of).OfType<Finding>().ToList();
+        if (planner.DoubtNames(verdicts) is { } doubt) findings.Add(texts.NamesInDoubt(doubt));
         findings.AddRange(await FindRemovedAsync(job, store, planner, _ => true, cancellation));
         // What is announced is told before it is recorded as such: a crash between the two only makes the removal later.
         await state.Findings.ReplaceAsync(job.Name, name, Scope.All, [.. findings.Select(finding => finding with { Store = name })], time.GetUtcNow(), cancellation);
@@ -232,8 +235,11 @@ internal sealed class OrphansJob(
         };
     }
 
-    private static string? Refuse(int due, int directories)
+    private static string? Refuse(int due, OrphanPlanner planner, IReadOnlyList<DirectoryVerdict> verdicts)
     {
+        if (due > 0 && planner.DoubtNames(verdicts) is { } doubt)
+            return $"{OrphanFindings.NamesDoubted}: would remove {HumanFormat.Of(due, "directory", "directories")} whose users may exist: {doubt}";
+        var directories = verdicts.Count;
         var limit = Math.Max(MaxUnasked, directories / 10);
         return due <= limit ? null : $"many-orphans: would remove {HumanFormat.Count(due)} of {HumanFormat.Of(directories, "directory", "directories")} (limit {HumanFormat.Count(limit)})";
     }

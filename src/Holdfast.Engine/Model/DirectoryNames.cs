@@ -11,18 +11,22 @@ namespace Holdfast.Engine.Model;
 public sealed class DirectoryNames
 {
     // Each rule gives all names that versions of its platform have used: a directory of any of them belongs to the user.
-    private static readonly Dictionary<string, Func<string, string[]>> Rules = new(StringComparer.Ordinal)
+    private static readonly Dictionary<string, Rule> Rules = new(StringComparer.Ordinal)
     {
-        ["ai-lab"] = user => [AiLab(user)],
-        ["plain"] = user => [user],
-        ["dockerspawner"] = user => [Escape(user, '-', char.IsAsciiLetterLower).ToLowerInvariant(), Escape(user, '_', c => char.IsAsciiLetter(c) || c == '-')],
-        ["kubespawner"] = user => [Slug(user), Escape(user, '-', char.IsAsciiLetterLower).ToLowerInvariant(), Dashed(user)],
-        ["tljh"] = user => [SystemUser($"jupyter-{user}")],
+        ["ai-lab"] = new(user => [AiLab(user)], name => name.All(c => char.IsAsciiLetterOrDigit(c) || c is '_' or '.' or '-')),
+        ["plain"] = new(user => [user], _ => true),
+        ["dockerspawner"] = new(
+            user => [Escape(user, '-', char.IsAsciiLetterLower).ToLowerInvariant(), Escape(user, '_', c => char.IsAsciiLetter(c) || c == '-')],
+            name => name.All(c => char.IsAsciiLetterOrDigit(c) || c is '_' or '-')),
+        ["kubespawner"] = new(
+            user => [Slug(user), Escape(user, '-', char.IsAsciiLetterLower).ToLowerInvariant(), Dashed(user)],
+            name => name.All(c => char.IsAsciiLetterLower(c) || char.IsAsciiDigit(c) || c == '-')),
+        ["tljh"] = new(user => [SystemUser($"jupyter-{user}")], name => name.StartsWith("jupyter-", StringComparison.Ordinal)),
     };
 
-    private readonly (string Before, Func<string, string[]> Rule, string After)[] _templates;
+    private readonly (string Before, Rule Rule, string After)[] _templates;
 
-    private DirectoryNames((string Before, Func<string, string[]> Rule, string After)[] templates) => _templates = templates;
+    private DirectoryNames((string Before, Rule Rule, string After)[] templates) => _templates = templates;
 
     /// <summary>Names of the rules.</summary>
     public static IReadOnlyList<string> Known { get; } = [.. Rules.Keys];
@@ -39,10 +43,51 @@ public sealed class DirectoryNames
     public IReadOnlyList<string> Of(string user)
     {
         ArgumentNullException.ThrowIfNull(user);
-        return [.. _templates.SelectMany(template => template.Rule(user).Where(name => name.Length > 0).Select(name => template.Before + name + template.After)).Where(IsName).Distinct(StringComparer.Ordinal)];
+        return [.. _templates.SelectMany(template => template.Rule.Of(user).Where(name => name.Length > 0).Select(name => template.Before + name + template.After)).Where(IsName).Distinct(StringComparer.Ordinal)];
     }
 
-    private static (string Before, Func<string, string[]> Rule, string After) Parse(string text)
+    /// <summary>Whether the rules can give a directory this name, for any user.</summary>
+    public bool Fits(string directory) => UserPartsOf(directory).Any();
+
+    /// <summary>Each sequence of whole words in the user's part of a directory's name, written as in <see cref="SpellingsOf"/>.</summary>
+    internal IEnumerable<string> PhrasesOf(string directory) =>
+        from part in UserPartsOf(directory).DefaultIfEmpty(directory)
+        from words in new[] { WordsOf(part), WordsOf(AsciiText.Of(part)) }
+        from first in Enumerable.Range(0, words.Count)
+        from count in Enumerable.Range(1, words.Count - first)
+        select string.Concat(words.GetRange(first, count));
+
+    /// <summary>A user's id by any known rule, with and without its domain, in lower case and without punctuation.</summary>
+    internal static IEnumerable<string> SpellingsOf(string user) =>
+        from id in new[] { user, user.Split('@')[0].Split('\\', '/')[^1] }.Distinct(StringComparer.Ordinal)
+        from cased in new[] { id, id.ToLowerInvariant() }.Distinct(StringComparer.Ordinal)
+        from name in Rules.Values.SelectMany(rule => rule.Of(cased)).Append(AsciiText.Of(cased))
+        select string.Concat(WordsOf(name));
+
+    // A word is a run of letters or of digits.
+    private static List<string> WordsOf(string text)
+    {
+        var words = new List<string>();
+        for (int start = 0, end = 1; start < text.Length; start = end++)
+        {
+            if (!char.IsLetterOrDigit(text[start])) continue;
+            var isNumber = char.IsDigit(text[start]);
+            while (end < text.Length && (isNumber ? char.IsDigit(text[end]) : char.IsLetter(text[end]))) end++;
+            words.Add(text[start..end].ToLowerInvariant());
+        }
+        return words;
+    }
+
+    private IEnumerable<string> UserPartsOf(string directory) =>
+        from template in _templates
+        where directory.Length > template.Before.Length + template.After.Length
+            && directory.StartsWith(template.Before, StringComparison.Ordinal)
+            && directory.EndsWith(template.After, StringComparison.Ordinal)
+        let part = directory[template.Before.Length..^template.After.Length]
+        where template.Rule.CanProduce(part)
+        select part;
+
+    private static (string Before, Rule Rule, string After) Parse(string text)
     {
         if (Rules.TryGetValue(text, out var alone)) return ("", alone, "");
         var (open, close) = (text.IndexOf('{', StringComparison.Ordinal), text.IndexOf('}', StringComparison.Ordinal));
@@ -103,4 +148,6 @@ public sealed class DirectoryNames
     private static string First(string text, int count) => text.Length <= count ? text : text[..count];
 
     private static string Hash(string text, int digits) => Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(text)))[..digits];
+
+    private sealed record Rule(Func<string, string[]> Of, Func<string, bool> CanProduce);
 }

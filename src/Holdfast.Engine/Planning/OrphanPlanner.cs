@@ -1,4 +1,5 @@
 using Holdfast.Engine.Model;
+using Holdfast.Formatting;
 
 namespace Holdfast.Engine.Planning;
 
@@ -52,9 +53,10 @@ public sealed class OrphanPlanner
     // A day by the clock may be an hour shorter, and a run may start a little earlier than the day before.
     private static readonly TimeSpan ShortestDay = TimeSpan.FromHours(22);
     private readonly OrphanRules _rules;
-    private readonly Dictionary<string, KnownUser> _users;
+    private readonly ILookup<string, KnownUser> _owners;
     private readonly IReadOnlyList<MountedDirectory> _mounts;
     private readonly IReadOnlyList<DirectoryIdentity> _above;
+    private ILookup<string, KnownUser>? _spellings;
 
     /// <summary>Prepares the facts of one check.</summary>
     /// <param name="rules">The rules.</param>
@@ -64,9 +66,14 @@ public sealed class OrphanPlanner
     public OrphanPlanner(OrphanRules rules, IEnumerable<(string Directory, KnownUser User)> users, IReadOnlyList<MountedDirectory> mounts, IReadOnlyList<DirectoryIdentity> above)
     {
         ArgumentNullException.ThrowIfNull(users);
-        (_rules, _users, _mounts, _above) = (rules, new Dictionary<string, KnownUser>(StringComparer.Ordinal), mounts, above);
-        foreach (var (directory, user) in users) _users.TryAdd(directory, user);
+        (_rules, _mounts, _above) = (rules, mounts, above);
+        _owners = users.ToLookup(one => one.Directory, one => one.User, StringComparer.Ordinal);
     }
+
+    /// <summary>How the directories of users are named.</summary>
+    public DirectoryNames Names { get; init; } = DirectoryNames.Parse(["plain"]);
+
+    private IEnumerable<KnownUser> Users => _owners.SelectMany(same => same).DistinctBy(user => user.Id, StringComparer.Ordinal);
 
     /// <summary>Who has a directory, or why it is left alone; null when it has lost its user.</summary>
     public DirectoryVerdict? FindUse(UserDirectory directory)
@@ -76,7 +83,28 @@ public sealed class OrphanPlanner
             return new DirectoryVerdict(directory, DirectoryState.Protected, $"protected by {rule}");
         if (directory.Path.Utf8 is not { } name) return new DirectoryVerdict(directory, DirectoryState.Unclear, "its name is not valid UTF-8, so that no source can tell whose it is");
         if (FindUser(name) is { } user) return new DirectoryVerdict(directory, DirectoryState.InUse, $"user '{user.Id}' exists in {user.Source}");
-        return FindMount(name, directory.Identity) is { } mount ? new DirectoryVerdict(directory, DirectoryState.InUse, Of(mount)) : null;
+        if (FindMount(name, directory.Identity) is { } mount) return new DirectoryVerdict(directory, DirectoryState.InUse, Of(mount));
+        var doubt = FindSimilar(name).FirstOrDefault() is { } similar ? $"its name contains that of user '{similar.Id}' in {similar.Source}"
+            : Names.Fits(name) ? null : "its name does not fit 'directory-names'";
+        return doubt is null ? null : new DirectoryVerdict(directory, DirectoryState.Unclear, doubt);
+    }
+
+    /// <summary>Why the names of the directories may not tell whose they are; null when they do, or all directories are in use.</summary>
+    /// <param name="verdicts">The verdicts about all directories of the store.</param>
+    public string? DoubtNames(IReadOnlyList<DirectoryVerdict> verdicts)
+    {
+        var users = Users.Count();
+        if (users == 0 || verdicts.All(verdict => verdict.State is DirectoryState.InUse or DirectoryState.Protected)) return null;
+        string[] names = [.. verdicts.Select(verdict => verdict.Directory.Path.Utf8).OfType<string>()];
+        var matched = names.Count(_owners.Contains);
+        var found = names.SelectMany(name => _owners.Contains(name) ? _owners[name] : FindSimilar(name))
+            .DistinctBy(user => user.Id, StringComparer.Ordinal).Count();
+        var unclaimed = verdicts.Count(verdict => FindUse(verdict.Directory) is null);
+        // Many users without a directory beside many directories without a user probably belong together.
+        var isAccident = unclaimed > 1 && unclaimed >= matched && users - found >= found;
+        if (matched > 0 && !isAccident) return null;
+        return $"'directory-names' matches {HumanFormat.Count(matched)} of "
+            + $"{HumanFormat.Of(verdicts.Count, "directory", "directories")}, although the sources list {HumanFormat.Of(users, "user")}";
     }
 
     /// <summary>Who has come back to a directory that was removed; null when nobody has.</summary>
@@ -126,7 +154,14 @@ public sealed class OrphanPlanner
 
     private static string Of(MountedDirectory mount) => $"environment '{mount.Environment}' mounts {mount.Path}";
 
-    private KnownUser? FindUser(string name) => _users.GetValueOrDefault(name);
+    private KnownUser? FindUser(string name) => _owners[name].FirstOrDefault();
+
+    private IEnumerable<KnownUser> FindSimilar(string name)
+    {
+        var spellings = _spellings ??= Users.SelectMany(user => DirectoryNames.SpellingsOf(user.Id), (user, text) => (user, text))
+            .ToLookup(one => one.text, one => one.user, StringComparer.Ordinal);
+        return Names.PhrasesOf(name).SelectMany(phrase => spellings[phrase]);
+    }
 
     private MountedDirectory? FindMount(string name, DirectoryIdentity directory) =>
         _mounts.FirstOrDefault(mount => mount.Steps.Contains(directory) || HoldsUsers(mount) || IsOfSameName(mount, name));

@@ -43,8 +43,8 @@ internal sealed class OrphanFixture(string place, string? socket = null)
     /// <summary>The directory in its place; null when it is not there.</summary>
     public string? InPlace => Directory.Exists($"{place}/users/ada") ? $"{place}/users/ada" : null;
 
-    /// <summary>The directories that are in their place.</summary>
-    public string[] Names => [.. Directory.GetDirectories($"{place}/users").Select(directory => Path.GetFileName(directory)!).Where(name => name[0] != '.').Order(StringComparer.Ordinal)];
+    /// <summary>The directories that are in their place, without that of the listed user.</summary>
+    public string[] Names => [.. Directory.GetDirectories($"{place}/users").Select(directory => Path.GetFileName(directory)!).Where(name => name[0] != '.' && name != "bob").Order(StringComparer.Ordinal)];
 
     /// <summary>Whether a directory is about to be moved to the trash.</summary>
     public bool IsRemoving => InPlace is not null && Directory.Exists($"{place}/users/.holdfast/removed") && Directory.GetFiles($"{place}/users/.holdfast/removed").Length > 0;
@@ -63,6 +63,7 @@ internal sealed class OrphanFixture(string place, string? socket = null)
     {
         Directory.CreateDirectory($"{place}/attic");
         File.WriteAllText($"{place}/list", "bob\n");
+        Directory.CreateDirectory($"{place}/users/bob");
         foreach (var name in names) TreeBuilder.Build(Directory.CreateDirectory($"{place}/users/{name}").FullName, Home);
     }
 

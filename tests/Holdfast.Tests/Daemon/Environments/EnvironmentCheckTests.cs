@@ -75,7 +75,7 @@ public sealed class EnvironmentCheckTests : IAsyncDisposable
     {
         var known = await AskAsync(Docker(new UserEnvironment { Name = "lab-1", State = EnvironmentState.Running, User = "a.b@example.com" }), Portal(["ann+lab@example.com", ".", "\u5f20\u4f1f@example.com"]));
         Assert.True(known.IsComplete);
-        Assert.Equal(["a_b_at_example_com", "annlab_at_example_com", "at_example_com"], known.Users.Select(user => user.Directory).Order(StringComparer.Ordinal));
+        Assert.Equal(["", "a_b_at_example_com", "annlab_at_example_com", "at_example_com"], known.Users.Select(user => user.Directory).Order(StringComparer.Ordinal));
     }
 
     private static EnvironmentListing Docker(params UserEnvironment[] environments) => new() { Source = "docker", Environments = environments };

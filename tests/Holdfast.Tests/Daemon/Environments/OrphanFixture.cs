@@ -38,7 +38,7 @@ internal sealed class OrphanFixture : IDisposable
 
     public OrphanFixture(string words = "auto-clean: on")
     {
-        _place.Make("users");
+        _place.Make("users/zoe_at_example_com");
         _place.Make("attic");
         _config = ConfigLoader.Load(new ConfigSources
         {

@@ -55,6 +55,23 @@ public sealed class OrphansJobTests
     }
 
     [Fact]
+    public async Task If_no_user_matches_any_directory_a_removal_needs_approval()
+    {
+        using var bench = new OrphanFixture("auto-clean: on, grace: 2d, notify-before: 1d");
+        Directory.Delete(Path.Combine(bench.Users, "zoe_at_example_com"));
+        bench.MakeHome("1001");
+        await bench.DaysAsync(1);
+        Assert.Contains(await bench.FindingsAsync(), finding => finding is { Code: "directory-names", Severity: Severity.Warning });
+
+        var asked = await bench.DaysAsync(3);
+        Assert.Equal((RunState.Refused, asked.Message), (asked.State, (await bench.RunAsync(planOnly: true)).Message));
+        Assert.True(Directory.Exists(Path.Combine(bench.Users, "1001")));
+
+        Assert.Equal(RunState.Succeeded, (await bench.ApproveAsync(asked.Id)).State);
+        Assert.Single(bench.Copies("1001"));
+    }
+
+    [Fact]
     public async Task Without_auto_clean_nothing_is_touched_however_long_it_is_orphaned()
     {
         using var bench = new OrphanFixture("auto-clean: off");
@@ -229,7 +246,7 @@ public sealed class OrphansJobTests
         using var bench = new OrphanFixture();
         foreach (var name in new[] { "a", "b", "c", "d", "e" }) bench.MakeHome(name);
         var run = await bench.DaysAsync(Grace);
-        Assert.Equal((RunState.Refused, "many-orphans: would remove 5 of 5 directories (limit 3)"), (run.State, run.Message));
+        Assert.Equal((RunState.Refused, "many-orphans: would remove 5 of 6 directories (limit 3)"), (run.State, run.Message));
         Assert.Equal(5, Directory.GetDirectories(bench.Users, "?").Length);
         bench.Known.Add("b");
         var approved = await bench.ApproveAsync(run.Id);

@@ -20,6 +20,41 @@ public sealed class OrphanPlannerTests
     public void A_directory_is_in_use_while_any_of_the_users_that_share_it_exists(string user, string directory, DirectoryState? expected) =>
         Assert.Equal(expected, Planner(users: [(directory, new KnownUser(user, "portal"))]).FindUse(Directory("ada_at_example_com"))?.State);
 
+    [Theory]
+    [InlineData("claim-{kubespawner}", "ada", "pvc-17_jhub_claim-ada", true)]
+    [InlineData("claim-{kubespawner}", "ada", "datasets", true)]
+    [InlineData("claim-{kubespawner}", "ada", "claim-ada--gpu", true)]
+    [InlineData("kubespawner", "ada", "Shared_Data", true)]
+    [InlineData("tljh", "ada", "ubuntu", true)]
+    [InlineData("plain", "ada", "Ada", true)]
+    [InlineData("plain", "ada", "ada2024", true)]
+    [InlineData("plain", "ada", "ada@example.com", true)]
+    [InlineData("plain", "ada.l@example.com", "ada-2el", true)]
+    [InlineData("plain", "ada.l@example.com", "ada%2El%40example.com", true)]
+    [InlineData("plain", "CORP\\Ada", "ada", true)]
+    [InlineData("plain", "j\u00fcrgen", "ju\u0308rgen", true)]
+    [InlineData("plain", "ada", "adam", false)]
+    [InlineData("plain", "user1", "user12", false)]
+    [InlineData("ai-lab", "ada@example.com", "bob_at_example_com", false)]
+    [InlineData("claim-{kubespawner}", "claim", "claim-bob", false)]
+    public void A_directory_is_kept_if_its_name_does_not_fit_the_rule_or_contains_that_of_a_user(
+        string rule, string user, string directory, bool isKept) =>
+        Assert.Equal(isKept ? DirectoryState.Unclear : null, Planner(rule, user).FindUse(Directory(directory))?.State);
+
+    [Theory]
+    [InlineData("ada bob eve", "1001 1002 1003", true)]
+    [InlineData("ada bob eve admin", "1001 1002 1003 admin", true)]
+    [InlineData("ada bob eve", "ada gone", false)]
+    [InlineData("ada bob", "ada bob gone left away", false)]
+    [InlineData("ada bob", "Ada bob gone left", false)]
+    [InlineData("", "gone", false)]
+    public void Names_are_in_doubt_if_they_match_no_user_or_a_few_by_accident(string users, string directories, bool isInDoubt)
+    {
+        var planner = Planner("plain", users.Split(' ', StringSplitOptions.RemoveEmptyEntries));
+        var verdicts = directories.Split(' ').Select(Directory).Select(one => planner.FindUse(one) ?? planner.Count(one, Old, null, At(0)));
+        Assert.Equal(isInDoubt, planner.DoubtNames([.. verdicts]) is not null);
+    }
+
     [Fact]
     public void A_user_whose_id_maps_to_no_name_protects_nothing_and_harms_nothing() =>
         Assert.Null(Planner(users: [("", new KnownUser(".", "portal")), ("\ud800", new KnownUser("\ud800", "portal"))]).FindUse(Directory("ada")));
@@ -161,6 +196,13 @@ public sealed class OrphanPlannerTests
 
     private static OrphanPlanner Planner(OrphanRules? rules = null, (string, KnownUser)[]? users = null, MountedDirectory[]? mounts = null) =>
         new(rules ?? Rules, users ?? [], mounts ?? [], [Machine, Lab, Users]);
+
+    private static OrphanPlanner Planner(string rule, params string[] users)
+    {
+        var names = DirectoryNames.Parse([rule]);
+        var known = users.SelectMany(names.Of, (user, name) => (name, new KnownUser(user, "hub")));
+        return new OrphanPlanner(Rules, known, [], [Machine, Lab, Users]) { Names = names };
+    }
 
     private static UserDirectory Directory(string name) => new(TreePath.From(name), Ada);
 
