@@ -17,6 +17,7 @@ using Holdfast.Daemon.Environments.Platform;
 using Holdfast.Daemon.Jobs;
 using Holdfast.Daemon.Jobs.Logging;
 using Holdfast.Daemon.Jobs.Merging;
+using Holdfast.Daemon.Jobs.Running;
 using Holdfast.Daemon.Jobs.Scheduling;
 using Holdfast.Daemon.Jobs.StoreAccess;
 using Holdfast.Daemon.Monitoring.Health;
@@ -74,6 +75,30 @@ internal sealed partial class DaemonFacade(CommandContext context, string? confi
     {
         string[] configurations = [Settings.Read()];
         return isDryRun ? SecretFiles.FileFor(StateDirectory, SecretFiles.Mail, configurations) : SecretFiles.Save(StateDirectory, SecretFiles.Mail, password, configurations);
+    }
+
+    /// <summary>Pauses the jobs of a configuration that is about to be saved, so that no daemon starts them.</summary>
+    /// <returns>The jobs; null if the state belongs to another configuration, whose jobs may have the same names.</returns>
+    /// <exception cref="CommandException">The state cannot be written.</exception>
+    public IReadOnlyList<string>? PauseJobs(HoldfastConfig next)
+    {
+        if (state is null && _locator.Files(null)[0] is var usual && usual != NewConfigFile && File.Exists(usual)) return null;
+        // Nodes replicate from 'cluster init' on. Pausing such a job would only end the check of their copies.
+        string[] jobs = [.. next.Jobs.Where(job => job.Kind != JobKind.Replicate).Select(job => job.Name)];
+        using var ownership = new StateOwnership(next, context.IsRoot);
+        try
+        {
+            if (OperatingSystem.IsWindows()) Directory.CreateDirectory(next.StateDirectory);
+            else Directory.CreateDirectory(next.StateDirectory, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
+            var switches = new JobSwitches(next.StateDirectory);
+            foreach (var job in jobs.Where(job => switches.Load(job).Switch != JobSwitch.Stopped)) switches.Save(job, JobSwitch.Paused);
+            return jobs;
+        }
+        catch (Exception problem) when (problem is IOException or UnauthorizedAccessException)
+        {
+            throw new CommandException(ExitCode.Failed, StateDenial
+                ?? $"cannot pause the new jobs in {next.StateDirectory}: {problem.Message}; choose a writable directory with --state");
+        }
     }
 
     /// <summary>Name of the database in which an earlier backup program recorded what it uploaded.</summary>

@@ -137,7 +137,7 @@ internal static class ImportCommand
     private static ExitCode Save(GlobalOptions globals, ParseResult parse, string? yaml, IReadOnlyList<ImportedLine> lines, IReadOnlyList<ConfigError> errors, bool isDryRun, string? replaced = null)
     {
         foreach (var line in lines) Print(globals.Screen(parse), line);
-        return yaml is null ? throw new ConfigException(errors) : InitCommand.Save(globals, parse, yaml, isDryRun, replaced);
+        return yaml is null ? throw new ConfigException(errors) : InitCommand.Save(globals, parse, yaml, isDryRun, replaced, isImport: true);
     }
 
     // By an earlier import. A file with another secret is not overwritten.

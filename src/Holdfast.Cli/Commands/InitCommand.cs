@@ -37,7 +37,9 @@ internal static class InitCommand
     /// <param name="text">The configuration.</param>
     /// <param name="isDryRun">Whether it is only printed.</param>
     /// <param name="replaced">The configuration that it replaces; null if there is none.</param>
-    public static ExitCode Save(GlobalOptions globals, ParseResult parse, string text, bool isDryRun, string? replaced = null)
+    /// <param name="isImport">Whether its jobs wait until somebody resumes them, because nobody has seen what they do.</param>
+    public static ExitCode Save(
+        GlobalOptions globals, ParseResult parse, string text, bool isDryRun, string? replaced = null, bool isImport = false)
     {
         var screen = globals.Screen(parse);
         var daemon = globals.Daemon(parse);
@@ -46,21 +48,39 @@ internal static class InitCommand
         if (isDryRun) screen.Text(text);
         if (result.Config is not { } config) return ExitCode.Usage;
         if (isDryRun) return ExitCode.Done;
+        if (replaced is null) ConfigInit.CheckFree(daemon.NewConfigFile);
+        // A running daemon loads the file as soon as it exists.
+        var paused = isImport ? daemon.PauseJobs(config) : [];
         if (replaced is null) ConfigInit.Save(daemon.NewConfigFile, text);
         else if (!daemon.Settings.Save(text, SettingsFile.Digest(replaced), isForDaemon: true)) throw new CommandException(ExitCode.Failed, $"{daemon.NewConfigFile} was changed meanwhile; try again");
         if (screen.IsJson) screen.Json(json =>
         {
             json.WriteStartObject();
             json.WriteString("file", daemon.NewConfigFile);
+            json.WriteStartArray("paused");
+            foreach (var job in paused ?? []) json.WriteStringValue(job);
+            json.WriteEndArray();
             json.WriteEndObject();
         });
-        else Print(screen, daemon.NewConfigFile, config);
+        else Print(screen, daemon.NewConfigFile, config, paused);
         return ExitCode.Done;
     }
 
-    private static void Print(Screen screen, string file, HoldfastConfig config)
+    private static void Print(Screen screen, string file, HoldfastConfig config, IReadOnlyList<string>? paused)
     {
         screen.Line(Printable.Text($"Created {file}"));
+        if (paused is null)
+        {
+            screen.Line("Its jobs are not paused, because the state belongs to another configuration.");
+            screen.Line("To see their plans before a daemon runs them, use 'holdfast pause --all' where this file is used.");
+        }
+        if (paused is { Count: > 0 })
+        {
+            screen.Line(Printable.Text($"Paused until you resume them: {string.Join(", ", paused)}"));
+            screen.Line("Next: holdfast plan JOB       show changes without making them");
+            screen.Line("      holdfast resume --all   let the service or 'holdfast daemon' run the jobs");
+            return;
+        }
         if (config.Jobs.LastOrDefault(job => job.KindInfo.NotPlannable is null) is not { } planned) return;
         screen.Line(Printable.Text($"Next: holdfast plan {planned.Name}   show changes without making them"));
         screen.Line("      holdfast run           run all jobs now");

@@ -29,6 +29,7 @@ public sealed class LabTests(ITestOutputHelper output)
         File.Delete(lab.ConfigFile);
         await DoAsync(lab, "chmod", "755", Path.Combine(data, "users/ada_at_example_com/work/tool"));
         await DoAsync(lab, CliFixture.Executable, "import", Path.Combine(platform, "data-sync.conf"), "--owner", "1001:999", "--config", lab.ConfigFile, "--state", lab.StateDirectory);
+        (await lab.RunAsync("resume", "--all")).Ended(0);
         var daemon = await lab.StartDaemonAsync();
         await CorrectedAsync("the first run");
 

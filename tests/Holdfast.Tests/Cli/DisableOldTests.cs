@@ -49,7 +49,7 @@ public sealed class DisableOldTests : IDisposable
 
     private async Task<(int ExitCode, string Error)> ImportAsync(params string[] options)
     {
-        var (exitCode, _, error) = await CommandLine.RunAsync(_place.Path, null, ["--config", ConfigFile, "import", "data-sync.conf", "--owner", "0:0", .. options], _machine);
+        var (exitCode, _, error) = await CommandLine.RunAsync(_place.Path, null, ["--config", ConfigFile, "--state", "state", "import", "data-sync.conf", "--owner", "0:0", .. options], _machine);
         return (exitCode, error);
     }
 }
