@@ -118,42 +118,6 @@ public sealed class RcloneProgramTests : IDisposable
         Assert.False(Directory.Exists(string.Create(CultureInfo.InvariantCulture, $"/proc/{id}")), "it is still there");
     }
 
-    /// <summary>Debian's rclone knows no Unix sockets. One that does is told by its version, and served by the one there is, behind a socket.</summary>
-    [Fact]
-    public async Task A_program_that_knows_unix_sockets_is_spoken_to_on_one()
-    {
-        var program = _place.At("program");
-        await File.WriteAllTextAsync(program, """
-            #!/usr/bin/python3
-            import os, re, socket, subprocess, sys, threading
-            if sys.argv[1] == "version":
-                print("rclone v1.66.0")
-                sys.exit()
-            path = os.environ["RCLONE_RC_ADDR"].removeprefix("unix://")
-            inner = subprocess.Popen(["/usr/bin/setpriv", "--pdeathsig", "KILL", "/usr/bin/rclone", "rcd"], env={**os.environ, "RCLONE_RC_ADDR": "127.0.0.1:0"}, stderr=subprocess.PIPE, text=True)
-            port = int(re.search(r"127.0.0.1:(\d+)", inner.stderr.readline()).group(1))
-            listener = socket.socket(socket.AF_UNIX)
-            listener.bind(path)
-            listener.listen(64)
-            print(f"NOTICE: Serving remote control on unix://{path}", file=sys.stderr, flush=True)
-            def pump(a, b):
-                try:
-                    while data := a.recv(65536): b.sendall(data)
-                    b.shutdown(socket.SHUT_WR)
-                except OSError: pass
-            while True:
-                here, _ = listener.accept()
-                there = socket.create_connection(("127.0.0.1", port))
-                for pair in ((here, there), (there, here)): threading.Thread(target=pump, args=pair, daemon=True).start()
-            """, Cancellation);
-        File.SetUnixFileMode(program, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
-        await using var store = await _place.OpenAsync("box:", program: program);
-        Assert.True(RclonePlace.ProgramOf(store).IsOnSocket, "it listens on the loopback");
-        await TreeBuilder.BuildAsync(store, "d/f = hello", Cancellation);
-        Assert.Equal("hello", await File.ReadAllTextAsync(Path.Combine(_place.Root, "d", "f"), Cancellation));
-        Assert.Equal(["./", "d/", "d/f"], await store.ListAsync(ListRequest.Everything, Cancellation).Select(entry => entry.ToString()).ToListAsync(Cancellation));
-    }
-
     private string Script(string line)
     {
         var path = _place.At("program");

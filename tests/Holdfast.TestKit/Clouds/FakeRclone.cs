@@ -131,7 +131,8 @@ public sealed class FakeRclone(bool isBucket) : HttpMessageHandler
     private void Purge(string name)
     {
         var gone = _files.Keys.Where(file => file.StartsWith(name + "/", StringComparison.Ordinal)).ToArray();
-        if (_directories.RemoveWhere(other => other == name || other.StartsWith(name + "/", StringComparison.Ordinal)) + gone.Length == 0) throw NotThere("directory");
+        if (_directories.RemoveWhere(other => other == name || other.StartsWith(name + "/", StringComparison.Ordinal)) + gone.Length == 0)
+            throw new Refusal(500, "failed to remove directories: no such file or directory");
         foreach (var file in gone) _files.Remove(file);
     }
 

@@ -1,3 +1,4 @@
+using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Cryptography;
@@ -19,10 +20,12 @@ internal sealed class RcloneAddress : IDisposable
     private const string KeyName = "key";
     private readonly PrivateDirectory _directory;
     private readonly byte[]? _certificate;
+    private readonly int _port;
     private readonly string _user = RandomNumberGenerator.GetHexString(16, lowercase: true);
     private readonly string _password = RandomNumberGenerator.GetHexString(48, lowercase: true);
 
-    private RcloneAddress(PrivateDirectory directory, byte[]? certificate) => (_directory, _certificate) = (directory, certificate);
+    private RcloneAddress(PrivateDirectory directory, byte[]? certificate) =>
+        (_directory, _certificate, _port) = (directory, certificate, certificate is null ? 0 : FindFreePort());
 
     /// <summary>Whether it is a Unix socket.</summary>
     public bool IsSocket => _certificate is null;
@@ -47,7 +50,7 @@ internal sealed class RcloneAddress : IDisposable
         // Rclone refuses most commands without a password, also on a socket.
         yield return new("RCLONE_RC_USER", _user);
         yield return new("RCLONE_RC_PASS", _password);
-        yield return new("RCLONE_RC_ADDR", IsSocket ? $"unix://{_directory.PathOf(SocketName)}" : "127.0.0.1:0");
+        yield return new("RCLONE_RC_ADDR", IsSocket ? $"unix://{_directory.PathOf(SocketName)}" : $"127.0.0.1:{_port}");
         if (IsSocket) yield break;
         yield return new("RCLONE_RC_CERT", _directory.PathOf(CertificateName));
         yield return new("RCLONE_RC_KEY", _directory.PathOf(KeyName));
@@ -62,14 +65,13 @@ internal sealed class RcloneAddress : IDisposable
     }
 
     /// <summary>Creates a client for the process.</summary>
-    /// <param name="port">The port; 0 for a socket.</param>
-    public HttpClient Connect(int port)
+    public HttpClient Connect()
     {
         var handler = new SocketsHttpHandler { UseProxy = false, AllowAutoRedirect = false, UseCookies = false };
         if (IsSocket) handler.ConnectCallback = ConnectAsync;
         else handler.SslOptions = new SslClientAuthenticationOptions { RemoteCertificateValidationCallback = (_, shown, _, _) => shown is not null
             && shown.GetRawCertData().AsSpan().SequenceEqual(_certificate) };
-        var client = new HttpClient(handler) { BaseAddress = new Uri(IsSocket ? "http://rclone/" : FormattableString.Invariant($"https://127.0.0.1:{port}/")),
+        var client = new HttpClient(handler) { BaseAddress = new Uri(IsSocket ? "http://rclone/" : FormattableString.Invariant($"https://127.0.0.1:{_port}/")),
             Timeout = Timeout.InfiniteTimeSpan };
         client.DefaultRequestHeaders.Authorization = new("Basic", Convert.ToBase64String(Encoding.ASCII.GetBytes($"{_user}:{_password}")));
         return client;
@@ -91,6 +93,14 @@ internal sealed class RcloneAddress : IDisposable
             socket.Dispose();
             throw;
         }
+    }
+
+    // If another process takes the port first, rclone ends and is started again with a new one.
+    private static int FindFreePort()
+    {
+        using var socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
+        socket.Bind(new IPEndPoint(IPAddress.Loopback, 0));
+        return ((IPEndPoint)socket.LocalEndPoint!).Port;
     }
 
     private static byte[] Certify(PrivateDirectory directory, DateTimeOffset now)

@@ -61,9 +61,10 @@ internal sealed class RcloneHost : IAsyncDisposable
         try
         {
             if (_knowsSockets && await RcloneProcess.StartAsync(_launch, true, cancellation) is { } onSocket) return onSocket;
-            // Versions before 1.61 interpret the path of the socket as a port.
+            var onPort = await RcloneProcess.StartAsync(_launch, false, cancellation);
+            // Only now is it known that the socket was the cause: versions before 1.61 interpret its path as a port.
             _knowsSockets = false;
-            return await RcloneProcess.StartAsync(_launch, false, cancellation) ?? throw new RcloneGoneException("rclone cannot listen on the loopback", isFinal: true);
+            return onPort!;
         }
         catch (RcloneGoneException e)
         {

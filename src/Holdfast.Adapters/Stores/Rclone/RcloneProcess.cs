@@ -1,6 +1,5 @@
 using System.ComponentModel;
 using System.Diagnostics;
-using System.Globalization;
 using System.Text.RegularExpressions;
 using Holdfast.Adapters.Files;
 
@@ -14,6 +13,7 @@ internal sealed partial class RcloneProcess : IAsyncDisposable
     private const int LongestLine = 400;
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan LastWords = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan ProbeInterval = TimeSpan.FromMilliseconds(20);
     private readonly Process _process;
     private readonly Thread _parent;
     private readonly Task _ended;
@@ -21,16 +21,14 @@ internal sealed partial class RcloneProcess : IAsyncDisposable
     private readonly TimeProvider _time;
     private readonly Queue<string> _lastLines = new();
     private readonly Lock _gate = new();
-    private readonly TaskCompletionSource<int> _listens = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly Task _hearing;
-    private HttpClient? _client;
     private int _isDisposed;
 
     private RcloneProcess(Process process, Thread parent, Task ended, RcloneAddress address, TimeProvider time)
     {
         (_process, _parent, _ended, _address, _time, Since) = (process, parent, ended, address, time, time.GetTimestamp());
-        _hearing = Task.WhenAll(HearAsync(process.StandardError), HearAsync(process.StandardOutput))
-            .ContinueWith(_ => _listens.TrySetResult(-1), CancellationToken.None, TaskContinuationOptions.None, TaskScheduler.Default);
+        _hearing = Task.WhenAll(HearAsync(process.StandardError), HearAsync(process.StandardOutput));
+        Client = address.Connect();
     }
 
     /// <summary>When it was started, as a timestamp.</summary>
@@ -46,10 +44,10 @@ internal sealed partial class RcloneProcess : IAsyncDisposable
     public bool IsOnSocket => _address.IsSocket;
 
     /// <summary>The client for its commands.</summary>
-    public HttpClient Client => _client!;
+    public HttpClient Client { get; }
 
-    /// <summary>Starts rclone and waits until it listens.</summary>
-    /// <returns>Null if it does not support Unix sockets.</returns>
+    /// <summary>Starts rclone and waits until it answers.</summary>
+    /// <returns>Null if it ended instead of listening on a Unix socket.</returns>
     /// <exception cref="RcloneGoneException">It could not be started.</exception>
     public static async Task<RcloneProcess?> StartAsync(RcloneLaunch launch, bool isSocket, CancellationToken cancellation)
     {
@@ -69,19 +67,14 @@ internal sealed partial class RcloneProcess : IAsyncDisposable
         }
         try
         {
-            var port = await process.PortAsync(cancellation);
-            if (port >= 0)
+            if (await process.WaitUntilReadyAsync(cancellation))
             {
-                process._client = address.Connect(port);
-                // Rclone reads its certificate only after it has reported that it listens.
-                await process.GreetAsync(cancellation);
                 address.Settle();
                 return process;
             }
-            var why = process.LastOutput();
+            var why = await process.WhyAsync();
             await process.DisposeAsync();
-            if (isSocket && why.Contains("unix:/", StringComparison.Ordinal)
-                || why.Contains("unknown port", StringComparison.Ordinal) || why.Contains("too many colons", StringComparison.Ordinal)) return null;
+            if (isSocket) return null;
             throw new RcloneGoneException($"rclone ended right after it was started ({why})", isFinal: IsFinal(why));
         }
         catch
@@ -102,7 +95,7 @@ internal sealed partial class RcloneProcess : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         if (Interlocked.Exchange(ref _isDisposed, 1) != 0) return;
-        _client?.Dispose();
+        Client.Dispose();
         try { _process.Kill(); }
         catch (Exception e) when (e is InvalidOperationException or Win32Exception) { /* it has ended already */ }
         await _ended;
@@ -112,25 +105,31 @@ internal sealed partial class RcloneProcess : IAsyncDisposable
         _address.Dispose();
     }
 
-    private async Task<int> PortAsync(CancellationToken cancellation)
-    {
-        try { return await _listens.Task.WaitAsync(Patience, _time, cancellation); }
-        catch (TimeoutException e) { throw new RcloneGoneException($"rclone does not start to listen ({LastOutput()})", inner: e); }
-    }
-
-    private async Task GreetAsync(CancellationToken cancellation)
+    // What rclone logs at its start differs between versions, so it is asked until it answers or has ended.
+    private async Task<bool> WaitUntilReadyAsync(CancellationToken cancellation)
     {
         using var limit = new CancellationTokenSource(Patience, _time);
         using var both = CancellationTokenSource.CreateLinkedTokenSource(limit.Token, cancellation);
+        Exception? failure = null;
         try
         {
-            using var content = new ByteArrayContent([]);
-            using var answer = await Client.PostAsync(new Uri("rc/noop", UriKind.Relative), content, both.Token);
-            answer.EnsureSuccessStatusCode();
+            while (!_ended.IsCompleted)
+            {
+                try
+                {
+                    using var answer = await Client.PostAsync(new Uri("rc/noop", UriKind.Relative), null, both.Token);
+                    answer.EnsureSuccessStatusCode();
+                    return true;
+                }
+                catch (HttpRequestException e) { failure = e; }
+                await Task.Delay(ProbeInterval, _time, both.Token);
+            }
+            return false;
         }
-        catch (Exception e) when (e is HttpRequestException || (e is OperationCanceledException && !cancellation.IsCancellationRequested))
+        catch (OperationCanceledException e) when (!cancellation.IsCancellationRequested)
         {
-            throw new RcloneGoneException($"rclone does not answer ({LastOutput()})", inner: e);
+            failure ??= e;
+            throw new RcloneGoneException($"rclone does not answer ({failure.Message}; {LastOutput()})", inner: failure);
         }
     }
 
@@ -189,9 +188,7 @@ internal sealed partial class RcloneProcess : IAsyncDisposable
         {
             while (await from.ReadLineAsync() is { } line)
             {
-                if (Listening().Match(line) is { Success: true } match)
-                    _listens.TrySetResult(match.Groups[1].Success ? int.Parse(match.Groups[1].Value, CultureInfo.InvariantCulture) : 0);
-                else if (!string.IsNullOrWhiteSpace(line)) Keep(line);
+                if (!string.IsNullOrWhiteSpace(line)) Keep(line);
             }
         }
         catch (Exception e) when (e is IOException or ObjectDisposedException) { /* it has ended */ }
@@ -215,9 +212,6 @@ internal sealed partial class RcloneProcess : IAsyncDisposable
     private static bool IsFinal(string why) =>
         why.Contains("decrypt", StringComparison.OrdinalIgnoreCase) || why.Contains("password", StringComparison.OrdinalIgnoreCase)
             || why.Contains("config file", StringComparison.OrdinalIgnoreCase) || why.StartsWith("setpriv:", StringComparison.Ordinal);
-
-    [GeneratedRegex(@"Serving remote control on (?:\[?https?://127\.0\.0\.1:(\d{1,5})/|.)", RegexOptions.CultureInvariant)]
-    private static partial Regex Listening();
 
     [GeneratedRegex(@"^\d{4}/\d\d/\d\d \d\d:\d\d:\d\d ", RegexOptions.CultureInvariant)]
     private static partial Regex Stamp();

@@ -58,10 +58,10 @@ internal sealed class RcloneService(string store, string remote, IRcloneLine lin
     public Task<bool> RemoveAsync(string name, TreePath path, CancellationToken cancellation) => DeleteAsync("remove", "operations/deletefile", name, path, cancellation);
 
     /// <summary>Deletes an empty directory; false if it did not exist.</summary>
-    public Task<bool> RemoveDirectoryAsync(string name, TreePath path, CancellationToken cancellation) => DeleteAsync("remove", "operations/rmdir", name, path, cancellation);
+    public Task<bool> RemoveDirectoryAsync(string name, TreePath path, CancellationToken cancellation) => DeleteDirectoryAsync("remove", "operations/rmdir", name, path, cancellation);
 
     /// <summary>Deletes a directory in <c>.holdfast</c> with its content. It is no error if it does not exist.</summary>
-    public Task<bool> PurgeAsync(string name, TreePath path, CancellationToken cancellation) => DeleteAsync("clear", "operations/purge", name, path, cancellation);
+    public Task<bool> PurgeAsync(string name, TreePath path, CancellationToken cancellation) => DeleteDirectoryAsync("clear", "operations/purge", name, path, cancellation);
 
     /// <summary>Renames a file. The new name must be free.</summary>
     /// <param name="from">Its name.</param>
@@ -138,6 +138,17 @@ internal sealed class RcloneService(string store, string remote, IRcloneLine lin
         catch (RcloneException e) when (e.IsNotThere) { return number.MayHaveBeenDone; }
         return true;
     }, cancellation);
+
+    private async Task<bool> DeleteDirectoryAsync(string what, string command, string name, TreePath path, CancellationToken cancellation)
+    {
+        try { return await DeleteAsync(what, command, name, path, cancellation); }
+        catch (StoreException e) when (e is { Fault: StoreFault.Other, InnerException: RcloneException })
+        {
+            // Each back end has its own error for deleting a missing directory, but their listings report it alike.
+            if (await ListAsync(name, path, cancellation) is not null) throw;
+            return false;
+        }
+    }
 
     private Task<bool> TransferAsync(string what, string command, string from, string to, long size, TreePath path, CancellationToken cancellation) =>
         CallAsync(what, path, size, async (number, token) =>

@@ -1,0 +1,56 @@
+using System.Diagnostics;
+using Holdfast.Engine.Abstractions;
+using Holdfast.TestKit.Trees;
+
+namespace Holdfast.Integration.Rclone;
+
+/// <summary>What differs with a current rclone. The other tests use Debian's.</summary>
+[Trait("row", "D12")]
+public sealed class CurrentRcloneTests : IDisposable
+{
+    private const int NotAvailable = 77;
+    private readonly RclonePlace _place = new();
+
+    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
+
+    public void Dispose() => _place.Dispose();
+
+    [Theory]
+    [InlineData("box:")]
+    [InlineData("vault:")]
+    [InlineData("cloud:bucket")]
+    public async Task A_current_rclone_is_used_through_a_unix_socket(string remote)
+    {
+        await using var store = await _place.OpenAsync(remote, program: await FetchAsync());
+        await using var held = await store.TryLockAsync(Cancellation);
+
+        await TreeBuilder.BuildAsync(store, "d/f = hello", Cancellation);
+
+        Assert.True(RclonePlace.ProgramOf(store).IsOnSocket, "it listens on the loopback");
+        var entries = await store.ListAsync(ListRequest.Everything, Cancellation).ToListAsync(Cancellation);
+        Assert.Equal(["./", "d/", "d/f"], entries.Select(entry => entry.ToString()));
+        await using var reader = await store.OpenReadAsync(entries[^1], Cancellation);
+        var buffer = new byte[16];
+        var block = await reader.ReadAsync(buffer, Cancellation);
+        Assert.Equal("hello"u8.ToArray(), buffer[..block.Length]);
+    }
+
+    private static async Task<string> FetchAsync()
+    {
+        var root = new DirectoryInfo(AppContext.BaseDirectory);
+        while (!File.Exists(Path.Combine(root.FullName, "Holdfast.slnx")))
+            root = root.Parent!;
+        var start = new ProcessStartInfo("bash", [Path.Combine(root.FullName, "tests/servers/rclone.sh"), "fetch"])
+        {
+            RedirectStandardOutput = true,
+            RedirectStandardError = true,
+        };
+        using var process = Process.Start(start)!;
+        var errors = await process.StandardError.ReadToEndAsync(Cancellation);
+        var program = await process.StandardOutput.ReadToEndAsync(Cancellation);
+        await process.WaitForExitAsync(Cancellation);
+        Assert.SkipWhen(process.ExitCode == NotAvailable, errors);
+        Assert.True(process.ExitCode == 0, errors);
+        return program.Trim();
+    }
+}
