@@ -9,6 +9,9 @@ internal sealed class Bandwidth(long? bytesPerSecond, TimeProvider time)
     private readonly long _start = time.GetTimestamp();
     private double _takenUntil = -1;
 
+    /// <summary>Bytes to send at once: so few that each of many concurrent requests sends some every second.</summary>
+    public int SliceSize => bytesPerSecond is { } limit ? (int)Math.Clamp(limit / 32, 256, 1 << 20) : int.MaxValue;
+
     /// <summary>Waits until some bytes may go.</summary>
     public async ValueTask TakeAsync(long bytes, CancellationToken cancellation)
     {
@@ -20,6 +23,8 @@ internal sealed class Bandwidth(long? bytesPerSecond, TimeProvider time)
             _takenUntil = Math.Max(_takenUntil, now - 1) + (double)bytes / limit;
             wait = TimeSpan.FromSeconds(Math.Max(0, _takenUntil - now));
         }
-        if (wait > TimeSpan.Zero) await Task.Delay(wait, time, cancellation);
+        if (wait == TimeSpan.Zero) return;
+        using var suspension = StallTimer.Current?.Suspend();
+        await Task.Delay(wait, time, cancellation);
     }
 }

@@ -28,11 +28,14 @@ internal sealed class CircuitBreaker(NetworkRules rules, TimeProvider time)
     }
 
     /// <summary>A try failed.</summary>
-    public void Failed()
+    /// <param name="isRepeatedTimeout">Whether it was a retry, and timed out.</param>
+    public void Failed(bool isRepeatedTimeout)
     {
         lock (_gate)
         {
-            if (++_failures < rules.BreaksAfter || time.GetElapsedTime(_lastSuccess) < rules.BreaksAfterSilence || _isBroken) return;
+            // With few concurrent calls, timeouts would take too long to add up. Those of one call still do not suffice.
+            _failures += isRepeatedTimeout ? Math.Max(1, (rules.BreaksAfter - 2) / (rules.MaxAttempts - 1)) : 1;
+            if (_failures < rules.BreaksAfter || time.GetElapsedTime(_lastSuccess) < rules.BreaksAfterSilence || _isBroken) return;
             (_isBroken, _brokenAt) = (true, time.GetTimestamp());
         }
     }

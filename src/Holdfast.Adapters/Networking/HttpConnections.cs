@@ -16,7 +16,7 @@ internal static class HttpConnections
         PooledConnectionIdleTimeout = TimeSpan.FromSeconds(30),
         PooledConnectionLifetime = TimeSpan.FromMinutes(10),
         ConnectTimeout = TimeSpan.FromSeconds(20),
-        ConnectCallback = connect,
+        ConnectCallback = connect ?? QuickAckStream.ConnectAsync,
         AutomaticDecompression = DecompressionMethods.None,
     };
 }

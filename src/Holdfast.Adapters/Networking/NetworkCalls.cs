@@ -40,7 +40,7 @@ internal sealed class NetworkCalls(string store, NetworkRules rules, Func<Except
     /// <summary>Makes a call, and tries again what is worth it.</summary>
     /// <param name="what">What is done, for notes.</param>
     /// <param name="path">What it is done to.</param>
-    /// <param name="bytes">Bytes that are sent: they get time.</param>
+    /// <param name="bytes">Bytes that are sent. They extend the time limit, because they can wait unseen in a proxy.</param>
     /// <param name="call">Makes one try.</param>
     /// <param name="cancellation">Gives up.</param>
     public async Task<T> CallAsync<T>(string what, TreePath path, long bytes, Func<Try, CancellationToken, Task<T>> call, CancellationToken cancellation)
@@ -77,7 +77,7 @@ internal sealed class NetworkCalls(string store, NetworkRules rules, Func<Except
                 _throttle.Pause(failure.RetryAfter ?? Delay(Math.Min(number, 10)));
                 continue;
             }
-            _breaker.Failed();
+            _breaker.Failed(isRepeatedTimeout: tries > 1 && error is TimeoutException);
             if (tries++ >= rules.MaxAttempts || !_budget.TrySpend()) throw error;
             note?.Invoke($"{store}: {what} {path}: {error.Message}; retrying");
             if (failure.RetryAfter is { } asked) _throttle.Pause(asked < rules.LongestRetryAfter ? asked : throw error);
@@ -87,13 +87,13 @@ internal sealed class NetworkCalls(string store, NetworkRules rules, Func<Except
 
     private async Task<T> TryAsync<T>(Try number, long bytes, Func<Try, CancellationToken, Task<T>> call, CancellationToken cancellation)
     {
-        using var limit = new CancellationTokenSource(rules.TryLimit + TimeSpan.FromSeconds((double)bytes / rules.SlowestLine), time);
+        using var limit = new StallTimer(rules.TryLimit + TimeSpan.FromSeconds((double)bytes / rules.SlowestLine), time);
         using var both = CancellationTokenSource.CreateLinkedTokenSource(limit.Token, cancellation);
         try { return await call(number, both.Token); }
         catch (OperationCanceledException e) when (!cancellation.IsCancellationRequested)
         {
             // HTTP connections that take too long end like this as well. Nobody asked for it, so it must not pass for a cancelled run.
-            throw new TimeoutException(limit.IsCancellationRequested ? "no response in time" : "no connection in time", e);
+            throw new TimeoutException(limit.Token.IsCancellationRequested ? "no response in time" : "no connection in time", e);
         }
     }
 

@@ -36,15 +36,9 @@ internal sealed record NetworkRules
     /// <summary>How long a store taken for unreachable is left alone before one call may try again.</summary>
     public TimeSpan BrokenFor { get; init; } = TimeSpan.FromSeconds(60);
 
-    /// <summary>How long one try may take, and how long a body may stand still.</summary>
+    /// <summary>How long an attempt or a response body may make no progress.</summary>
     public TimeSpan TryLimit { get; init; } = TimeSpan.FromSeconds(60);
 
-    /// <summary>The slowest line that is still waited for: a body that is sent gets more time by this, in bytes a second.</summary>
+    /// <summary>Bytes per second at which a body is assumed to leave buffers in which its progress cannot be seen.</summary>
     public long SlowestLine { get; init; } = 64 << 10;
-
-    /// <summary>The same for a line that is slow because it was asked to be: what waits for its turn has not failed.</summary>
-    /// <param name="bytesPerSecond">What all transfers together may use; null for no limit.</param>
-    /// <param name="parallel">Transfers that share it.</param>
-    public NetworkRules Under(long? bytesPerSecond, int parallel) =>
-        bytesPerSecond is { } limit ? this with { SlowestLine = Math.Clamp(limit / parallel / 2, 1, SlowestLine) } : this;
 }

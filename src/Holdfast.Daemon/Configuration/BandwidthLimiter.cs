@@ -15,6 +15,7 @@ internal sealed class BandwidthLimiter(IReadOnlyList<BandwidthLimit> limits, Tim
     private static readonly TimeSpan Longest = TimeSpan.FromSeconds(30);
     private readonly Lock _gate = new();
     private double _allowed;
+    private long _taken;
     private long? _last;
 
     /// <summary>The limit that holds at a moment; null for none.</summary>
@@ -27,20 +28,24 @@ internal sealed class BandwidthLimiter(IReadOnlyList<BandwidthLimit> limits, Tim
     /// <summary>Waits until some bytes may go.</summary>
     public async ValueTask TakeAsync(long bytes, CancellationToken cancellation)
     {
+        long position;
         lock (_gate)
         {
             Refill();
             _allowed -= bytes;
+            position = _taken += bytes;
         }
-        while (Wait() is var wait && wait > TimeSpan.Zero) await Task.Delay(wait < Longest ? wait : Longest, time, cancellation);
+        while (Wait(position) is var wait && wait > TimeSpan.Zero) await Task.Delay(wait < Longest ? wait : Longest, time, cancellation);
     }
 
-    private TimeSpan Wait()
+    private TimeSpan Wait(long position)
     {
         lock (_gate)
         {
             Refill();
-            return _allowed >= 0 || LimitAt(time.GetUtcNow()) is not { } rate ? TimeSpan.Zero : TimeSpan.FromSeconds(Math.Max(-_allowed / rate, 0.001));
+            // Bytes that others asked for later do not delay this caller.
+            var allowed = _allowed + (_taken - position);
+            return allowed >= 0 || LimitAt(time.GetUtcNow()) is not { } rate ? TimeSpan.Zero : TimeSpan.FromSeconds(Math.Max(-allowed / rate, 0.001));
         }
     }
 

@@ -12,6 +12,8 @@ public sealed class Transfer(TransferJob job)
     // Remote stores have many workers: together they must not be far ahead of the batch that new directories are published with.
     private const int FewOperations = 8;
     private const int ManyOperations = 32;
+    // Content that was read may still be in the buffers of a remote destination.
+    private const long MaxBuffered = 64 << 20;
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
     private readonly FileTransfer? _files = job.Source is null ? null : new FileTransfer(job);
     private readonly ClosedDirectories _closed = new();
@@ -20,6 +22,7 @@ public sealed class Transfer(TransferJob job)
     private readonly IDirectoryStagingStore? _directories = job.FillsDirectories && job.Source?.GetCapability<IRemoteStore>() is null
         ? job.Destination.GetCapability<IDirectoryStagingStore>() : null;
     private readonly long _sizeGathered = job.Source?.GetCapability<IRemoteStore>() is null ? job.Destination.GetCapability<IStagingStore>()?.SizeGathered ?? -1 : -1;
+    private readonly TransferWindow? _window = job.IsRemote ? CreateWindow(job) : null;
     private readonly bool _hasOrder = job.Destination.GetCapability<IDirectoryStore>() is not { AreIndependent: true };
 
     /// <summary>Applies all operations. Those completed before an error or a cancellation are flushed and recorded.</summary>
@@ -33,7 +36,7 @@ public sealed class Transfer(TransferJob job)
         try
         {
             OperationKind? phase = null;
-            await using var workers = new Workers(job.Workers, job.IsRemote ? FewOperations : ManyOperations, IsShort, (operation, token) => ApplyAsync(operation, committer, token), stop);
+            await using var workers = new Workers(job.Workers, job.IsRemote ? FewOperations : ManyOperations, IsShort, (operation, token) => ApplyInTurnAsync(operation, committer, token), stop);
             try
             {
                 await foreach (var operation in operations.WithCancellation(stop.Token))
@@ -66,6 +69,18 @@ public sealed class Transfer(TransferJob job)
         }
     }
 
+    private static TransferWindow CreateWindow(TransferJob job)
+    {
+        var unsent = job.Progress.Bytes + (job.Destination.GetCapability<IRemoteStore>() is null ? 0 : MaxBuffered);
+        return new TransferWindow(job.Time, () => job.Progress.Bytes - unsent);
+    }
+
+    private async ValueTask ApplyInTurnAsync(Operation operation, BatchCommitter committer, CancellationToken cancellation)
+    {
+        using var slot = _window is null ? null : await _window.EnterAsync(operation.Bytes, cancellation);
+        await ApplyAsync(operation, committer, cancellation);
+    }
+
     // While a large file is being copied, nothing else waits for it: neither files that are complete and have no names yet, nor new ones.
     private async Task CompleteOthersAsync(PeriodicTimer timer, BatchCommitter committer, CancellationTokenSource stop, CancellationToken end)
     {
@@ -73,6 +88,7 @@ public sealed class Transfer(TransferJob job)
         {
             while (await timer.WaitForNextTickAsync(CancellationToken.None))
             {
+                _window?.Update();
                 var large = job.Progress.Current;
                 foreach (var operation in job.FindNew is null ? [] : await job.FindNew(end))
                 {

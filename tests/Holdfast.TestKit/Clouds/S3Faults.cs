@@ -82,7 +82,7 @@ public sealed class S3Faults(HttpMessageHandler inner, string kind, Random rando
     // Half of the body has gone out: whoever sends it again has to begin anew.
     private static HttpResponseMessage Reset(HttpRequestMessage request)
     {
-        var body = request.Content?.ReadAsStream();
+        var body = request.Content?.ReadAsStreamAsync().GetAwaiter().GetResult();
         if (body is not null) body.ReadExactly(new byte[(request.Content!.Headers.ContentLength ?? 0) / 2]);
         throw new HttpRequestException("scripted: reset-in-body", new IOException("reset"));
     }

@@ -47,6 +47,7 @@ internal sealed class DriveReader(DriveService service, string store, DriveFile 
                 continue;
             }
             _offset += read;
+            _attempts = 0;
             _hash?.AppendData(buffer.Span[..read]);
             if (_offset == entry.Size) Check();
             await service.Http.Bandwidth.TakeAsync(read, cancellation);

@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Http.Headers;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Holdfast.Adapters.Networking;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
 
@@ -108,12 +109,12 @@ internal sealed partial class DriveService
     {
         HttpRequestMessage Make()
         {
-            var media = new ByteArrayContent(content.Array!, content.Offset, content.Count);
+            var media = new PacedContent(content, http.Bandwidth);
             media.Headers.ContentType = new MediaTypeHeaderValue("application/octet-stream");
             var both = new MultipartContent("related") { Json(words), media };
             return new HttpRequestMessage(id is null ? HttpMethod.Post : HttpMethod.Patch, Address(id, "multipart")) { Content = both };
         }
-        if (id is null) return OnceAsync(words, path, token => UploadAsync(Make, token), cancellation);
+        if (id is null) return OnceAsync(words, path, token => UploadAsync(Make, token), cancellation, content.Count);
         return http.CallAsync("write", path, content.Count, async (_, token) =>
         {
             using var response = await UploadAsync(Make, token);
@@ -168,12 +169,12 @@ internal sealed partial class DriveService
     public async Task AbortAsync(Uri place)
     {
         try { using var response = await http.SendAsync(() => new HttpRequestMessage(HttpMethod.Delete, place), CancellationToken.None); }
-        catch (Exception e) when (DriveErrors.Classify(e).Kind != Networking.FailureKind.Permanent || e is DriveException) { /* it is forgotten by itself */ }
+        catch (Exception e) when (DriveErrors.Classify(e).Kind != FailureKind.Permanent || e is DriveException) { /* it is forgotten by itself */ }
     }
 
     private Task<HttpResponseMessage> PutAsync(Uri place, ArraySegment<byte> bytes, string range, CancellationToken cancellation) => UploadAsync(() =>
     {
-        var content = new ByteArrayContent(bytes.Array ?? [], bytes.Offset, bytes.Count);
+        var content = new PacedContent(bytes, http.Bandwidth);
         content.Headers.TryAddWithoutValidation("Content-Range", range);
         return new HttpRequestMessage(HttpMethod.Put, place) { Content = content };
     }, cancellation);

@@ -187,8 +187,8 @@ internal sealed partial class DriveService(DriveHttp http, DriveStoreOptions opt
     public static string Quoted(string text) => $"'{text.Replace("\\", "\\\\", StringComparison.Ordinal).Replace("'", "\\'", StringComparison.Ordinal)}'";
 
     // Because the new file has an id, it is created only once, even if the answer is lost and the request repeated.
-    private Task<DriveFile> OnceAsync(JsonObject words, TreePath path, Func<CancellationToken, Task<HttpResponseMessage>> send, CancellationToken cancellation) =>
-        http.CallAsync("make", path, 0, async (attempt, token) =>
+    private Task<DriveFile> OnceAsync(JsonObject words, TreePath path, Func<CancellationToken, Task<HttpResponseMessage>> send, CancellationToken cancellation, long bytes = 0) =>
+        http.CallAsync("make", path, bytes, async (attempt, token) =>
     {
         try
         {

@@ -40,7 +40,6 @@ internal sealed class DriveUpload(DriveService service, DriveStoreOptions option
         TreePath? Trash)> SmallAsync(string? id, JsonObject words, byte[] buffer, int length,
             Func<CancellationToken, ValueTask<TreePath?>> beforeEnd, Func<TreePath, CancellationToken, ValueTask> drop, CancellationToken cancellation)
     {
-        await service.Http.Bandwidth.TakeAsync(length, cancellation);
         var trash = await beforeEnd(cancellation);
         return (await UndoneAsync(() => service.SendAsync(id, words, new ArraySegment<byte>(buffer, 0, length), path, cancellation), trash, drop), trash);
     }
@@ -59,7 +58,6 @@ internal sealed class DriveUpload(DriveService service, DriveStoreOptions option
                 // The last piece must be marked as such, so the next one is read before a piece is sent.
                 var following = await parts.FillAsync(next, 0, options.Piece, cancellation);
                 var isLast = following == 0;
-                await service.Http.Bandwidth.TakeAsync(filled, cancellation);
                 if (isLast)
                 {
                     var trash = await beforeEnd(cancellation);

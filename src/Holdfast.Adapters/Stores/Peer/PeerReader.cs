@@ -84,6 +84,7 @@ internal sealed class PeerReader(PeerStore store, HttpResponseMessage response, 
         }
         var read = await frames.ReadAsync(buffer.Length > _data ? buffer[..(int)_data] : buffer, cancellation);
         _data -= read;
+        store.CountReceived(read);
         return new ContentBlock(read, 0);
     }
 }

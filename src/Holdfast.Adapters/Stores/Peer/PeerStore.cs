@@ -53,6 +53,7 @@ public sealed class PeerStore : IStore, IRemoteStore, IMetadataStore, IMountStor
     private readonly string _session = Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(8));
     private readonly ConcurrentDictionary<TreePath, bool> _differing = new();
     private bool _listsMounts;
+    private long _received;
 
     private PeerStore(PeerStoreOptions options)
     {
@@ -166,6 +167,9 @@ public sealed class PeerStore : IStore, IRemoteStore, IMetadataStore, IMountStor
     /// <inheritdoc/>
     public ValueTask DisposeAsync() => ValueTask.CompletedTask;
 
+    /// <summary>Counts content that has arrived.</summary>
+    internal void CountReceived(int bytes) => Interlocked.Add(ref _received, bytes);
+
     /// <summary>The connection failed during reading.</summary>
     internal StoreException Broken(TreePath path, Exception error) => new(Facts.Name, path, StoreFault.Transient, $"the connection to the other node failed: {error.Message}", error);
 
@@ -205,6 +209,8 @@ public sealed class PeerStore : IStore, IRemoteStore, IMetadataStore, IMountStor
 
     private async Task<HttpResponseMessage> SendAsync(string route, TreePath path, HttpContent content, CancellationToken cancellation)
     {
+        // The response queues behind the content of other files on the same connection.
+        StallTimer.Current?.Watch(() => Volatile.Read(ref _received));
         var request = new HttpRequestMessage(HttpMethod.Post, $"{_options.Address}/{route}?session={_session}") { Content = content };
         HttpResponseMessage response;
         try { response = await _options.Send(request, cancellation); }

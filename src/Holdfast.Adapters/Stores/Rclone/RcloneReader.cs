@@ -51,6 +51,7 @@ internal sealed class RcloneReader(RcloneService service, string store, string n
                 continue;
             }
             _offset += read;
+            _attempts = 0;
             _hash?.AppendData(buffer.Span[..read]);
             if (_offset == entry.Size) Check();
             await bandwidth.TakeAsync(read, cancellation);

@@ -56,7 +56,7 @@ internal sealed partial class RcloneStore : IStore, IDirectoryStore, IMovingStor
     /// if the remote refuses access.</exception>
     public static async ValueTask<RcloneStore> OpenAsync(string name, RcloneStoreOptions options, CancellationToken cancellation)
     {
-        var calls = new NetworkCalls(name, options.Rules.Under(options.Bandwidth, options.Parallel), RcloneErrors.Classify, options.Time, options.Random, options.Note);
+        var calls = new NetworkCalls(name, options.Rules, RcloneErrors.Classify, options.Time, options.Random, options.Note);
         var line = options.Reach(options.Launch(name));
         var service = new RcloneService(name, options.Remote, line, calls);
         var server = options.Writable ? new ContentServer() : null;

@@ -18,6 +18,7 @@ internal sealed class RcloneUpload(RcloneService service, ContentServer server, 
     private const int Piece = 128 << 10;
     private readonly IncrementalHash? _check = RcloneHashes.Make(service.Hash);
     private Exception? _failure;
+    private StallTimer? _timer;
     private long _length;
 
     /// <summary>Uploads a file.</summary>
@@ -62,6 +63,8 @@ internal sealed class RcloneUpload(RcloneService service, ContentServer server, 
         await service.CallAsync("write", path, size ?? 0, async (number, inTime) =>
         {
             if (number.MayHaveBeenDone && !mayRepeat) throw Lost("the upload timed out");
+            _timer = StallTimer.Current;
+            _timer?.Watch(() => Volatile.Read(ref _length));
             // Without a size, the time limit is unknown. Rclone has timeouts of its own.
             using var both = CancellationTokenSource.CreateLinkedTokenSource(size is null ? cancellation : inTime);
             var content = new OfferedContent(size, Stamp(mtime), async (stream, stop) =>
@@ -96,7 +99,7 @@ internal sealed class RcloneUpload(RcloneService service, ContentServer server, 
                 var following = await ReadAsync(pieces, next, cancellation);
                 if (_length > size || (following == 0 && size is { } expected && _length != expected))
                     throw _failure = new PreconditionFailedException(store, path, $"its content has {_length} bytes, expected {size}");
-                await bandwidth.TakeAsync(held, cancellation);
+                using (_timer?.Suspend()) await bandwidth.TakeAsync(held, cancellation);
                 await stream.WriteAsync(kept.AsMemory(0, held), cancellation);
                 (kept, next, held) = (next, kept, following);
             }
@@ -110,6 +113,8 @@ internal sealed class RcloneUpload(RcloneService service, ContentServer server, 
 
     private async ValueTask<int> ReadAsync(ContentParts pieces, byte[] buffer, CancellationToken cancellation)
     {
+        // A slow source is not a stalled remote.
+        using var suspension = _timer?.Suspend();
         try
         {
             var read = await pieces.FillAsync(buffer, 0, Piece, cancellation);

@@ -18,16 +18,18 @@ internal sealed class S3HttpClient : IDisposable
     private readonly S3Signature _signature;
     private readonly S3StoreOptions _options;
     private readonly AwsToolCredentials _tools;
+    private readonly Bandwidth _bandwidth;
     private volatile S3Address _address;
     private volatile bool _isPublic;
     private long _serverTime;
 
-    public S3HttpClient(S3StoreOptions options)
+    public S3HttpClient(S3StoreOptions options, Bandwidth bandwidth)
     {
+        _bandwidth = bandwidth;
         _address = S3Address.Of(options.Server, options.Bucket);
         _signature = new S3Signature(options.Server.Region);
         (_options, _tools) = (options, new AwsToolCredentials(options.Profile));
-        _http = new HttpMessageInvoker(options.Transport?.Invoke() ?? HttpConnections.Create(options.Parallel, QuickAckStream.ConnectAsync));
+        _http = new HttpMessageInvoker(options.Transport?.Invoke() ?? HttpConnections.Create(options.Parallel));
     }
 
     /// <summary>The time in the last answer; null if the server sends none.</summary>
@@ -118,6 +120,6 @@ internal sealed class S3HttpClient : IDisposable
         return message;
     }
 
-    private static ByteArrayContent? Content(S3Request request) => request.Body is { Array: { } array } body ? new ByteArrayContent(array, body.Offset, body.Count)
+    private HttpContent? Content(S3Request request) => request.Body is { } body ? new PacedContent(body, _bandwidth)
         : request.Method == HttpMethod.Put || request.Method == HttpMethod.Post ? new ByteArrayContent([]) : null;
 }

@@ -10,7 +10,8 @@ namespace Holdfast.Adapters.Stores.S3;
 /// </summary>
 internal sealed class S3Lock(S3Service service, S3StoreOptions options, RemoteLease lease, string key) : IRemoteLock
 {
-    private static readonly TreePath Shown = TreePath.From(".holdfast/lock");
+    /// <summary>The path that requests for the lock are made with.</summary>
+    public static readonly TreePath Shown = TreePath.From(".holdfast/lock");
 
     // Tells a lock of this process from another one when the response to a write was lost.
     private readonly Dictionary<string, string> _words = new() { [ObjectMetadata.Upload] = options.NewId().ToString("N") };

@@ -49,6 +49,7 @@ internal sealed class S3Reader(S3Service service, ObjectHashRecord? side, string
                 continue;
             }
             _offset += read;
+            _attempts = 0;
             _written?.AppendData(buffer.Span[..read]);
             _kept?.AppendData(buffer.Span[..read]);
             if (_offset == head.Size) await CheckAsync(cancellation);

@@ -5,6 +5,7 @@ using System.Xml.Linq;
 using Holdfast.Adapters.Networking;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
+using Holdfast.Engine.Transferring;
 
 namespace Holdfast.Adapters.Stores.S3;
 
@@ -19,6 +20,7 @@ internal sealed class S3Service : IDisposable
     private readonly S3HttpClient _wire;
     private readonly ObjectKeys _keys;
     private readonly SemaphoreSlim _inFlight;
+    private readonly TransferWindow _parts;
     private readonly PastObjects? _past;
 
     // Some older servers expect ETags without quotes in conditions; detected at the first refusal.
@@ -34,10 +36,11 @@ internal sealed class S3Service : IDisposable
     {
         (_name, _options) = (name, options);
         (_sendsSha256, HonoursConditions) = (options.SendsChecksums && options.Server.Provider.HasChecksums, options.Server.Provider.HasConditions);
-        _wire = new S3HttpClient(options);
-        _inFlight = new SemaphoreSlim(options.Parallel);
-        Calls = new NetworkCalls(name, options.Rules.Under(options.Bandwidth, options.Parallel), S3Errors.Classify, options.Time, options.Random, options.Note);
         Bandwidth = new Bandwidth(options.Bandwidth, options.Time);
+        _wire = new S3HttpClient(options, Bandwidth);
+        _inFlight = new SemaphoreSlim(options.Parallel);
+        Calls = new NetworkCalls(name, options.Rules, S3Errors.Classify, options.Time, options.Random, options.Note);
+        _parts = new TransferWindow(options.Time);
         _keys = new ObjectKeys(options.Prefix);
         _past = options.VersionAt is { } at ? new PastObjects(at, options.Time, () => ServerTime, VersionsAsync) : null;
         Unfinished = new UnfinishedUploads(this, _keys);
@@ -160,7 +163,6 @@ internal sealed class S3Service : IDisposable
         IReadOnlyDictionary<string, string> words, WriteCondition? condition, CancellationToken cancellation) =>
         CallAsync("write", path, content.Count, async (number, token) =>
         {
-            await Bandwidth.TakeAsync(content.Count, token);
             try { return await WriteAsync(key, path, condition, bare => PutOnceAsync(key, content, sha256, words, condition, bare, token), token); }
             catch (S3RefusedException e) when (number.MayHaveBeenDone && e.StatusCode == HttpStatusCode.PreconditionFailed)
             {
@@ -224,6 +226,8 @@ internal sealed class S3Service : IDisposable
     {
         try
         {
+            // The lock would expire while its renewal waits for slow uploads.
+            if (path == S3Lock.Shown) return await Calls.CallAsync(what, path, bytes, call, cancellation);
             await _inFlight.WaitAsync(cancellation);
             try { return await Calls.CallAsync(what, path, bytes, call, cancellation); }
             finally { _inFlight.Release(); }
@@ -428,13 +432,15 @@ internal sealed class S3Service : IDisposable
     }
 
     /// <summary>Writes one part.</summary>
-    public Task<SentPart> PutPartAsync(string key, TreePath path, string upload, int number, ArraySegment<byte> content, byte[] sha256, CancellationToken cancellation) =>
-        CallAsync("write a part of", path, content.Count, async (_, token) =>
+    public async Task<SentPart> PutPartAsync(string key, TreePath path, string upload, int number, ArraySegment<byte> content, byte[] sha256, CancellationToken cancellation)
     {
-        await Bandwidth.TakeAsync(content.Count, token);
-        using var response = await CheckedAsync(() => OfPart(key, upload, number).WithBody(content, sha256), token);
-        return new SentPart(number, S3Responses.ETag(response), _sendsSha256 ? Convert.ToBase64String(sha256) : null);
-    }, cancellation);
+        using var slot = await _parts.EnterAsync(content.Count, cancellation);
+        return await CallAsync("write a part of", path, content.Count, async (_, token) =>
+        {
+            using var response = await CheckedAsync(() => OfPart(key, upload, number).WithBody(content, sha256), token);
+            return new SentPart(number, S3Responses.ETag(response), _sendsSha256 ? Convert.ToBase64String(sha256) : null);
+        }, cancellation);
+    }
 
     /// <summary>The parts of an upload by number; null when the server does not know the upload.</summary>
     public async Task<Dictionary<int, ListedPart>?> PartsAsync(string key, TreePath path, string upload, CancellationToken cancellation)

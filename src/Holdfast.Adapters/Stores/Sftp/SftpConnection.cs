@@ -43,6 +43,9 @@ internal sealed class SftpConnection : ReusableConnection
     /// <summary>Whether the connection can be used.</summary>
     public bool IsAlive => Volatile.Read(ref _end) is null;
 
+    /// <inheritdoc cref="PacketStream.Received"/>
+    public long Received => _packets.Received;
+
     /// <inheritdoc/>
     public override bool IsReusable => IsAlive;
 

@@ -120,6 +120,10 @@ internal sealed class PacketStream(Stream fromServer)
     private byte[] _buffer = new byte[64 << 10];
     private int _start;
     private int _end;
+    private long _received;
+
+    /// <summary>Number of bytes received so far.</summary>
+    public long Received => Volatile.Read(ref _received);
 
     /// <summary>Returns the next packet without its length; null if it is not complete yet.</summary>
     /// <exception cref="SftpProtocolException">The data is not a packet.</exception>
@@ -140,6 +144,7 @@ internal sealed class PacketStream(Stream fromServer)
         MakeRoom();
         var read = await fromServer.ReadAsync(_buffer.AsMemory(_end), cancellation);
         _end += read;
+        Interlocked.Add(ref _received, read);
         return read > 0 || (_start == _end ? false : throw new EndOfStreamException("the connection ended in the middle of a packet"));
     }
 

@@ -77,6 +77,8 @@ internal sealed class SftpService(string store, SftpPool pool, NetworkCalls call
         CancellationToken limit, CancellationToken cancellation)
     {
         using var lease = await pool.EnterAsync(wished, content, limit);
+        // Requests of all calls queue on the connection, so any response brings this call closer to its own.
+        StallTimer.Current?.Watch(() => lease.Session.Received);
         using var over = new CancellationTokenSource();
         var stuck = Task.CompletedTask;
         var watch = limit.UnsafeRegister(_ => stuck = EndAfterGraceAsync(lease.Session, over.Token), null);

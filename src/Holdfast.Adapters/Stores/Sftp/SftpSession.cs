@@ -40,6 +40,9 @@ internal sealed class SftpSession(SftpConnection connection, SftpMetadata metada
     /// <summary>Whether the connection can be used.</summary>
     public bool IsAlive => !_isDetached && connection.IsAlive;
 
+    /// <inheritdoc cref="PacketStream.Received"/>
+    public long Received => connection.Received;
+
     /// <summary>Number of current users.</summary>
     public int Busy => Volatile.Read(ref _busy);
 

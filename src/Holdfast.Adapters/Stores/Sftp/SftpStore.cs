@@ -63,7 +63,7 @@ internal sealed partial class SftpStore
     public static async ValueTask<SftpStore> OpenAsync(string name, SftpStoreOptions options, CancellationToken cancellation)
     {
         options = await options.WithConnectionAsync(cancellation);
-        var calls = new NetworkCalls(name, options.Rules.Under(options.Bandwidth, options.Parallel), SftpService.Classify, options.Time, options.Random, options.Note);
+        var calls = new NetworkCalls(name, options.Rules, SftpService.Classify, options.Time, options.Random, options.Note);
         var service = new SftpService(name, new SftpPool(options.Connect!, options.Connections, options.Time, options.Account), calls, options.Time);
         try
         {

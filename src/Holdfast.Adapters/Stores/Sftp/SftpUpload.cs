@@ -166,6 +166,8 @@ internal sealed class SftpUpload(SftpService service, byte[] place, WriteRequest
     /// <summary>Reads the next piece of the content; null at the end, or before a final hole.</summary>
     private async ValueTask<Piece?> ReadAsync(uint most, ContentHasher hasher, CancellationToken cancellation)
     {
+        // A slow source is not a stalled server.
+        using var suspension = StallTimer.Current?.Suspend();
         var buffer = ArrayPool<byte>.Shared.Rent((int)most);
         var (offset, length) = (_offset, 0);
         try

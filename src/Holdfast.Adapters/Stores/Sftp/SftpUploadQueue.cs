@@ -2,6 +2,7 @@ using System.Buffers;
 using Holdfast.Adapters.Networking;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
+using Holdfast.Engine.Transferring;
 
 namespace Holdfast.Adapters.Stores.Sftp;
 
@@ -28,6 +29,9 @@ internal sealed class SftpUploadQueue(SftpStore store, SftpService service, Sftp
     private const int MaxDuringSync = 480;
     private const uint Private = Modes.O600;
     private readonly SemaphoreSlim _room = new(MaxHeld);
+
+    // These files count as transferred once they are queued, so the queue must not be far ahead of the network.
+    private readonly TransferWindow _window = new(options.Time);
     private readonly CancellationTokenSource _stop = new();
     private readonly Lock _gate = new();
     private List<SmallUpload> _gathered = [];
@@ -51,6 +55,9 @@ internal sealed class SftpUploadQueue(SftpStore store, SftpService service, Sftp
         {
             file = await SmallUpload.ReadAsync(store, request, directory, cancellation);
             await bandwidth.TakeAsync(file.Length, cancellation);
+            var entering = _window.EnterAsync(file.Length, cancellation);
+            if (!entering.IsCompleted) SendGathered();
+            file.Slot = await entering;
         }
         catch
         {
@@ -265,6 +272,9 @@ internal sealed class SmallUpload
     /// <summary>The staged file.</summary>
     public SftpStage Stage { get; }
 
+    /// <summary>Its place among the concurrent transfers, released when the upload has ended.</summary>
+    public IDisposable? Slot { get; set; }
+
     /// <summary>Length of the content.</summary>
     public int Length { get; }
 
@@ -317,6 +327,7 @@ internal sealed class SmallUpload
 
     private void Free()
     {
+        Slot?.Dispose();
         if (_buffer.Length > 0) ArrayPool<byte>.Shared.Return(_buffer);
         _buffer = [];
     }

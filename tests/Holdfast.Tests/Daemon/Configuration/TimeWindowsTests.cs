@@ -66,6 +66,20 @@ public sealed class TimeWindowsTests
         await Eventually.SoonAsync(more, "the limit to end at six");
     }
 
+    [Fact]
+    public async Task Readers_under_a_limit_continue_one_after_the_other_and_not_all_at_the_end()
+    {
+        var time = new TestTime();
+        var limiter = new BandwidthLimiter([BandwidthShape.Read("1K")!], TimeZoneInfo.Utc, time);
+        var first = limiter.TakeAsync(4096, TestContext.Current.CancellationToken).AsTask();
+        var second = limiter.TakeAsync(1 << 20, TestContext.Current.CancellationToken).AsTask();
+
+        time.Advance(TimeSpan.FromSeconds(4));
+
+        await Eventually.SoonAsync(first, "the first reader to continue");
+        Assert.False(second.IsCompleted);
+    }
+
     private static TimeWindows Windows(string text, TimeZoneInfo zone) => new([.. text.Split(" & ").Select(part => WindowShape.Read(part)!)], zone);
 
     private static DateTimeOffset Moment(string text) => DateTimeOffset.ParseExact(text, "yyyy-MM-dd HH:mm", CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal);

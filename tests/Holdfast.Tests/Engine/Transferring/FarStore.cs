@@ -9,6 +9,9 @@ internal sealed class FarStore(IStore inner, int meet) : IStore, IStagingStore, 
     private readonly TaskCompletionSource _met = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private int _asking;
 
+    /// <summary>Awaited before a file is staged.</summary>
+    public Func<WriteRequest, Task> BeforeStage { get; init; } = _ => Task.CompletedTask;
+
     public StoreFacts Facts => inner.Facts;
 
     public int Parallel => 4;
@@ -25,7 +28,11 @@ internal sealed class FarStore(IStore inner, int meet) : IStore, IStagingStore, 
 
     public ValueTask DeleteAsync(Entry expected, CancellationToken cancellation) => inner.DeleteAsync(expected, cancellation);
 
-    public async ValueTask<IStagedWrite> StageAsync(WriteRequest request, CancellationToken cancellation) => new Stage(this, await inner.GetCapability<IStagingStore>()!.StageAsync(request, cancellation));
+    public async ValueTask<IStagedWrite> StageAsync(WriteRequest request, CancellationToken cancellation)
+    {
+        await BeforeStage(request);
+        return new Stage(this, await inner.GetCapability<IStagingStore>()!.StageAsync(request, cancellation));
+    }
 
     public ValueTask FlushAsync(CancellationToken cancellation) => inner.GetCapability<IStagingStore>()!.FlushAsync(cancellation);
 

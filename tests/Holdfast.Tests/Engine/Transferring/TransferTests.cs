@@ -85,6 +85,40 @@ public sealed class TransferTests
         Assert.Equal(["a", "b", "c"], recorded.Where(outcome => outcome.Kind == OutcomeKind.Done).Select(outcome => outcome.Operation.Path.ToString()).Order(StringComparer.Ordinal));
     }
 
+    [Fact]
+    [Trait("row", "N16")]
+    public async Task Over_a_network_that_has_carried_nothing_yet_only_two_large_files_start()
+    {
+        var time = new TestTime();
+        var source = new MemoryStore("source", new MemoryDisk("source", time));
+        var large = new string('x', 1 << 20);
+        await TreeBuilder.BuildAsync(source, $"a = {large}\nb = {large}\nc = {large}\nsmall = 1");
+        var (started, changed, released) = (0, new Eventually(), new TaskCompletionSource());
+        await using var destination = new FarStore(new MemoryStore("far", new MemoryDisk("far", time)), meet: 1)
+        {
+            BeforeStage = request =>
+            {
+                Interlocked.Add(ref started, request.Wanted.Size == 1 ? 100 : 1);
+                changed.Notify();
+                return released.Task;
+            },
+        };
+        var transfer = new Transfer(new TransferJob
+        {
+            Run = "r", Source = source, Destination = destination, Progress = new RunProgress(), Time = time,
+            Record = (_, _) => ValueTask.CompletedTask,
+        });
+        var files = source.ListAsync(ListRequest.Everything, TestContext.Current.CancellationToken).Where(entry => entry.IsFile);
+
+        var running = transfer.RunAsync(files.Select(Create), TestContext.Current.CancellationToken);
+
+        await changed.UntilAsync(() => started >= 102, "the small file and two large ones to start");
+        Assert.Equal(102, started);
+        released.SetResult();
+        await Eventually.SoonAsync(running, "the transfer to end");
+        Assert.Equal(103, started);
+    }
+
     private static Operation Create(Entry entry, int index) => new() { Seq = index + 1, Kind = OperationKind.Create, Path = entry.Path, Source = entry, Metadata = Metadata.Of(entry, MetadataParts.All), Reason = "new" };
 
     private static async IAsyncEnumerable<Operation> OneAndThenNothing(Operation operation, [EnumeratorCancellation] CancellationToken cancellation = default)
