@@ -72,8 +72,10 @@ internal sealed class Baselines(Gate writer, Gate reader) : IBaselines
             cancellation);
 
     // destination_ctime_ns is NULL where it equals the source's: then it must be kept before that changes.
+    // Of a source with an ACL (flag 2), only the status time shows that the mode changed.
     private const string ChangeSource =
-        "UPDATE baseline SET destination_ctime_ns = coalesce(destination_ctime_ns, ctime_ns), ctime_ns = ?5 WHERE leg = ?1 AND key = ?2 AND inode = ?3 AND ctime_ns = ?4";
+        "UPDATE baseline SET destination_ctime_ns = coalesce(destination_ctime_ns, ctime_ns), ctime_ns = ?5 "
+        + "WHERE leg = ?1 AND key = ?2 AND inode = ?3 AND ctime_ns = ?4 AND flags & 2 = 0";
 
     private const string ChangeDestination =
         "UPDATE baseline SET destination_ctime_ns = ?5 WHERE leg = ?1 AND key = ?2 AND coalesce(destination_inode, inode) = ?3 AND coalesce(destination_ctime_ns, ctime_ns) = ?4";

@@ -159,11 +159,12 @@ internal static class EntryRecord
     // Most entries have none, which takes no bytes.
     private static byte[] Encode(Xattrs attributes)
     {
-        if (attributes is { Uncopied: UncopiedAttributes.None, OwningGroup: null, Values.IsEmpty: true }) return [];
+        if (attributes is { Uncopied: UncopiedAttributes.None, Values.IsEmpty: true }) return [];
         using var bytes = new MemoryStream();
         using var writer = new BinaryWriter(bytes);
         writer.Write((byte)attributes.Uncopied);
-        writer.Write(attributes.OwningGroup ?? -1);
+        // Nodes of earlier versions copy no ACL, and warn if the copy's group gets more than this.
+        writer.Write(attributes.AccessList is null ? -1 : (attributes.LimitMode(Modes.O777) >> 3) & 7);
         foreach (var (name, value) in attributes.Values)
         {
             writer.Write(name);
@@ -180,7 +181,7 @@ internal static class EntryRecord
         using var reader = new BinaryReader(new MemoryStream(bytes.ToArray()));
         try
         {
-            var (uncopied, group) = ((UncopiedAttributes)reader.ReadByte(), reader.ReadInt32());
+            var (uncopied, _) = ((UncopiedAttributes)reader.ReadByte(), reader.ReadInt32());
             var values = Xattrs.None.Values.ToBuilder();
             while (reader.BaseStream.Position < bytes.Length)
             {
@@ -191,7 +192,6 @@ internal static class EntryRecord
             }
             return new Xattrs(values.ToImmutable(), uncopied.HasFlag(UncopiedAttributes.AccessList))
             {
-                OwningGroup = group < 0 ? null : group,
                 HasCapabilities = uncopied.HasFlag(UncopiedAttributes.Capabilities),
             };
         }

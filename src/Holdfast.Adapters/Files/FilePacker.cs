@@ -96,11 +96,19 @@ internal sealed class FilePacker
     /// <summary>Files as records that follow one another.</summary>
     private sealed class Records(byte[] records, int count, TreePath directory) : PackedFiles
     {
+        // Files that were settled under another version are compared one by one again. 1: their ACLs were checked.
+        private const byte DigestVersion = 1;
+
         public override int Count => count;
 
         public override TreePath First => directory.Child(EntryRecord.Name(records));
 
-        public override byte[] ComputeDigest() => SHA256.HashData(records);
+        public override byte[] ComputeDigest()
+        {
+            var digest = SHA256.HashData(records);
+            digest[0] ^= DigestVersion;
+            return digest;
+        }
 
         public override ValueTask<List<Entry>> UnpackAsync(CancellationToken cancellation)
         {

@@ -17,7 +17,7 @@ internal sealed class MetadataSetter(ISystemCalls calls, Fidelity fidelity)
     /// <param name="kind">What it is: links have no mode and no attributes of ours.</param>
     /// <param name="metadata">What to set.</param>
     /// <param name="path">Its name, for errors.</param>
-    /// <returns>The attributes that are there now when the file system could not hold all; else null.</returns>
+    /// <returns>The attributes that are there now when the file system could not hold all; else null. An ACL that it could not hold is unknown in them.</returns>
     /// <exception cref="SystemCallException">A part could not be set; the parts before it are set.</exception>
     public Xattrs? Set(Descriptor held, EntryKind kind, Metadata metadata, TreePath path)
     {
@@ -31,7 +31,17 @@ internal sealed class MetadataSetter(ISystemCalls calls, Fidelity fidelity)
         {
             kept = new XattrAccess(calls).Replace(held, xattrs, path);
         }
-        if (parts.HasFlag(MetadataParts.Mode) && fidelity.Mode && kind != EntryKind.Symlink) SetMode(held, kind, metadata.Mode, path);
+        var mode = metadata.Mode;
+        if (parts.HasFlag(MetadataParts.Acl) && fidelity.Acls && kind != EntryKind.Symlink)
+        {
+            var wanted = metadata.Xattrs ?? Xattrs.None;
+            if (!new XattrAccess(calls).ReplaceAcls(held, wanted, mode, kind == EntryKind.Directory, path))
+            {
+                mode = wanted.LimitMode(mode);
+                kept = (kept ?? wanted).WithoutAcl() with { HasAcl = true };
+            }
+        }
+        if (parts.HasFlag(MetadataParts.Mode) && fidelity.Mode && kind != EntryKind.Symlink) SetMode(held, kind, mode, path);
         if (parts.HasFlag(MetadataParts.Mtime) && fidelity.MtimeGrain > 0)
         {
             SystemCallException.Check(calls.UTimeNsAt(held.Number, [], TimeSpec.Omit, TimeSpec.At(metadata.Mtime), At.EmptyPath), "utimensat", path);

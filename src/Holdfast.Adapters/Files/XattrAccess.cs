@@ -1,28 +1,19 @@
-using System.Buffers.Binary;
 using System.Collections.Immutable;
 using System.Text;
 using Holdfast.Engine.Model;
 
 namespace Holdfast.Adapters.Files;
 
-/// <summary>Reads and sets the extended attributes in <c>user.</c> of an object that a descriptor holds, and sees whether it has an ACL.</summary>
+/// <summary>Reads and sets the extended attributes in <c>user.</c> and the ACLs of an object that a descriptor holds.</summary>
 internal sealed class XattrAccess(ISystemCalls calls)
 {
     private const string Carried = "user.";
     private const string Capability = "security.capability";
-    private const string AccessList = "system.posix_acl_access";
-    private const int VersionBytes = 4;
-    private const int EntryBytes = 8;
-    private const int GroupTag = 4;
-    private const int MaskTag = 16;
     private const int Maximum = 1 << 20;
 
-    // An ACL of four bytes of version and three entries of eight says no more than the mode does.
-    private const int TrivialAcl = 28;
-
-    /// <summary>The attributes that are carried, and whether there is an ACL.</summary>
+    /// <summary>The attributes that are carried, and the ACLs.</summary>
     /// <exception cref="SystemCallException">They cannot be read.</exception>
-    public Xattrs Read(Descriptor held, bool isDirectory, TreePath path)
+    public Xattrs Read(Descriptor held, TreePath path)
     {
         var file = held.ProcPath;
         var values = ImmutableSortedDictionary.CreateBuilder<string, ImmutableArray<byte>>(StringComparer.Ordinal);
@@ -31,12 +22,13 @@ internal sealed class XattrAccess(ISystemCalls calls)
         if (names.Count == 0) return Xattrs.None;
         foreach (var name in names)
         {
-            if (name.StartsWith(Carried, StringComparison.Ordinal) && Value(file, name, path) is { } value) values[name] = value;
+            var isCarried = name.StartsWith(Carried, StringComparison.Ordinal) || Acl.IsName(name);
+            if (!isCarried || Value(file, name, path) is not { } value) continue;
+            if (name != Acl.Access || value.Length > Acl.MinimalLength) values[name] = value;
         }
-        var hasAcl = HasAcl(held, isDirectory);
         var hasCapabilities = names.Contains(Capability);
-        if (values.Count == 0 && !hasAcl && !hasCapabilities) return Xattrs.None;
-        return new Xattrs(values.ToImmutable(), hasAcl) { OwningGroup = hasAcl ? OwningGroup(file, path) : null, HasCapabilities = hasCapabilities };
+        if (values.Count == 0 && !hasCapabilities) return Xattrs.None;
+        return new Xattrs(values.ToImmutable(), values.Keys.Any(Acl.IsName)) { HasCapabilities = hasCapabilities };
     }
 
     /// <summary>
@@ -62,7 +54,7 @@ internal sealed class XattrAccess(ISystemCalls calls)
     public bool HasAcl(Descriptor held, bool isDirectory)
     {
         var file = held.ProcPath;
-        return calls.GetXattr(file, "system.posix_acl_access"u8, []) > TrivialAcl
+        return calls.GetXattr(file, "system.posix_acl_access"u8, []) > Acl.MinimalLength
             || (isDirectory && calls.GetXattr(file, "system.posix_acl_default"u8, []) > 4);
     }
 
@@ -93,6 +85,38 @@ internal sealed class XattrAccess(ISystemCalls calls)
         return kept.Count == wanted.Values.Count ? null : wanted with { Values = kept };
     }
 
+    /// <summary>Makes the ACLs exactly these. If the file system cannot hold one, the object gets neither.</summary>
+    /// <param name="held">The object.</param>
+    /// <param name="wanted">The attributes with the ACLs.</param>
+    /// <param name="mode">The mode that belongs to them.</param>
+    /// <param name="isDirectory">Whether it can have a default list.</param>
+    /// <param name="path">Its name, for errors.</param>
+    /// <returns>Whether it has them now. If not, its mode must be limited.</returns>
+    /// <exception cref="SystemCallException">One could not be set or removed for another reason, such as a full disk.</exception>
+    public bool ReplaceAcls(Descriptor held, Xattrs wanted, int mode, bool isDirectory, TreePath path)
+    {
+        // Removing the attribute would give the mask to the owning group until the mode is set.
+        // A minimal list replaces the list and the mode in one step.
+        var minimal = Acl.Minimal(wanted.LimitMode(mode));
+        var hasAccess = wanted.Values.TryGetValue(Acl.Access, out var access);
+        var inherited = wanted.Values.GetValueOrDefault(Acl.Default);
+        if ((!isDirectory || TrySet(Acl.Default, inherited.AsSpan())) && TrySet(Acl.Access, hasAccess ? access.AsSpan() : minimal))
+            return true;
+        if (!HasAcl(held, isDirectory)) return !wanted.ContainsAcl;
+        if (isDirectory) SystemCallException.Check(Set(Acl.Default, []), "setxattr", path);
+        SystemCallException.Check(Set(Acl.Access, minimal), "setxattr", path);
+        return !wanted.ContainsAcl;
+
+        // An empty value removes a list.
+        int Set(string name, ReadOnlySpan<byte> value) => calls.SetXattr(held.ProcPath, Encoding.UTF8.GetBytes(name), value, 0);
+
+        bool TrySet(string name, ReadOnlySpan<byte> value)
+        {
+            var result = Set(name, value);
+            return result >= 0 || (CannotHold(held, -result) ? false : throw new SystemCallException("setxattr", path, -result));
+        }
+    }
+
     // ext4 says "no space" of a value that is too large for it, and only the file system itself tells whether it is full.
     private bool CannotHold(Descriptor held, int error) => error switch
     {
@@ -100,20 +124,6 @@ internal sealed class XattrAccess(ISystemCalls calls)
         Errno.ENOSPC => calls.FStatFs(held.Number, out var stat) >= 0 && (long)stat.BlocksAvailable * stat.FragmentSize > Maximum,
         _ => false,
     };
-
-    // Entries of eight bytes behind four of version: tag, rwx bits, number.
-    private int? OwningGroup(byte[] file, TreePath path)
-    {
-        if (Value(file, AccessList, path) is not { } list) return null;
-        var (group, mask) = (0, 7);
-        for (var entry = list.AsSpan()[VersionBytes..]; entry.Length >= EntryBytes; entry = entry[EntryBytes..])
-        {
-            var (tag, bits) = (BinaryPrimitives.ReadUInt16LittleEndian(entry), BinaryPrimitives.ReadUInt16LittleEndian(entry[2..]));
-            if (tag == GroupTag) group = bits;
-            if (tag == MaskTag) mask = bits;
-        }
-        return group & mask;
-    }
 
     private List<string> Names(byte[] file, TreePath path)
     {

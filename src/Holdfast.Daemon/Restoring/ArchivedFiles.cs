@@ -7,13 +7,24 @@ namespace Holdfast.Daemon.Restoring;
 /// <summary>A store with the files that were archived from it, as if they were still there. For reading alone.</summary>
 /// <param name="present">The store.</param>
 /// <param name="archived">The archive, with the same names.</param>
-internal sealed class ArchivedFiles(IStore present, IStore archived) : IStore
+internal sealed class ArchivedFiles(IStore present, IStore archived) : IStore, IMetadataStore
 {
     /// <inheritdoc/>
     public StoreFacts Facts => present.Facts;
 
     /// <inheritdoc/>
-    public T? GetCapability<T>() where T : class => present.GetCapability<T>();
+    public T? GetCapability<T>() where T : class => typeof(T) == typeof(IMetadataStore) ? this as T : present.GetCapability<T>();
+
+    /// <inheritdoc/>
+    public async ValueTask<Entry> ReadXattrsAsync(Entry entry, CancellationToken cancellation)
+    {
+        var store = await present.StatAsync(entry.Path, cancellation) is null ? archived : present;
+        return store.GetCapability<IMetadataStore>() is { } metadata ? await metadata.ReadXattrsAsync(entry, cancellation) : entry;
+    }
+
+    /// <inheritdoc/>
+    public ValueTask<Entry> SetMetadataAsync(Entry expected, Metadata metadata, AclRule acl, CancellationToken cancellation) =>
+        throw new StoreException(Facts.Name, expected.Path, StoreFault.Denied, "this store is only read");
 
     /// <inheritdoc/>
     public async IAsyncEnumerable<Entry> ListAsync(ListRequest request, [EnumeratorCancellation] CancellationToken cancellation)

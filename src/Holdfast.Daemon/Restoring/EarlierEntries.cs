@@ -38,6 +38,9 @@ internal static class EarlierEntries
                 // What the scan saw: until a directory gets its metadata, its time changes with each file in it.
                 var was = operation.Destination ?? outcome.Before;
                 if (was is not null && operation.Baseline is { } row) was = row.WithUncopied(was);
+                // Only a run that changes attributes records them, so until then they were as that run found them.
+                var later = found.GetValueOrDefault(operation.Path);
+                if (was is { Xattrs: null }) was = was with { Xattrs = outcome.Before?.Xattrs ?? (later?.Inode == was.Inode ? later.Xattrs : null) };
                 if (operation is { Kind: OperationKind.Move, From: { } from } && seen.Add(from)) found[from] = was is null ? null : was with { Path = from };
                 if (ChangesEntry(operation.Kind) && seen.Add(operation.Path)) found[operation.Path] = operation.Kind == OperationKind.Move || WasGone(operation, time) ? null : was;
             }

@@ -60,7 +60,7 @@ internal sealed class FileDownload : IAsyncDisposable
         await foreach (var entry in _store.ListAsync(ListRequest.Everything, cancellation))
         {
             if (entry is { IsDirectory: true, Unlisted: { } reason }) throw new StoreException(_store.Facts.Name, entry.Path, StoreFault.Other, reason);
-            await tar.BeginAsync(entry, cancellation);
+            await tar.BeginAsync(await WithoutAclAsync(entry, cancellation), cancellation);
             if (!entry.IsFile) continue;
             await SendAsync(entry, to, cancellation);
             await tar.EndFileAsync(entry.Size, cancellation);
@@ -77,7 +77,7 @@ internal sealed class FileDownload : IAsyncDisposable
             if (entry is { IsDirectory: true, Unlisted: { } reason }) throw new StoreException(_store.Facts.Name, entry.Path, StoreFault.Other, reason);
             var packed = zip.CreateEntry(ZipName(entry), CompressionLevel.Fastest);
             packed.LastWriteTime = ZipTime(entry.Mtime);
-            packed.ExternalAttributes = (entry.Mode | TypeBits(entry.Kind)) << 16;
+            packed.ExternalAttributes = ((await WithoutAclAsync(entry, cancellation)).Mode | TypeBits(entry.Kind)) << 16;
             if (entry.IsDirectory) continue;
             await using var content = await packed.OpenAsync(cancellation);
             if (entry.IsFile) await SendAsync(entry, content, cancellation);
@@ -93,6 +93,10 @@ internal sealed class FileDownload : IAsyncDisposable
         foreach (var other in _opened) await other.DisposeAsync();
         await _store.DisposeAsync();
     }
+
+    // Both formats are written without ACLs.
+    private async ValueTask<Entry> WithoutAclAsync(Entry entry, CancellationToken cancellation) =>
+        (await _store.ReadXattrsAsync(entry, cancellation)).ForStore(keepsAcls: false);
 
     private async Task SendAsync(Entry entry, Stream to, CancellationToken cancellation)
     {

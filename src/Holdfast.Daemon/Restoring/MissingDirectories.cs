@@ -25,6 +25,7 @@ internal sealed class MissingDirectories(IStateDb state, IStore store, IReadOnly
         }
         if (missing.Count == 0) return [];
         standing ??= await store.StatAsync(above, cancellation) ?? await store.StatAsync(TreePath.Root, cancellation);
+        if (standing is not null) standing = (await WithXattrsAsync(store, standing, cancellation)).ForStore(keepsAcls: false);
         var steps = new List<RestoreStep>();
         while (missing.TryPop(out var directory))
         {
@@ -47,7 +48,8 @@ internal sealed class MissingDirectories(IStateDb state, IStore store, IReadOnly
                 Kind = OperationKind.FinishDirectory,
                 Path = was.Path,
                 Source = was,
-                Metadata = Metadata.Of(was, MetadataParts.Owner | MetadataParts.Mode | (was.Mtime == 0 ? 0 : MetadataParts.Mtime)),
+                Metadata = Metadata.Of(was, MetadataParts.Owner | MetadataParts.Mode | (was.Mtime == 0 ? 0 : MetadataParts.Mtime)
+                    | (was.Xattrs is { ContainsAcl: true } ? MetadataParts.Acl : 0)),
                 Reason = "directory metadata, after its contents",
             }),
         ];
@@ -57,22 +59,27 @@ internal sealed class MissingDirectories(IStateDb state, IStore store, IReadOnly
     private async ValueTask<Entry?> RemovedAsync(TreePath path, TreePath directory, TreePath kept, CancellationToken cancellation)
     {
         for (; path != directory; path = path.Parent) kept = kept.Parent;
-        return store.GetCapability<IReadableTrashStore>()?.ReadTrash() is { } trash && await trash.StatAsync(kept, cancellation) is { IsDirectory: true } found ? found with { Path = directory } : null;
+        if (store.GetCapability<IReadableTrashStore>()?.ReadTrash() is not { } trash) return null;
+        if (await trash.StatAsync(kept, cancellation) is not { IsDirectory: true } found) return null;
+        return await WithXattrsAsync(trash, found, cancellation) with { Path = directory };
     }
 
     private async ValueTask<(Entry? Was, TreePath? Kept)> RecordedAsync(TreePath directory, CancellationToken cancellation)
     {
         foreach (var (run, outcome) in await state.Runs.HistoryAsync(directory, HistoryDepth, cancellation))
         {
-            if (run.IsTo(store.Facts) && outcome is { Kind: OutcomeKind.Done, Operation.Kind: OperationKind.RemoveDirectory, Before: { } before }) return (before, outcome.TrashPath);
+            if (run.IsTo(store.Facts) && outcome is { Kind: OutcomeKind.Done, Operation.Kind: OperationKind.RemoveDirectory, Before: not null }) return (outcome.Found(), outcome.TrashPath);
         }
         foreach (var pair in pairs)
         {
             if (await state.Baselines.FindDirectoryAsync(pair, directory, cancellation) is { } row)
-                return (new Entry { Path = directory, Kind = EntryKind.Directory, Mode = row.Destination.Mode, Uid = row.Destination.Uid, Gid = row.Destination.Gid, Mtime = row.Destination.Mtime }, null);
+                return (row.WithUnknownAcl(new Entry { Path = directory, Kind = EntryKind.Directory, Mode = row.Destination.Mode, Uid = row.Destination.Uid, Gid = row.Destination.Gid, Mtime = row.Destination.Mtime }), null);
         }
         return (null, null);
     }
+
+    private static async ValueTask<Entry> WithXattrsAsync(IStore of, Entry entry, CancellationToken cancellation) =>
+        of.GetCapability<IMetadataStore>() is { } metadata ? await metadata.ReadXattrsAsync(entry, cancellation) : entry;
 
     private static Entry Like(TreePath directory, Entry? above) =>
         new() { Path = directory, Kind = EntryKind.Directory, Mode = above?.Mode ?? Modes.O755, Uid = above?.Uid ?? 0, Gid = above?.Gid ?? 0 };

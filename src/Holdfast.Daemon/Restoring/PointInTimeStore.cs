@@ -11,7 +11,7 @@ namespace Holdfast.Daemon.Restoring;
 /// A store as it stood at a moment, for reading alone: what stands and stood then, and what its trash kept of that moment, under the
 /// names it had. Without a moment, what stands. Names begin at what is brought back: a directory <c>a/b</c> is seen as <c>b</c>, unless paths are kept.
 /// </summary>
-internal sealed class PointInTimeStore(IStore inner, IStateDb state, RecordedRows recorded, TreePath top, DateTimeOffset? at, bool keepsPaths = false) : IStore, IRecordedHashStore
+internal sealed class PointInTimeStore(IStore inner, IStateDb state, RecordedRows recorded, TreePath top, DateTimeOffset? at, bool keepsPaths = false) : IStore, IRecordedHashStore, IMetadataStore
 {
     private const int HistoryDepth = 20;
     private const int MaxRunning = 100;
@@ -37,7 +37,7 @@ internal sealed class PointInTimeStore(IStore inner, IStateDb state, RecordedRow
     private volatile bool _metRun;
 
     /// <summary>The facts of the store. It returns also what it does not keep, but is recorded.</summary>
-    public StoreFacts Facts { get; } = inner.Facts with { Fidelity = inner.Facts.Fidelity with { Owner = true, Mode = true } };
+    public StoreFacts Facts { get; } = inner.Facts with { Fidelity = inner.Facts.Fidelity with { Owner = true, Mode = true, Xattrs = true } };
 
     public T? GetCapability<T>() where T : class => typeof(T) == typeof(IRemoteStore) ? inner.GetCapability<T>() : this as T;
 
@@ -49,11 +49,11 @@ internal sealed class PointInTimeStore(IStore inner, IStateDb state, RecordedRow
         await foreach (var entry in StandingAsync(elsewhere, cancellation))
         {
             while (others.TryPeek(out var other) && CanonicalOrder.Compare(other, entry) < 0)
-                await foreach (var one in WithDirectoriesAsync(others.Dequeue(), above, cancellation)) if (IsWanted(request, one)) yield return one;
-            await foreach (var one in WithDirectoriesAsync(entry, above, cancellation)) if (IsWanted(request, one)) yield return one;
+                await foreach (var one in WithDirectoriesAsync(others.Dequeue(), above, cancellation)) if (IsWanted(request, one)) yield return await WithAclAsync(one, cancellation);
+            await foreach (var one in WithDirectoriesAsync(entry, above, cancellation)) if (IsWanted(request, one)) yield return await WithAclAsync(one, cancellation);
         }
         while (others.TryDequeue(out var left))
-            await foreach (var one in WithDirectoriesAsync(left, above, cancellation)) if (IsWanted(request, one)) yield return one;
+            await foreach (var one in WithDirectoriesAsync(left, above, cancellation)) if (IsWanted(request, one)) yield return await WithAclAsync(one, cancellation);
     }
 
     public async ValueTask<Entry?> StatAsync(TreePath path, CancellationToken cancellation) =>
@@ -148,6 +148,37 @@ internal sealed class PointInTimeStore(IStore inner, IStateDb state, RecordedRow
     {
         ArgumentNullException.ThrowIfNull(entry);
         return await FindRecordAsync(entry, cancellation) is { IsChanged: false } found ? found.Hash : null;
+    }
+
+    /// <summary>Returns the entry with the attributes that it had then; unchanged if the store does not have them.</summary>
+    public async ValueTask<Entry> ReadXattrsAsync(Entry entry, CancellationToken cancellation)
+    {
+        if (entry is not { Xattrs: null, Kind: EntryKind.File or EntryKind.Directory } || !inner.Facts.Fidelity.Xattrs) return entry;
+        var found = (await ElsewhereAsync(cancellation)).GetValueOrDefault(entry.Path);
+        try
+        {
+            if (found is { IsKept: true })
+            {
+                await using var version = await Kept.OpenKeptAsync(found.Place, cancellation);
+                return entry with { Xattrs = version.Entry.Xattrs };
+            }
+            var there = await inner.StatAsync(found?.Place ?? Inside(entry.Path), cancellation);
+            if (there?.Kind != entry.Kind || inner.GetCapability<IMetadataStore>() is not { } store) return entry;
+            return entry with { Xattrs = (await store.ReadXattrsAsync(there, cancellation)).Xattrs };
+        }
+        // Reading the content of the file reports the failure, so that another copy is tried.
+        catch (StoreException e) when (entry.IsFile && e.Fault != StoreFault.Unavailable) { return entry; }
+    }
+
+    public ValueTask<Entry> SetMetadataAsync(Entry expected, Metadata metadata, AclRule acl, CancellationToken cancellation) =>
+        throw Past(expected.Path);
+
+    // The recorded mode is the one for a copy without the ACL.
+    private async ValueTask<Entry> WithAclAsync(Entry entry, CancellationToken cancellation)
+    {
+        if (!entry.Uncopied.HasFlag(UncopiedAttributes.AccessList)) return entry;
+        entry = await ReadXattrsAsync(entry, cancellation);
+        return entry.Xattrs?.AccessList is { } list ? entry with { Mode = Acl.ModeWith(entry.Mode, list) } : entry;
     }
 
     public ValueTask<Written> WriteAsync(WriteRequest request, CancellationToken cancellation) => throw Past(request.Wanted.Path);
@@ -364,7 +395,8 @@ internal sealed class PointInTimeStore(IStore inner, IStateDb state, RecordedRow
         await recorded.HasDirectoryAsync(directory, cancellation) ? null
         : (await state.Runs.HistoryAsync(directory, HistoryDepth, cancellation))
             .Where(one => one.Run.IsTo(Facts) && one.Outcome.Operation.Kind == OperationKind.RemoveDirectory)
-            .Select(one => one.Outcome.Before ?? one.Outcome.Operation.Destination).FirstOrDefault();
+            .Select(one => (Was: one.Outcome.Before ?? one.Outcome.Operation.Destination, Row: one.Outcome.Operation.Baseline))
+            .Select(one => one.Was is null ? null : one.Row?.WithSafeMode(one.Was) ?? one.Was).FirstOrDefault();
 
     /// <summary>Takes directories that were there, and the nearest version of files that were there, but whose version of that time is no longer kept.</summary>
     private async ValueTask TakeNearestAsync(Dictionary<TreePath, Elsewhere> found, ILookup<TreePath, TrashedVersion> others, CancellationToken cancellation)
@@ -454,9 +486,10 @@ internal sealed class PointInTimeStore(IStore inner, IStateDb state, RecordedRow
 
     private bool IsInTop(TreePath path) => top.IsRoot || path == top || path.IsBelow(top);
 
-    // With the owner and mode that it had then.
+    // With the owner, mode and ACL that it had then.
     private Entry AsThen(Entry entry, TreePath name) => _earlier.TryGetValue(name, out var was) && was is not null && was.Kind == entry.Kind
-        ? entry with { Uid = was.Uid, Gid = was.Gid, Mode = was.Mode, Mtime = entry.IsDirectory ? was.Mtime : entry.Mtime } : entry;
+        ? entry with { Uid = was.Uid, Gid = was.Gid, Mode = was.Mode, Mtime = entry.IsDirectory ? was.Mtime : entry.Mtime, Xattrs = was.Xattrs ?? entry.Xattrs, Uncopied = was.Uncopied }
+        : entry;
 
     private ValueTask<BaselineEntry?> RowAsync(TreePath path, CancellationToken cancellation) => recorded.FindFileAsync(path, cancellation);
 
@@ -532,6 +565,6 @@ internal sealed class PointInTimeStore(IStore inner, IStateDb state, RecordedRow
 
         public ValueTask DisposeAsync() => content.DisposeAsync();
 
-        private static Entry As(Entry entry, Entry listed) => At(entry, listed.Path) with { Uid = listed.Uid, Gid = listed.Gid, Mode = listed.Mode, Headers = listed.Headers };
+        private static Entry As(Entry entry, Entry listed) => At(entry, listed.Path) with { Uid = listed.Uid, Gid = listed.Gid, Mode = listed.Mode, Headers = listed.Headers, Xattrs = listed.Xattrs ?? entry.Xattrs };
     }
 }

@@ -45,18 +45,31 @@ internal sealed class RestoreApplier(IStateDb state, IStore store, string run)
         var hash = await CheckContentAsync(operation, cancellation);
         var (trash, replaced) = (Need<ITrashStore>(operation), operation.Destination);
         TreePath? aside = replaced is null ? null : await trash.DiscardAsync(replaced, run, cancellation);
-        try
-        {
-            var written = await trash.RecoverAsync(operation.From!.Value, operation.Path, cancellation);
-            return new Outcome(operation, OutcomeKind.Done, null, written, hash, aside) { Before = replaced };
-        }
+        Entry written;
+        try { written = await trash.RecoverAsync(operation.From!.Value, operation.Path, cancellation); }
         catch (Exception) when (aside is not null)
         {
             // Nothing came back: what made way must not be missing too.
             await trash.RecoverAsync(aside.Value, operation.Path, CancellationToken.None);
             throw;
         }
+        written = await CloseAsync(operation, written, cancellation);
+        return new Outcome(operation, OutcomeKind.Done, null, written, hash, aside) { Before = replaced };
     }
+
+    // Earlier versions of Holdfast made copies without the ACL, and with its mask as the group's access.
+    private async ValueTask<Entry> CloseAsync(Operation operation, Entry recovered, CancellationToken cancellation)
+    {
+        if (operation.Source is not { Xattrs.IsAclUnknown: true } was || was.Mode == recovered.Mode) return recovered;
+        if (!store.Facts.Fidelity.Mode || store.GetCapability<IMetadataStore>() is not { } metadata) return recovered;
+        if (await HasAccessListAsync(recovered, cancellation)) return recovered;
+        var limited = Metadata.Of(was, MetadataParts.Mode);
+        return await metadata.SetMetadataAsync(recovered, limited, AclRule.Overwrite, cancellation);
+    }
+
+    private async ValueTask<bool> HasAccessListAsync(Entry entry, CancellationToken cancellation) =>
+        store.GetCapability<IMetadataStore>() is { } metadata
+        && (await metadata.ReadXattrsAsync(entry, cancellation)).Xattrs?.AccessList is not null;
 
     private async ValueTask<Outcome> MakeAsync(Operation operation, CancellationToken cancellation)
     {
@@ -86,6 +99,9 @@ internal sealed class RestoreApplier(IStateDb state, IStore store, string run)
     private async ValueTask<Outcome> SetAsync(Operation operation, Entry now, CancellationToken cancellation)
     {
         var wanted = operation.Metadata!;
+        // A directory that came back from the trash with its ACL needs no limited mode.
+        if (operation.Source is { Xattrs.IsAclUnknown: true } && await HasAccessListAsync(now, cancellation))
+            wanted = wanted with { Parts = wanted.Parts & ~MetadataParts.Mode };
         // The run set the mode by the same call, access control list or not: setting it back undoes just that.
         var written = await Need<IMetadataStore>(operation).SetMetadataAsync(now, wanted, AclRule.Overwrite, cancellation);
         var lost = now.IsFile && wanted.Parts.HasFlag(MetadataParts.Mode) ? wanted.Mode & ~written.Mode & Entry.SetIds : 0;

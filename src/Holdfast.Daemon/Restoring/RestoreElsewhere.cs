@@ -238,7 +238,9 @@ internal sealed class RestoreElsewhere(IStateDb state, IStateDb record, Func<str
             }
             var isThere = change is { Source.IsDirectory: true, Destination.IsDirectory: true };
             if (isThere && Stays(change, sink)) return;
-            planner.Take(change, Wrap(sink));
+            // What is overwritten, or was created for the restore, does not keep an ACL that the original did not have.
+            var isOverwritten = request.Force || (change.Path.IsRoot && takesTop);
+            planner.Take(change with { ReplacesAcl = isOverwritten && change.Source is { LacksAcl: false } }, Wrap(sink));
         }
 
         public bool NeedsAcl(Change change) => planner.NeedsAcl(change);
@@ -302,7 +304,11 @@ internal sealed class RestoreElsewhere(IStateDb state, IStateDb record, Func<str
         {
             var kept = new List<string>(2);
             if (common.Owner && (copy.Uid, copy.Gid) != (there.Uid, there.Gid)) kept.Add($"owner {there.Uid}:{there.Gid} instead of {copy.Uid}:{copy.Gid}");
-            if (common.Mode && copy.Kind != EntryKind.Symlink && Comparable(copy) != Comparable(there)) kept.Add($"mode {Convert.ToString(there.Mode, 8)} instead of {Convert.ToString(copy.Mode, 8)}");
+            // The group bits of the original are a mask, which a copy without its ACL does not have.
+            var isComparable = copy.Kind != EntryKind.Symlink && !(copy.LacksAcl && there.Xattrs is { HasAcl: true });
+            if (common.Acls && copy.Xattrs is { HasAcl: true } wanted && there.Xattrs?.HasSameAcl(wanted) == false)
+                kept.Add("other access than the access control list of the copy gives");
+            if (common.Mode && isComparable && Comparable(copy.ForStore(common.Acls)) != Comparable(there)) kept.Add($"mode {Convert.ToString(there.Mode, 8)} instead of {Convert.ToString(copy.Mode, 8)}");
             if (kept.Count > 0) Report(new Finding(Finding.Conflict, Severity.Warning, there.Path, $"it keeps {string.Join(" and ", kept)}"));
         }
 
@@ -324,8 +330,11 @@ internal sealed class RestoreElsewhere(IStateDb state, IStateDb record, Func<str
         private void ReportAttributes(Operation operation)
         {
             if (operation.Kind is not (OperationKind.Create or OperationKind.Replace or OperationKind.MakeDirectory) || operation.Source is not { Uncopied: not UncopiedAttributes.None } source) return;
-            if (source.Uncopied.HasFlag(UncopiedAttributes.AccessList))
-                Report(new Finding(Attributes, Severity.Warning, operation.Path, "it had an access control list, which Holdfast does not copy", "set it again with setfacl"));
+            if (source.LacksAcl || (source.Xattrs is { HasAcl: true } && !common.Acls))
+            {
+                var cause = $"it had an access control list, which {(source.LacksAcl ? "this copy does not have" : $"{to.Name} cannot store")}";
+                Report(new Finding(Attributes, Severity.Warning, operation.Path, $"{cause}; its mode gives nobody more access", "set it again with setfacl"));
+            }
             if (source.Uncopied.HasFlag(UncopiedAttributes.Capabilities))
                 Report(new Finding(Attributes, Severity.Warning, operation.Path, "it had capabilities, which Holdfast does not set", "if you trust the file, set them again with setcap"));
         }

@@ -41,7 +41,7 @@ internal sealed class RestorePlanner(IStateDb state)
         if (versions.Count == 0) throw new RestoreException(await NothingAsync(request, cancellation));
         foreach (var (path, version) in versions.OrderBy(pair => CanonicalOrder.Key(pair.Key, false), Comparer<byte[]>.Create(static (x, y) => x.AsSpan().SequenceCompareTo(y))))
         {
-            var was = version.Outcome.Before ?? version.Outcome.Operation.Destination;
+            var was = version.Outcome.Found();
             foreach (var step in await undo.BringBackAsync(path, version.Outcome.TrashPath!.Value, was, version.Left, $"kept by run {version.Run.Id}", beside => ValueTask.FromResult(versions.ContainsKey(beside)), cancellation)) yield return step;
         }
     }

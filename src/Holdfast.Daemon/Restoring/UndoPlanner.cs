@@ -19,7 +19,7 @@ internal sealed class UndoPlanner(IStateDb state, IStore store, IReadOnlyList<Sy
     {
         var operation = outcome.Operation;
         if (outcome.Kind != OutcomeKind.Done && outcome.Written is null && outcome.TrashPath is null) return [];
-        var was = outcome.Before ?? operation.Destination;
+        var was = outcome.Found();
         return operation.Kind switch
         {
             OperationKind.RemoveDirectory => await RemakeAsync(was, outcome.TrashPath, run, cancellation),
@@ -30,8 +30,8 @@ internal sealed class UndoPlanner(IStateDb state, IStore store, IReadOnlyList<Sy
             OperationKind.Remove => [Refuse(Step(OperationKind.Create, operation.Path, was, null, Reason(run, operation.Kind)), NoCopy)],
             OperationKind.Replace when outcome.Written is { } written && was is not null && written.Inode != was.Inode =>
                 [Refuse(Step(OperationKind.Replace, operation.Path, was, written, Reason(run, operation.Kind)), NoCopy)],
-            OperationKind.Replace or OperationKind.Adopt or OperationKind.SetMetadata or OperationKind.FinishDirectory when outcome is { Before: { } before, Written: { } left } =>
-                await RedressAsync(before, left, run, cancellation),
+            OperationKind.Replace or OperationKind.Adopt or OperationKind.SetMetadata or OperationKind.FinishDirectory when outcome is { Before: not null, Written: { } left } =>
+                await RedressAsync(was!, left, PartsToUndo(outcome), run, cancellation),
             _ => [],
         };
     }
@@ -80,8 +80,8 @@ internal sealed class UndoPlanner(IStateDb state, IStore store, IReadOnlyList<Sy
         var (now, there) = (await store.StatAsync(left.Path, cancellation), await store.StatAsync(old, cancellation));
         if (now is null && there is not null && there.Inode == left.Inode) return [];
         var operation = Step(OperationKind.Move, old, there, now, Reason(run, OperationKind.Move)) with { From = left.Path };
-        if (outcome.Before is { } before && EntryComparison.Difference(before, left) is var parts and not MetadataParts.None)
-            operation = operation with { Metadata = Metadata.Of(before, parts) };
+        if (outcome.Before is not null && PartsToUndo(outcome) is var parts and not MetadataParts.None)
+            operation = operation with { Metadata = Metadata.Of(outcome.Found()!, parts) };
         if (now is null) return [Refuse(operation, "it is no longer at the path the run moved it to")];
         if (!force && !now.IsStill(left)) return [Refuse(operation, ChangedSince)];
         if (there is null) return [.. await _directories.AboveAsync(old, null, cancellation), new RestoreStep(operation)];
@@ -90,14 +90,27 @@ internal sealed class UndoPlanner(IStateDb state, IStore store, IReadOnlyList<Sy
         return [new RestoreStep(operation)];
     }
 
-    private async ValueTask<IReadOnlyList<RestoreStep>> RedressAsync(Entry before, Entry left, RunRecord run, CancellationToken cancellation)
+    // A mode is only set back together with the ACL that it belonged to.
+    private static MetadataParts PartsToUndo(Outcome outcome)
     {
-        var parts = EntryComparison.Difference(before, left);
+        var (operation, before) = (outcome.Operation, outcome.Before!);
+        var parts = EntryComparison.Difference(before, outcome.Written!);
+        var hasSetAcl = operation.Kind == OperationKind.Move || operation.Metadata?.Parts.HasFlag(MetadataParts.Acl) == true;
+        return hasSetAcl && before.Xattrs is not null ? parts | MetadataParts.Acl | MetadataParts.Mode : parts;
+    }
+
+    private async ValueTask<bool> HasAclOfAsync(Entry now, Entry before, CancellationToken cancellation) =>
+        store.GetCapability<IMetadataStore>() is not { } metadata
+        || (await metadata.ReadXattrsAsync(now, cancellation)).Xattrs?.HasSameAcl(before.Xattrs!) != false;
+
+    private async ValueTask<IReadOnlyList<RestoreStep>> RedressAsync(Entry before, Entry left, MetadataParts parts, RunRecord run, CancellationToken cancellation)
+    {
         if (parts == MetadataParts.None) return [];
         var now = await store.StatAsync(left.Path, cancellation);
         var operation = Step(left.IsDirectory ? OperationKind.FinishDirectory : OperationKind.SetMetadata, left.Path, null, now, Reason(run, OperationKind.SetMetadata)) with { Metadata = Metadata.Of(before, parts) };
         if (now is null || now.Kind != left.Kind) return [Refuse(operation, "it no longer exists")];
-        if ((EntryComparison.Difference(before, now) & parts) == MetadataParts.None) return [];
+        var hasAcl = !parts.HasFlag(MetadataParts.Acl) || await HasAclOfAsync(now, before, cancellation);
+        if (hasAcl && (EntryComparison.Difference(before, now) & parts) == MetadataParts.None) return [];
         if (!force && (!now.IsStill(left) || EntryComparison.Difference(left, now) != MetadataParts.None)) return [Refuse(operation, "its owner, mode or content changed since; to restore it anyway, use --force")];
         return [new RestoreStep(operation)];
     }

@@ -9,6 +9,9 @@ public sealed record DiffOptions(Fidelity Common, bool IncludesSettled = false)
 {
     /// <summary>Directories of the source on which a file system was mounted that is away: they and all below them are unknown.</summary>
     public IReadOnlyList<TreePath> MissingMounts { get; init; } = [];
+
+    /// <summary>Selects records that come out although both sides are as agreed; null for none.</summary>
+    public Func<BaselineEntry, bool>? IsUnchecked { get; init; }
 }
 
 /// <summary>What came of looking at the heads of the three streams.</summary>
@@ -71,7 +74,8 @@ public sealed class Differ(DiffOptions options)
         if (_sourceGap is null && IsGap(s)) _sourceGap = path;
         if (_destinationGap is null && IsGap(d)) _destinationGap = path;
 
-        var settled = sourceState == SideState.Same && destinationState == SideState.Same;
+        var settled = sourceState == SideState.Same && destinationState == SideState.Same
+            && options.IsUnchecked?.Invoke(b!) != true;
         // What was gone and is back as it was is no longer gone.
         if (settled && b is not { GoneAt: > 0 } && s is not { IsDirectory: true } && !options.IncludesSettled) return null;
         return new Change
@@ -103,7 +107,7 @@ public sealed class Differ(DiffOptions options)
         if (entry is null) return inGap ? SideState.Unknown : b is null ? SideState.Absent : SideState.Removed;
         if (b is null) return SideState.Added;
         if (b.Kind != entry.Kind) return SideState.Content;
-        return isSource ? Source(b, b.Source, entry) : Destination(b, b.Destination, entry);
+        return isSource ? Source(b, b.SourceFor(entry), entry) : Destination(b, b.Destination, entry);
     }
 
     private static SideState Source(BaselineEntry b, in Stamp stamp, Entry entry)

@@ -41,10 +41,16 @@ public sealed record BaselineEntry
     /// <summary>Digest of the extended attributes (see <see cref="Xattrs.Digest"/>); empty for none.</summary>
     public ReadOnlyMemory<byte> XattrDigest { get; init; }
 
-    /// <summary>What the source had and copies do not keep.</summary>
+    /// <summary>What the source had and copies may lack.</summary>
     public UncopiedAttributes Uncopied { get; init; }
 
-    /// <summary>How the source looked.</summary>
+    /// <summary>Whether the source had an ACL.</summary>
+    public bool HasAcl => (Uncopied & UncopiedAttributes.AccessList) != 0;
+
+    /// <summary>See <see cref="UncopiedAttributes.AclChecked"/>.</summary>
+    public bool IsAclChecked => (Uncopied & UncopiedAttributes.AclChecked) != 0;
+
+    /// <summary>How the source looked. If it had an ACL, the mode is limited by <see cref="Xattrs.LimitMode"/>.</summary>
     public required Stamp Source { get; init; }
 
     /// <summary>How the destination looked.</summary>
@@ -80,6 +86,28 @@ public sealed record BaselineEntry
     /// <summary>Whether it is still to be finished.</summary>
     public bool IsUnfinished => Source.Mtime == long.MinValue;
 
+    /// <summary>
+    /// The stamp that a listed source is compared with. A limited mode differs from the listed one; there the status time
+    /// tells whether the mode changed.
+    /// </summary>
+    public Stamp SourceFor(Entry listed)
+    {
+        ArgumentNullException.ThrowIfNull(listed);
+        return HasAcl && Source.Ctime == listed.Ctime ? Source with { Mode = listed.Mode } : Source;
+    }
+
+    /// <summary>
+    /// A copy as it was recorded, with a mode that is safe without the source's ACL. If the entries of the ACL were never
+    /// read, only the owner keeps access.
+    /// </summary>
+    public Entry WithSafeMode(Entry copy)
+    {
+        ArgumentNullException.ThrowIfNull(copy);
+        if (!HasAcl || Kind != copy.Kind) return copy;
+        var allowed = (IsAclChecked ? Source.Mode : 0) | ~Modes.O77;
+        return copy with { Mode = copy.Mode & allowed, Uncopied = copy.Uncopied | UncopiedAttributes.AccessList };
+    }
+
     /// <summary>The entry of one side as it was when it was agreed on.</summary>
     public Entry AsSeen(in Stamp side) => new()
     {
@@ -96,11 +124,15 @@ public sealed record BaselineEntry
     public Entry WithUncopied(Entry copy)
     {
         ArgumentNullException.ThrowIfNull(copy);
-        copy = WithOwner(copy);
+        // A directory that was there before the job can have an ACL of its own, which the source did not have.
+        if (IsDirectory && IsAclChecked && !HasAcl && XattrDigest.IsEmpty && copy.Mode == Destination.Mode)
+            copy = copy with { Xattrs = Xattrs.None };
+        copy = WithSafeMode(WithOwner(copy));
         var setIds = IsDirectory ? 0 : Source.Mode & Entry.SetIds;
-        if (Kind != copy.Kind || (setIds == 0 && Uncopied == UncopiedAttributes.None)) return copy;
+        var uncopied = Uncopied & ~UncopiedAttributes.AclChecked;
+        if (Kind != copy.Kind || (setIds == 0 && uncopied == UncopiedAttributes.None)) return copy;
         var isRecorded = IsDirectory || (copy.IsFile && copy.Size == Size && copy.Mtime == Destination.Mtime);
-        return isRecorded ? copy with { Mode = copy.Mode | setIds, Uncopied = Uncopied } : copy;
+        return isRecorded ? copy with { Mode = copy.Mode | setIds, Uncopied = uncopied } : copy;
     }
 
     // If the copy has the owner and mode that it got when it was placed, nobody has set them since.

@@ -68,6 +68,9 @@ public sealed record Change
     /// <summary>Its hard links in the destination, as far as this job made them.</summary>
     public HardLinkState HardLinks { get; init; }
 
+    /// <summary>Whether an ACL of the destination is removed even if this job did not put it there.</summary>
+    public bool ReplacesAcl { get; init; }
+
     /// <summary>Whether the source's content was read for this comparison: then its state is no guess by size and date.</summary>
     public bool IsSourceRead { get; init; }
 

@@ -79,6 +79,9 @@ public sealed record Entry
     /// <summary>Of a copy: what the source had and the copy does not keep, as far as it is recorded.</summary>
     public UncopiedAttributes Uncopied { get; init; }
 
+    /// <summary>Of a copy: whether its source is recorded to have had an ACL, which the copy is not known to have.</summary>
+    public bool LacksAcl => Uncopied.HasFlag(UncopiedAttributes.AccessList) && Xattrs is not { ContainsAcl: true };
+
     /// <summary>Whether it is marked immutable or append-only: then nobody can change its metadata.</summary>
     public bool IsImmutable { get; init; }
 
@@ -118,6 +121,11 @@ public sealed record Entry
         new Entry { Path = path, Kind = EntryKind.Special, IsUnexamined = true, Unlisted = reason },
         new Entry { Path = path, Kind = EntryKind.Directory, IsUnexamined = true, Unlisted = reason },
     ];
+
+    /// <summary>What is written to a store: without the ACL and with a limited mode, if the store keeps no ACLs.</summary>
+    public Entry ForStore(bool keepsAcls) => Xattrs is { HasAcl: true } own && !(keepsAcls && own.ContainsAcl)
+        ? this with { Mode = own.LimitMode(Mode), Xattrs = own.WithoutAcl() }
+        : this;
 
     /// <summary>Whether this is a directory.</summary>
     public bool IsDirectory => Kind == EntryKind.Directory;

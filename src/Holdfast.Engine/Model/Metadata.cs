@@ -19,8 +19,11 @@ public enum MetadataParts
     /// <summary>Extended attributes.</summary>
     Xattrs = 8,
 
-    /// <summary>Everything.</summary>
+    /// <summary>Everything but the ACLs.</summary>
     All = Owner | Mode | Mtime | Xattrs,
+
+    /// <summary>The ACLs in <see cref="Metadata.Xattrs"/>; others are removed. Set together with the mode.</summary>
+    Acl = 16,
 }
 
 /// <summary>Metadata to be set on an entry: the values of the <see cref="Parts"/> named, the others are left alone.</summary>

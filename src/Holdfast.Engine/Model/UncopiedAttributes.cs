@@ -1,15 +1,21 @@
 namespace Holdfast.Engine.Model;
 
-/// <summary>What an entry of a source had that copies do not keep.</summary>
+/// <summary>What an entry of a source had that copies may lack.</summary>
 [Flags]
 public enum UncopiedAttributes
 {
     /// <summary>Nothing.</summary>
     None = 0,
 
-    /// <summary>A POSIX ACL beyond the mode bits, or a directory's default ACL.</summary>
+    /// <summary>A POSIX ACL beyond the mode bits, or a directory's default ACL. The recorded mode is then safe without it.</summary>
     AccessList = 1,
 
     /// <summary>Capabilities that a program gets when it is started.</summary>
     Capabilities = 2,
+
+    /// <summary>
+    /// In records: the source was examined for ACLs. Earlier versions did not always look, and recorded the mask as the
+    /// group's access.
+    /// </summary>
+    AclChecked = 4,
 }

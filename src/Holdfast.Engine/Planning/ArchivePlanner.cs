@@ -61,7 +61,7 @@ public sealed class ArchivePlanner(long modifiedBefore, int most = 100_000)
     }
 
     private static bool IsAsCopied(Entry source, BaselineEntry copy) =>
-        copy is { Kind: EntryKind.File, Hash: not null, IsDamaged: false, IsUnfinished: false, GoneAt: 0 } && copy.Size == source.Size && copy.Source == Stamp.Of(source);
+        copy is { Kind: EntryKind.File, Hash: not null, IsDamaged: false, IsUnfinished: false, GoneAt: 0 } && copy.Size == source.Size && copy.SourceFor(source) == Stamp.Of(source);
 
     // What was unpacked or restored has the date of the original, but somebody needs it now.
     private bool IsOld(Entry source) => source.Mtime < modifiedBefore && (source.Btime != 0 ? source.Btime : source.Ctime) < modifiedBefore;

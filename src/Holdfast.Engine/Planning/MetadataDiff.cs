@@ -14,7 +14,7 @@ internal static class MetadataDiff
     public static MetadataParts OfFile(Change change, Fidelity common)
     {
         var (source, destination) = (change.Source!, change.Destination!);
-        var parts = OwnerAndMode(source, destination, common) | Attributes(change, common);
+        var parts = OwnerAndAccess(change, common) | Attributes(change, common);
         if (!common.SameMtime(source.Mtime, destination.Mtime) && !IsKeptTime(change)) parts |= MetadataParts.Mtime;
         return parts;
     }
@@ -23,7 +23,7 @@ internal static class MetadataDiff
     public static MetadataParts OfDirectory(Change change, Fidelity common)
     {
         var (source, destination) = (change.Source!, change.Destination!);
-        var parts = OwnerAndMode(source, destination, common) | Attributes(change, common);
+        var parts = OwnerAndAccess(change, common) | Attributes(change, common);
         var sourceMoved = change.Baseline is not { } b || b.Source.Mtime != source.Mtime;
         if (sourceMoved && !common.SameMtime(source.Mtime, destination.Mtime)) parts |= MetadataParts.Mtime;
         return parts;
@@ -41,29 +41,53 @@ internal static class MetadataDiff
         if (parts.HasFlag(MetadataParts.Mode)) words.Add("mode");
         if (parts.HasFlag(MetadataParts.Mtime)) words.Add("time");
         if (parts.HasFlag(MetadataParts.Xattrs)) words.Add("attributes");
+        if (parts.HasFlag(MetadataParts.Acl)) words.Add("access control list");
         return string.Join(", ", words);
     }
 
-    /// <summary>The mode as a mirror carries it: set-id bits of files never travel.</summary>
-    public static int CarriedMode(Entry source) => source.IsDirectory ? source.Mode : source.Mode & ~Modes.O6000;
+    /// <summary>Whether the copy has another mode than it should. Set-id bits of files are never copied.</summary>
+    public static bool ModeDiffers(Change change, Fidelity common)
+    {
+        var (source, destination) = (change.Source!, change.Destination!);
+        if (!common.Mode || source.Kind == EntryKind.Symlink) return false;
+        // The ACL is read whenever one of the sides has changed.
+        if (source.Xattrs is null && change.Baseline is { HasAcl: true }) return false;
+        // A restore from a copy without the ACL finds the original, whose group bits are a mask.
+        if (source.LacksAcl && destination.Xattrs is { HasAcl: true }) return false;
+        var mode = source.Xattrs?.ModeOfCopy(source.Mode, common.Acls) ?? source.Mode;
+        return (source.IsDirectory ? mode : mode & ~Entry.SetIds) != destination.Mode;
+    }
+
+    /// <summary>
+    /// Whether the copy gets the ACLs of its source, or none if that has none. Otherwise an ACL of the copy is somebody
+    /// else's, and stays.
+    /// </summary>
+    public static bool CopiesAcl(Change change, Fidelity common) =>
+        common.Acls && (change.ReplacesAcl || change.Source!.Xattrs is { HasAcl: true }
+            || (change.Source.Xattrs is not null && change.Baseline is { HasAcl: true }));
 
     // A time outside of what the destination's file system knows was set to the nearest that it does.
     private static bool IsKeptTime(Change change) =>
         change.Baseline is { } known && known.Source.Mtime == change.Source!.Mtime && known.Destination.Mtime == change.Destination!.Mtime;
 
-    private static MetadataParts OwnerAndMode(Entry source, Entry destination, Fidelity common)
+    private static MetadataParts OwnerAndAccess(Change change, Fidelity common)
     {
+        var (source, destination) = (change.Source!, change.Destination!);
         var parts = MetadataParts.None;
         if (common.Owner && (source.Uid != destination.Uid || source.Gid != destination.Gid)) parts |= MetadataParts.Owner;
-        if (common.Mode && source.Kind != EntryKind.Symlink && CarriedMode(source) != destination.Mode) parts |= MetadataParts.Mode;
-        return parts;
+        if (ModeDiffers(change, common)) parts |= MetadataParts.Mode;
+        if (!CopiesAcl(change, common)) return parts;
+        var isSame = destination.Xattrs?.HasSameAcl(source.Xattrs ?? Xattrs.None) != false;
+        return isSame && !parts.HasFlag(MetadataParts.Mode) ? parts : parts | MetadataParts.Acl | MetadataParts.Mode;
     }
 
     // Attributes are read only for entries that ask for a closer look; what was not looked at has not changed.
     private static MetadataParts Attributes(Change change, Fidelity common)
     {
         if (!common.Xattrs || change.Source!.Xattrs is not { } attributes) return MetadataParts.None;
-        var before = change.Destination!.Xattrs is { } there ? there.Digest() : change.Baseline?.XattrDigest ?? default;
-        return attributes.Digest().Span.SequenceEqual(before.Span) ? MetadataParts.None : MetadataParts.Xattrs;
+        var isSame = change.Destination!.Xattrs is { } there
+            ? attributes.WithoutAcl().Digest().Span.SequenceEqual(there.WithoutAcl().Digest().Span)
+            : attributes.Digest().Span.SequenceEqual((change.Baseline?.XattrDigest ?? default).Span);
+        return isSame ? MetadataParts.None : MetadataParts.Xattrs;
     }
 }

@@ -131,7 +131,7 @@ public sealed class MirrorPlanner(MirrorRules rules, Fidelity common) : IPlanner
         var parts = isElsewhere ? MetadataParts.None : isNew ? MetadataDiff.All(common) : MetadataDiff.OfDirectory(change, common);
         // A directory that is there only because something lies in it bears no time.
         if (source is { Mtime: 0, Ctime: 0 }) parts &= ~MetadataParts.Mtime;
-        if (change.Destination is { } there) parts = Settable(there, parts, sink);
+        if (change.Destination is not null) parts = Settable(change, parts, sink);
         _directories.Enter(change, parts, isNew, change.Destination is null ? MetadataParts.None : MetadataDiff.WhenTouched(source, change.Destination, common));
     }
 
@@ -171,7 +171,7 @@ public sealed class MirrorPlanner(MirrorRules rules, Fidelity common) : IPlanner
     private void PlanMetadata(Change change, IPlanSink sink)
     {
         var destination = change.Destination!;
-        var parts = Settable(destination, MetadataDiff.OfFile(change, common), sink);
+        var parts = Settable(change, MetadataDiff.OfFile(change, common), sink);
         if (parts == MetadataParts.None)
         {
             sink.Add(Step(OperationKind.Adopt, change, change.Baseline is null ? "identical on both sides" : "identical after a detailed check"));
@@ -195,6 +195,7 @@ public sealed class MirrorPlanner(MirrorRules rules, Fidelity common) : IPlanner
             return;
         }
         var isOurs = change.Baseline is not null && change.DestinationState is not SideState.Content;
+        if (isOurs && IsKeptAsGone(change)) CloseUncheckedCopy(change, sink);
         if (!isOurs)
         {
             if (change.Baseline is not null) sink.Add(Step(OperationKind.Forget, change, "gone from the source, and changed in the destination since"));
@@ -222,6 +223,22 @@ public sealed class MirrorPlanner(MirrorRules rules, Fidelity common) : IPlanner
         }
         else if (change.IsDirectory) PlannerFindings.Extraneous(change, isOurs, rules.IsCopy, sink);
         else sink.Add(Step(OperationKind.Vacate, change, "gone from the source; extraneous: keep"));
+    }
+
+    // Whether the copy stays, and its record needs no other change.
+    private bool IsKeptAsGone(Change change) =>
+        rules.IsBackup ? rules.IsArchive || change.Baseline!.GoneAt > 0
+        : rules.IsCopy || (rules.Extraneous != ExtraneousRule.Delete && (change.IsDirectory || change.Baseline!.GoneAt > 0));
+
+    // Earlier versions gave a copy the mask of an ACL as its group's access. With the source gone, only the owner is
+    // known to have had access.
+    private void CloseUncheckedCopy(Change change, IPlanSink sink)
+    {
+        if (change is not { Baseline: { HasAcl: true, IsAclChecked: false } row, Destination: { } copy }) return;
+        var closed = row.WithSafeMode(copy);
+        if (!common.Mode || closed.Mode == copy.Mode || copy.IsImmutable || common.IsForeign(copy)) return;
+        var step = Step(OperationKind.SetMetadata, change, "mode: the source had an access control list");
+        sink.Add(step with { Metadata = Metadata.Of(closed, MetadataParts.Mode) });
     }
 
     // What a backup lost from the source is noted once; from then on it is retention that decides about it. What is archived is not lost.
@@ -257,18 +274,20 @@ public sealed class MirrorPlanner(MirrorRules rules, Fidelity common) : IPlanner
     {
         ArgumentNullException.ThrowIfNull(change);
         return rules.Acl == AclRule.Skip && common.Mode && change is { Source: { Kind: EntryKind.File or EntryKind.Directory } source, Destination: { } there }
-            && source.Kind == there.Kind && MetadataDiff.CarriedMode(source) != there.Mode;
+            && source.Kind == there.Kind && MetadataDiff.ModeDiffers(change, common);
     }
 
     /// <summary>What can be set on what stands there; where a mode cannot, a finding tells.</summary>
-    private MetadataParts Settable(Entry there, MetadataParts parts, IPlanSink sink)
+    private MetadataParts Settable(Change change, MetadataParts parts, IPlanSink sink)
     {
+        var there = change.Destination!;
         if (parts == MetadataParts.None) return parts;
         if (there.IsImmutable) PlannerFindings.Immutable(there, sink);
         else if (common.IsForeign(there)) { if (parts.HasFlag(MetadataParts.Mode)) PlannerFindings.Foreign(there, Severity.Info, sink); }
-        else if (rules.Acl == AclRule.Skip && parts.HasFlag(MetadataParts.Mode) && there.Xattrs is { HasAcl: true })
+        else if (rules.Acl == AclRule.Skip && parts.HasFlag(MetadataParts.Mode) && !parts.HasFlag(MetadataParts.Acl)
+            && there.Xattrs is { HasAcl: true })
         {
-            PlannerFindings.Acl(there, "acl", sink);
+            if (MetadataDiff.ModeDiffers(change, common)) PlannerFindings.Acl(there, "acl", sink);
             return parts & ~MetadataParts.Mode;
         }
         else return parts;
@@ -278,7 +297,8 @@ public sealed class MirrorPlanner(MirrorRules rules, Fidelity common) : IPlanner
     private void Touching(OperationKind kind, Change change, string reason, IPlanSink sink, bool compare = false, bool unpaired = false)
     {
         if (kind != OperationKind.Adopt) _directories.Touch(change.Path);
-        var parts = compare ? Settable(change.Destination!, MetadataDiff.All(common), sink) : MetadataDiff.All(common);
+        var parts = MetadataDiff.All(common);
+        if (compare) parts = Settable(change, MetadataDiff.CopiesAcl(change, common) ? parts | MetadataParts.Acl : parts, sink);
         sink.Add(Step(kind, change, reason) with { CompareContent = compare, IsUnpaired = unpaired, Metadata = Metadata.Of(change.Source!, parts) });
     }
 

@@ -46,6 +46,9 @@ public static class BaselineUpdates
                 // Its time is set when everything in it is done. Should that never come, the next run must see that it is still to do.
                 yield return new BaselineChange(operation.Path, true, Row(outcome, now, began).Unfinished());
                 break;
+            case OperationKind.SetMetadata when operation is { Source: null, Baseline: { } kept } && outcome.Written is { } copy:
+                yield return new BaselineChange(operation.Path, kept.IsDirectory, kept with { Destination = Stamp.Of(copy) });
+                break;
             default:
                 if (operation.Source is not null && outcome.Written is not null) yield return new BaselineChange(operation.Path, operation.Source.IsDirectory, outcome.IsDue ? Row(outcome, now, began).Unfinished() : Row(outcome, now, began)) { HasOtherNames = outcome.Written is { IsFile: true, Links: > 1 } };
                 break;
@@ -66,8 +69,8 @@ public static class BaselineUpdates
             Target = source.Target,
             Headers = source.Headers,
             XattrDigest = attributes?.Digest() ?? operation.Baseline?.XattrDigest ?? default,
-            Uncopied = attributes?.Uncopied ?? operation.Baseline?.Uncopied ?? default,
-            Source = Stamp.Of(source),
+            Uncopied = UncopiedOf(source, attributes, operation.Baseline),
+            Source = Stamp.Of(source) with { Mode = attributes?.LimitMode(source.Mode) ?? operation.Baseline?.WithSafeMode(source).Mode ?? source.Mode },
             Destination = Stamp.Of(outcome.Written!),
             Btime = source.Btime,
             Links = source.IsFile ? source.Links : 1,
@@ -75,6 +78,13 @@ public static class BaselineUpdates
             PlacedAt = IsNewContent(outcome) ? began : operation.Baseline?.PlacedAt ?? 0,
             VerifiedAt = outcome.Hash is null ? operation.Baseline?.VerifiedAt ?? 0 : now / 1_000_000_000,
         };
+    }
+
+    private static UncopiedAttributes UncopiedOf(Entry source, Xattrs? attributes, BaselineEntry? known)
+    {
+        if (attributes is not null) return attributes.Uncopied | (attributes.IsAclUnknown ? 0 : UncopiedAttributes.AclChecked);
+        if (known is null) return UncopiedAttributes.None;
+        return known.Source.Ctime == source.Ctime ? known.Uncopied : known.Uncopied & ~UncopiedAttributes.AclChecked;
     }
 
     private static bool MayChangeUnnoticed(Entry source, long now, long began)

@@ -101,6 +101,9 @@ internal static class CatalogJson
         var operation = outcome.Operation;
         var was = outcome.Before ?? operation.Destination;
         if (was is { IsFile: true } && operation.Baseline is { } recorded) was = was with { Headers = recorded.Headers };
+        // The record of the source is not written, so the entry says that it had an ACL, and has the limited mode.
+        if (was is { Xattrs: not { ContainsAcl: true } } && operation.Baseline is { HasAcl: true } source)
+            was = source.WithSafeMode(was) with { Xattrs = Xattrs.None with { HasAcl = true } };
         writer.WriteStartObject();
         writer.WriteString(JsonNames.Run, run);
         writer.WriteNumber(JsonNames.Seq, operation.Seq);
@@ -157,9 +160,13 @@ internal static class CatalogJson
             else throw Unknown(ref reader);
         }
         if (kind == 0 || run.Length == 0) throw new FormatException("the run or the kind is missing");
+        var uncopied = UncopiedAttributes.None;
+        if (was is { Xattrs.IsAclUnknown: true })
+            (was, uncopied) = (was with { Xattrs = null }, UncopiedAttributes.AccessList | UncopiedAttributes.AclChecked);
         var known = was is null ? null : new BaselineEntry
         {
             Path = was.Path, Kind = was.Kind, Size = was.Size, Target = was.Target, Headers = was.Headers, Hash = wasHash, Source = Stamp.Of(was), Destination = Stamp.Of(was), PlacedAt = placed, GoneAt = gone,
+            Uncopied = uncopied,
         };
         var operation = new Operation { Seq = seq, Kind = kind, Path = path ?? throw NoPath(), From = from, Reason = reason, Destination = was, Baseline = known };
         return new CatalogOutcome(run, new Outcome(operation, OutcomeKind.Done, Written: left, Hash: hash, TrashPath: trash) { Before = was });

@@ -8,7 +8,10 @@ namespace Holdfast.Engine.Recording;
 public static class MetadataJson
 {
     private static readonly (MetadataParts Part, string Name)[] Names =
-        [(MetadataParts.Owner, "owner"), (MetadataParts.Mode, "mode"), (MetadataParts.Mtime, "mtime"), (MetadataParts.Xattrs, "xattrs")];
+    [
+        (MetadataParts.Owner, "owner"), (MetadataParts.Mode, "mode"), (MetadataParts.Mtime, "mtime"),
+        (MetadataParts.Xattrs, "xattrs"), (MetadataParts.Acl, "acl"),
+    ];
 
     /// <summary>Writes metadata; a property name may have been written already.</summary>
     public static void Write(Utf8JsonWriter writer, Metadata metadata)

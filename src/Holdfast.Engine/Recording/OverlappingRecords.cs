@@ -30,6 +30,7 @@ public sealed record OverlappingRecords(SyncPair Pair, bool IsSource, TreePath I
         {
             if (outcome is { Kind: OutcomeKind.Done, Operation.Kind: OperationKind.SetMetadata, Before: { Ctime: not 0 } before, Written: { } after }
                 && before.Inode == after.Inode && before.Ctime != after.Ctime && before.Size == after.Size && before.Mtime == after.Mtime
+                && (outcome.Operation.Metadata?.Parts & (MetadataParts.Xattrs | MetadataParts.Acl)) is null or 0
                 && Find(outcome.Operation.Path) is { } path)
                 changes.Add(new StatusChange(path, after.IsDirectory, after.Inode, before.Ctime, after.Ctime));
         }

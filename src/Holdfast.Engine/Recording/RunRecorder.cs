@@ -102,7 +102,7 @@ public sealed class RunRecorder(IStateDb state, RunRecord run, SyncPair? pair, b
     {
         if (outcome is not { Kind: OutcomeKind.Done, Written.Xattrs: { } kept }) return null;
         if ((outcome.SourceRead?.Xattrs ?? outcome.Operation.Metadata?.Xattrs) is not { } wanted) return null;
-        var missing = wanted.Values.Where(pair => !kept.Values.ContainsKey(pair.Key)).Select(pair => string.Create(CultureInfo.InvariantCulture, $"{pair.Key} ({pair.Value.Length} bytes)")).ToList();
+        var missing = wanted.WithoutAcl().Values.Where(pair => !kept.Values.ContainsKey(pair.Key)).Select(pair => string.Create(CultureInfo.InvariantCulture, $"{pair.Key} ({pair.Value.Length} bytes)")).ToList();
         return missing.Count == 0 ? null : new Finding("xattr", Severity.Warning, outcome.Operation.Path,
             $"copied without extended attributes that the destination's file system cannot store: {string.Join(", ", missing)}",
             "use a destination that supports larger attributes (XFS, btrfs, ext4 with ea_inode), or remove them from the source (setfattr -x NAME FILE)");
@@ -143,7 +143,7 @@ public sealed class RunRecorder(IStateDb state, RunRecord run, SyncPair? pair, b
         if (outcome.IsLacking) Lacking++;
         if ((outcome.MayPass || outcome.IsLacking) && _failing.Count < KeptFailing) _failing.Add(outcome.Operation.Path);
         if (outcome.Kind is OutcomeKind.Failed or OutcomeKind.Changed && _missed.Count < KeptFailing) _missed.Add(outcome.Operation.Path);
-        if (Widened(outcome) is { } widened && _findings.Count < KeptMessages) _findings.Add(widened);
+        if (WithoutAcl(outcome) is { } limited && _findings.Count < KeptMessages) _findings.Add(limited);
         if (Reduced(outcome) is { } reduced && _findings.Count < KeptMessages) _findings.Add(reduced);
         if (WithoutHeaders(outcome) is { } headless && _findings.Count < KeptMessages) _findings.Add(headless);
         if (outcome.Kind is OutcomeKind.Done or OutcomeKind.Planned || outcome.IsToldAbove || _findings.Count >= KeptMessages) return;
@@ -166,16 +166,11 @@ public sealed class RunRecorder(IStateDb state, RunRecord run, SyncPair? pair, b
         return Math.Max(was?.Size ?? 0, was?.Allocated ?? 0) + (DirectorySize * (1 + trash.Bytes.Count((byte)'/')));
     }
 
-    /// <summary>A copy gets the mode without the list; where the list gives its owning group less than its mask, the copy gives it more.</summary>
-    private static Finding? Widened(Outcome outcome)
-    {
-        if (outcome is not { Kind: OutcomeKind.Done, Written: { } written } || written.Kind == EntryKind.Symlink) return null;
-        if ((outcome.SourceRead ?? outcome.Operation.Source)?.Xattrs?.OwningGroup is not { } may || ((written.Mode >> 3) & 7 & ~may) == 0) return null;
-        return new Finding("acl", Severity.Warning, outcome.Operation.Path,
-            $"its access control list was not copied: the group has {Bits((written.Mode >> 3) & 7)} on the copy, but {Bits(may)} on the source", "restrict the mask of the list, or remove the list (setfacl -b)");
-    }
-
-    private static string Bits(int bits) => $"{((bits & 4) != 0 ? 'r' : '-')}{((bits & 2) != 0 ? 'w' : '-')}{((bits & 1) != 0 ? 'x' : '-')}";
+    private static Finding? WithoutAcl(Outcome outcome) =>
+        outcome is not { Kind: OutcomeKind.Done, Written.Xattrs.IsAclUnknown: true } ? null : new Finding(
+            "acl", Severity.Warning, outcome.Operation.Path,
+            "the destination's file system cannot store its access control list; the copy has a mode that gives nobody more access",
+            "enable POSIX ACLs on that file system, or shorten the list");
 
     private Finding? Describe(Outcome outcome)
     {

@@ -18,6 +18,17 @@ internal readonly record struct Inspection(Change? Change, StoreException? Troub
 internal sealed class ChangeInspector(RunRequest request, Fidelity common, TimeProvider time)
 {
     private readonly IStore? _source = request.Source;
+    private readonly IMetadataStore? _attributes =
+        request.Source is { Facts.Fidelity.Xattrs: true } own ? own.GetCapability<IMetadataStore>() : null;
+
+    // Asking another machine about each entry would hold up the scan. A destination with extended attributes creates
+    // directories closed, and its records have always said whether the source had an ACL.
+    private readonly bool _readsAclsEarly = request.Source is { } from && (!IsRemote(from) || !common.Xattrs);
+
+    /// <summary>Whether the source of a record must be examined for ACLs although it has not changed.</summary>
+    public bool IsUnchecked(BaselineEntry row) =>
+        !row.IsAclChecked && _attributes is not null && row.Kind != EntryKind.Symlink && !request.IsReadOnly
+        && (_readsAclsEarly || row.HasAcl);
 
     /// <summary>Whether content must be read to decide on a change. Remote stores have version numbers, or are compared during the transfer.</summary>
     public bool Reads(Change change) => !request.IsReadOnly && (ReadsSource(change) || ReadsDestination(change));
@@ -91,14 +102,34 @@ internal sealed class ChangeInspector(RunRequest request, Fidelity common, TimeP
         catch (StoreException e) when (e.Fault == StoreFault.Other && change.Baseline!.IsDamaged) { return null; }
     }
 
-    /// <summary>Reads extended attributes where the status time changed; listings do not contain them.</summary>
+    /// <summary>Reads extended attributes and ACLs where they may have changed; listings do not contain them.</summary>
     private async ValueTask<Change> WithXattrsAsync(Change change, CancellationToken cancellation)
     {
-        if (!common.Xattrs || change.Source is not { } source || _source?.GetCapability<IMetadataStore>() is not { } store) return change;
-        if (change.SourceState is not (SideState.Suspect or SideState.Metadata) && !(change.SourceState == SideState.Added && change.Destination is not null)) return change;
-        var there = change.Destination is { } destination && change.DestinationState != SideState.Same && request.Destination.GetCapability<IMetadataStore>() is { } other
-            ? AsListed(destination, await other.ReadXattrsAsync(destination, cancellation)) : change.Destination;
-        return change with { Source = AsListed(source, await store.ReadXattrsAsync(source, cancellation)), Destination = there };
+        if (_attributes is null || change.Source is not { } listed || !NeedsXattrs(change, listed)) return change;
+        var source = AsListed(listed, await _attributes.ReadXattrsAsync(listed, cancellation));
+        var hasAcl = source.Xattrs is { HasAcl: true };
+        var readsCopy = common.Xattrs && (change.DestinationState != SideState.Same || hasAcl || change.Baseline is { HasAcl: true });
+        if (readsCopy && change.Destination is { } copy && request.Destination.GetCapability<IMetadataStore>() is { } other)
+            change = change with { Destination = AsListed(copy, await other.ReadXattrsAsync(copy, cancellation)) };
+        if (hasAcl && change is { SourceState: SideState.Same, Baseline: { IsAclChecked: false } row })
+        {
+            // The record is made anew. The old one stays in the history, where restores must know that its mode is unsafe.
+            change = change with { Baseline = row with { Uncopied = row.Uncopied | UncopiedAttributes.AccessList } };
+            if (change.IsDirectory) change = change with { SourceState = SideState.Suspect };
+        }
+        return change with { Source = source };
+    }
+
+    private bool NeedsXattrs(Change change, Entry source)
+    {
+        if (source.Kind == EntryKind.Symlink && !common.Xattrs) return false;
+        if (change.SourceState is SideState.Suspect or SideState.Metadata) return true;
+        if (change is { SourceState: SideState.Added, Destination: not null }) return true;
+        if (change.SourceState is not (SideState.Added or SideState.Same) || source.Unlisted is not null) return false;
+        // Attributes of files are read with their content. Some stores give a directory its mode when they create it.
+        if (change.Destination is not { } copy) return change.IsDirectory && _readsAclsEarly && !request.IsReadOnly;
+        if (change is not { Baseline: { } row, DestinationState: not SideState.Unknown }) return false;
+        return IsUnchecked(row) || (row.HasAcl && (change.DestinationState != SideState.Same || copy.Ctime != row.Destination.Ctime));
     }
 
     // Only a listing tells what is mounted on a directory, and whether its entries are known.

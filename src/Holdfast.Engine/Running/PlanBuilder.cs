@@ -37,6 +37,7 @@ internal sealed class PlanBuilder : IPlanSink
     private readonly List<TreePath> _failing = [];
     private readonly List<TreePath> _missedNames = [];
     private readonly List<BaselineChange> _unchanged = [];
+    private readonly List<BaselineChange> _checked = [];
     private readonly Dictionary<string, int> _reported = new(StringComparer.Ordinal);
     private long _unchangedBytes;
     private bool _isSourceUnknown;
@@ -103,7 +104,11 @@ internal sealed class PlanBuilder : IPlanSink
         };
         await using var scan = new PairScan(_state.Baselines, _pair, _request.Source, _request.Destination, listing, Counts, cancellation) { Skipped = SawDestination };
         await using var inspections = new InspectionQueue(_inspector);
-        var differ = new Differ(new DiffOptions(_common, _request.IncludesSettled) { MissingMounts = _missingMounts });
+        var differ = new Differ(new DiffOptions(_common, _request.IncludesSettled)
+        {
+            MissingMounts = _missingMounts,
+            IsUnchecked = _inspector.IsUnchecked,
+        });
         await scan.BeginAsync(cancellation);
         while (!scan.IsAtEnd)
         {
@@ -118,11 +123,13 @@ internal sealed class PlanBuilder : IPlanSink
             while (inspections.IsBusy && await inspections.NextAsync(all: false) is { } next) Decide(next.Of, next.Inspection);
             await scan.AdvanceAsync(step.TakesBaseline, step.TakesSource, step.TakesDestination, step.Change is null, cancellation);
             if (_unchangedBytes >= RecordedAfter) await RecordUnchangedAsync(cancellation);
+            if (_checked.Count >= ChunkSize) await RecordCheckedAsync(cancellation);
             if (scan.Settled.Count >= ChunkSize) await RecordSettledAsync(scan.Settled, cancellation);
             if (_operations.Count >= ChunkSize) yield return await TakeChunkAsync(cancellation);
         }
         await RecordSettledAsync(scan.Settled, cancellation);
         while (await inspections.NextAsync(all: true) is { } next) Decide(next.Of, next.Inspection);
+        await RecordCheckedAsync(cancellation);
         _request.Planner.Finish(this);
         if (await IsSourceEmptyAsync(cancellation)) Report(EmptySource.Finding(_request.Source!.Facts.Name, _request.Filters, _request.MayBeEmpty));
         _sourceNames?.Report(this);
@@ -182,7 +189,17 @@ internal sealed class PlanBuilder : IPlanSink
     {
         if (inspection.Trouble is { } trouble) Miss(change.Path, trouble);
         if (inspection.Change is not { } seen) return;
-        if (seen is { IsSourceRead: true, SourceState: not SideState.Content, Source: { } source, Baseline: { } row })
+        var hasAcl = seen.Source?.Xattrs is { HasAcl: true } || seen.Baseline is { HasAcl: true };
+        if (!hasAcl && seen is { SourceState: SideState.Same, DestinationState: SideState.Same, Source.Xattrs: not null }
+            && seen.Baseline is { GoneAt: 0 } known && _inspector.IsUnchecked(known))
+        {
+            // Nothing is to be done, so no operation records it.
+            known = known with { Uncopied = known.Uncopied | UncopiedAttributes.AclChecked };
+            _checked.Add(new BaselineChange(seen.Path, seen.IsDirectory, known));
+            if (!seen.IsDirectory && !_request.IncludesSettled) return;
+        }
+        // Only the status time shows a changed ACL, so it is not recorded before the copy has the change.
+        if (!hasAcl && seen is { IsSourceRead: true, SourceState: not SideState.Content, Source: { } source, Baseline: { } row })
         {
             _unchanged.Add(new BaselineChange(seen.Path, false, row with { Source = row.Source with { Inode = source.Inode, Ctime = source.Ctime }, Btime = source.Btime }));
             _unchangedBytes += inspection.BytesRead;
@@ -218,6 +235,13 @@ internal sealed class PlanBuilder : IPlanSink
         if (_pair is not null && !_request.PlanOnly) await _state.Runs.CommitAsync(_request.Run.Id, _pair, [], _unchanged, cancellation);
         _unchanged.Clear();
         _unchangedBytes = 0;
+    }
+
+    private async ValueTask RecordCheckedAsync(CancellationToken cancellation)
+    {
+        if (_pair is not null && _checked.Count > 0 && !_request.PlanOnly)
+            await _state.Runs.CommitAsync(_request.Run.Id, _pair, [], _checked, cancellation);
+        _checked.Clear();
     }
 
     private async ValueTask RecordSettledAsync(List<SettledFiles> settled, CancellationToken cancellation)

@@ -54,10 +54,24 @@ internal static class DirectOperations
         now is not null && now.IsDirectory == removed.IsDirectory && now.Kind != EntryKind.Special && (now.Kind != EntryKind.Symlink || job.Destination.Facts.Fidelity.Symlinks);
 
     /// <summary>Sets the metadata that the store supports.</summary>
-    public static async ValueTask<Entry> SetMetadataAsync(TransferJob job, Entry expected, Metadata metadata, CancellationToken cancellation) =>
+    public static async ValueTask<Entry> SetMetadataAsync(
+        TransferJob job, Operation operation, Entry expected, Metadata metadata, CancellationToken cancellation) =>
         metadata.Parts == MetadataParts.None || job.Destination.GetCapability<IMetadataStore>() is not { } store
             ? expected
-            : await store.SetMetadataAsync(expected, metadata, job.Acl, cancellation);
+            : await store.SetMetadataAsync(expected, ForDestination(job, operation, metadata), job.Acl, cancellation);
+
+    // The mode of a source with an ACL is only set together with that ACL, or limited.
+    private static Metadata ForDestination(TransferJob job, Operation operation, Metadata metadata)
+    {
+        if (metadata.Xattrs is not { } attributes || !metadata.Parts.HasFlag(MetadataParts.Mode)) return metadata;
+        if (!attributes.HasAcl && operation.Baseline is not { HasAcl: true }) return metadata;
+        var keepsAcls = job.Destination.Facts.Fidelity.Acls;
+        return metadata with
+        {
+            Parts = keepsAcls ? metadata.Parts | MetadataParts.Acl : metadata.Parts,
+            Mode = attributes.ModeOfCopy(metadata.Mode, keepsAcls),
+        };
+    }
 
     private static async ValueTask<Outcome> RemoveAsync(TransferJob job, Operation operation, CancellationToken cancellation)
     {
@@ -82,7 +96,7 @@ internal static class DirectOperations
     {
         if (job.Destination.GetCapability<IDirectoryStore>() is not { } store) return new Outcome(operation, OutcomeKind.Done) { SourceRead = operation.Source };
         Entry made;
-        try { made = await store.MakeDirectoryAsync(operation.Source!, cancellation); }
+        try { made = await store.MakeDirectoryAsync(operation.Source!.ForStore(keepsAcls: false), cancellation); }
         catch (PreconditionFailedException) when (job.HasOthers && DirectoryParts.IsShared(operation.Path))
         {
             // Another machine, which does another part, needed it at the same moment.
@@ -95,25 +109,37 @@ internal static class DirectOperations
     private static async ValueTask<Outcome> MoveAsync(TransferJob job, Operation operation, CancellationToken cancellation)
     {
         var moved = await Need<IMovingStore>(job, operation).MoveAsync(operation.Destination!, operation.Path, cancellation);
-        var source = await WithChangedXattrsAsync(job, operation, cancellation);
-        var metadata = operation.Metadata is { } wanted ? Metadata.Of(source, source.Xattrs is null ? wanted.Parts & ~MetadataParts.Xattrs : wanted.Parts) : null;
-        if (metadata is not null && Differs(moved, metadata)) moved = await SetMetadataAsync(job, moved, metadata, cancellation);
-        return new Outcome(operation, OutcomeKind.Done, Written: moved) { SourceRead = source, Before = operation.Destination };
+        var (source, before, row) = (operation.Source!, operation.Destination!, operation.Baseline);
+        var parts = operation.Metadata?.Parts ?? MetadataParts.None;
+        // Attributes may have changed together with the name. Renaming a directory does not change the status time of its files.
+        if (row is not null && (row.Source.Ctime != source.Ctime || row.HasAcl))
+        {
+            if (await TryReadXattrsAsync(job, source, cancellation) is { } found) source = found;
+            else parts &= ~MetadataParts.Mode;
+        }
+        var isChanged = source.Xattrs?.Digest().Span.SequenceEqual((row?.XattrDigest ?? default).Span) == false;
+        if (!isChanged) parts &= ~MetadataParts.Xattrs;
+        var metadata = Metadata.Of(source, parts);
+        if (Differs(moved, ForDestination(job, operation, metadata)))
+        {
+            // Undoing the run needs the ACL that is replaced.
+            if (job.Destination.Facts.Fidelity.Acls && job.Destination.GetCapability<IMetadataStore>() is { } store)
+                before = before with { Xattrs = (await store.ReadXattrsAsync(moved, cancellation)).Xattrs };
+            moved = await SetMetadataAsync(job, operation, moved, metadata, cancellation);
+        }
+        return new Outcome(operation, OutcomeKind.Done, Written: moved) { SourceRead = source, Before = before };
     }
 
-    // Attributes may have changed together with the name. Renaming a directory does not change the status time of its files.
-    private static async ValueTask<Entry> WithChangedXattrsAsync(TransferJob job, Operation operation, CancellationToken cancellation)
+    /// <summary>The source with its attributes; null if it was changed, renamed or deleted again, which the next run finds.</summary>
+    private static async ValueTask<Entry?> TryReadXattrsAsync(TransferJob job, Entry source, CancellationToken cancellation)
     {
-        var source = operation.Source!;
-        if (operation is not { Metadata: { } wanted, Baseline: { } row } || !wanted.Parts.HasFlag(MetadataParts.Xattrs) || row.Source.Ctime == source.Ctime) return source;
-        if (job.Source?.GetCapability<IMetadataStore>() is not { } store) return source;
-        Entry found;
-        try { found = await store.ReadXattrsAsync(source, cancellation); }
-        // It was changed, renamed or deleted again. The next run finds that, if this one records what it has renamed.
-        catch (PreconditionFailedException) { return source; }
-        catch (StoreException e) when (e.Fault == StoreFault.NotFound) { return source; }
-        return found.Xattrs is { } attributes && !attributes.Digest().Span.SequenceEqual(row.XattrDigest.Span) ? found : source;
+        if (AttributesOf(job) is not { } store) return source;
+        try { return source with { Xattrs = (await store.ReadXattrsAsync(source, cancellation)).Xattrs }; }
+        catch (StoreException e) when (e is PreconditionFailedException || e.Fault == StoreFault.NotFound) { return null; }
     }
+
+    private static IMetadataStore? AttributesOf(TransferJob job) =>
+        job.Source is { Facts.Fidelity.Xattrs: true } source ? source.GetCapability<IMetadataStore>() : null;
 
     private static async ValueTask<Outcome> LinkAsync(TransferJob job, Operation operation, CancellationToken cancellation)
     {
@@ -122,11 +148,12 @@ internal static class DirectOperations
         // If replacing the file failed, the old one is still there: a link to it would be recorded as the new file and never corrected.
         if (!existing.IsFile || existing.Size != operation.Source!.Size || !(job.Destination.Facts.Fidelity.SameMtime(existing.Mtime, operation.Source.Mtime) || await HasSameContentAsync(job, operation.Source, existing, cancellation)))
             throw new PreconditionFailedException(job.Destination.Facts.Name, operation.From.Value, "the file to link to differs from the source");
+        var source = await TryReadXattrsAsync(job, operation.Source, cancellation) ?? operation.Source;
         // It may be a name of the same file already, which was updated by its other name: then nothing has to be replaced.
         if (operation.Destination is { IsFile: true } named && named.Inode == existing.Inode && await job.Destination.StatAsync(operation.Path, cancellation) is { IsFile: true } there && there.Inode == existing.Inode)
-            return new Outcome(operation, OutcomeKind.Done, Written: there) { SourceRead = operation.Source, Before = operation.Destination };
+            return new Outcome(operation, OutcomeKind.Done, Written: there) { SourceRead = source, Before = operation.Destination };
         var written = await Need<ILinkingStore>(job, operation).LinkAsync(existing, operation.Path, operation.Destination, job.Run, cancellation);
-        return new Outcome(operation, OutcomeKind.Done, Written: written.Entry, TrashPath: written.TrashPath) { SourceRead = operation.Source, Before = operation.Destination };
+        return new Outcome(operation, OutcomeKind.Done, Written: written.Entry, TrashPath: written.TrashPath) { SourceRead = source, Before = operation.Destination };
     }
 
     // The file system of the destination may have rounded the time, which then proves nothing.
@@ -146,8 +173,10 @@ internal static class DirectOperations
         if (operation.Kind == OperationKind.FinishDirectory && !expected.IsDirectory)
             throw new PreconditionFailedException(job.Destination.Facts.Name, operation.Path, "is no longer a directory");
         var metadata = operation.Metadata!;
-        if (metadata.Parts.HasFlag(MetadataParts.Xattrs) && metadata.Xattrs is null) metadata = await WithXattrsAsync(job, operation.Source!, metadata, cancellation);
-        var written = await SetMetadataAsync(job, expected, metadata, cancellation);
+        if (metadata.Xattrs is null && operation.Source is { } listed && NeedsXattrs(operation, listed) && AttributesOf(job) is { } store)
+            metadata = metadata with { Xattrs = (await store.ReadXattrsAsync(listed, cancellation)).Xattrs };
+        if (metadata.Xattrs is null) metadata = metadata with { Parts = metadata.Parts & ~MetadataParts.Xattrs };
+        var written = await SetMetadataAsync(job, operation, expected, metadata, cancellation);
         var source = metadata.Xattrs is { } read && operation.Source is { } known ? known with { Xattrs = read } : operation.Source;
         return new Outcome(operation, OutcomeKind.Done, Written: written) { SourceRead = source, Before = operation.Destination };
     }
@@ -155,11 +184,11 @@ internal static class DirectOperations
     // Attributes that an earlier run read prove nothing to this one.
     private static Entry AsPlanned(TransferJob job, Entry destination) => job.IsPinned && destination.Xattrs is not null ? destination with { Xattrs = null } : destination;
 
-    private static async ValueTask<Metadata> WithXattrsAsync(TransferJob job, Entry source, Metadata metadata, CancellationToken cancellation)
-    {
-        if (job.Source?.GetCapability<IMetadataStore>() is not { } store) return metadata with { Parts = metadata.Parts & ~MetadataParts.Xattrs };
-        return metadata with { Xattrs = (await store.ReadXattrsAsync(source, cancellation)).Xattrs };
-    }
+    // To set them, or because the record does not tell whether the mode depends on an ACL.
+    private static bool NeedsXattrs(Operation operation, Entry source) =>
+        operation.Metadata!.Parts.HasFlag(MetadataParts.Xattrs)
+        || operation.Baseline?.Source.Ctime != source.Ctime
+        || (operation.Baseline.HasAcl && operation.Metadata.Parts.HasFlag(MetadataParts.Mode));
 
     private static async ValueTask<Outcome> AdoptAsync(TransferJob job, Operation operation, CancellationToken cancellation)
     {
@@ -169,7 +198,7 @@ internal static class DirectOperations
         var (theirs, there) = await ContentComparer.HashAsync(job.Destination, operation.Destination!, ours?.Kind ?? kind, job.Progress, cancellation);
         if (ours is null || theirs is null) return new Outcome(operation, OutcomeKind.Changed, $"{operation.Path}: changed while it was read");
         if (!ours.Equals(theirs)) return new Outcome(operation, OutcomeKind.Skipped, "conflict") { SourceRead = read };
-        var written = await SetMetadataAsync(job, there, Metadata.Of(read, operation.Metadata!.Parts), cancellation);
+        var written = await SetMetadataAsync(job, operation, there, Metadata.Of(read, operation.Metadata!.Parts), cancellation);
         return new Outcome(operation, OutcomeKind.Done, null, written, ours) { SourceRead = read, Before = operation.Destination };
     }
 

@@ -114,7 +114,7 @@ internal sealed class FileTransfer(TransferJob job)
     {
         var request = new WriteRequest
         {
-            Wanted = source,
+            Wanted = source.ForStore(job.Destination.Facts.Fidelity.Acls),
             Content = content is null ? null : new CountingReader(content, job.Progress),
             Replaces = operation.Kind == OperationKind.Replace ? operation.Destination : null,
             IsReplacedDamaged = operation.Baseline is { IsDamaged: true },
@@ -177,7 +177,7 @@ internal sealed class FileTransfer(TransferJob job)
     /// <summary>Leaves the content as it is, and sets the metadata.</summary>
     private async ValueTask<Outcome> KeepAsync(Operation operation, Entry read, ContentHash hash, CancellationToken cancellation)
     {
-        var written = await DirectOperations.SetMetadataAsync(job, operation.Destination!, Metadata.Of(read, operation.Metadata!.Parts), cancellation);
+        var written = await DirectOperations.SetMetadataAsync(job, operation, operation.Destination!, Metadata.Of(read, operation.Metadata!.Parts), cancellation);
         return new Outcome(operation, OutcomeKind.Done, null, written, hash) { SourceRead = read, Before = operation.Destination, HadContent = true };
     }
 

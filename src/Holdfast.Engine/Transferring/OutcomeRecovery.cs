@@ -54,7 +54,7 @@ public sealed class OutcomeRecovery(IStore destination, string run)
     /// <summary>Whether an entry has the metadata an operation sets, as far as listings contain it.</summary>
     public static bool IsSet(Entry found, Operation operation) =>
         operation.Metadata is { } wanted
-        && !wanted.Parts.HasFlag(MetadataParts.Xattrs)
+        && (wanted.Parts & (MetadataParts.Xattrs | MetadataParts.Acl)) == 0
         && (!wanted.Parts.HasFlag(MetadataParts.Owner) || (found.Uid == wanted.Uid && found.Gid == wanted.Gid))
         && (!wanted.Parts.HasFlag(MetadataParts.Mode) || found.Mode == wanted.Mode)
         && (!wanted.Parts.HasFlag(MetadataParts.Mtime) || found.Mtime == wanted.Mtime);

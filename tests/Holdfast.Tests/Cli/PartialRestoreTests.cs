@@ -1,11 +1,9 @@
-using System.Text;
-using Holdfast.Adapters.Files;
 using Holdfast.Contracts;
 using Holdfast.Engine.Model;
 
 namespace Holdfast.Tests.Cli;
 
-/// <summary>Set-id bits of programs and access control lists are not restored. The restore names what had them.</summary>
+/// <summary>Set-id bits of programs are not restored. The restore names what had them.</summary>
 [Trait("row", "L13")]
 public sealed class PartialRestoreTests : IDisposable
 {
@@ -44,25 +42,6 @@ public sealed class PartialRestoreTests : IDisposable
 
         Assert.DoesNotContain("chmod", await _stage.RunAsync(ExitCode.Failed, "restore", "one:.", "--to", "./now"), StringComparison.Ordinal);
         Assert.Equal("something else", _stage.Read("now/bin/tool"));
-    }
-
-    [Fact]
-    public async Task A_file_that_had_an_access_control_list_is_named()
-    {
-        // Version 2, then owner, user 1000, group, mask and others: tag, bits and number of each.
-        byte[] list = [2, 0, 0, 0, 1, 0, 6, 0, 255, 255, 255, 255, 2, 0, 6, 0, 232, 3, 0, 0, 4, 0, 4, 0, 255, 255, 255, 255, 16, 0, 4, 0, 255, 255, 255, 255, 32, 0, 4, 0, 255, 255, 255, 255];
-        _stage.Write("data/plan", "shared");
-        _stage.Write("data/note", "private");
-        Assert.Equal(0, LinuxSystemCalls.Instance.SetXattr(Encoding.UTF8.GetBytes(_stage.Place("data", "plan")), "system.posix_acl_access"u8, list, 0));
-        await _stage.DayAsync();
-        File.Delete(_stage.Place("data", "plan"));
-        File.Delete(_stage.Place("data", "note"));
-
-        var output = await _stage.RunAsync(ExitCode.Failed, "restore", "data:.");
-
-        Assert.Contains("Not fully restored: plan: it had an access control list", output, StringComparison.Ordinal);
-        Assert.DoesNotContain("note: it had", output, StringComparison.Ordinal);
-        Assert.Equal("shared", _stage.Read("data/plan"));
     }
 
     private string Program => _stage.Place("data", "bin", "tool");

@@ -65,6 +65,8 @@ internal static class FileSystemIdentity
         traits ??= FileSystemTraits.Complete;
         var attribute = root.Calls.FGetXattr(root.Number, "user.holdfast"u8, []);
         if (attribute is not (-Errno.ENODATA or -Errno.EOPNOTSUPP or -Errno.EPERM or -Errno.EACCES)) SystemCallException.Check(attribute, "fgetxattr", TreePath.Root);
+        // NFS 3 has ACLs, but no other extended attributes.
+        if (attribute == -Errno.EOPNOTSUPP && traits.KeepsModes) attribute = root.Calls.FGetXattr(root.Number, "system.posix_acl_access"u8, []);
         return new Fidelity
         {
             Owner = traits.KeepsOwners && Privilege.MayChangeOwner(root.Calls),

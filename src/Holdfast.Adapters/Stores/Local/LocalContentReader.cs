@@ -203,7 +203,7 @@ internal sealed class LocalContentReader : IPartReader
 
     // Reads the attributes of the opened file. Most files have none, which a single call shows.
     private static Xattrs AttributesOf(LocalTree tree, Descriptor file, TreePath path) =>
-        tree.Calls.FListXattr(file.Number, []) is 0 or -Errno.EOPNOTSUPP ? Xattrs.None : new XattrAccess(tree.Calls).Read(file, false, path);
+        tree.Calls.FListXattr(file.Number, []) is 0 or -Errno.EOPNOTSUPP ? Xattrs.None : new XattrAccess(tree.Calls).Read(file, path);
 
     // Only clean pages can be dropped. A sync error here means that the disk does not have the content.
     private static void DropCache(LocalTree tree, Descriptor file, TreePath path)

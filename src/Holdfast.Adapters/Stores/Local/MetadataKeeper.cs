@@ -18,7 +18,7 @@ internal sealed class MetadataKeeper(LocalTree tree)
         if (expected.Kind == EntryKind.Special) throw tree.Refused(expected.Path, "special files are never changed");
         if ((stat.Attributes & (StatXFlags.Immutable | StatXFlags.AppendOnly)) != 0) throw tree.Refused(expected.Path, "immutable: it has the attribute +i or +a (see chattr)");
         if (!found.IsDirectory) _names.Require(held, found);
-        if (metadata.Parts.HasFlag(MetadataParts.Mode) && acl == AclRule.Skip && metadata.Mode != found.Mode
+        if (metadata.Parts.HasFlag(MetadataParts.Mode) && acl == AclRule.Skip && metadata.Mode != found.Mode && !metadata.Parts.HasFlag(MetadataParts.Acl)
             && found.Kind != EntryKind.Symlink && !IsKnownWithoutAcl(expected, found) && _xattrs.HasAcl(held, found.IsDirectory))
         {
             throw tree.Refused(expected.Path, "acl: it has an access control list, whose mask a change of mode would rewrite");
@@ -34,7 +34,7 @@ internal sealed class MetadataKeeper(LocalTree tree)
     {
         using var held = Hold(expected, out _, out var found);
         return found.Kind is EntryKind.File or EntryKind.Directory
-            ? EntryStat.WithXattrs(found, _xattrs.Read(held, found.IsDirectory, expected.Path)) : EntryStat.WithXattrs(found, Xattrs.None);
+            ? EntryStat.WithXattrs(found, _xattrs.Read(held, expected.Path)) : EntryStat.WithXattrs(found, Xattrs.None);
     }
 
     // This run has read the attributes, and the file has not changed since: a new ACL would update the status time.

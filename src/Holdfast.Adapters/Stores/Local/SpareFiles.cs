@@ -80,7 +80,7 @@ internal sealed class SpareFiles(LocalTree tree)
         var entry = EntryStat.Of(tree.Calls, number, Shown, out _);
         size = entry.Allocated;
         return entry is { Links: 1 } && (entry.Mode & Entry.SetIds) == 0
-            && (!tree.Fidelity.Xattrs || new XattrAccess(tree.Calls).Read(file, false, Shown) is { Values.IsEmpty: true, HasAcl: false, HasCapabilities: false });
+            && (!tree.Fidelity.Xattrs || new XattrAccess(tree.Calls).Read(file, Shown) is { Values.IsEmpty: true, HasAcl: false, HasCapabilities: false });
     }
 
     private bool HasRoom(long more)

@@ -60,9 +60,14 @@ internal sealed class Stager(LocalTree tree, Publisher publisher)
         var hash = request.Content is { } content ? await CopyAsync(content, file, spare is not null, request.Replaces, path, cancellation) : ContentHash.Empty;
         var born = spare is null ? _birth ??= EntryStat.Of(tree.Calls, file.Number, path, out _) : EntryStat.Of(tree.Calls, file.Number, path, out _);
         // Each change of metadata costs an entry in the journal of the file system, so only those parts are set that differ from the first new file.
-        var kept = _setter.Set(file, EntryKind.File, Metadata.Of(request.Wanted, PartsToSet(request.Wanted, born, spare is null ? request.Wanted.Mode & ~_masked : born.Mode)), path);
+        var parts = PartsToSet(request.Wanted, born, spare is null ? request.Wanted.Mode & ~_masked : born.Mode);
+        var hasAcl = request.Wanted.Xattrs is { ContainsAcl: true };
+        if (hasAcl) parts |= MetadataParts.Acl | MetadataParts.Mode;
+        var kept = _setter.Set(file, EntryKind.File, Metadata.Of(request.Wanted, parts), path);
         var made = EntryStat.Of(tree.Calls, file.Number, path, out _);
         var missing = PartsToSet(request.Wanted, made, made.Mode);
+        // The mode was set with the ACL, or limited on purpose.
+        if (hasAcl) missing &= ~MetadataParts.Mode;
         if ((missing & (MetadataParts.Owner | MetadataParts.Mode)) != 0)
         {
             _masked |= request.Wanted.Mode & ~made.Mode;
@@ -92,7 +97,7 @@ internal sealed class Stager(LocalTree tree, Publisher publisher)
         var parts = MetadataParts.Mtime;
         if (tree.Fidelity.Owner && (now.Uid != wanted.Uid || now.Gid != wanted.Gid)) parts |= MetadataParts.Owner | MetadataParts.Mode;
         if (tree.Fidelity.Mode && mode != (wanted.Mode & MetadataSetter.FileModes)) parts |= MetadataParts.Mode;
-        if (wanted.Xattrs is { Values.IsEmpty: false }) parts |= MetadataParts.Xattrs;
+        if (wanted.Xattrs?.WithoutAcl() is { Values.IsEmpty: false }) parts |= MetadataParts.Xattrs;
         return parts;
     }
 

@@ -216,8 +216,9 @@ internal sealed class Trash(LocalTree tree)
     private void Describe(Descriptor model, Descriptor copy, TreePath path)
     {
         var entry = EntryStat.Of(tree.Calls, model.Number, path, out _);
-        var xattrs = tree.Fidelity.Xattrs ? new XattrAccess(tree.Calls).Read(model, true, path) : null;
-        new MetadataSetter(tree.Calls, tree.Fidelity).Set(copy, EntryKind.Directory, Metadata.Of(entry, MetadataParts.All) with { Xattrs = xattrs }, path);
+        var xattrs = tree.Fidelity.Xattrs ? new XattrAccess(tree.Calls).Read(model, path) : null;
+        var parts = xattrs is { HasAcl: true } ? MetadataParts.All | MetadataParts.Acl : MetadataParts.All;
+        new MetadataSetter(tree.Calls, tree.Fidelity).Set(copy, EntryKind.Directory, Metadata.Of(entry, parts) with { Xattrs = xattrs }, path);
     }
 
     private static TreePath Place(TreePath path, string run, int again)

@@ -396,7 +396,7 @@ internal sealed class VersionChain : IDisposable
         {
             var entry = EntryStat.Of(Calls, file.Number, Path, out _);
             if (!entry.IsFile) throw new InvalidDataException("a whole file was replaced by something else");
-            return (file, _tree.Fidelity.Xattrs ? EntryStat.WithXattrs(entry, new XattrAccess(Calls).Read(file, false, Path)) : entry);
+            return (file, _tree.Fidelity.Xattrs ? EntryStat.WithXattrs(entry, new XattrAccess(Calls).Read(file, Path)) : entry);
         }
         catch
         {

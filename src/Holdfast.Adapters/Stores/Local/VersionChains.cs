@@ -169,7 +169,6 @@ internal sealed class VersionChains(LocalTree tree)
         var entry = EntryStat.Of(tree.Calls, held.Number, place, out _);
         if (entry is not { IsFile: true, Links: 1, IsImmutable: false, Size: >= MinSize } || (entry.Mode & Entry.SetIds) != 0) return false;
         using var file = tree.DescriptorReopener.Read(held, place);
-        if (tree.Fidelity.Xattrs && new XattrAccess(tree.Calls).HasAcl(file, false)) return false;
         return tree.Calls.TestWriters(file.Number) == 0;
     }
 

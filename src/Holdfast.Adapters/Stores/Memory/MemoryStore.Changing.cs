@@ -15,7 +15,7 @@ internal sealed partial class MemoryStore : IMetadataStore, IMovingStore, ITrash
             if (!expected.Path.IsRoot) CheckName(expected.Path);
             var node = FindExpected(expected);
             if (node.Kind == EntryKind.Special) throw StoreErrors.SpecialFile(Facts.Name, expected.Path);
-            var keepsAcl = node.Xattrs.HasAcl && acl == AclRule.Skip;
+            var keepsAcl = node.Xattrs.HasAcl && acl == AclRule.Skip && !metadata.Parts.HasFlag(MetadataParts.Acl);
             if (keepsAcl && metadata.Parts.HasFlag(MetadataParts.Mode)) throw Fail(expected.Path, StoreFault.Refused, "it has an access control list");
             Dress(node, metadata);
             node.Ctime = _disk.Now();
@@ -175,7 +175,7 @@ internal sealed partial class MemoryStore : IMetadataStore, IMovingStore, ITrash
         if (node.Kind == EntryKind.Symlink) node.Mode = 0b111_111_111;
         else if (!_fidelity.Mode) node.Mode = node.Kind == EntryKind.Directory ? 0b111_101_101 : 0b110_100_100;
         else if (metadata.Parts.HasFlag(MetadataParts.Mode)) node.Mode = metadata.Mode & (node.Kind == EntryKind.Directory ? Modes.O7777 : Modes.O7777 & ~SetIdBits);
-        if (metadata.Parts.HasFlag(MetadataParts.Xattrs) && metadata.Xattrs is { } xattrs && _fidelity.Xattrs) node.Xattrs = xattrs;
+        if ((metadata.Parts & (MetadataParts.Xattrs | MetadataParts.Acl)) != 0 && metadata.Xattrs is { } xattrs && _fidelity.Xattrs) node.Xattrs = xattrs;
         if (_fidelity.MtimeGrain == 0) node.Mtime = node.Mtime == 0 ? _disk.Now() : node.Mtime;
         else if (metadata.Parts.HasFlag(MetadataParts.Mtime)) node.Mtime = metadata.Mtime - (metadata.Mtime % _fidelity.MtimeGrain);
     }

@@ -111,6 +111,7 @@ internal static class Rows
         if (wanted.Parts.HasFlag(MetadataParts.Mode)) words.Add($"mode {Octal(before.Mode)} -> {Octal(wanted.Mode)}");
         if (wanted.Parts.HasFlag(MetadataParts.Mtime)) words.Add("time");
         if (wanted.Parts.HasFlag(MetadataParts.Xattrs)) words.Add("attributes");
+        if (wanted.Parts.HasFlag(MetadataParts.Acl)) words.Add("access control list");
         return string.Join(", ", words);
     }
 

@@ -5,7 +5,7 @@ using Holdfast.Engine.Model;
 namespace Holdfast.Daemon.Environments.Platform;
 
 /// <summary>Entries of a store whose names another store uses for something else, under names of their own. Only read.</summary>
-internal sealed class ConflictStore : IStore
+internal sealed class ConflictStore : IStore, IMetadataStore
 {
     private readonly IStore _inner;
     private readonly SortedDictionary<Entry, Entry> _entries;
@@ -41,6 +41,14 @@ internal sealed class ConflictStore : IStore
 
     public async ValueTask<IContentReader> OpenReadAsync(Entry expected, CancellationToken cancellation) =>
         new Reader(await _inner.OpenReadAsync(_originals[expected.Path], cancellation), expected.Path);
+
+    public async ValueTask<Entry> ReadXattrsAsync(Entry entry, CancellationToken cancellation) =>
+        _inner.GetCapability<IMetadataStore>() is { } store
+            ? entry with { Xattrs = (await store.ReadXattrsAsync(_originals[entry.Path], cancellation)).Xattrs }
+            : entry;
+
+    public ValueTask<Entry> SetMetadataAsync(Entry expected, Metadata metadata, AclRule acl, CancellationToken cancellation) =>
+        throw ReadOnly(expected.Path);
 
     public ValueTask<Written> WriteAsync(WriteRequest request, CancellationToken cancellation) => throw ReadOnly(request.Wanted.Path);
 

@@ -27,7 +27,7 @@ internal static class MetadataKinds
         new("attributes that give power", "cp /bin/true $S/f; setcap cap_net_raw+ep $S/f 2>/dev/null || setfattr -n security.capability -v 0x0100000200200000000000000000000000000000 $S/f; setfattr -n trusted.x -v y $S/f") { NeedsRoot = true, Mirror = Same("f") with { Check = "! getfattr -m - -d $D/f | grep -E 'security|trusted'" }, Permissions = Done },
         new("access control lists", "echo x > $S/f; setfacl -m u:65533:rwx,m::r $S/f; mkdir $S/d; setfacl -d -m u:65533:rwx $S/d; echo y > $S/d/g; getfacl -c $S/f > $S/../before")
         {
-            Mirror = new("Succeeded", "*") { Check = "cmp $S/f $D/f; cmp $S/d/g $D/d/g" },
+            Mirror = new("Succeeded", "*") { Check = "cmp $S/f $D/f; cmp $S/d/g $D/d/g; diff <(cd $S; getfacl -c f d d/g) <(cd $D; getfacl -c f d d/g)" },
             Permissions = new("Succeeded", "refused:d refused:f") { Check = "getfacl -c $S/f | cmp - $S/../before" },
         },
         new("default list on the destination", "setfacl -d -m u:65533:rwx $D; echo x > $S/f; mkdir $S/d; echo y > $S/d/g") { Mirror = new("Succeeded", "*") { Check = "! getfacl -c $D/f $D/d/g 2>/dev/null | grep 65533" } },

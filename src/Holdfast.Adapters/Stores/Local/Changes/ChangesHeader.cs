@@ -108,7 +108,7 @@ internal sealed record ChangesHeader(Entry Entry, ReadOnlyMemory<byte> Hash, lon
             var name = reader.ReadString();
             attributes[name] = ImmutableArray.Create(reader.ReadBytes(reader.ReadInt32()));
         }
-        return new ChangesHeader(entry with { Xattrs = attributes.Count == 0 ? Xattrs.None : new Xattrs(attributes.ToImmutable(), false) }, head.Slice(HashOffset, HashLength).ToArray(),
+        return new ChangesHeader(entry with { Xattrs = attributes.Count == 0 ? Xattrs.None : new Xattrs(attributes.ToImmutable(), attributes.Keys.Any(Acl.IsName)) }, head.Slice(HashOffset, HashLength).ToArray(),
             BinaryPrimitives.ReadInt64LittleEndian(head[24..]), BinaryPrimitives.ReadUInt64LittleEndian(head[BodyHashOffset..]));
     }
 

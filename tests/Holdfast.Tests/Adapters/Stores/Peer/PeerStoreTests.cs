@@ -32,7 +32,7 @@ public sealed class PeerStoreTests : IDisposable
             var read = PeerFormat.EntryOf(PeerFormat.Of(entry));
             Assert.Equal(entry.Target.ToArray(), read.Target.ToArray());
             Assert.Equal(entry.Xattrs?.Digest().ToArray(), read.Xattrs?.Digest().ToArray());
-            Assert.Equal((entry.Xattrs?.HasAcl, entry.Xattrs?.OwningGroup), (read.Xattrs?.HasAcl, read.Xattrs?.OwningGroup));
+            Assert.Equal(entry.Xattrs?.HasAcl, read.Xattrs?.HasAcl);
             Assert.Equal(entry with { Target = default, Xattrs = null }, read with { Target = default, Xattrs = null });
         }
     }
@@ -212,7 +212,7 @@ public sealed class PeerStoreTests : IDisposable
         new() { Path = TreePath.Root, Kind = EntryKind.Directory, Unlisted = "permission denied", IsMountPoint = true },
         new() { Path = TreePath.FromBytes([0xff, (byte)'/', 0xfe]), Kind = EntryKind.File, Size = long.MaxValue, Allocated = 4096, Mtime = -5, Ctime = 6, Btime = 7, Inode = ulong.MaxValue, Uid = 1, Gid = 2, Links = 3, Mode = Modes.O7777, IsSizeUnknown = true, IsImmutable = true, HasNoWriters = true },
         new() { Path = TreePath.From("link"), Kind = EntryKind.Symlink, Target = new byte[] { 0xff, 0 }, Xattrs = Xattrs.None },
-        new() { Path = TreePath.From("file"), Kind = EntryKind.File, Xattrs = new Xattrs(Xattrs.None.Values.Add("user.a", ImmutableArray.Create<byte>(1, 2, 3)).Add("user.b", []), true) { OwningGroup = 5 } },
+        new() { Path = TreePath.From("file"), Kind = EntryKind.File, Xattrs = new Xattrs(Xattrs.None.Values.Add("user.a", ImmutableArray.Create<byte>(1, 2, 3)).Add("user.b", []), true) },
     ];
 
     private static async Task WriteAsync(string path, byte[] content)

@@ -1,0 +1,70 @@
+using System.Buffers.Binary;
+
+namespace Holdfast.Engine.Model;
+
+/// <summary>POSIX access control lists, in the form of the extended attributes in which Linux keeps them.</summary>
+public static class Acl
+{
+    /// <summary>The attribute with the list that decides who may open a file or directory.</summary>
+    public const string Access = "system.posix_acl_access";
+
+    /// <summary>The attribute with the list that new entries of a directory inherit.</summary>
+    public const string Default = "system.posix_acl_default";
+
+    private const int Version = 2;
+    private const int VersionBytes = 4;
+    private const int EntryBytes = 8;
+
+    /// <summary>Length of a list that has only owner, group and others, and so says no more than the mode.</summary>
+    public const int MinimalLength = VersionBytes + (3 * EntryBytes);
+
+    /// <summary>Whether an extended attribute is one of the two lists.</summary>
+    public static bool IsName(string name) => name is Access or Default;
+
+    /// <summary>The widest mode that, without the list, gives no user more than the list does.</summary>
+    /// <param name="mode">The mode of the entry that has the list. Its group bits are the mask.</param>
+    /// <param name="list">The access list.</param>
+    public static int LimitMode(int mode, IReadOnlyList<AccessListEntry> list)
+    {
+        ArgumentNullException.ThrowIfNull(list);
+        var mask = (mode >> 3) & 7;
+        var (group, others) = (mask, mode & 7);
+        foreach (var entry in list)
+        {
+            var allowed = (int)entry.Allowed & mask;
+            // Without the list, a named user counts as a member of the group or as one of the others.
+            // Members of a named group who are also in the owning group have at least its access already.
+            if (entry.Subject is AccessSubject.User or AccessSubject.OwningGroup)
+                group &= allowed;
+            if (entry.Subject is AccessSubject.User or AccessSubject.Group)
+                others &= allowed;
+        }
+        return (mode & ~Modes.O77) | (group << 3) | others;
+    }
+
+    /// <summary>The mode with the bits for group and others that an entry with this access list shows.</summary>
+    public static int ModeWith(int mode, IReadOnlyList<AccessListEntry> list)
+    {
+        ArgumentNullException.ThrowIfNull(list);
+        // The kernel puts the mask after the owning group.
+        var group = list.LastOrDefault(entry => entry.Subject is AccessSubject.OwningGroup or AccessSubject.Mask);
+        var others = list.LastOrDefault(entry => entry.Subject == AccessSubject.Others);
+        return (mode & ~Modes.O77) | (((int)group.Allowed & 7) << 3) | ((int)others.Allowed & 7);
+    }
+
+    /// <summary>The access list that is equal to a mode.</summary>
+    public static byte[] Minimal(int mode)
+    {
+        var value = new byte[MinimalLength];
+        BinaryPrimitives.WriteInt32LittleEndian(value, Version);
+        ReadOnlySpan<AccessSubject> subjects = [AccessSubject.Owner, AccessSubject.OwningGroup, AccessSubject.Others];
+        for (var i = 0; i < subjects.Length; i++)
+        {
+            var entry = value.AsSpan(VersionBytes + (i * EntryBytes));
+            BinaryPrimitives.WriteUInt16LittleEndian(entry, (ushort)subjects[i]);
+            BinaryPrimitives.WriteUInt16LittleEndian(entry[2..], (ushort)((mode >> (6 - (3 * i))) & 7));
+            BinaryPrimitives.WriteInt32LittleEndian(entry[4..], -1);
+        }
+        return value;
+    }
+}
