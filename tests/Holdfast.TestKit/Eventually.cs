@@ -54,7 +54,9 @@ public sealed class Eventually
             var answer = await ask();
             if (condition(answer)) return answer;
             if (Stopwatch.GetElapsedTime(began) > (patience ?? Patience)) throw new TimeoutException($"waited {patience ?? Patience} in vain for: {what(answer)}");
-            pace.Period = TimeSpan.FromTicks(Math.Max(Interval.Ticks, 3 * Stopwatch.GetElapsedTime(asked).Ticks));
+            // What has taken long is asked for less often.
+            var pause = Math.Clamp(Stopwatch.GetElapsedTime(began).Ticks / 8, Interval.Ticks, TimeSpan.TicksPerSecond);
+            pace.Period = TimeSpan.FromTicks(Math.Max(pause, 3 * Stopwatch.GetElapsedTime(asked).Ticks));
         }
     }
 

@@ -1,6 +1,5 @@
 #!/usr/bin/env bash
-# Tests the dashboard: types, style, unit tests, and every page in Chromium with a real daemon. Screenshots are saved in
-# artifacts/test/screens.
+# Tests every page of the dashboard in Chromium with a real daemon. Screenshots are saved in artifacts/test/screens.
 set -uo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/../.." || exit 1
 root=$PWD
@@ -11,35 +10,6 @@ command -v node >/dev/null || skip "needs Node.js"
 [ -e src/Holdfast.Web/dist/.built ] || skip "needs a build with the dashboard: Node.js 20.19 or newer, and what npm installs"
 [ -x "${HOLDFAST:?the folder of the built program}/holdfast" ] || { echo "not ok dashboard: no holdfast in $HOLDFAST"; exit 1; }
 cd src/Holdfast.Web || exit 1
-
-# check NAME COMMAND…: prints one result line for a command.
-check() {
-    local name=$1 output
-    shift
-    if output=$("$@" 2>&1); then echo "ok $name"; else
-        echo "not ok $name"
-        printf '%s\n' "$output" >&2
-    fi
-}
-
-schema_is_current() {
-    local made
-    made=$(mktemp) || return 1
-    npx openapi-typescript "$root/docs/openapi.json" -o "$made" >/dev/null && diff "$made" src/api/schema.ts
-    local same=$?
-    rm -f "$made"
-    [ $same -eq 0 ] || echo "src/api/schema.ts does not match docs/openapi.json: run 'npm run api' in src/Holdfast.Web"
-    return $same
-}
-
-names_are_current() {
-    diff <(grep -oE '"[A-Z]+(_[A-Z]+)+"' "$root/src/Holdfast.Contracts/Events/EventNames.cs" | sort) <(grep -oE '"[A-Z]+(_[A-Z]+)+"' src/formatting/eventNames.ts | sort)
-}
-
-node build/check.js | sed 's/ok /&dashboard /' || status=1
-check "dashboard schema matches docs/openapi.json" schema_is_current
-check "dashboard lists all event names" names_are_current
-npx vitest run --reporter tap-flat || status=1
 
 # The shell has no user interface, and so uses less processor time.
 CHROMIUM=${CHROMIUM:-$(command -v chromium-headless-shell || command -v chromium || command -v chromium-browser || command -v google-chrome || true)}

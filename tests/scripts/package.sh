@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Tests the Debian package on a system that has nothing but Debian's smallest set of packages: installation, a first run,
-# the service, upgrade, removal and purge. Then tests the container image, which contains the package.
+# Builds the Debian package. In ./test long, tests it on a system that has nothing but Debian's smallest set of packages:
+# installation, a first run, the service, upgrade, removal and purge. Then tests the container image, which contains it.
 set -uo pipefail
 test=package
 # shellcheck source=tests/scripts/lib/container.sh
@@ -10,6 +10,13 @@ for tool in debootstrap dpkg-deb apt-get; do
     command -v "$tool" >/dev/null || skip "needs $tool"
 done
 [ ! -e "$HOLDFAST/holdfast.dll" ] || skip "needs the native program, which ./publish makes"
+
+check "the package is built" "$source_tree/package" "$HOLDFAST/holdfast" || exit 1
+version=$("$HOLDFAST/holdfast" version | awk '{ print $2 }')
+cp "$source_tree/artifacts/holdfast_${version}_$(dpkg --print-architecture).deb" "$place/srv/holdfast.deb"
+dpkg-deb --extract "$place/srv/holdfast.deb" "$place/unpacked"
+check "its program starts" is "$("$place/unpacked/usr/bin/holdfast" version)" "$("$HOLDFAST/holdfast" version)"
+[ "${TEST_MODE:-}" = long ] || exit 0
 
 # The system is downloaded once.
 cache=${HOLDFAST_TEST_CACHE:-/var/cache/holdfast-tests}
@@ -33,9 +40,6 @@ without_systemd() { systemd-nspawn -q --register=no --keep-unit --pipe -D "$root
 
 without_systemd apt-get update >"$place/apt.log" 2>&1 || skip "cannot reach the package servers: $(grep -m 1 '^[EW]:' "$place/apt.log")"
 
-check "the package is built" "$source_tree/package" "$HOLDFAST/holdfast" || exit 1
-version=$("$HOLDFAST/holdfast" version | awk '{ print $2 }')
-cp "$source_tree/artifacts/holdfast_${version}_$(dpkg --print-architecture).deb" "$place/srv/holdfast.deb"
 # The same program as a later version.
 later() {
     dpkg-deb --raw-extract "$place/srv/holdfast.deb" "$place/later" &&

@@ -2,12 +2,14 @@ import { mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { dashboardPerTest } from "./support/dashboards";
+import { isLong } from "./support/lanes";
 import { hasEmulators, startEmulator, type Emulator } from "./support/emulators";
 import { password } from "./support/sampleDaemon";
 import { hasSshServer, SshServer } from "./support/SshServer";
 import { TestDaemon, until } from "./support/TestDaemon";
 
-const kinds = ["disk", "s3", "drive", "sftp"] as const;
+// The page is the same for all kinds; Drive also needs a sign-in.
+const kinds = isLong ? ["disk", "s3", "drive", "sftp"] : ["drive"];
 
 const openDashboard = dashboardPerTest();
 let daemon: TestDaemon;

@@ -1,6 +1,7 @@
 import { beforeAll, describe, expect, inject, it } from "vitest";
 import type { Scheme, Screen } from "./support/Dashboard";
 import { dashboardPerFile } from "./support/dashboards";
+import { isLong } from "./support/lanes";
 
 const pages: readonly (readonly [path: string, heading: string, sign: string])[] = [
   ["/", "Overview", "Last 30 days"],
@@ -26,12 +27,13 @@ const pages: readonly (readonly [path: string, heading: string, sign: string])[]
 ];
 
 // Each changes one thing.
-const looks = [
+const allLooks = [
   ["light", "wide"],
   ["dark", "wide"],
   ["dark", "narrow"],
   ["light", "narrow"],
 ] as const satisfies readonly (readonly [Scheme, Screen])[];
+const looks = allLooks.filter(([scheme, screen]) => isLong || isChecked(scheme, screen));
 
 const dashboard = dashboardPerFile();
 

@@ -1,6 +1,7 @@
 import { basename } from "node:path";
 import { defineConfig } from "vitest/config";
 import { BaseSequencer, type TestSpecification } from "vitest/node";
+import { isLong } from "./support/lanes";
 
 // They share one daemon: tests that change its data run after those that only read.
 const order = ["pages", "environments", "cluster", "keyboard", "size", "broken", "signin", "proxies", "room", "newcomer", "folders", "messages", "connect", "files", "data", "accounts", "jobs", "configuration"];
@@ -17,6 +18,7 @@ export default defineConfig({
   test: {
     root: import.meta.dirname,
     include: ["**/*.test.ts"],
+    exclude: isLong ? [] : ["proxies.test.ts"],
     globalSetup: ["support/globalSetup.ts"],
     fileParallelism: false,
     sequence: { sequencer: Fixed },

@@ -35,6 +35,12 @@ public sealed class SharedRegistryTests(PostgresServer server) : RegistryContrac
         _databases.Add(to);
     }
 
+    // Takes two minutes with a server. The same rules are simulated with SQLite in every run.
+    [Fact]
+    [Trait("lane", "long")]
+    public override Task Promises_hold_in_a_cluster_where_everything_happens() =>
+        base.Promises_hold_in_a_cluster_where_everything_happens();
+
     [Fact]
     public async Task A_server_that_is_away_is_used_again_when_it_is_back()
     {

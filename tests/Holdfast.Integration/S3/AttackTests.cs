@@ -19,13 +19,13 @@ public sealed class AttackTests(NewCeph server) : IClassFixture<NewCeph>, IDispo
 
     [Theory]
     [InlineData("", false, "")]
-    [InlineData("", true, "")]
-    [InlineData(", encrypt: { key: \"file:key\" }", false, "")]
+    [InlineData("", true, "", Traits = ["lane", "long"])]
+    [InlineData(", encrypt: { key: \"file:key\" }", false, "", Traits = ["lane", "long"])]
     [InlineData(", encrypt: { key: \"file:key\" }", true, "")]
-    [InlineData("", false, "lab/")]
+    [InlineData("", false, "lab/", Traits = ["lane", "long"])]
     [InlineData("", true, "lab/")]
     [InlineData("", false, "lab/.holdfast/trash/")]
-    [InlineData("", true, "lab/.holdfast/trash/")]
+    [InlineData("", true, "lab/.holdfast/trash/", Traits = ["lane", "long"])]
     public async Task The_state_before_an_attack_is_restored_with_and_without_the_records_of_this_machine(string encryption, bool isOverwritten, string attacked)
     {
         server.Need();

@@ -2,6 +2,7 @@ using FsCheck;
 using FsCheck.Fluent;
 using Holdfast.Daemon.Configuration;
 using Holdfast.Daemon.Configuration.Loading;
+using Holdfast.TestKit;
 
 namespace Holdfast.Tests.Daemon.Configuration;
 
@@ -21,7 +22,7 @@ public sealed class AnyTextTests
             ArbMap.Default.GeneratorFor<string>().Select(text => text ?? ""),
             Gen.Elements(Pieces).ListOf().Select(parts => string.Concat(parts)),
             Gen.Elements(Pieces).ListOf().Select(parts => "stores:\n  a: {kind: local, path: /a}\njobs:\n  m: " + string.Concat(parts)));
-        Prop.ForAll(texts.ToArbitrary(), Survives).Check(TestRandom.Try(3000).WithEndSize(40));
+        Prop.ForAll(texts.ToArbitrary(), Survives).Check(TestRandom.Try(Lanes.Cases(500, inLongTests: 30_000)).WithEndSize(40));
     }
 
     [Fact]

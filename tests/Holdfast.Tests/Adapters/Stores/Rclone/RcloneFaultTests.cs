@@ -1,4 +1,5 @@
 using System.Text;
+using Holdfast.TestKit;
 using Holdfast.TestKit.Clouds;
 
 namespace Holdfast.Tests.Adapters.Stores.Rclone;
@@ -24,7 +25,7 @@ public sealed class RcloneFaultTests
     public async Task Nothing_acknowledged_is_lost_or_torn(string kind)
     {
         var struck = 0;
-        for (var seed = 0; seed < 10; seed++) struck += await RunAsync(kind, seed);
+        for (var seed = 0; seed < Lanes.Cases(3, inLongTests: 10); seed++) struck += await RunAsync(kind, seed);
         Assert.True(struck > 0, $"{kind} struck nothing");
     }
 

@@ -1,6 +1,7 @@
 using System.Text;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
+using Holdfast.TestKit;
 using Holdfast.TestKit.Clouds.Sftp;
 using Holdfast.Tests.Engine;
 
@@ -175,7 +176,7 @@ public sealed class SftpDirectoryTests : IAsyncDisposable
     {
         await _lab.BuildAsync(_lab.Source, Tree);
         var source = await SourceAsync();
-        for (var seed = 0; seed < 4; seed++)
+        for (var seed = 0; seed < Lanes.Cases(2, inLongTests: 4); seed++)
         {
             await using var lab = new EngineFixture();
             await lab.BuildAsync(lab.Source, Tree);

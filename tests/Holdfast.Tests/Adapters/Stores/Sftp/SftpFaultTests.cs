@@ -1,4 +1,5 @@
 using System.Text;
+using Holdfast.TestKit;
 using Holdfast.TestKit.Clouds.Sftp;
 
 namespace Holdfast.Tests.Adapters.Stores.Sftp;
@@ -24,7 +25,7 @@ public sealed class SftpFaultTests
     public async Task Nothing_acknowledged_is_lost_or_torn(string kind)
     {
         var struck = new HashSet<SftpAct>();
-        for (var seed = 0; seed < 12; seed++) struck.UnionWith(await RunAsync(kind, seed));
+        for (var seed = 0; seed < Lanes.Cases(6, inLongTests: 12); seed++) struck.UnionWith(await RunAsync(kind, seed));
         Assert.NotEmpty(struck);
     }
 
@@ -50,7 +51,7 @@ public sealed class SftpFaultTests
         await using (var store = await bench.OpenAsync(bench.Options with { Rules = SftpFixture.Hasty with { Budget = Budget, BreaksAfter = int.MaxValue } }))
         {
             await using var held = await store.TryLockAsync(Cancellation);
-            trial = new FaultTrial(store, new Random(seed), () => bench.Server.Contents.Select(Encoding.ASCII.GetString), run) { Lists = true, Stages = seed % 2 == 1, Longest = 100_000, LeavesFree = first.Count == 0 || kind == "offers-gone" };
+            trial = new FaultTrial(store, new Random(seed), () => bench.Server.Contents.Select(Encoding.ASCII.GetString), run) { Lists = true, Stages = seed % 2 == 1, Longest = 100_000, LeavesFree = first.Count == 0 || kind == "offers-gone", WhileReadWaits = () => faults.PassTime(bench.Server) };
             await FaultTrial.LayAsync(store);
             var (connections, (calls, tries)) = (bench.Server.Connections, store.Service.Calls.Count);
             faults.IsOn = true;

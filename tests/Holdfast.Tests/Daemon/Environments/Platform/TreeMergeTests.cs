@@ -94,7 +94,7 @@ public sealed class TreeMergeTests : IDisposable
     public async Task Any_two_trees_are_merged_without_losing_a_version_however_often_it_is_interrupted()
     {
         var random = new Random(TestRandom.Seed);
-        for (var round = 0; round < 25; round++)
+        for (var round = 0; round < Lanes.Cases(6, inLongTests: 250); round++)
         {
             foreach (var side in new[] { "old", "new" })
             {

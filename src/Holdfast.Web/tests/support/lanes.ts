@@ -1,0 +1,2 @@
+/** Whether `./test long` runs the tests. */
+export const isLong = process.env.TEST_MODE === "long";
