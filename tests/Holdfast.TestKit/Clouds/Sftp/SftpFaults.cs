@@ -15,6 +15,7 @@ internal sealed class SftpFaults(string kind, Random random, double share, TestT
     private static readonly TimeSpan LongWait = TimeSpan.FromSeconds(70);
     private readonly HashSet<SftpAct> _refused = [];
     private SftpLine? _bare;
+    private SftpLine? _unanswered;
     private int _greetings;
     private int _left;
 
@@ -63,6 +64,19 @@ internal sealed class SftpFaults(string kind, Random random, double share, TestT
             Strike(server, line, request);
         }
         else line.Say(line.Do(request));
+        if (line.IsSilent && request.Act == SftpAct.Read) _unanswered = line;
+    }
+
+    /// <summary>
+    /// Lets time pass for a reader that waits on a silent line. It may have sent its requests in advance, before it
+    /// began to wait.
+    /// </summary>
+    public void PassTime(FakeSftp server)
+    {
+        lock (server.Gate)
+        {
+            if (IsOn && _unanswered is { IsEnded: false }) time.Advance(LongWait);
+        }
     }
 
     /// <summary>Whether what began before goes on with this request.</summary>

@@ -36,6 +36,9 @@ internal sealed class FaultTrial(IStore store, Random random, Func<IEnumerable<s
     /// <summary>No content is longer, in bytes; long enough for some to go up in pieces.</summary>
     public int Longest { get; init; } = 200_000;
 
+    /// <summary>Called when a read has to wait for the server.</summary>
+    public Action? WhileReadWaits { get; init; }
+
     /// <summary>Lays what the trial needs and lists it, while nothing misbehaves yet.</summary>
     public static async Task LayAsync(IStore store)
     {
@@ -147,13 +150,19 @@ internal sealed class FaultTrial(IStore store, Random random, Func<IEnumerable<s
         await staging.FlushAsync(Cancellation);
     }
 
-    private static async Task<string> ReadAsync(IStore store, Entry entry)
+    private async Task<string> ReadAsync(IStore store, Entry entry)
     {
         await using var reader = await store.OpenReadAsync(entry, Cancellation);
         using var content = new MemoryStream();
         var buffer = new byte[10_000];
-        while (await reader.ReadAsync(buffer, Cancellation) is { IsEnd: false } block) content.Write(buffer, 0, block.Length);
-        return Encoding.ASCII.GetString(content.ToArray());
+        while (true)
+        {
+            var reading = reader.ReadAsync(buffer, Cancellation);
+            if (!reading.IsCompleted) WhileReadWaits?.Invoke();
+            var block = await reading;
+            if (block.IsEnd) return Encoding.ASCII.GetString(content.ToArray());
+            content.Write(buffer, 0, block.Length);
+        }
     }
 
     private string Content(int step) => $"{step}:{random.Next()}:".PadRight(random.Next(4) == 0 ? random.Next(70_000, Longest) : random.Next(20, 3000), 'x');
