@@ -62,6 +62,8 @@ public sealed class CopyArchiveTests : IDisposable
         // Each command gets further than the one before, without the daemon, which would drop the copies.
         await hub.Daemon!.KillAsync();
         hub.Configure(hub.Configuration.Replace("target-full: 100%", "target-full: 0%", StringComparison.Ordinal));
+        // The registry's time loses up to a second with the daemon, and stands still without it.
+        hub.Configure(hub.Configuration.Replace("min-age: 1s", "min-age: 0s", StringComparison.Ordinal));
         var kills = 0;
         for (var limit = TimeSpan.FromMilliseconds(100); await IsKilledAsync(hub, limit); limit *= 1.2) kills++;
         Assert.True(kills > 0, "no run was interrupted");
