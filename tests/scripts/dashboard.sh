@@ -18,6 +18,7 @@ if [ -z "$CHROMIUM" ]; then
     exit $status
 fi
 export CHROMIUM SCREENS=$root/artifacts/test/screens EMULATOR=$root/tests/Holdfast.Integration/bin/Release/net10.0/Holdfast.Integration
+if [ "${TEST_MODE:-}" = long ] && traefik=$(bash "$root/tests/servers/conda-forge.sh" traefik); then PATH+=:${traefik%/*}; fi
 # TAP reports a skipped test as "ok … # SKIP", which would count as passed.
 browser() { npx vitest run --config tests/vitest.config.ts "$@" | sed -uE 's/^ok [0-9]+ - (.*) # SKIP/skip \1/'; }
 

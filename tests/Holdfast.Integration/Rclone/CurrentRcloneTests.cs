@@ -40,7 +40,10 @@ public sealed class CurrentRcloneTests : IDisposable
         var root = new DirectoryInfo(AppContext.BaseDirectory);
         while (!File.Exists(Path.Combine(root.FullName, "Holdfast.slnx")))
             root = root.Parent!;
-        var start = new ProcessStartInfo("bash", [Path.Combine(root.FullName, "tests/servers/rclone.sh"), "fetch"])
+        var start = new ProcessStartInfo(
+            "bash",
+            [Path.Combine(root.FullName, "tests/servers/conda-forge.sh"), "rclone"]
+        )
         {
             RedirectStandardOutput = true,
             RedirectStandardError = true,
