@@ -32,7 +32,7 @@ internal sealed class MetadataSetter(ISystemCalls calls, Fidelity fidelity)
             kept = new XattrAccess(calls).Replace(held, xattrs, path);
         }
         var mode = metadata.Mode;
-        if (parts.HasFlag(MetadataParts.Acl) && fidelity.Acls && kind != EntryKind.Symlink)
+        if (parts.HasFlag(MetadataParts.Acl) && fidelity.KeepsAcls() && kind != EntryKind.Symlink)
         {
             var wanted = metadata.Xattrs ?? Xattrs.None;
             if (!new XattrAccess(calls).ReplaceAcls(held, wanted, mode, kind == EntryKind.Directory, path))

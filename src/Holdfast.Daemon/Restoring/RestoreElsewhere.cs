@@ -306,9 +306,9 @@ internal sealed class RestoreElsewhere(IStateDb state, IStateDb record, Func<str
             if (common.Owner && (copy.Uid, copy.Gid) != (there.Uid, there.Gid)) kept.Add($"owner {there.Uid}:{there.Gid} instead of {copy.Uid}:{copy.Gid}");
             // The group bits of the original are a mask, which a copy without its ACL does not have.
             var isComparable = copy.Kind != EntryKind.Symlink && !(copy.LacksAcl && there.Xattrs is { HasAcl: true });
-            if (common.Acls && copy.Xattrs is { HasAcl: true } wanted && there.Xattrs?.HasSameAcl(wanted) == false)
+            if (common.KeepsAcls() && copy.Xattrs is { HasAcl: true } wanted && there.Xattrs?.HasSameAcl(wanted) == false)
                 kept.Add("other access than the access control list of the copy gives");
-            if (common.Mode && isComparable && Comparable(copy.ForStore(common.Acls)) != Comparable(there)) kept.Add($"mode {Convert.ToString(there.Mode, 8)} instead of {Convert.ToString(copy.Mode, 8)}");
+            if (common.Mode && isComparable && Comparable(copy.ForStore(common.KeepsAcls())) != Comparable(there)) kept.Add($"mode {Convert.ToString(there.Mode, 8)} instead of {Convert.ToString(copy.Mode, 8)}");
             if (kept.Count > 0) Report(new Finding(Finding.Conflict, Severity.Warning, there.Path, $"it keeps {string.Join(" and ", kept)}"));
         }
 
@@ -330,7 +330,7 @@ internal sealed class RestoreElsewhere(IStateDb state, IStateDb record, Func<str
         private void ReportAttributes(Operation operation)
         {
             if (operation.Kind is not (OperationKind.Create or OperationKind.Replace or OperationKind.MakeDirectory) || operation.Source is not { Uncopied: not UncopiedAttributes.None } source) return;
-            if (source.LacksAcl || (source.Xattrs is { HasAcl: true } && !common.Acls))
+            if (source.LacksAcl || (source.Xattrs is { HasAcl: true } && !common.KeepsAcls()))
             {
                 var cause = $"it had an access control list, which {(source.LacksAcl ? "this copy does not have" : $"{to.Name} cannot store")}";
                 Report(new Finding(Attributes, Severity.Warning, operation.Path, $"{cause}; its mode gives nobody more access", "set it again with setfacl"));

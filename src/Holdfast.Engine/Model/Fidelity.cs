@@ -21,8 +21,8 @@ public sealed record Fidelity
     /// <summary>Extended attributes are kept.</summary>
     public bool Xattrs { get; init; }
 
-    /// <summary>Access control lists are kept. A file system can still refuse one; the mode is then limited.</summary>
-    public bool Acls => Xattrs && Mode;
+    /// <summary>Whether ACLs are kept. A file system can still refuse one; the mode is then limited.</summary>
+    public bool KeepsAcls() => Xattrs && Mode;
 
     /// <summary>The headers of objects (<see cref="Entry.Headers"/>) are kept with the content.</summary>
     public bool Headers { get; init; }

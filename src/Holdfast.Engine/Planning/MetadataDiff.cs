@@ -54,7 +54,7 @@ internal static class MetadataDiff
         if (source.Xattrs is null && change.Baseline is { HasAcl: true }) return false;
         // A restore from a copy without the ACL finds the original, whose group bits are a mask.
         if (source.LacksAcl && destination.Xattrs is { HasAcl: true }) return false;
-        var mode = source.Xattrs?.ModeOfCopy(source.Mode, common.Acls) ?? source.Mode;
+        var mode = source.Xattrs?.ModeOfCopy(source.Mode, common.KeepsAcls()) ?? source.Mode;
         return (source.IsDirectory ? mode : mode & ~Entry.SetIds) != destination.Mode;
     }
 
@@ -63,7 +63,7 @@ internal static class MetadataDiff
     /// else's, and stays.
     /// </summary>
     public static bool CopiesAcl(Change change, Fidelity common) =>
-        common.Acls && (change.ReplacesAcl || change.Source!.Xattrs is { HasAcl: true }
+        common.KeepsAcls() && (change.ReplacesAcl || change.Source!.Xattrs is { HasAcl: true }
             || (change.Source.Xattrs is not null && change.Baseline is { HasAcl: true }));
 
     // A time outside of what the destination's file system knows was set to the nearest that it does.

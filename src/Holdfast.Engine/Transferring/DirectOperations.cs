@@ -65,7 +65,7 @@ internal static class DirectOperations
     {
         if (metadata.Xattrs is not { } attributes || !metadata.Parts.HasFlag(MetadataParts.Mode)) return metadata;
         if (!attributes.HasAcl && operation.Baseline is not { HasAcl: true }) return metadata;
-        var keepsAcls = job.Destination.Facts.Fidelity.Acls;
+        var keepsAcls = job.Destination.Facts.Fidelity.KeepsAcls();
         return metadata with
         {
             Parts = keepsAcls ? metadata.Parts | MetadataParts.Acl : metadata.Parts,
@@ -123,7 +123,7 @@ internal static class DirectOperations
         if (Differs(moved, ForDestination(job, operation, metadata)))
         {
             // Undoing the run needs the ACL that is replaced.
-            if (job.Destination.Facts.Fidelity.Acls && job.Destination.GetCapability<IMetadataStore>() is { } store)
+            if (job.Destination.Facts.Fidelity.KeepsAcls() && job.Destination.GetCapability<IMetadataStore>() is { } store)
                 before = before with { Xattrs = (await store.ReadXattrsAsync(moved, cancellation)).Xattrs };
             moved = await SetMetadataAsync(job, operation, moved, metadata, cancellation);
         }

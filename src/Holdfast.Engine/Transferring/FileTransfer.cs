@@ -114,7 +114,7 @@ internal sealed class FileTransfer(TransferJob job)
     {
         var request = new WriteRequest
         {
-            Wanted = source.ForStore(job.Destination.Facts.Fidelity.Acls),
+            Wanted = source.ForStore(job.Destination.Facts.Fidelity.KeepsAcls()),
             Content = content is null ? null : new CountingReader(content, job.Progress),
             Replaces = operation.Kind == OperationKind.Replace ? operation.Destination : null,
             IsReplacedDamaged = operation.Baseline is { IsDamaged: true },

@@ -69,7 +69,7 @@ internal sealed partial class MemoryStore : IStore, IMarkedStore
         {
             var node = _disk.Find(expected.Path) ?? throw StoreErrors.NotFound(Facts.Name, expected.Path);
             if (node.Kind != EntryKind.File) throw StoreErrors.NotReadable(Facts.Name, expected.Path);
-            return ValueTask.FromResult<IContentReader>(new MemoryReader(_disk, node, node.ToEntry(expected.Path)));
+            return ValueTask.FromResult<IContentReader>(new MemoryReader(_disk, node, node.ToEntry(expected.Path, _fidelity.Xattrs)));
         }
     }
 
