@@ -15,17 +15,17 @@ internal sealed class SourceMerger : IDisposable
     /// <summary>The temporary table with the numbers and keys of the rows that are merged, and their marks when they were merged earlier.</summary>
     public const string Keys = "temp.holdfast_keys";
 
-    private static readonly string[] MissingExtensions = ["no such collation sequence", "no such function", "unknown function"];
     private readonly Connection _connection;
     private readonly MergeSource _source;
+    private readonly string? _fileSystem;
     private readonly MergeRule _rule;
     private readonly StagedRows _rows;
     private readonly long _usedBytes;
     private int _part = 250;
 
-    private SourceMerger(Connection connection, TableTree tree, MergeSource source, MergeRule rule)
+    private SourceMerger(Connection connection, TableTree tree, MergeSource source, string? fileSystem, MergeRule rule)
     {
-        (_connection, _source, _rule) = (connection, source, rule);
+        (_connection, _source, _fileSystem, _rule) = (connection, source, fileSystem, rule);
         Scan = new RowScan(connection, tree, rule);
         _rows = new StagedRows(connection, tree, "main", "holdfast_r");
         _rows.Create();
@@ -42,12 +42,12 @@ internal sealed class SourceMerger : IDisposable
     /// <exception cref="MergeException">It cannot be merged.</exception>
     public static SourceMerger? Open(MergeSource source, MergeRule rule, string? fileSystem, IReadOnlyCollection<(string Table, Reference Link)> known)
     {
-        var connection = Connection.OpenForeign(source.Uri, fileSystem);
+        var connection = Connect(source, fileSystem);
         try
         {
             connection.Execute("PRAGMA temp.cache_size = -65536; PRAGMA temp.journal_mode = OFF");
             var tree = ReadTree(connection, rule, known);
-            return tree is null ? Nothing(connection) : new SourceMerger(connection, tree, source, rule);
+            return tree is null ? Nothing(connection) : new SourceMerger(connection, tree, source, fileSystem, rule);
         }
         catch
         {
@@ -62,20 +62,14 @@ internal sealed class SourceMerger : IDisposable
     {
         var bytes = _connection.Scalar("PRAGMA main.page_count") * _connection.Scalar("PRAGMA main.page_size");
         if (bytes > MaxLockedBytes && _source.IsUnused is null && _connection.Column("PRAGMA main.journal_mode") is not ["wal"]) return;
-        try
-        {
-            if (_connection.Column("PRAGMA main.quick_check(1)") is not ["ok"] and [var problem, ..]) throw new MergeException($"is damaged: {problem}");
-        }
-        catch (StateException failure) when (MissingExtensions.Any(text => failure.Message.Contains(text, StringComparison.Ordinal)))
-        {
-            // The check needs a collation or function that only the application has. Reading the rows does not, and fails at damaged pages among those it reads.
-        }
+        using var connection = Connection.OpenForeign(_source.Uri, _fileSystem);
+        if (connection.FindForeignDamage() is [var problem, ..]) throw new MergeException($"is damaged: {problem}");
     }
 
     /// <summary>The foreign keys that a database declares for what is merged.</summary>
     public static IReadOnlyList<(string Table, Reference Link)> ReadLinks(MergeSource source, MergeRule rule, string? fileSystem)
     {
-        using var connection = Connection.OpenForeign(source.Uri, fileSystem);
+        using var connection = Connect(source, fileSystem);
         return ReadTree(connection, rule, []) is { } tree ? [.. tree.Links] : [];
     }
 
@@ -129,6 +123,21 @@ internal sealed class SourceMerger : IDisposable
 
     /// <inheritdoc/>
     public void Dispose() => _connection.Dispose();
+
+    private static Connection Connect(MergeSource source, string? fileSystem)
+    {
+        var connection = Connection.OpenForeign(source.Uri, fileSystem);
+        try
+        {
+            connection.LoadForeignSchema();
+            return connection;
+        }
+        catch
+        {
+            connection.Dispose();
+            throw;
+        }
+    }
 
     private static SourceMerger? Nothing(Connection connection)
     {

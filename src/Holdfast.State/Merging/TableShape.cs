@@ -89,17 +89,34 @@ internal sealed class TableShape
         var columns = new List<ColumnShape>();
         var info = connection.Prepare($"PRAGMA {schema}.table_xinfo({Quote(name)})");
         while (info.Step())
-            if (info.Int64(6) != 1) columns.Add(new ColumnShape(info.Text(1), info.Text(2), info.Int32(5)));
+        {
+            const int hidden = 1, computed = 2;
+            if (info.Int64(6) == hidden) continue;
+            if (info.Int64(6) == computed && !CanCompute(connection, $"{schema}.{Quote(name)}", info.Text(1))) continue;
+            columns.Add(new ColumnShape(info.Text(1), info.Text(2), info.Int32(5)));
+        }
         var key = columns.FindAll(column => column.KeyPart > 0);
         return new TableShape
         {
             Name = name,
             Columns = columns,
             References = ReadReferences(connection, schema, name),
-            Indexes = ReadIndexes(connection, schema, name),
+            Indexes = ReadIndexes(connection, schema, name)
+                .FindAll(index => index.Columns.All(one => columns.Exists(column => IsSame(column.Name, one)))),
             RowId = hasRowId ? RowIds.FirstOrDefault(one => !columns.Exists(column => IsSame(column.Name, one))) : null,
             Numbered = hasRowId && key is [var only] && IsSame(only.Type, "INTEGER") ? only.Name : null,
         };
+    }
+
+    // A generated column that is not stored has no values without the functions of its application.
+    private static bool CanCompute(Connection connection, string table, string column)
+    {
+        try
+        {
+            connection.Execute($"SELECT {Quote(column)} FROM {table} LIMIT 0");
+            return true;
+        }
+        catch (StateException failure) when ((failure.Code & 0xff) == SQLitePCL.raw.SQLITE_ERROR) { return false; }
     }
 
     private static List<Reference> ReadReferences(Connection connection, string schema, string name)

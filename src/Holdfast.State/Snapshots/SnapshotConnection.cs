@@ -74,7 +74,6 @@ internal sealed class SnapshotConnection : IDisposable
             raw.SQLITE_READONLY or raw.SQLITE_CANTOPEN => SnapshotFault.Unfinished,
             // A reader gives up on a log without a valid beginning, which recovery discards.
             raw.SQLITE_PROTOCOL => SnapshotFault.Unfinished,
-            raw.SQLITE_ERROR => SnapshotFault.Unsupported,
             _ => SnapshotFault.Failed,
         }, message);
     }
@@ -91,9 +90,8 @@ internal sealed class SnapshotConnection : IDisposable
             connection.Check(code);
             raw.sqlite3_extended_result_codes(handle, 1);
             raw.sqlite3_busy_timeout(handle, BusyMilliseconds);
-            connection.Execute("PRAGMA trusted_schema = OFF");
+            connection.Execute(ForeignSchema.Restriction);
             connection.Execute("PRAGMA temp_store = MEMORY");
-            connection.Execute("PRAGMA ignore_check_constraints = ON");
             return connection;
         }
         catch

@@ -20,9 +20,6 @@ public enum SnapshotFault : byte
 
     /// <summary>A change of it is truncated, and reading it would finish or undo that first.</summary>
     Unfinished,
-
-    /// <summary>A statement needs something that only its application has, such as a collation.</summary>
-    Unsupported,
 }
 
 /// <summary>A snapshot of a database could not be taken.</summary>

@@ -135,14 +135,9 @@ public sealed class SnapshotTaker(SnapshotPlace place, TimeProvider time, Action
     internal static void Check(SnapshotConnection database, TimeProvider time, Action beat)
     {
         using var beats = time.CreateTimer(_ => beat(), null, BetweenBeats, BetweenBeats);
-        IReadOnlyList<string> problems;
-        try { problems = database.Column("PRAGMA quick_check(3)"); }
-        catch (SnapshotException e) when (e.Fault == SnapshotFault.Unsupported)
-        {
-            // It needs something of the program it belongs to, such as an order of words; its pages are all there.
-            return;
-        }
-        if (problems is not ["ok"]) throw new SnapshotException(SnapshotFault.Damaged, $"it is damaged: {string.Join("; ", problems)}");
+        var problems = new List<string>();
+        database.Check(ForeignSchema.Check(database.Handle, problems));
+        if (problems.Count > 0) throw new SnapshotException(SnapshotFault.Damaged, $"it is damaged: {string.Join("; ", problems)}");
     }
 
     /// <summary>Begins to read one state.</summary>
@@ -151,6 +146,7 @@ public sealed class SnapshotTaker(SnapshotPlace place, TimeProvider time, Action
     {
         database.Execute("BEGIN");
         _ = database.Scalar("PRAGMA schema_version");
+        database.Check(ForeignSchema.Load(database.Handle));
     }
 
     /// <summary>Opens the database for reading.</summary>

@@ -54,7 +54,7 @@ internal sealed class Connection : IDisposable
             connection.Check(code);
             raw.sqlite3_extended_result_codes(handle, 1);
             raw.sqlite3_busy_timeout(handle, BusyMilliseconds);
-            connection.Execute("PRAGMA trusted_schema = OFF");
+            connection.Execute(ForeignSchema.Restriction);
             return connection;
         }
         catch
@@ -62,6 +62,17 @@ internal sealed class Connection : IDisposable
             connection.Dispose();
             throw;
         }
+    }
+
+    /// <summary>Reads the schema of a foreign database.</summary>
+    public void LoadForeignSchema() => Check(ForeignSchema.Load(_handle));
+
+    /// <summary>What is damaged in a foreign database. The connection is of no use afterwards.</summary>
+    public IReadOnlyList<string> FindForeignDamage()
+    {
+        var problems = new List<string>();
+        Check(ForeignSchema.Check(_handle, problems));
+        return problems;
     }
 
     /// <summary>Runs a script of statements that yield nothing.</summary>

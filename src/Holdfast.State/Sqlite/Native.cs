@@ -4,7 +4,8 @@ namespace Holdfast.State.Sqlite;
 
 /// <summary>
 /// The calls that are made a dozen times for every row. They take the bare pointer, because guarding a handle costs more
-/// than what they do, and tell the collector nothing, because none of them waits for anything. And two that the provider does not have.
+/// than what they do, and tell the collector nothing, because none of them waits for anything.
+/// And some that the provider does not have, or not with plain function pointers.
 /// </summary>
 internal static unsafe partial class Native
 {
@@ -47,5 +48,18 @@ internal static unsafe partial class Native
 
     [LibraryImport(Name)]
     public static partial int sqlite3_vfs_register(nint table, int asDefault);
+
+    [LibraryImport(Name)]
+    public static partial int sqlite3_create_collation(
+        nint database, byte* name, int encoding, nint data,
+        delegate* unmanaged[Cdecl]<nint, int, nint, int, nint, int> compare);
+
+    [LibraryImport(Name)]
+    public static partial int sqlite3_create_function(
+        nint database, byte* name, int parameters, int flags, nint data,
+        delegate* unmanaged[Cdecl]<nint, int, nint, void> call, nint step, nint final);
+
+    [LibraryImport(Name)]
+    public static partial void sqlite3_result_error(nint context, byte* message, int length);
 #pragma warning restore IDE1006, SA1300
 }

@@ -90,9 +90,10 @@ def connect(more=""):
     return source
 
 
+# The schema is never parsed: it may need functions of its application, or a newer SQLite.
 def begin(source):
     source.execute("BEGIN")
-    source.execute("SELECT count(*) FROM sqlite_master").fetchone()
+    source.execute("PRAGMA schema_version").fetchone()
 
 
 # No descriptor is ever closed: closing one would drop all locks that this process holds on the file.
@@ -258,7 +259,7 @@ def send_beside_journal(file):
 # Its application died during a change. SQLite can undo or complete it, which is done with a copy of the files.
 def send_mended():
     before = seen()
-    place = find_room(2 * sum(found[1] for found in before[:3] if found))
+    place = find_room(sum(found[1] for found in before[:3] if found))
     aside.append(tempfile.mkdtemp(dir=place))
     name = os.path.join(os.fsencode(aside[0]), b"copy")
     for end, found in zip((b"", b"-wal", b"-journal"), before):
@@ -270,14 +271,15 @@ def send_mended():
                     moved[0] = time.monotonic()
     if seen() != before:
         fail("Busy", "it was opened by another process while it was copied")
-    mended = sqlite3.connect(name, isolation_level=None)
-    mended.execute("SELECT count(*) FROM sqlite_master").fetchone()
-    # Closing does this too, but hides a failure.
-    mended.execute("PRAGMA wal_checkpoint").fetchone()
-    mended.close()
     copy = os.open(name, os.O_RDONLY)
+    log = os.open(name + b"-wal", os.O_RDONLY | os.O_CREAT, 0o600)
+    os.unlink(name + b"-wal")
+    if size(name + b"-journal"):
+        mended = sqlite3.connect(name, isolation_level=None)
+        begin(mended)
+        mended.close()
     shutil.rmtree(aside.pop())
-    send_all(copy)
+    send_both(copy, log, *scan_log(log))
 
 
 def find_room(length):

@@ -19,10 +19,10 @@ umask 077
 trap 'rm -rf "$place"' EXIT
 trap 'exit 1' HUP INT TERM PIPE
 
-# Copies the database that a URI names, in one transaction.
+# Copies the database that a URI names, in one transaction. Its schema is not parsed: it may need a newer SQLite.
 back_up() {
   rm -f "$place/copy"
-  printf '.timeout 10000\nBEGIN;\nSELECT count(*) FROM sqlite_master;\n.backup %s/copy\n' "$place" |
+  printf '.timeout 10000\nBEGIN;\nPRAGMA schema_version;\n.backup %s/copy\n' "$place" |
     timeout "$longest" sqlite3 -batch -bail "$1" >/dev/null 2>"$place/errors" && [ -s "$place/copy" ]
 }
 errors() { head -c 200 "$place/errors" | tr -cd ' -~'; }
