@@ -109,27 +109,36 @@ public sealed class CaptureSite : IDisposable
     public string Stamp(out long newest)
     {
         var seen = Look();
-        newest = seen.Max(file => file.Modified);
+        newest = seen.Select(file => file.Modified).DefaultIfEmpty().Max();
         return string.Join(' ', seen.Select(file => string.Create(System.Globalization.CultureInfo.InvariantCulture, $"{file.Inode:x}-{file.Size:x}-{file.Modified:x}-{file.Changed:x}")));
     }
 
     /// <summary>
-    /// Copies the database and what belongs to it, file by file, into the directory of the copy, to be mended there: a change of it was cut
-    /// off. That is only done while nobody has it in use.
+    /// Copies the database and what belongs to it, file by file, into the directory of the copy, to be recovered there:
+    /// a change of it was cut off, or its application keeps it locked.
     /// </summary>
-    /// <returns>The copy's own file, open for reading.</returns>
-    /// <exception cref="CaptureException">Somebody came to it meanwhile, or something could not be copied.</exception>
-    public int SetAside()
+    /// <param name="time">The clock.</param>
+    /// <param name="beat">Called now and then while it goes on.</param>
+    /// <exception cref="CaptureException">No copy is known to be consistent, or something could not be copied.</exception>
+    public void SetAside(TimeProvider time, Action beat)
     {
-        try
+        ArgumentNullException.ThrowIfNull(time);
+        var copy = new UnlockedCopy(Calls, this, beat);
+        try { copy.Make(time); }
+        catch (IOException failure)
         {
-            var before = LookUnlocked();
-            var copy = Copy(File, AsideName);
-            foreach (var suffix in (byte[][])[[.. DatabaseFiles.Log], [.. DatabaseFiles.Journal]]) CopyBeside(suffix);
-            if (!before.SequenceEqual(LookUnlocked())) throw new CaptureException(CaptureFault.Busy, "it was opened by another process while it was copied");
-            return copy;
+            copy.Remove();
+            if (failure is SystemCallException call) throw Failed(call);
+            throw;
         }
-        catch (SystemCallException failure) { throw Failed(failure); }
+    }
+
+    /// <summary>Throws if the name is that of another file by now, to which the log and journal then belong.</summary>
+    internal void CheckNotReplaced()
+    {
+        _ = EntryStat.Of(Calls, File, TreePath.Root, out var held);
+        if (Look() is not [var named, ..] || named.Inode != held.Inode)
+            throw new CaptureException(CaptureFault.Changed, "it was replaced by another file");
     }
 
     /// <summary>Opens a file beside the database for reading, for as long as the process lives: closing it would drop all locks of this process on it.</summary>
@@ -203,14 +212,6 @@ public sealed class CaptureSite : IDisposable
             throw new CaptureException(CaptureFault.Refused, $"its file {Encoding.ASCII.GetString(suffix)} is not a regular file with a single name");
     }
 
-    // What tells whether anybody was there: the stamps of all its files, and that it is locked by nobody.
-    private List<(ulong Inode, ulong Size, long Modified, long Changed)> LookUnlocked()
-    {
-        var (start, length) = DatabaseFiles.Locks;
-        if (SystemCallException.Check(Calls.TestLock(File, start, length), "fcntl", TreePath.Root) != 0) throw new CaptureException(CaptureFault.Busy, "somebody has it in use");
-        return Look();
-    }
-
     private List<(ulong Inode, ulong Size, long Modified, long Changed)> Look()
     {
         var seen = new List<(ulong, ulong, long, long)>();
@@ -222,27 +223,6 @@ public sealed class CaptureSite : IDisposable
             seen.Add((stat.Inode, stat.Size, stat.Modified.Total, stat.Changed.Total));
         }
         return seen;
-    }
-
-    private void CopyBeside(byte[] suffix)
-    {
-        var number = Calls.OpenAt2(Directory, [.. Name.Span, .. suffix],
-            new OpenHow { Flags = OpenFlags.ReadOnly | OpenFlags.NoFollow | OpenFlags.NonBlocking | OpenFlags.CloseOnExec });
-        if (EntryStat.IsNothing(number)) return;
-        var beside = Keep(new Descriptor(Calls, SystemCallException.Check(number, "openat2", TreePath.Root)));
-        if (!EntryStat.Of(Calls, beside.Number, TreePath.Root, out _).IsFile) throw new CaptureException(CaptureFault.Refused, "the journal beside it is not a file");
-        Copy(beside.Number, AsideName + Encoding.ASCII.GetString(suffix));
-    }
-
-    private int Copy(int from, string name)
-    {
-        var number = Calls.OpenAt2(Staging, Encoding.ASCII.GetBytes(name),
-            new OpenHow { Flags = OpenFlags.ReadWrite | OpenFlags.Create | OpenFlags.Exclusive | OpenFlags.NoFollow | OpenFlags.CloseOnExec, Mode = Modes.O600 });
-        var to = Keep(new Descriptor(Calls, SystemCallException.Check(number, "openat2", TreePath.Root))).Number;
-        var buffer = new byte[1 << 20];
-        for (long at = 0, read; (read = SystemCallException.Check(Calls.PRead(from, buffer, at), "pread", TreePath.Root)) > 0; at += read)
-            ContentWriter.WriteAll(Calls, to, buffer.AsSpan(0, (int)read), at, TreePath.Root);
-        return to;
     }
 
     private static void Become(in StatX file, in StatX directory, int staging)

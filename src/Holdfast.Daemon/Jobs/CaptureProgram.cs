@@ -1,4 +1,3 @@
-using System.Text;
 using Holdfast.Adapters.Captures;
 using Holdfast.State.Snapshots;
 using Holdfast.State.Sqlite;
@@ -52,15 +51,28 @@ public static class CaptureProgram
                 Write(output, CaptureAnswer.Last(failure));
                 Environment.Exit(1);
             });
+            var taker = new SnapshotTaker(place, time, Beat);
+            CaptureException? unlocked = null;
             try
             {
                 // A power cut can leave a log without frames, which a reader takes for one that is being reset.
-                if (site.LogSize() > 0 && site.IsUnused()) throw new SnapshotException(SnapshotFault.Unfinished, "its log is incomplete");
+                if (site.LogSize() > 0 && site.IsUnused())
+                    throw new SnapshotException(SnapshotFault.Unfinished, "its log is incomplete");
+                // Some applications never release their lock.
+                // If the files cannot be copied without it, waiting may still help.
+                if (taker.IsLocked() && (unlocked = TryRecover(request, site, taker, time, Beat)) is null) return null;
                 if (request.MayHold && Hold(request, site, place, output, order, time, Beat)) return null;
-                if (!request.MayCopy) throw new CaptureException(CaptureFault.Full, "there is no room for a copy of it");
-                new SnapshotTaker(place, time, Beat).Take();
+                if (!request.MayCopy) throw NoRoom();
+                taker.Take();
             }
-            catch (SnapshotException e) when (e.Fault == SnapshotFault.Unfinished && request.MayCopy) { TakeAside(site, place, e, time, Beat); }
+            catch (SnapshotException e) when (e.Fault == SnapshotFault.Unfinished)
+            {
+                return TryRecover(request, site, taker, time, Beat) is { } failure ? Both(e, failure) : null;
+            }
+            catch (SnapshotException e) when (e.Fault == SnapshotFault.Busy && unlocked is not null)
+            {
+                return Both(e, unlocked);
+            }
             return null;
         }
         catch (CaptureException e) { return e; }
@@ -83,14 +95,21 @@ public static class CaptureProgram
         return true;
     }
 
-    // It can be mended where nobody is at work in it, by doing so to a copy of all its files.
-    private static void TakeAside(CaptureSite site, SnapshotPlace place, SnapshotException why, TimeProvider time, Action beat)
+    // Takes the snapshot from a copy of all files of the database. Returns why they cannot be copied, or null.
+    private static CaptureException? TryRecover(
+        CaptureRequest request, CaptureSite site, SnapshotTaker taker, TimeProvider time, Action beat)
     {
-        int aside;
-        try { aside = site.SetAside(); }
-        catch (CaptureException e) { throw new CaptureException(e.Fault, $"{why.Message}; {e.Message}"); }
-        new SnapshotTaker(place with { Directory = site.Staging, Name = Encoding.ASCII.GetBytes(CaptureSite.AsideName), File = aside, IsOurs = true }, time, beat).Take();
+        if (!request.MayCopy) return NoRoom();
+        try { site.SetAside(time, beat); }
+        catch (CaptureException e) { return e; }
+        taker.Recover(CaptureSite.AsideName);
+        return null;
     }
+
+    private static CaptureException NoRoom() => new(CaptureFault.Full, "there is no room for a copy of it");
+
+    private static CaptureException Both(SnapshotException first, CaptureException then) =>
+        new(then.Fault, $"{first.Message}; {then.Message}");
 
     private static void Write(TextWriter output, string line)
     {

@@ -53,6 +53,7 @@ public sealed class DatabaseMerger : IDisposable
     /// <summary>
     /// Learns the foreign keys of a database. Some versions of a schema may lack those that others declare, so all databases are looked at before the first one is merged.
     /// </summary>
+    /// <exception cref="MergeException">It stays locked, and has to be read from a copy.</exception>
     public void Learn(MergeSource source)
     {
         ArgumentNullException.ThrowIfNull(source);
@@ -62,7 +63,7 @@ public sealed class DatabaseMerger : IDisposable
             foreach (var (table, link) in SourceMerger.ReadLinks(source, _rule, _places.FileSystem))
                 if (!_links.Exists(known => TableShape.IsSame(known.Table, table) && TableShape.IsSame(known.Link.Table, link.Table))) _links.Add((table, link));
         }
-        catch (Exception failure) when (failure is StateException or MergeException)
+        catch (Exception failure) when (failure is StateException or MergeException { NeedsRecovery: false })
         {
             // Merging it recovers it, or reports why it cannot be read.
         }

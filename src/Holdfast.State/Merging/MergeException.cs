@@ -6,7 +6,7 @@ namespace Holdfast.State.Merging;
 /// <summary>A database cannot be merged, or not now. The message says why, without the name of the database.</summary>
 public sealed class MergeException(string message) : Exception(message)
 {
-    /// <summary>Whether a change of the database was cut off: a copy must be recovered before it can be read.</summary>
+    /// <summary>Whether a change of the database was cut off, or it stays locked: a copy must be recovered before it can be read.</summary>
     public bool NeedsRecovery { get; init; }
 
     /// <summary>Whether another program began to use the database: it can be read again, as one that is in use.</summary>

@@ -11,6 +11,9 @@ public sealed record MergeSource(TreePath Path, string Uri, string Stamp)
 {
     /// <summary>Tells whether still nobody else has the database open; null when it is read with the locks that let others write.</summary>
     public Func<bool>? IsUnused { get; init; }
+
+    /// <summary>Whether a copy of its files is merged if it is locked, instead of waiting for the lock.</summary>
+    public bool IsCopiedIfLocked { get; init; }
 }
 
 /// <summary>Where merged databases and notes are.</summary>

@@ -129,8 +129,16 @@ internal sealed class SourceMerger : IDisposable
         var connection = Connection.OpenForeign(source.Uri, fileSystem);
         try
         {
+            if (source.IsCopiedIfLocked) connection.Execute(Connection.WaitBriefly);
             connection.LoadForeignSchema();
+            connection.Execute(Connection.WaitAsUsual);
             return connection;
+        }
+        catch (StateException failure)
+            when (source.IsCopiedIfLocked && (failure.Code & 0xff) == SQLitePCL.raw.SQLITE_BUSY)
+        {
+            connection.Dispose();
+            throw new MergeException("is locked by another program") { NeedsRecovery = true };
         }
         catch
         {

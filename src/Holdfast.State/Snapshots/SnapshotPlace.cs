@@ -6,8 +6,4 @@ namespace Holdfast.State.Snapshots;
 /// <param name="File">The database's own file, open for reading. It stays open for as long as the process lives: closing it drops SQLite's locks.</param>
 /// <param name="Target">The directory of the snapshot.</param>
 /// <param name="TargetName">The snapshot's name there; nothing stands under it yet.</param>
-public sealed record SnapshotPlace(int Directory, ReadOnlyMemory<byte> Name, int File, int Target, string TargetName)
-{
-    /// <summary>Whether it is a copy of our own, in which a change that was cut off is undone or finished first.</summary>
-    public bool IsOurs { get; init; }
-}
+public sealed record SnapshotPlace(int Directory, ReadOnlyMemory<byte> Name, int File, int Target, string TargetName);

@@ -41,6 +41,39 @@ public sealed class SnapshotTaker(SnapshotPlace place, TimeProvider time, Action
         Check();
     }
 
+    /// <summary>Whether another program keeps readers out for longer than most commits take.</summary>
+    /// <exception cref="SnapshotException">It cannot be read for another reason.</exception>
+    public bool IsLocked()
+    {
+        using var database = OpenSource(place);
+        database.Execute(Connection.WaitBriefly);
+        try
+        {
+            _ = database.Scalar("PRAGMA schema_version");
+            return false;
+        }
+        catch (SnapshotException e) when (e.Fault == SnapshotFault.Busy) { return true; }
+    }
+
+    /// <summary>Makes the snapshot of a copy of the database's files, by completing or undoing its last change.</summary>
+    /// <param name="name">The name of the copy, in the directory of the snapshot.</param>
+    /// <exception cref="SnapshotException">It cannot be recovered, or is damaged.</exception>
+    public void Recover(string name)
+    {
+        var directory = string.Create(CultureInfo.InvariantCulture, $"/proc/self/fd/{place.Target}/");
+        HeldVfs.Use();
+        HeldVfs.MayWriteBelow(directory);
+        using (time.CreateTimer(_ => beat(), null, BetweenBeats, BetweenBeats))
+        using (var copy = SnapshotConnection.Open($"file:{directory}{name}", mends: true))
+        {
+            copy.Check(ForeignSchema.Load(copy.Handle));
+            // Closing does this too, but hides a failure.
+            copy.Execute("PRAGMA wal_checkpoint");
+        }
+        File.Move(directory + name, Target, overwrite: true);
+        Check();
+    }
+
     /// <summary>Checks a snapshot that another machine took.</summary>
     /// <exception cref="SnapshotException">It is damaged.</exception>
     public void CheckReceived()
@@ -157,7 +190,7 @@ public sealed class SnapshotTaker(SnapshotPlace place, TimeProvider time, Action
         var name = new StringBuilder();
         foreach (var b in place.Name.Span) name.Append(CultureInfo.InvariantCulture, $"%{b:x2}");
         var path = string.Create(CultureInfo.InvariantCulture, $"/proc/self/fd/{place.Directory}/");
-        return SnapshotConnection.Open($"file:{path}{name}{(place.IsOurs ? "" : "?readonly_shm=1")}", place.IsOurs);
+        return SnapshotConnection.Open($"file:{path}{name}?readonly_shm=1");
     }
 
     private SafeFileHandle Own => new(place.File, ownsHandle: false);

@@ -5,6 +5,12 @@ namespace Holdfast.State.Sqlite;
 /// <summary>One connection to a database. Used by one thread at a time: see <see cref="Gate"/>.</summary>
 internal sealed class Connection : IDisposable
 {
+    /// <summary>Makes a connection wait only for as long as most commits take.</summary>
+    public const string WaitBriefly = "PRAGMA busy_timeout = 250";
+
+    /// <summary>Makes a connection wait as long as a new one does.</summary>
+    public static readonly string WaitAsUsual = $"PRAGMA busy_timeout = {BusyMilliseconds}";
+
     private const int BusyMilliseconds = 10_000;
     private readonly sqlite3 _handle;
     private readonly string? _path;

@@ -34,6 +34,19 @@ internal sealed class Bank : IDisposable
         return this;
     }
 
+    /// <summary>Starts an application that never releases its lock, and has it carry out some orders.</summary>
+    public Bank Lock(string mode, params string[] orders)
+    {
+        var writer = Process.Start(Shell.Info(Python, [Script(), "lock", _path, mode]))!;
+        _writers.Add(writer);
+        foreach (var order in orders)
+        {
+            writer.StandardInput.WriteLine(order);
+            Assert.NotNull(writer.StandardOutput.ReadLine());
+        }
+        return this;
+    }
+
     /// <summary>Ends them all, in the middle of whatever they do.</summary>
     public void Stop()
     {

@@ -157,6 +157,18 @@ public sealed class RemoteDatabaseTests : IAsyncDisposable
     }
 
     [Theory]
+    [InlineData("wal", true)]
+    [InlineData("delete", true)]
+    [InlineData("wal", false)]
+    [InlineData("delete", false)]
+    public async Task A_database_that_its_application_keeps_locked_is_copied_up_to_its_last_commit(string mode, bool hasPython)
+    {
+        var path = Path.Combine(_directory.Make("data"), Name);
+        using var bank = Bank.Make(path, mode).Lock(mode, "commit", "commit", "begin");
+        Assert.Equal(2, await CopyAsync(path, hasPython));
+    }
+
+    [Theory]
     [InlineData("delete")]
     [InlineData("wal")]
     public async Task A_database_with_several_names_is_copied_while_nobody_uses_it(string mode)

@@ -4,6 +4,7 @@ make PATH MODE    makes a bank: accounts whose money never grows nor shrinks, an
 work PATH         moves money until it is killed, telling of its first transfer
 judge PATH        says what is wrong with a copy, looking at its one file alone; the number of its last transfer when nothing is
 cut PATH          dies in the middle of a transfer, with part of it in the file
+lock PATH MODE    keeps the lock, and obeys each line of its input: commit, begin (a transfer, part of which is in the file) or work
 power PATH        fills a directory with what power cuts leave of databases, and tells each name with its last transfer according to SQLite
 """
 import os
@@ -63,6 +64,20 @@ def cut(path):
     bank.execute("PRAGMA cache_spill = ON")
     transfer(bank)
     os._exit(9)
+
+
+def lock(path, mode):
+    bank = connect(path)
+    bank.executescript("PRAGMA locking_mode = EXCLUSIVE; PRAGMA cache_size = 4; PRAGMA journal_mode = " + mode)
+    for order in sys.stdin:
+        number = transfer(bank)
+        if order != "begin\n":
+            bank.execute("COMMIT")
+        print(number, flush=True)
+        while order == "work\n":
+            time.sleep(0.03)
+            transfer(bank)
+            bank.execute("COMMIT")
 
 
 def power(directory):
@@ -131,7 +146,7 @@ def judge(path):
 
 
 try:
-    told = {"make": make, "work": work, "cut": cut, "power": power, "judge": judge}[sys.argv[1]](*sys.argv[2:])
+    told = {"make": make, "work": work, "cut": cut, "lock": lock, "power": power, "judge": judge}[sys.argv[1]](*sys.argv[2:])
 except sqlite3.DatabaseError as e:
     told = "damaged: %s" % e
 if told is not None:

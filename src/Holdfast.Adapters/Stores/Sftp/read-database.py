@@ -6,7 +6,8 @@
 #   M  bytes of the copy    .  it goes on    E  a fault and its cause    D  all was sent    R  ready for the next line, also after an empty one
 import errno, fcntl, os, shutil, sqlite3, stat, struct, sys, tempfile, threading, time
 
-BLOCK, SMALL, HELD = 1 << 20, 32 << 20, 10
+BLOCK, SMALL, HELD, BRIEFLY = 1 << 20, 32 << 20, 10, 0.25
+JOURNAL_MAGIC = bytes.fromhex("d9d505f920a163d7")
 PAGE_SIZES = [512 << shift for shift in range(8)]
 moved = [0.0]
 aside = []
@@ -83,10 +84,11 @@ def seen():
     return [look(path + end) for end in (b"", b"-wal", b"-journal", b"-shm")]
 
 
-def connect(more=""):
+def connect(more="", timeout=HELD):
     uri = "file:" + "".join("%%%02x" % b for b in path) + "?mode=ro" + more
-    source = sqlite3.connect(uri, uri=True, isolation_level=None, timeout=HELD)
+    source = sqlite3.connect(uri, uri=True, isolation_level=None, timeout=timeout)
     begin(source)
+    source.execute("PRAGMA busy_timeout = %d" % (HELD * 1000))
     return source
 
 
@@ -182,8 +184,8 @@ def scan_log(log):
 def send_beside_log(file):
     before = seen()
     if not (before[1] and before[3]):
-        if size(path + b"-wal") or size(path + b"-journal"):
-            return send_mended()
+        if before[1] or size(path + b"-journal"):
+            return send_mended(file)
         send_all(file)
         if seen() != before:
             fail("Busy", "it was opened by another process while it was copied")
@@ -192,11 +194,11 @@ def send_beside_log(file):
     was_attached = is_locked(shared, 128, 1)
     # A power cut can leave a log without frames, which a reader takes for one that is being reset.
     if not was_attached and before[1][1] == 32:
-        return send_mended()
+        return send_mended(file)
     try:
-        source = connect("&readonly_shm=1")
+        source = connect("&readonly_shm=1", BRIEFLY)
     except sqlite3.OperationalError:
-        return send_mended()
+        return send_mended(file)
     if look(path)[0] != os.fstat(file).st_ino:
         fail("Changed", "it was replaced by another file")
     log = os.open(path + b"-wal", os.O_RDONLY | os.O_NOFOLLOW)
@@ -230,11 +232,20 @@ def send_both(file, log, page, frames, pages, salt):
 # Whoever writes beside a journal waits for readers: the copy is made here, where it takes least time, and then sent.
 def send_beside_journal(file):
     try:
-        source = connect()
+        source = connect(timeout=BRIEFLY)
     except sqlite3.OperationalError as e:
         if "readonly" in str(e):
-            return send_mended()
-        raise
+            return send_mended(file)
+        if "locked" not in str(e):
+            raise
+        # Some applications never release their lock. If the files cannot be copied without it, waiting may still help.
+        problem = try_mended(file, True)
+        if not problem:
+            return
+        try:
+            source = connect()
+        except sqlite3.OperationalError as e:
+            fail("Busy", "%s; %s" % (e, problem))
     copy = make_copy(os.fstat(file).st_size)
     for _ in range(3):
         if os.fstat(file).st_size <= SMALL:
@@ -256,30 +267,96 @@ def send_beside_journal(file):
     send_all(copy[1])
 
 
-# Its application died during a change. SQLite can undo or complete it, which is done with a copy of the files.
-def send_mended():
-    before = seen()
-    place = find_room(sum(found[1] for found in before[:3] if found))
-    aside.append(tempfile.mkdtemp(dir=place))
+# Some bytes of the log or journal, on which SQLite takes no locks; None if the file does not exist.
+def read_beside(end, length, at):
+    try:
+        beside = os.open(path + end, os.O_RDONLY | os.O_NOFOLLOW | os.O_NONBLOCK)
+    except FileNotFoundError:
+        return None
+    try:
+        return os.pread(beside, length, at)
+    finally:
+        os.close(beside)
+
+
+# With the journal modes MEMORY and OFF, an application can be in the middle of a change that no file tells of.
+def is_recoverable(file, was_locked, found):
+    if os.pread(file, 1, 19) == b"\2" or not (was_locked or is_locked(file, 0x40000000, 512)):
+        return True
+    if not found[2]:
+        return False
+    # A commit ends with clearing the journal, which stays while the lock is held.
+    if read_beside(b"-journal", 1, 0) in (b"", b"\0"):
+        return found[2][2] >= found[0][2]
+    # This end marks a commit to several databases. A further file decides on it, and is gone a moment later.
+    return read_beside(b"-journal", 8, max(0, found[2][1] - 8)) != JOURNAL_MAGIC
+
+
+# Makes the copy of a file equal to it, and tells whether it was equal already.
+def update(file, end, name):
+    with open(os.open(name + end, os.O_RDWR | os.O_CREAT, 0o600), "r+b") as copy:
+        at, is_equal = 0, True
+        while True:
+            block = os.pread(file, BLOCK, at) if not end else look(path + end) and read_beside(end, BLOCK, at)
+            if not block:
+                break
+            if copy.read(len(block)) != block:
+                copy.seek(at)
+                copy.write(block)
+                is_equal = False
+            at += len(block)
+            if at % (64 * BLOCK) == 0:
+                say(b".")
+        is_equal &= not copy.read(1)
+        copy.truncate(at)
+        return is_equal
+
+
+# Copies the files without a lock, as a crash of the application at one moment would have left them. Returns why not, or None.
+def set_aside(file, was_locked, name):
+    start, passes = time.monotonic(), 0
+    while passes < 4 or time.monotonic() - start < 5:
+        passes, moved[0] = passes + 1, time.monotonic()
+        before = seen()[:3]
+        header = before[1] and read_beside(b"-wal", 32, 0)
+        can_recover = before[0] and is_recoverable(file, was_locked, before)
+        # The log comes after the database, so it has every page that a checkpoint wrote meanwhile.
+        is_equal = not can_recover or all([update(file, end, name) for end in (b"", b"-wal", b"-journal")])
+        after = seen()[:3]
+        if not after[0] or after[0][0] != os.fstat(file).st_ino:
+            fail("Changed", "it was replaced by another file")
+        # A log only grows until it is reset, which changes its header.
+        if can_recover and len(header or b"") == 32 and header == read_beside(b"-wal", 32, 0):
+            return None
+        # Times are too coarse to show every write, so the content must have been the same in two passes as well.
+        if is_equal and after == before:
+            return None if can_recover else "no journal beside it shows whether a transaction is half written"
+    return "it changed each time its files were copied"
+
+
+def send_mended(file):
+    problem = try_mended(file, False)
+    if problem:
+        fail("Busy", problem)
+
+
+# Its application died during a change, or keeps its lock. The last change is undone or completed in a copy of the files.
+def try_mended(file, was_locked):
+    aside.append(tempfile.mkdtemp(dir=find_room(sum(found[1] for found in seen()[:3] if found))))
     name = os.path.join(os.fsencode(aside[0]), b"copy")
-    for end, found in zip((b"", b"-wal", b"-journal"), before):
-        if found:
-            with open(name + end, "wb") as copy:
-                source, at = os.open(path + end, os.O_RDONLY | os.O_NOFOLLOW), 0
-                while at < found[1]:
-                    at += copy.write(os.pread(source, BLOCK, at) or fail("Busy", "it was truncated while it was copied"))
-                    moved[0] = time.monotonic()
-    if seen() != before:
-        fail("Busy", "it was opened by another process while it was copied")
+    problem = set_aside(file, was_locked, name)
+    if problem:
+        shutil.rmtree(aside.pop())
+        return problem + "; close its application, or let it use WAL mode"
     copy = os.open(name, os.O_RDONLY)
-    log = os.open(name + b"-wal", os.O_RDONLY | os.O_CREAT, 0o600)
+    log = os.open(name + b"-wal", os.O_RDONLY)
     os.unlink(name + b"-wal")
     if size(name + b"-journal"):
         mended = sqlite3.connect(name, isolation_level=None)
         begin(mended)
         mended.close()
     shutil.rmtree(aside.pop())
-    send_both(copy, log, *scan_log(log))
+    return send_both(copy, log, *scan_log(log))
 
 
 def find_room(length):

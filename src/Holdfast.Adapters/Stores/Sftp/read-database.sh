@@ -19,10 +19,11 @@ umask 077
 trap 'rm -rf "$place"' EXIT
 trap 'exit 1' HUP INT TERM PIPE
 
-# Copies the database that a URI names, in one transaction. Its schema is not parsed: it may need a newer SQLite.
+# Copies the database that a URI names, in one transaction, after waiting for a lock for some milliseconds.
+# Its schema is not parsed: it may need a newer SQLite.
 back_up() {
   rm -f "$place/copy"
-  printf '.timeout 10000\nBEGIN;\nPRAGMA schema_version;\n.backup %s/copy\n' "$place" |
+  printf '.timeout %s\nBEGIN;\nPRAGMA schema_version;\n.backup %s/copy\n' "$2" "$place" |
     timeout "$longest" sqlite3 -batch -bail "$1" >/dev/null 2>"$place/errors" && [ -s "$place/copy" ]
 }
 errors() { head -c 200 "$place/errors" | tr -cd ' -~'; }
@@ -32,13 +33,32 @@ is_same() {
   cat <"$1" >"$place/again" &&
     [ "$(sqlite3 -batch :memory: "SELECT readfile('$place/again') IS readfile('$2')")" = 1 ]
 }
-# Copies the files without a lock. They belong together if none changed until all were read a second time.
+# Some bytes of a file from an offset on, as hexadecimal digits.
+bytes() { od -An -v -tx1 -j"$2" -N"$3" 2>/dev/null <"$1" | tr -d ' \n'; }
+log_header() { [ ! -f "$path-wal" ] || bytes "$path-wal" 0 32; }
+# With the journal modes MEMORY and OFF, an application can be in the middle of a change that no file tells of.
+is_recoverable() {
+  if [ -z "$was_locked" ] || [ "$(bytes "$path" 19 1)" = 02 ]; then return 0; fi
+  [ -f "$path-journal" ] || return
+  case $(bytes "$path-journal" 0 1) in
+    # A commit ends with clearing the journal, which stays while the lock is held.
+    '' | 00) ! [ "$path" -nt "$path-journal" ] ;;
+    # This end marks a commit to several databases. A further file decides on it, and is gone a moment later.
+    *) [ "$(bytes "$path-journal" $(($(wc -c <"$path-journal") - 8)) 8)" != d9d505f920a163d7 ] ;;
+  esac
+}
+# Copies the files without a lock, as a crash of the application at one moment would have left them.
 set_aside() {
   : >"$place/began"
+  header=$(log_header)
+  is_recoverable || { echo 'no journal beside it shows whether a transaction is half written' >&2; return 1; }
+  # The log comes after the database, so it has every page that a checkpoint wrote meanwhile.
   for end in '' -wal -journal; do
     rm -f "$place/aside$end"
     if [ -f "$path$end" ]; then cat <"$path$end" >"$place/aside$end" || return; fi
   done
+  # A log only grows until it is reset, which changes its header. Other files must not change until all were read again.
+  if [ ${#header} = 64 ] && [ "$header" = "$(log_header)" ]; then return 0; fi
   for end in '' -wal -journal; do
     if [ -f "$path$end" ] || [ -f "$place/aside$end" ]; then is_same "$path$end" "$place/aside$end" || return; fi
   done
@@ -50,23 +70,27 @@ set_aside() {
 }
 # Without a log with frames and its shared memory, a reader of a database in WAL mode would create files, or wait in vain.
 can_be_locked() {
-  if [ ! -s "$path-wal" ] && [ "$(($(od -An -tu1 -j19 -N1 <"$path")))" != 2 ]; then return 0; fi
+  if [ ! -s "$path-wal" ] && [ "$(bytes "$path" 19 1)" != 02 ]; then return 0; fi
   [ -f "$path-wal" ] && [ -f "$path-shm" ] && [ "$(($(wc -c <"$path-wal")))" != 32 ]
 }
 
 copy=$place/copy
 tries=0
+was_locked=
 : >"$place/errors"
-until can_be_locked && back_up "$uri?mode=ro&readonly_shm=1"; do
-  case $(errors) in *'is locked'*) fail "Busy $(errors)" ;; esac
+until can_be_locked && back_up "$uri?mode=ro&readonly_shm=1" $((250 + tries * 1500)); do
+  case $(errors) in *'is locked'*) was_locked=yes ;; esac
   if set_aside 2>"$place/errors"; then
     # SQLite completes or undoes an interrupted change in the copy.
     if [ ! -s "$place/aside-wal" ] && [ ! -s "$place/aside-journal" ]; then copy=$place/aside; break; fi
-    back_up "$place/aside" || fail "Failed $(errors)"
+    back_up "$place/aside" 0 || fail "Failed $(errors)"
     break
   fi
   tries=$((tries + 1))
-  if [ $tries = 5 ]; then fail "Busy it changed each time it was copied $(errors)"; fi
+  if [ $tries = 4 ]; then
+    cause=$(errors)
+    fail "Busy ${cause:-it changed each time its files were copied}"
+  fi
   sleep 1
 done
 exec 3<"$copy"

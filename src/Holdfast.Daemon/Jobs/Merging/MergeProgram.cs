@@ -126,6 +126,8 @@ public static class MergeProgram
         var source = new MergeSource(file.Path, $"{place}&{(isUnused ? "immutable=1" : "readonly_shm=1")}", age > Settled ? stamp : "")
         {
             IsUnused = isUnused ? () => held.IsUnused() && held.Stamp(out _) == stamp : null,
+            // If that fails, the next try waits for the lock.
+            IsCopiedIfLocked = !isInUse,
         };
         try
         {
@@ -133,17 +135,19 @@ public static class MergeProgram
             // What seems wrong with a database that changed meanwhile says nothing about it.
             return result.Problem is null || source.IsUnused?.Invoke() != false ? result : throw new MergeException(result.Problem) { IsInUseNow = true };
         }
-        catch (MergeException failure) when (failure.NeedsRecovery) { return Recover(site, held, source, work); }
+        catch (MergeException failure) when (failure.NeedsRecovery) { return Recover(site, held, source, time, work); }
     }
 
-    // An application left a change unfinished. It is finished or undone in a copy.
-    private static MergeResult Recover(MergeSite site, CaptureSite held, MergeSource source, Func<MergeSource, MergeResult> work)
+    // An application left a change unfinished, or keeps its lock. Its last change is finished or undone in a copy.
+    private static MergeResult Recover(
+        MergeSite site, CaptureSite held, MergeSource source, TimeProvider time, Func<MergeSource, MergeResult> work)
     {
         var copy = $"{site.Notes}/{CaptureSite.AsideName}";
         try
         {
-            held.SetAside();
-            return work(source with { Uri = $"file:{copy}", IsUnused = () => true });
+            // A timer tells that this process goes on.
+            held.SetAside(time, () => { });
+            return work(source with { Uri = $"file:{copy}", IsUnused = () => true, IsCopiedIfLocked = false });
         }
         finally
         {

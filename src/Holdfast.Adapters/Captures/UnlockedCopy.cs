@@ -1,0 +1,164 @@
+using System.Text;
+using Holdfast.Adapters.Files;
+using Holdfast.Engine.Model;
+
+namespace Holdfast.Adapters.Captures;
+
+/// <summary>
+/// Copies the files of a database without a lock. The result is what a crash of its application at one moment would
+/// have left, so SQLite recovers it to the last commit before that moment.
+/// </summary>
+/// <param name="calls">System calls.</param>
+/// <param name="site">The database, and the directory of the copy.</param>
+/// <param name="beat">Called now and then while it goes on.</param>
+internal sealed class UnlockedCopy(ISystemCalls calls, CaptureSite site, Action beat)
+{
+    private const int BlockSize = 1 << 20;
+    private const int BytesBetweenBeats = 64 << 20;
+    private const int MinPasses = 4;
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5);
+    private static readonly byte[][] Suffixes =
+    [
+        [],
+        [.. DatabaseFiles.Log],
+        [.. DatabaseFiles.Journal],
+    ];
+    private readonly byte[] _block = new byte[BlockSize];
+    private readonly byte[] _copied = new byte[BlockSize];
+
+    private static ReadOnlySpan<byte> JournalMagic => [0xD9, 0xD5, 0x05, 0xF9, 0x20, 0xA1, 0x63, 0xD7];
+
+    /// <summary>Makes the copy, under <see cref="CaptureSite.AsideName"/>.</summary>
+    /// <exception cref="CaptureException">No copy is known to be consistent.</exception>
+    /// <exception cref="SystemCallException">A file cannot be read or written.</exception>
+    public void Make(TimeProvider time)
+    {
+        var began = time.GetTimestamp();
+        for (var pass = 0; pass < MinPasses || time.GetElapsedTime(began) < Timeout; pass++)
+        {
+            var (stamp, header) = (site.Stamp(out _), ReadLogHeader());
+            var isRecoverable = IsRecoverable();
+            var isEqual = true;
+            // The log comes after the database, so it has every page that a checkpoint wrote meanwhile.
+            if (isRecoverable)
+                isEqual = Array.ConvertAll(Suffixes, Update).All(wasEqual => wasEqual);
+            site.CheckNotReplaced();
+
+            // A log only grows until it is reset, which changes its header.
+            if (isRecoverable && header.Length == DatabaseFiles.LogHeaderSize && header.SequenceEqual(ReadLogHeader()))
+                return;
+
+            // Times are too coarse to show every write, so the content must have been the same in two passes as well.
+            if (!isEqual || stamp != site.Stamp(out _))
+                continue;
+            if (isRecoverable)
+                return;
+            throw new CaptureException(
+                CaptureFault.Busy,
+                "no journal beside it shows whether a transaction is half written; "
+                    + "close its application, or let it use WAL mode"
+            );
+        }
+
+        throw new CaptureException(
+            CaptureFault.Busy,
+            "it changed each time its files were copied; close its application, or let it use WAL mode"
+        );
+    }
+
+    /// <summary>Removes the copy. A file that cannot be removed goes with its directory, or is overwritten.</summary>
+    public void Remove()
+    {
+        foreach (var suffix in Suffixes)
+            _ = calls.UnlinkAt(site.Staging, NameOfCopy(suffix), 0);
+    }
+
+    private static byte[] NameOfCopy(byte[] suffix) => [.. Encoding.ASCII.GetBytes(CaptureSite.AsideName), .. suffix];
+
+    private static int Check(int result, string call) => SystemCallException.Check(result, call, TreePath.Root);
+
+    // With the journal modes MEMORY and OFF, an application can be in the middle of a change that no file tells of.
+    private bool IsRecoverable()
+    {
+        var (start, length) = DatabaseFiles.Locks;
+        if (Read(site.File, DatabaseFiles.FormatAt, 1) is [DatabaseFiles.LogFormat])
+            return true;
+        if (Check(calls.TestLock(site.File, start, length), "fcntl") == 0)
+            return true;
+        using var journal = OpenBeside(DatabaseFiles.Journal);
+        if (journal is null)
+            return false;
+        var found = EntryStat.Of(calls, journal.Number, TreePath.Root, out _);
+
+        // A commit ends with clearing the journal, which stays while the lock is held.
+        if (Read(journal.Number, 0, 1) is [] or [0])
+            return found.Mtime >= EntryStat.Of(calls, site.File, TreePath.Root, out _).Mtime;
+
+        // This end marks a commit to several databases. A further file decides on it, and is gone a moment later.
+        var end = Read(journal.Number, Math.Max(0, found.Size - JournalMagic.Length), JournalMagic.Length);
+        return !JournalMagic.SequenceEqual(end);
+    }
+
+    private byte[] ReadLogHeader()
+    {
+        using var log = OpenBeside(DatabaseFiles.Log);
+        return log is null ? [] : Read(log.Number, 0, DatabaseFiles.LogHeaderSize);
+    }
+
+    // Makes the copy of a file equal to it, and tells whether it was equal already.
+    private bool Update(byte[] suffix)
+    {
+        using var beside = suffix is [] ? null : OpenBeside(suffix);
+        if (suffix is not [] && beside is null)
+        {
+            var result = calls.UnlinkAt(site.Staging, NameOfCopy(suffix), 0);
+            if (EntryStat.IsNothing(result))
+                return true;
+            Check(result, "unlinkat");
+            return false;
+        }
+
+        var how = new OpenHow
+        {
+            Flags = OpenFlags.ReadWrite | OpenFlags.Create | OpenFlags.NoFollow | OpenFlags.CloseOnExec,
+            Mode = Modes.O600,
+        };
+        using var copy = new Descriptor(calls, Check(calls.OpenAt2(site.Staging, NameOfCopy(suffix), how), "openat2"));
+        var (from, at, isEqual) = (beside?.Number ?? site.File, 0L, true);
+        for (int read; (read = Check(calls.PRead(from, _block, at), "pread")) > 0; at += read)
+        {
+            if (at > 0 && at % BytesBetweenBeats == 0)
+                beat();
+            var block = _block.AsSpan(0, read);
+            var copied = Check(calls.PRead(copy.Number, _copied.AsSpan(0, read), at), "pread");
+            if (block.SequenceEqual(_copied.AsSpan(0, copied)))
+                continue;
+            ContentWriter.WriteAll(calls, copy.Number, block, at, TreePath.Root);
+            isEqual = false;
+        }
+
+        isEqual &= EntryStat.Of(calls, copy.Number, TreePath.Root, out _).Size == at;
+        Check(calls.FTruncate(copy.Number, at), "ftruncate");
+        return isEqual;
+    }
+
+    private byte[] Read(int file, long offset, int length) =>
+        _block[..Check(calls.PRead(file, _block.AsSpan(0, length), offset), "pread")];
+
+    // Null if it does not exist.
+    private Descriptor? OpenBeside(ReadOnlySpan<byte> suffix)
+    {
+        var how = new OpenHow
+        {
+            Flags = OpenFlags.ReadOnly | OpenFlags.NoFollow | OpenFlags.NonBlocking | OpenFlags.CloseOnExec,
+        };
+        var number = calls.OpenAt2(site.Directory, [.. site.Name.Span, .. suffix], how);
+        if (EntryStat.IsNothing(number))
+            return null;
+        var file = new Descriptor(calls, Check(number, "openat2"));
+        if (EntryStat.Of(calls, file.Number, TreePath.Root, out _) is { IsFile: true, Links: 0 or 1 })
+            return file;
+        file.Dispose();
+        throw new CaptureException(CaptureFault.Refused, "the journal beside it is not a file with a single name");
+    }
+}
