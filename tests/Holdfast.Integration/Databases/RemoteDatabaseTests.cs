@@ -202,6 +202,24 @@ public sealed class RemoteDatabaseTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task Python_files_and_variables_of_the_account_have_no_effect()
+    {
+        var (home, ran) = (_directory.Make("home"), Path.Combine(_directory.Path, "ran"));
+        foreach (var module in new[] { "random", "sqlite3", "sitecustomize" })
+            await File.WriteAllTextAsync(Path.Combine(home, $"{module}.py"), $"open('{ran}', 'w')", Cancellation);
+        var path = Path.Combine(_directory.Make("data"), "bank.db");
+        using var bank = Bank.Make(path, "delete");
+        var start = Start(["python3"]);
+        var sender = new DatabaseSender(
+            command => start($"cd '{home}'; export HOME=$PWD PYTHONPATH=$PWD PYTHONINSPECT=1; {command}"),
+            DatabaseLimits.Default,
+            TimeProvider.System);
+
+        Assert.Equal(0, await CopyAsync(sender, Encoding.UTF8.GetBytes(path)));
+        Assert.False(File.Exists(ran));
+    }
+
+    [Fact]
     public async Task A_server_without_either_program_is_told()
     {
         var sender = new DatabaseSender(Start([]), DatabaseLimits.Default, TimeProvider.System);

@@ -26,8 +26,9 @@ internal sealed class DatabaseProgram(SftpTransport server, TimeProvider time) :
     private static readonly TimeSpan Silence = TimeSpan.FromMinutes(2);
 
     // The shell reads the whole script before it reports which program it found. That program then reads the following data.
+    // The directory of the account, its PYTHON variables and installed packages must not bring code into the program.
     private const string Begin = $"""
-        if python3 -c 'import sqlite3; sqlite3.Connection.backup' </dev/null >/dev/null 2>&1; then echo {Python}; exec python3 -c 'import sys;exec(sys.stdin.buffer.read(int(sys.stdin.buffer.readline())))'; elif command -v sqlite3 >/dev/null 2>&1; then echo {Sqlite}; else echo {None}; fi
+        cd /; if python3 -I -S -B -c 'import fcntl, shutil, sqlite3, tempfile, threading; sqlite3.Connection.backup' </dev/null >/dev/null 2>&1; then echo {Python}; exec python3 -I -S -B -c 'import sys;exec(sys.stdin.buffer.read(int(sys.stdin.buffer.readline())))'; elif command -v sqlite3 >/dev/null 2>&1; then echo {Sqlite}; else echo {None}; fi
 
         """;
 

@@ -1,5 +1,5 @@
 # Sends one state of an SQLite database on a server without Python, in the records of read-database.py. Before it stand the variables
-# path (the database), uri (the same for SQLite) and longest (the seconds this may take).
+# path (the database), uri (the same for SQLite) and longest (the seconds this may take). With -init, sqlite3 does not read ~/.sqliterc.
 say() {
   printf %s "$1"
   shift_by=56
@@ -24,14 +24,14 @@ trap 'exit 1' HUP INT TERM PIPE
 back_up() {
   rm -f "$place/copy"
   printf '.timeout %s\nBEGIN;\nPRAGMA schema_version;\n.backup %s/copy\n' "$2" "$place" |
-    timeout "$longest" sqlite3 -batch -bail "$1" >/dev/null 2>"$place/errors" && [ -s "$place/copy" ]
+    timeout "$longest" sqlite3 -init /dev/null -batch -bail "$1" >/dev/null 2>"$place/errors" && [ -s "$place/copy" ]
 }
 errors() { head -c 200 "$place/errors" | tr -cd ' -~'; }
 is_same() {
   if command -v cmp >/dev/null; then cmp -s - "$2" <"$1"; return; fi
   # The name of the database is not quoted for SQL.
   cat <"$1" >"$place/again" &&
-    [ "$(sqlite3 -batch :memory: "SELECT readfile('$place/again') IS readfile('$2')")" = 1 ]
+    [ "$(sqlite3 -init /dev/null -batch :memory: "SELECT readfile('$place/again') IS readfile('$2')")" = 1 ]
 }
 # Some bytes of a file from an offset on, as hexadecimal digits.
 bytes() { od -An -v -tx1 -j"$2" -N"$3" 2>/dev/null <"$1" | tr -d ' \n'; }
