@@ -220,6 +220,20 @@ public sealed class RemoteDatabaseTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task Without_Python_a_copy_that_takes_too_long_is_ended()
+    {
+        var path = Path.Combine(_directory.Make("data"), "bank.db");
+        using var bank = Bank.Make(path, "delete");
+        var start = Start([]);
+        Shell.Run("printf '#!/bin/sh\\nexec sleep 600\\n' >\"$1/bin-/sqlite3\"; chmod +x \"$1/bin-/sqlite3\"", _directory.Path);
+        var sender = new DatabaseSender(start, DatabaseLimits.Default with { Longest = TimeSpan.FromSeconds(1) }, TimeProvider.System);
+
+        var failure = await Assert.ThrowsAsync<CaptureException>(() => CopyAsync(sender, Encoding.UTF8.GetBytes(path)));
+
+        Assert.Equal((CaptureFault.Busy, "copying it took longer than 1 s"), (failure.Fault, failure.Message));
+    }
+
+    [Fact]
     public async Task A_server_without_either_program_is_told()
     {
         var sender = new DatabaseSender(Start([]), DatabaseLimits.Default, TimeProvider.System);
@@ -290,7 +304,7 @@ public sealed class RemoteDatabaseTests : IAsyncDisposable
     private Func<string, SftpTransport> Start(string[] programs)
     {
         var path = _directory.Make($"bin-{string.Join('-', programs)}");
-        foreach (var program in programs.Concat(["cat", "head", "mktemp", "od", "rm", "sleep", "timeout", "tr", "wc"]))
+        foreach (var program in programs.Concat(["cat", "mkdir", "od", "rm", "sleep", "tr", "wc"]))
             if (!File.Exists(Path.Combine(path, program))) File.CreateSymbolicLink(Path.Combine(path, program), $"/usr/bin/{program}");
         return command => ProcessTransport.Start("/usr/bin/env", ["-i", $"PATH={path}", "/bin/sh", "-c", command], "", TimeProvider.System);
     }

@@ -1,5 +1,9 @@
 # Sends one state of an SQLite database on a server without Python, in the records of read-database.py. Before it stand the variables
 # path (the database), uri (the same for SQLite) and longest (the seconds this may take). With -init, sqlite3 does not read ~/.sqliterc.
+# It needs a POSIX shell, and of other programs only those that every Unix has.
+export LC_ALL=C
+set +Ceu
+umask 077
 say() {
   printf %s "$1"
   shift_by=56
@@ -13,9 +17,17 @@ fail() {
   printf %s "$1"
   exit 0
 }
+for tool in cat od rm sleep tr wc; do
+  command -v $tool >/dev/null || fail "Failed the program $tool is missing on the server; install it, or python3"
+done
 if [ ! -f "$path" ] || [ -L "$path" ]; then fail 'Changed it is no regular file any more'; fi
-place=$(umask 077 && mktemp -d /var/tmp/holdfast.XXXXXXXXXX 2>/dev/null) || fail 'Full there is no room in /var/tmp on the server'
-umask 077
+place=
+for parent in "$TMPDIR" /var/tmp /tmp; do
+  # The name is not quoted for SQLite.
+  case $parent in '' | [!/]* | *[!A-Za-z0-9/._-]*) continue ;; esac
+  place=$(mktemp -d "$parent/holdfast.XXXXXXXXXX" || { mkdir "$parent/holdfast.$$" && echo "$parent/holdfast.$$"; }) && break
+done 2>/dev/null
+[ -n "$place" ] || fail 'Full no directory can be made in /var/tmp or /tmp on the server'
 trap 'rm -rf "$place"' EXIT
 trap 'exit 1' HUP INT TERM PIPE
 
@@ -23,10 +35,36 @@ trap 'exit 1' HUP INT TERM PIPE
 # Its schema is not parsed: it may need a newer SQLite.
 back_up() {
   rm -f "$place/copy"
-  printf '.timeout %s\nBEGIN;\nPRAGMA schema_version;\n.backup %s/copy\n' "$2" "$place" |
-    timeout "$longest" sqlite3 -init /dev/null -batch -bail "$1" >/dev/null 2>"$place/errors" && [ -s "$place/copy" ]
+  printf '.timeout %s\nBEGIN;\nPRAGMA schema_version;\n.backup %s/copy\n' "$2" "$place" >"$place/commands"
+  supervised run_commands "$1" && [ -s "$place/copy" ]
 }
-errors() { head -c 200 "$place/errors" | tr -cd ' -~'; }
+run_commands() { exec sqlite3 -init /dev/null -batch -bail "$1" <"$place/commands"; }
+# Runs a function within the time limit, and keeps its errors.
+supervised() {
+  "$@" >/dev/null 2>"$place/errors" &
+  worker=$!
+  supervise 2>/dev/null &
+  supervisor=$!
+  wait $worker 2>/dev/null
+  result=$?
+  { kill -9 $supervisor; wait $supervisor; } 2>/dev/null
+  if [ -f "$place/late" ]; then fail "Busy copying it took longer than $longest s"; fi
+  return $result
+}
+# Tells that the copy goes on, and ends it when it takes too long or the connection is lost.
+supervise() {
+  trap '' PIPE
+  seconds=0
+  while [ $seconds -lt "$longest" ]; do
+    sleep 1 >/dev/null
+    kill -0 $worker || return
+    seconds=$((seconds + 1))
+    printf '.\000\000\000\000\000\000\000\000' || break
+  done
+  : >"$place/late"
+  kill -9 $worker
+}
+errors() { printf %.200s "$(tr -cd ' -~' <"$place/errors")"; }
 is_same() {
   if command -v cmp >/dev/null; then cmp -s - "$2" <"$1"; return; fi
   # The name of the database is not quoted for SQL.
@@ -80,7 +118,7 @@ was_locked=
 : >"$place/errors"
 until can_be_locked && back_up "$uri?mode=ro&readonly_shm=1" $((250 + tries * 1500)); do
   case $(errors) in *'is locked'*) was_locked=yes ;; esac
-  if set_aside 2>"$place/errors"; then
+  if supervised set_aside; then
     # SQLite completes or undoes an interrupted change in the copy.
     if [ ! -s "$place/aside-wal" ] && [ ! -s "$place/aside-journal" ]; then copy=$place/aside; break; fi
     back_up "$place/aside" 0 || fail "Failed $(errors)"
