@@ -94,7 +94,7 @@ public sealed class PlantedFileTests
         Directory.CreateDirectory(elsewhere);
         using var bank = Bank.Make(Path.Combine(box, "bank.db"), "wal").Work(1);
         using var other = Bank.Make(Path.Combine(elsewhere, "bank.db"), "wal");
-        Shell.Run("sqlite3 \"$1\" \"INSERT INTO book VALUES (1, 'elsewhere'), (1000000, 'elsewhere')\"", Path.Combine(elsewhere, "bank.db"));
+        Shell.Run("sqlite3 \"$1\" \"INSERT INTO book VALUES (1, 'elsewhere'), (1000000, 'elsewhere too')\"", Path.Combine(elsewhere, "bank.db"));
         var before = Shell.Run("cd \"$1\"; ls -ln --time-style=full-iso; sha256sum *", elsewhere);
         using var swapper = Process.Start(Shell.Info("bash", ["-c", "ln -s \"$2\" \"$1.link\"; while :; do mv --exchange -T \"$1\" \"$1.link\" 2>/dev/null || { mv -T \"$1\" \"$1.away\"; mv -T \"$1.link\" \"$1\"; mv -T \"$1\" \"$1.link\"; mv -T \"$1.away\" \"$1\"; }; done", "bash", box, elsewhere]))!;
         try
