@@ -173,8 +173,15 @@ internal static class DirectOperations
         if (operation.Kind == OperationKind.FinishDirectory && !expected.IsDirectory)
             throw new PreconditionFailedException(job.Destination.Facts.Name, operation.Path, "is no longer a directory");
         var metadata = operation.Metadata!;
-        if (metadata.Xattrs is null && operation.Source is { } listed && NeedsXattrs(operation, listed) && AttributesOf(job) is { } store)
-            metadata = metadata with { Xattrs = (await store.ReadXattrsAsync(listed, cancellation)).Xattrs };
+        // The ACL of a directory may have changed while its plan waited.
+        var isStale = metadata.Xattrs is null || (job.IsPinned && operation.Kind == OperationKind.FinishDirectory);
+        if (isStale && operation.Source is { } listed && NeedsXattrs(operation, listed) && AttributesOf(job) is { } store)
+        {
+            var now = await store.ReadXattrsAsync(listed, cancellation);
+            // The group bits mean something else with another ACL, so both are taken from the same moment.
+            var hasAcl = now.Xattrs is { HasAcl: true } || metadata.Xattrs is { HasAcl: true };
+            metadata = metadata with { Xattrs = now.Xattrs, Mode = hasAcl ? now.Mode : metadata.Mode };
+        }
         if (metadata.Xattrs is null) metadata = metadata with { Parts = metadata.Parts & ~MetadataParts.Xattrs };
         var written = await SetMetadataAsync(job, operation, expected, metadata, cancellation);
         var source = metadata.Xattrs is { } read && operation.Source is { } known ? known with { Xattrs = read } : operation.Source;
