@@ -55,7 +55,7 @@ public sealed class SyncEngine(IStateDb state, TimeProvider time)
             }
             var digest = request.PlanOnly || facts.MayBeEmpty ? await plan.DigestAsync(cancellation) : null;
             run = run with { Tally = facts.Tally, PlanDigest = digest, ApprovedDigest = facts.MayBeEmpty ? digest : null };
-            if (request.PlanOnly) return run with { State = RunState.Planned, Message = await plan.PreviewAsync(refusals, cancellation), Planned = Named(request, plan.Findings) };
+            if (request.PlanOnly) return await plan.PreviewAsync(run, refusals, cancellation) with { Planned = Named(request, plan.Findings) };
 
             // transfer, verify and record the rest, without what needs approval or has no room
             var parts = await plan.HoldAsync(refusals, cancellation);
@@ -63,10 +63,10 @@ public sealed class SyncEngine(IStateDb state, TimeProvider time)
             {
                 // One question about an emptied source is enough.
                 var others = plan.Findings.Where(finding => finding.Code != EmptySource.Code).ToArray();
-                return await ReportAsync(request, others, run.Counted(recorder.Tally).Waiting(RunResults.Text(parts.Refusals)!, parts.Digest), cancellation);
+                return await ReportAsync(request, others, run.Counted(recorder.Tally).Waiting(parts.Refusals, parts.Digest), cancellation);
             }
             run = await ApplyAsync(request, run, pair, recorder, log, plan, parts, late, note, cancellation);
-            if (parts is { Refusals.Count: > 0 }) return run.Waiting(RunResults.Text(parts.Refusals)!, parts.Digest, parts.Refusals.All(refusal => refusal.Guard == PlanGuard.RecentTrash));
+            if (parts is { Refusals.Count: > 0 }) return run.Waiting(parts.Refusals, parts.Digest);
             return request.KeepsVersions ? await new VersionQuestion(state, request).AskAsync(run, recorder.Replaced, facts.DestinationEntries, cancellation) : run;
         }, cancellation);
     }
@@ -133,6 +133,7 @@ public sealed class SyncEngine(IStateDb state, TimeProvider time)
         }
         catch (Exception e)
         {
+            run = run with { Reasons = StoreException.ReasonsOf(run, e) };
             await state.Runs.UpdateAsync(run with { State = RunState.Failed, Ended = time.GetUtcNow(), Message = ErrorText.Of(e) }, CancellationToken.None);
             throw;
         }
@@ -179,7 +180,7 @@ public sealed class SyncEngine(IStateDb state, TimeProvider time)
     {
         var run = request.Run with { DestinationUuid = request.Destination.Facts.Uuid };
         if (request.Before.HasLostMarker(request.Destination.Facts)) request = request with { Noted = [.. request.Noted, LostMarker] };
-        var seemedEmpty = request.Question?.Latest.Message?.Contains($"{PlanGuard.EmptySource}: ", StringComparison.Ordinal) == true;
+        var seemedEmpty = request.Question?.Latest.Reasons.HasFlag(RunReasons.EmptySource) == true;
         var mustCatchUp = request is { Scope.IsAll: false, HasBaseline: true } && (seemedEmpty || request.Before.IsExchanged(request.Destination.Facts) || StoreRefusal(request) is { MayBeApproved: true });
         return mustCatchUp ? request with { Run = run with { WasFull = true }, Scope = Scope.All } : request with { Run = run };
     }
@@ -190,7 +191,7 @@ public sealed class SyncEngine(IStateDb state, TimeProvider time)
     // Of several disks that are used in turn, a plan fits only the one that it was made for.
     private static Refusal? PlanRefusal(RunRequest request) =>
         request.Run.DestinationUuid is { } planned && request.Before.IsAnother(request.Destination.Facts, planned)
-            ? new Refusal("other-store", $"{request.Destination.Facts.Name}: this plan was made for another disk than the one that is connected: connect that one, or make a new plan", false) : null;
+            ? new Refusal(RunReasons.OtherStore, $"{request.Destination.Facts.Name}: this plan was made for another disk than the one that is connected: connect that one, or make a new plan", false) : null;
 
     private static Refusal? StoreRefusal(RunRequest request) => request.Stores.Select(store => request.Before.Check(store.Facts)).FirstOrDefault(refusal => refusal is not null);
 

@@ -69,8 +69,9 @@ internal sealed class FindingWriter(Connection connection, string job, string st
         if (finding.WarnAfter <= Values.Moment(now) - known.Since && finding.Severity == Severity.Info) finding = finding with { Severity = Severity.Warning };
         // What was acknowledged was the lesser thing.
         connection.Prepare("DELETE FROM marks WHERE finding = ?1 AND (SELECT severity FROM findings WHERE id = ?1) < ?2").Bind(1, known.Id).Bind(2, (long)finding.Severity).Run();
-        connection.Prepare("UPDATE findings SET severity = ?2, message = ?3, advice = ?4, seen = ?5 WHERE id = ?1")
-            .Bind(1, known.Id).Bind(2, (long)finding.Severity).Bind(3, finding.Message).Bind(4, finding.Advice).Bind(5, now).Run();
+        connection.Prepare("UPDATE findings SET severity = ?2, message = ?3, advice = ?4, seen = ?5, subject = ?6, cause = ?7 WHERE id = ?1")
+            .Bind(1, known.Id).Bind(2, (long)finding.Severity).Bind(3, finding.Message).Bind(4, finding.Advice).Bind(5, now)
+            .Bind(6, finding.Subject).Bind(7, finding.Cause).Run();
         if (finding.Severity > known.Severity) _opened.Add(finding);
         _open[Key(finding)] = known with { Severity = finding.Severity };
         return true;
@@ -113,9 +114,11 @@ internal sealed class FindingWriter(Connection connection, string job, string st
     private long Insert(Finding finding, long more)
     {
         var row = connection.Prepare(
-            "INSERT INTO findings (job, code, path, store, severity, message, advice, more, since, seen) VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?9) RETURNING id");
+            "INSERT INTO findings (job, code, path, store, severity, message, advice, more, since, seen, subject, cause) "
+            + "VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?9, ?10, ?11) RETURNING id");
         row.Bind(1, job).Bind(2, finding.Code).Bind(3, finding.Path.Bytes).Bind(4, finding.Store).Bind(5, (long)finding.Severity)
-            .Bind(6, finding.Message).Bind(7, finding.Advice).Bind(8, more).Bind(9, now);
+            .Bind(6, finding.Message).Bind(7, finding.Advice).Bind(8, more).Bind(9, now)
+            .Bind(10, finding.Subject).Bind(11, finding.Cause);
         row.Step();
         var id = row.Int64(0);
         row.Reset();
@@ -134,7 +137,7 @@ internal sealed class FindingWriter(Connection connection, string job, string st
         {
             if (!_more.TryGetValue(code, out var known))
             {
-                Insert(first with { Path = TreePath.Root, Message = MoreText(count), Advice = null }, count);
+                Insert(first with { Path = TreePath.Root, Message = MoreText(count), Advice = null, Subject = null, Cause = null }, count);
                 _opened.Add(first, count);
                 continue;
             }

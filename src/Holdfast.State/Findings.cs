@@ -8,7 +8,7 @@ namespace Holdfast.State;
 internal sealed class Findings(Gate writer, Gate reader) : IFindings
 {
     private const string Select =
-        "SELECT id, job, code, severity, path, message, advice, store, since, closed, made, until, note, by, more FROM findings LEFT JOIN marks ON marks.finding = findings.id ";
+        "SELECT id, job, code, severity, path, message, advice, store, since, closed, made, until, note, by, more, subject, cause FROM findings LEFT JOIN marks ON marks.finding = findings.id ";
 
     public ValueTask<FindingChange> ReplaceAsync(string job, string store, Scope scope, IReadOnlyList<Finding> findings, DateTimeOffset now, CancellationToken cancellation) =>
         writer.WriteAsync(connection => new FindingWriter(connection, job, store, Values.Text(now)).Replace(scope, findings), cancellation);
@@ -18,13 +18,18 @@ internal sealed class Findings(Gate writer, Gate reader) : IFindings
             connection =>
             {
                 var row = connection.Prepare(
-                    "SELECT job, code, severity, path, message, advice, store, since FROM findings WHERE closed IS NULL AND (?1 IS NULL OR job = ?1) "
+                    "SELECT job, code, severity, path, message, advice, store, since, subject, cause FROM findings WHERE closed IS NULL AND (?1 IS NULL OR job = ?1) "
                     + "ORDER BY severity DESC, job, code, more, path LIMIT ?2").Bind(1, job).Bind(2, limit);
                 var found = new List<(string, Finding, DateTimeOffset)>();
                 while (row.Step())
                 {
                     var path = TreePath.Trusted(row.Bytes(3).ToArray());
-                    var finding = new Finding(row.Text(1), (Severity)row.Int32(2), path, row.Text(4), row.TextOrNull(5)) { Store = row.TextOrNull(6) };
+                    var finding = new Finding(row.Text(1), (Severity)row.Int32(2), path, row.Text(4), row.TextOrNull(5))
+                    {
+                        Store = row.TextOrNull(6),
+                        Subject = row.TextOrNull(8),
+                        Cause = row.TextOrNull(9),
+                    };
                     found.Add((row.Text(0), finding, Values.Moment(row.Text(7))));
                 }
                 return found;
@@ -76,7 +81,13 @@ internal sealed class Findings(Gate writer, Gate reader) : IFindings
             {
                 Id = row.Int64(0),
                 Job = row.Text(1),
-                Finding = new Finding(row.Text(2), (Severity)row.Int32(3), path, row.Text(5), row.TextOrNull(6)) { Store = row.TextOrNull(7), More = row.Int64(14) },
+                Finding = new Finding(row.Text(2), (Severity)row.Int32(3), path, row.Text(5), row.TextOrNull(6))
+                {
+                    Store = row.TextOrNull(7),
+                    More = row.Int64(14),
+                    Subject = row.TextOrNull(15),
+                    Cause = row.TextOrNull(16),
+                },
                 Since = Values.Moment(row.Text(8)),
                 Closed = row.TextOrNull(9) is { } closed ? Values.Moment(closed) : null,
                 Mark = row.TextOrNull(10) is { } made

@@ -9,20 +9,20 @@ internal static class RunRows
 {
     private const string Columns =
         "job, kind, source, destination, trigger, state, started, ended, plan_digest, approved_digest, message, was_full, entries, creates, replaces, removes, "
-        + "moves, links, directories, metadata, adopts, checks, bytes, done, failed, changed, skipped, bytes_done, destination_uuid";
+        + "moves, links, directories, metadata, adopts, checks, bytes, done, failed, changed, skipped, bytes_done, destination_uuid, reasons";
 
     public const string Select = $"SELECT id, {Columns} FROM runs ";
 
     /// <summary>The same of <c>runs r</c>, with the run's number and its reading of the steady time behind it, from <see cref="NumberColumn"/> on.</summary>
     public const string SelectNumbered = $"SELECT id, {Columns}, number, steady_unix FROM runs r ";
 
-    public const string Insert = $"INSERT INTO runs (id, {Columns}, steady_unix, number) VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10, ?11, ?12, ?13, ?14, ?15, ?16, ?17, ?18, ?19, ?20, ?21, ?22, ?23, ?24, ?25, ?26, ?27, ?28, ?29, {Store}, ?31, {NextNumber})";
+    public const string Insert = $"INSERT INTO runs (id, {Columns}, steady_unix, number) VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10, ?11, ?12, ?13, ?14, ?15, ?16, ?17, ?18, ?19, ?20, ?21, ?22, ?23, ?24, ?25, ?26, ?27, ?28, ?29, {Store}, ?33, ?31, {NextNumber})";
 
     /// <summary>Inserts a run of another state under the number it had there (?32).</summary>
-    public const string InsertKnown = $"INSERT INTO runs (id, {Columns}, steady_unix, number) VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10, ?11, ?12, ?13, ?14, ?15, ?16, ?17, ?18, ?19, ?20, ?21, ?22, ?23, ?24, ?25, ?26, ?27, ?28, ?29, ?30, ?31, ?32)";
+    public const string InsertKnown = $"INSERT INTO runs (id, {Columns}, steady_unix, number) VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10, ?11, ?12, ?13, ?14, ?15, ?16, ?17, ?18, ?19, ?20, ?21, ?22, ?23, ?24, ?25, ?26, ?27, ?28, ?29, ?30, ?33, ?31, ?32)";
 
     public const string Update =
-        $"UPDATE runs SET ({Columns}) = (?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10, ?11, ?12, ?13, ?14, ?15, ?16, ?17, ?18, ?19, ?20, ?21, ?22, ?23, ?24, ?25, ?26, ?27, ?28, ?29, coalesce(?30, destination_uuid)) WHERE id = ?1";
+        $"UPDATE runs SET ({Columns}) = (?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10, ?11, ?12, ?13, ?14, ?15, ?16, ?17, ?18, ?19, ?20, ?21, ?22, ?23, ?24, ?25, ?26, ?27, ?28, ?29, coalesce(?30, destination_uuid), ?33) WHERE id = ?1";
 
     // Whoever does not tell which store it is means the one that was last used under its name.
     private const string Store = "coalesce(?30, (SELECT uuid FROM stores WHERE name = ?5 ORDER BY seen DESC LIMIT 1), '')";
@@ -40,7 +40,7 @@ internal static class RunRows
         statement.Bind(1, run.Id).Bind(2, run.Job).Bind(3, run.Kind).Bind(4, run.Source).Bind(5, run.Destination)
             .Bind(6, RunNames.Of(run.Trigger)).Bind(7, RunNames.Of(run.State)).Bind(8, Values.Text(run.Started))
             .Bind(9, run.Ended is { } ended ? Values.Text(ended) : null).Bind(10, run.PlanDigest).Bind(11, run.ApprovedDigest).Bind(12, run.Message)
-            .Bind(13, run.WasFull ? 1 : 0).Bind(30, run.DestinationUuid);
+            .Bind(13, run.WasFull ? 1 : 0).Bind(30, run.DestinationUuid).Bind(33, (long)run.Reasons);
         return Bind(statement, run.Tally);
     }
 
@@ -57,6 +57,7 @@ internal static class RunRows
         Ended = row.TextOrNull(8) is { } ended ? Values.Moment(ended) : null,
         PlanDigest = row.TextOrNull(9),
         ApprovedDigest = row.TextOrNull(10),
+        Reasons = (RunReasons)row.Int32(30),
         Message = row.TextOrNull(11),
         WasFull = row.Int64(12) != 0,
         DestinationUuid = row.Text(29) is { Length: > 0 } uuid ? uuid : null,

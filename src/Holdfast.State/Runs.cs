@@ -1,6 +1,5 @@
 using System.Runtime.CompilerServices;
 using Holdfast.Engine.Abstractions;
-using Holdfast.Engine.Guarding;
 using Holdfast.Engine.Model;
 using Holdfast.State.Sqlite;
 
@@ -13,7 +12,10 @@ internal sealed class Runs(Gate writer, Gate reader) : IRuns, IDisposable
 
     // What was asked before the last complete run is out of date. Of disks that are used in turn, a run to one says nothing about another.
     // A backup that asks whether a mass change was intended has saved it.
-    private const string IsComplete = $"(state = 'succeeded' OR (state = 'refused' AND failed + changed = 0 AND substr(message, 1, length('{PlanGuard.Overwrote}')) = '{PlanGuard.Overwrote}'))";
+    // SQLite only uses the index runs_complete if this is its condition.
+    internal static readonly string IsComplete = "(state = 'succeeded' OR (state = 'refused' AND failed + changed = 0 "
+        + $"AND reasons & {(int)(RunReasons.Overwritten | RunReasons.UnlistedDirectories | RunReasons.FailedParts)} "
+        + $"= {(int)RunReasons.Overwritten}))";
 
     // Used by the writer alone, inside its turn.
     private readonly OperationRows _rows = new();

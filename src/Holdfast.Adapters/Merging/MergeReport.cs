@@ -44,7 +44,7 @@ public sealed record MergeReport
     /// <summary>Rows that are rejected.</summary>
     public long Rejected { get; init; }
 
-    /// <summary>Those of them that are not rejected by the condition of the job, but cannot be merged.</summary>
+    /// <summary>Those that are not rejected by the condition of the job, but cannot be merged; 0 or 1 for a row.</summary>
     public long Refused { get; init; }
 
     /// <summary>What is wrong; null for nothing.</summary>

@@ -3,8 +3,8 @@ using Holdfast.Engine.Model;
 
 namespace Holdfast.Adapters.Stores;
 
-/// <summary>Lists a directory in canonical order. If that fails, also returns the reason.</summary>
-internal delegate Task<(List<Entry> Entries, string? Trouble)> DirectoryReading(Entry directory, CancellationToken cancellation);
+/// <summary>Lists a directory in canonical order. If that fails, also returns the reason. No entries (null) if it no longer exists.</summary>
+internal delegate Task<(List<Entry>? Entries, string? Trouble)> DirectoryReading(Entry directory, CancellationToken cancellation);
 
 /// <summary>
 /// Walks a tree on a server in canonical order. Requests several directories in advance, because each costs some round trips.
@@ -15,9 +15,6 @@ internal delegate Task<(List<Entry> Entries, string? Trouble)> DirectoryReading(
 /// <param name="ahead">Maximum number of directories per level that are requested in advance.</param>
 internal sealed class ReadAheadWalk(DirectoryReading read, int parallel, int ahead) : IDisposable
 {
-    /// <summary>The reason for a directory that was deleted after its name was listed.</summary>
-    public const string HasVanished = "it no longer exists";
-
     private readonly SemaphoreSlim _asking = new(parallel);
 
     private int Ahead => ahead;
@@ -54,7 +51,7 @@ internal sealed class ReadAheadWalk(DirectoryReading read, int parallel, int ahe
     /// <inheritdoc/>
     public void Dispose() => _asking.Dispose();
 
-    private async Task<(List<Entry> Entries, string? Trouble)> ReadAsync(Entry directory, CancellationToken cancellation)
+    private async Task<(List<Entry>? Entries, string? Trouble)> ReadAsync(Entry directory, CancellationToken cancellation)
     {
         await _asking.WaitAsync(cancellation);
         try { return await read(directory, cancellation); }
@@ -64,7 +61,7 @@ internal sealed class ReadAheadWalk(DirectoryReading read, int parallel, int ahe
     /// <summary>The entries of a directory on the current path, with its next directories already requested.</summary>
     private sealed class Level(List<Entry> entries, ReadAheadWalk walk, CancellationToken cancellation)
     {
-        private readonly Queue<Task<(List<Entry> Entries, string? Trouble)>> _asked = new();
+        private readonly Queue<Task<(List<Entry>? Entries, string? Trouble)>> _asked = new();
         private int _next;
         private int _asking;
 
@@ -90,7 +87,8 @@ internal sealed class ReadAheadWalk(DirectoryReading read, int parallel, int ahe
                 if (IsListed(later)) _asked.Enqueue(walk.ReadAsync(later, cancellation));
             }
             var (below, trouble) = await _asked.Dequeue();
-            if (trouble == HasVanished && !entry.Path.IsRoot) return (entry with { IsUnexamined = true }, below);
+            if (below is null && entry.Path.IsRoot) return (entry with { Unlisted = "it no longer exists" }, []);
+            if (below is null) return (entry with { IsUnexamined = true }, []);
             return (trouble is null ? entry : entry with { Unlisted = trouble }, below);
         }
 

@@ -29,6 +29,9 @@ public record Overview : StatusRow
     /// <summary>Problems, most severe first; empty when everything is healthy.</summary>
     public required IReadOnlyList<string> Reasons { get; init; }
 
+    /// <summary>The same problems, with open findings only by their number; null in answers of earlier versions.</summary>
+    public IReadOnlyList<string>? Headlines { get; init; }
+
     /// <summary>Seconds the daemon has run.</summary>
     public required long UptimeSeconds { get; init; }
 

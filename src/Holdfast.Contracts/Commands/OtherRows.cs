@@ -85,6 +85,12 @@ public sealed record CopyRow
     /// <summary>SHA-256 of its content as last recorded, in lower-case hexadecimal; null when not known.</summary>
     public string? Hash { get; init; }
 
+    /// <summary>The run that replaced or removed a version; null for what is there.</summary>
+    public string? Run { get; init; }
+
+    /// <summary>The job of that run.</summary>
+    public string? Job { get; init; }
+
     /// <summary>Details, such as the run that moved it there; or null.</summary>
     public string? Message { get; init; }
 }

@@ -45,6 +45,12 @@ public sealed record RunRow
     /// <summary>Why it was refused or failed, or what a plan would be refused for; null otherwise.</summary>
     public string? Message { get; init; }
 
+    /// <summary>
+    /// The reasons that have a name, for programs: the guards that refused it, such as <c>max-delete</c>, and others,
+    /// such as <c>interrupted</c>. Null when there are none.
+    /// </summary>
+    public IReadOnlyList<string>? Reasons { get; init; }
+
     /// <summary>Whether it looked at the whole tree.</summary>
     public bool WasFull { get; init; } = true;
 

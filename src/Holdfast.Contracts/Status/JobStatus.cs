@@ -46,6 +46,9 @@ public sealed record JobStatus
     /// <summary>What it did or why it failed, in a line.</summary>
     public string? Summary { get; init; }
 
+    /// <summary>The reasons of its runs that need approval or failed, named as in a run; null for none.</summary>
+    public IReadOnlyList<string>? Reasons { get; init; }
+
     /// <summary>Runs that failed in a row.</summary>
     public int Failures { get; init; }
 

@@ -56,6 +56,7 @@ internal sealed class OverviewReader : IDisposable
             Runs = [.. snapshot.Runs.Select(Rows.Of)],
             State = StateOf(row.Jobs.Where(job => _services.Config.FindJob(job.Name) is { WritesDestinations: true }).Select(job => job.Held).ToArray()),
             Reasons = snapshot.Reasons,
+            Headlines = snapshot.Headlines,
             UptimeSeconds = row.DaemonSince is { } since ? (long)(now - since).TotalSeconds : 0,
             JobsInOrder = row.Jobs.Count(job => job.Health == HealthWord.Healthy),
             Totals = new RunTotals { Runs = sums.Runs, RunsFailed = sums.Failures, FilesSynced = sums.Files, FilesFailed = sums.FilesFailed, Bytes = sums.Bytes },

@@ -14,6 +14,9 @@ public sealed record ConfigError(Origin Place, string Field, string Found, strin
     /// <summary>The problem in words, where "found …, expected …" would not say it; null otherwise.</summary>
     public string? Message { get; init; }
 
+    /// <summary>Whether the message names the lines that it is about.</summary>
+    public bool NamesLines { get; init; }
+
     /// <summary>The host or section that it is about, which stays the same when lines are added above; null when not known.</summary>
     public string? Subject { get; init; }
 

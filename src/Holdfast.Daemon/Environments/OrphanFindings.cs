@@ -19,11 +19,8 @@ internal sealed class OrphanFindings(JobConfig job, string store, DateTimeOffset
     /// <summary>Code of the finding for a directory whose removal is announced, or whose days are over.</summary>
     public const string Due = "orphan-due";
 
-    /// <summary>Code of the finding, and of the guard, for names that match no or few users.</summary>
+    /// <summary>Code of the finding for names that match no or few users.</summary>
     public const string NamesDoubted = "directory-names";
-
-    // Separates what is known of a directory from what becomes of it.
-    private const string Then = "; ";
 
     /// <summary>Why nothing is concluded from a check.</summary>
     public static Finding Unknown(IReadOnlyList<string> problems) => new(
@@ -38,9 +35,9 @@ internal sealed class OrphanFindings(JobConfig job, string store, DateTimeOffset
     /// <summary>The finding for a directory; null when there is nothing to tell.</summary>
     public Finding? Of(DirectoryVerdict verdict) => verdict.State switch
     {
-        DirectoryState.Orphaned => new Finding(Orphaned, Severity.Info, verdict.Directory.Path, Message(verdict), Advice),
-        DirectoryState.Announced => new Finding(Due, Severity.Warning, verdict.Directory.Path, Message(verdict), Advice),
-        DirectoryState.Due => new Finding(Due, Severity.Warning, verdict.Directory.Path, Message(verdict), IsAutomatic ? Advice : $"set 'auto-clean: on' to back it up and remove it, or add it to 'protect' of job '{job.Name}'"),
+        DirectoryState.Orphaned => Countdown(Orphaned, Severity.Info, verdict, Advice),
+        DirectoryState.Announced => Countdown(Due, Severity.Warning, verdict, Advice),
+        DirectoryState.Due => Countdown(Due, Severity.Warning, verdict, IsAutomatic ? Advice : $"set 'auto-clean: on' to back it up and remove it, or add it to 'protect' of job '{job.Name}'"),
         DirectoryState.Unclear => new Finding("orphan-unclear", Severity.Info, verdict.Directory.Path, $"no user or environment uses it, but it is kept: {verdict.Reason}"),
         _ => null,
     };
@@ -55,10 +52,10 @@ internal sealed class OrphanFindings(JobConfig job, string store, DateTimeOffset
         $"to bring it back, run: {RestoreCommand(store, removed.Directory)}");
 
     /// <summary>What is known of a directory, and what becomes of it.</summary>
-    public string Message(DirectoryVerdict verdict) => $"{Text(verdict)}{Then}{Fate(verdict)}";
+    public string Message(DirectoryVerdict verdict) => $"{Text(verdict)}; {Fate(verdict)}";
 
-    /// <summary>What was known of a directory when its finding was written.</summary>
-    public static string ReasonOf(Finding finding) => finding.Message.LastIndexOf(Then, StringComparison.Ordinal) is > 0 and var end ? finding.Message[..end] : finding.Message;
+    private Finding Countdown(string code, Severity severity, DirectoryVerdict verdict, string advice) =>
+        new(code, severity, verdict.Directory.Path, Message(verdict), advice) { Cause = Text(verdict) };
 
     // What becomes of a directory, and when.
     private string Fate(DirectoryVerdict verdict)

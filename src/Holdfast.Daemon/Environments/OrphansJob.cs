@@ -4,6 +4,7 @@ using Holdfast.Daemon.Jobs;
 using Holdfast.Daemon.Jobs.Running;
 using Holdfast.Daemon.Jobs.StoreAccess;
 using Holdfast.Engine.Abstractions;
+using Holdfast.Engine.Guarding;
 using Holdfast.Engine.Model;
 using Holdfast.Engine.Planning;
 using Holdfast.Engine.Recording;
@@ -37,7 +38,7 @@ internal sealed class OrphansJob(
         var progress = new RunProgress { Phase = "scan" };
         using var shown = live.Begin(run, progress);
         if (run.ApprovedDigest is null) await state.Runs.BeginAsync(run, cancellation);
-        else await state.Runs.UpdateAsync(run = run with { State = RunState.Running, Message = null, Ended = null }, cancellation);
+        else await state.Runs.UpdateAsync(run = run with { State = RunState.Running }, cancellation);
         try
         {
             var before = await StoresBefore.ReadAsync(state.Stores, cancellation);
@@ -91,7 +92,8 @@ internal sealed class OrphansJob(
         if (run.ApprovedDigest is not null) (due, changed) = await ApprovedAsync(run, due, verdicts, cancellation);
         else await state.Runs.AddOperationsAsync(run.Id, due, cancellation);
         await RecordAsync(run, resumed, due.Count, cancellation);
-        if (run.ApprovedDigest is null && Refuse(due.Count, check.Planner, verdicts) is { } refusal) return run with { State = RunState.Refused, PlanDigest = Digest(due), Message = refusal };
+        if (run.ApprovedDigest is null && Refuse(due.Count, check.Planner, verdicts) is { } refusal)
+            return run with { State = RunState.Refused, PlanDigest = Digest(due), Reasons = refusal.Reason, Message = refusal.Text };
         var contents = verdicts.Where(verdict => due.Exists(operation => operation.Path == verdict.Directory.Path)).Select(verdict => verdict.Contents!).ToList();
         if (due.Count > 0) await backup.CheckAsync(job, store, contents.Sum(one => one.Bytes), contents.Sum(one => one.Entries), cancellation);
         var outcomes = await RemoveAsync(run, removal, due, progress, cancellation);
@@ -109,7 +111,15 @@ internal sealed class OrphansJob(
         var operations = Operations(job, run, verdicts);
         await state.Runs.AddOperationsAsync(run.Id, operations, cancellation);
         var due = operations.Count(operation => operation.Kind == OperationKind.Remove);
-        return run with { State = RunState.Planned, Tally = new Tally { Entries = directories, Removes = due }, PlanDigest = Digest(operations), Message = Refuse(due, check.Planner, verdicts) };
+        var refusal = Refuse(due, check.Planner, verdicts);
+        return run with
+        {
+            State = RunState.Planned,
+            Tally = new Tally { Entries = directories, Removes = due },
+            PlanDigest = Digest(operations),
+            Reasons = refusal?.Reason ?? RunReasons.None,
+            Message = refusal?.Text,
+        };
     }
 
     private async Task<IReadOnlyList<Outcome>> RemoveAsync(RunRecord run, DirectoryRemoval removal, List<Operation> due, RunProgress progress, CancellationToken cancellation)
@@ -235,13 +245,18 @@ internal sealed class OrphansJob(
         };
     }
 
-    private static string? Refuse(int due, OrphanPlanner planner, IReadOnlyList<DirectoryVerdict> verdicts)
+    private static Refusal? Refuse(int due, OrphanPlanner planner, IReadOnlyList<DirectoryVerdict> verdicts)
     {
         if (due > 0 && planner.DoubtNames(verdicts) is { } doubt)
-            return $"{OrphanFindings.NamesDoubted}: would remove {HumanFormat.Of(due, "directory", "directories")} whose users may exist: {doubt}";
+        {
+            var text = $"would remove {HumanFormat.Of(due, "directory", "directories")} whose users may exist: {doubt}";
+            return new Refusal(RunReasons.DirectoryNames, text, true);
+        }
         var directories = verdicts.Count;
         var limit = Math.Max(MaxUnasked, directories / 10);
-        return due <= limit ? null : $"many-orphans: would remove {HumanFormat.Count(due)} of {HumanFormat.Of(directories, "directory", "directories")} (limit {HumanFormat.Count(limit)})";
+        if (due <= limit) return null;
+        var share = $"{HumanFormat.Count(due)} of {HumanFormat.Of(directories, "directory", "directories")}";
+        return new Refusal(RunReasons.ManyOrphans, $"would remove {share} (limit {HumanFormat.Count(limit)})", true);
     }
 
     private static string Digest(List<Operation> operations)

@@ -31,7 +31,7 @@ internal sealed class RemovalReader(HoldfastConfig config, IStateDb state, TimeP
                     // The next run removes what could have gone earlier.
                     Day = TimeZoneInfo.ConvertTime(day < now.Clock ? now.Clock : day, config.TimeZone).ToString("yyyy-MM-dd", CultureInfo.InvariantCulture),
                     Automatic = rules.IsAutomatic,
-                    Reason = OrphanFindings.ReasonOf(finding),
+                    Reason = finding.Cause ?? finding.Message,
                 });
             }
         }

@@ -52,6 +52,7 @@ internal sealed class RetentionRun(IStateDb state, StoreFacts store, Func<string
         {
             State = unfinished ? RunState.Partial : RunState.Succeeded,
             Ended = time.GetUtcNow(),
+            Reasons = Shortfall.ReasonsOf(_run.Tally),
             Message = Shortfall.Of(_run.Tally),
         };
         await state.Runs.UpdateAsync(ended, cancellation);

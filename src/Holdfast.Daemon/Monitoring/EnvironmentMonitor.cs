@@ -36,17 +36,15 @@ internal sealed class EnvironmentMonitor(HoldfastConfig config, Func<Cancellatio
         var found = await read(cancellation);
         if (found.Sources.Any(source => source is { Kind: "docker", Complete: false })) return;
         var seen = found.Environments.SelectMany(environment => environment.Problems, (environment, problem) => (environment.Name, Problem: problem)).GroupBy(one => (one.Problem.Store, PathOf(one.Problem))).Select(Finding).ToList();
-        var untested = found.Environments.Where(environment => environment.Access == "unknown").Select(environment => Subject(environment.Name)).ToArray();
+        var untested = found.Environments.Where(environment => environment.Access == "unknown").Select(environment => environment.Name).ToArray();
         if (untested.Length > 0)
         {
-            var open = (await findings.OpenAsync(MachineFindings.Job, int.MaxValue, cancellation)).Select(one => one.Finding).Where(finding => finding.Code == Code && untested.Any(subject => finding.Message.StartsWith(subject, StringComparison.Ordinal)));
+            var open = (await findings.OpenAsync(MachineFindings.Job, int.MaxValue, cancellation)).Select(one => one.Finding).Where(finding => finding.Code == Code && untested.Contains(finding.Subject));
             seen.AddRange(open.Where(finding => !seen.Any(other => other.Store == finding.Store && other.Path == finding.Path)).ToArray());
         }
         foreach (var store in config.Stores.Where(store => store.IsLocal))
             await findings.ReplaceAsync(MachineFindings.Job, store.Name, Scope.All, [.. seen.Where(finding => finding.Store == store.Name)], time.GetUtcNow(), cancellation);
     }
-
-    private static string Subject(string environment) => $"environment {environment} ";
 
     private static TreePath PathOf(AccessProblemRow problem) => problem.PathB64 is { } bytes ? TreePath.FromBytes(Convert.FromBase64String(bytes)) : TreePath.From(problem.Path);
 
@@ -54,6 +52,6 @@ internal sealed class EnvironmentMonitor(HoldfastConfig config, Func<Cancellatio
     {
         var (name, problem) = same.First();
         var others = same.Count() - 1;
-        return new Finding(Code, Severity.Warning, same.Key.Path, $"{Subject(name)}{problem.Message}{(others > 0 ? $"; the same applies to {HumanFormat.Of(others, "other environment")}" : "")}", problem.Advice) { Store = same.Key.Store };
+        return new Finding(Code, Severity.Warning, same.Key.Path, $"environment {name} {problem.Message}{(others > 0 ? $"; the same applies to {HumanFormat.Of(others, "other environment")}" : "")}", problem.Advice) { Store = same.Key.Store, Subject = name };
     }
 }

@@ -70,6 +70,8 @@ internal sealed class CopyTable(TreePath path)
             Bytes = was is { IsFile: true } ? was.Size : null,
             Modified = was is null ? null : Moment(was.Mtime),
             Until = until,
+            Run = one.Run.Id,
+            Job = one.Run.Job,
             Hash = recorded is { Kind: HashKind.Sha256 } hash ? Convert.ToHexStringLower(hash.Value.Span) : null,
             Message = $"replaced or removed by run {one.Run.Id} ({one.Run.Job}); restore it with: {RestoreCommand(one.Run, until, Text(one.Outcome.Operation.Path), origin)}",
         };

@@ -39,10 +39,12 @@ public class StoreException : IOException
     public StoreException(string store, TreePath path, StoreFault fault, string cause, Exception? inner = null)
         : base($"{store}: {path}: {cause}", inner) => (Store, Path, Fault, Cause) = (store, path, fault, cause);
 
-    /// <summary>Whether a recorded message is that of an error of a store.</summary>
-    /// <param name="store">Name of the store.</param>
-    /// <param name="message">The message.</param>
-    public static bool IsAbout(string store, string? message) => message is not null && message.StartsWith($"{store}: ", StringComparison.Ordinal);
+    /// <summary>The reasons of a run that ended with an error.</summary>
+    public static RunReasons ReasonsOf(RunRecord run, Exception error)
+    {
+        ArgumentNullException.ThrowIfNull(run);
+        return error is StoreException failure && failure.Store == run.Source ? RunReasons.SourceError : RunReasons.None;
+    }
 
     /// <summary>Name of the store.</summary>
     public string Store { get; }

@@ -62,18 +62,6 @@ public sealed record PlanFacts
 /// <summary>Checks a plan before anything is changed.</summary>
 public static class PlanGuard
 {
-    /// <summary>How the message of a run begins that saved everything and asks about what it overwrote.</summary>
-    public const string Overwrote = "max-overwrite: overwrote ";
-
-    /// <summary>The guard that asks when the source shows nothing.</summary>
-    public const string EmptySource = "empty-source";
-
-    /// <summary>The guard that wants room for new content.</summary>
-    public const string FreeSpace = "free-space";
-
-    /// <summary>The guard that keeps the trash of the last day from making room.</summary>
-    public const string RecentTrash = "recent-trash";
-
     /// <summary>Deletions of no more bytes are judged by the number of files alone.</summary>
     public const long FewBytes = 10_000_000;
 
@@ -90,18 +78,18 @@ public static class PlanGuard
         ArgumentNullException.ThrowIfNull(plan);
         ArgumentNullException.ThrowIfNull(rules);
         var refusals = new List<Refusal>();
-        if (plan.IsEmptied && !rules.AllowsEmptySource) refusals.Add(new Refusal(EmptySource, "the source is empty, but had files at the last run; is it mounted?", true) { Doubts = new Doubts { Everything = true } });
+        if (plan.IsEmptied && !rules.AllowsEmptySource) refusals.Add(new Refusal(RunReasons.EmptySource, "the source is empty, but had files at the last run; is it mounted?", true) { Doubts = new Doubts { Everything = true } });
         if (plan is { IsFull: true, SourceFiles: 0, BaselineFiles: > 0, MayBeEmpty: false } && !rules.AllowsEmptySource)
-            refusals.Add(new Refusal(EmptySource, $"the source is empty, but had {HumanFormat.Of(plan.BaselineFiles, "file")} at the last run; is it mounted?", true) { Doubts = new Doubts { Everything = true } });
+            refusals.Add(new Refusal(RunReasons.EmptySource, $"the source is empty, but had {HumanFormat.Of(plan.BaselineFiles, "file")} at the last run; is it mounted?", true) { Doubts = new Doubts { Everything = true } });
         if (plan.RemovedFiles > 0 && Exceeds(rules.MaxDelete, plan.RemovedFiles + plan.RemovedBefore, plan.DestinationEntries + plan.RemovedBefore))
-            refusals.Add(new Refusal("max-delete", Message("delete", plan.RemovedFiles, plan.DestinationEntries, rules.MaxDelete, before: plan.RemovedBefore), true) { Doubts = new Doubts { Removals = true } });
-        else if (TooManyBytes(plan, rules) is { } bytes) refusals.Add(new Refusal("max-delete", bytes, true) { Doubts = new Doubts { Removals = true } });
+            refusals.Add(new Refusal(RunReasons.MaxDelete, Message("delete", plan.RemovedFiles, plan.DestinationEntries, rules.MaxDelete, before: plan.RemovedBefore), true) { Doubts = new Doubts { Removals = true } });
+        else if (TooManyBytes(plan, rules) is { } bytes) refusals.Add(new Refusal(RunReasons.MaxDelete, bytes, true) { Doubts = new Doubts { Removals = true } });
         if (OverwritesTooMany(plan, rules))
-            refusals.Add(new Refusal("max-overwrite", Message("overwrite", plan.Tally.Replaces - plan.TouchedFiles, plan.DestinationEntries, rules.MaxOverwrite), true) { Doubts = new Doubts { Replacements = true } });
+            refusals.Add(new Refusal(RunReasons.MaxOverwrite, Message("overwrite", plan.Tally.Replaces - plan.TouchedFiles, plan.DestinationEntries, rules.MaxOverwrite), true) { Doubts = new Doubts { Replacements = true } });
         if (plan.EmptiedTopLevels.Where(directory => IsLarge(directory, plan, rules.MaxDelete)).ToArray() is { Length: > 0 } emptied)
         {
             var more = emptied.Length > 5 ? ", …" : "";
-            refusals.Add(new Refusal("emptied-directory", $"would delete everything in {string.Join(", ", emptied.Take(5).Select(directory => directory.Path))}{more}", true) { Doubts = new Doubts { Directories = [.. emptied.Select(directory => directory.Path)] } });
+            refusals.Add(new Refusal(RunReasons.EmptiedDirectory, $"would delete everything in {string.Join(", ", emptied.Take(5).Select(directory => directory.Path))}{more}", true) { Doubts = new Doubts { Directories = [.. emptied.Select(directory => directory.Path)] } });
         }
         if (plan.Capacity is { } room) refusals.AddRange(CheckSpace(plan.NewBytes, plan.NewFiles, room, rules));
         return refusals;
@@ -123,7 +111,7 @@ public static class PlanGuard
     public static Refusal? CheckReplaced(long replaced, long entries, GuardRules rules)
     {
         ArgumentNullException.ThrowIfNull(rules);
-        return Exceeds(rules.MaxOverwrite, replaced, entries) ? new Refusal("max-overwrite", Message("overwrite", replaced, entries, rules.MaxOverwrite, "overwrote"), true) : null;
+        return Exceeds(rules.MaxOverwrite, replaced, entries) ? new Refusal(RunReasons.MaxOverwrite, Message("overwrite", replaced, entries, rules.MaxOverwrite, "overwrote"), true) : null;
     }
 
     /// <summary>Room for new content, without what must stay free.</summary>
@@ -152,11 +140,11 @@ public static class PlanGuard
         if (bytes > 0 && room.FreeBytes - bytes < mustStayFree)
         {
             var available = $"{HumanFormat.Bytes(room.FreeBytes)} free, {HumanFormat.Bytes(mustStayFree)} must stay free";
-            refusals.Add(new Refusal(FreeSpace, $"not enough space in the destination: {HumanFormat.Bytes(bytes)} to write, {available}", false));
+            refusals.Add(new Refusal(RunReasons.FreeSpace, $"not enough space in the destination: {HumanFormat.Bytes(bytes)} to write, {available}", false));
         }
         if (room.TotalFiles > 0 && files > room.FreeFiles)
         {
-            refusals.Add(new Refusal("free-files", $"not enough inodes in the destination: {HumanFormat.Of(files, "file")} to create, {HumanFormat.Count(room.FreeFiles)} free", false));
+            refusals.Add(new Refusal(RunReasons.FreeFiles, $"not enough inodes in the destination: {HumanFormat.Of(files, "file")} to create, {HumanFormat.Count(room.FreeFiles)} free", false));
         }
         return refusals;
     }

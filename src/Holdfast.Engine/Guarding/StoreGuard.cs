@@ -20,9 +20,6 @@ public static class StoreGuard
 {
     private const string BtrfsNumber = "fsid:9123683e-";
 
-    /// <summary>The guard that asks about a source whose subvolume was exchanged.</summary>
-    public const string Subvolume = "other-subvolume";
-
     /// <summary>The reason not to trust the store, or null. One that may be approved leaves the store usable for everything but what it doubts.</summary>
     /// <param name="facts">The store as it is now.</param>
     /// <param name="known">The stores that were seen under this name and location: several, when disks are used in turn.</param>
@@ -40,10 +37,10 @@ public static class StoreGuard
         if (facts.HasOnlyFiles && expected.Any(one => one.IsMarked && one.FileSystemId == facts.FileSystemId)) return null;
         // A marker tells of a destination which one it is. Of a source it matters what is deleted because of it.
         if (!StoreFacts.IsMarker(facts.Uuid) && expected.Any(one => !one.IsMarked && IsSubvolumeBeside(one, facts)))
-            return new Refusal(Subvolume, $"{facts.Name}: {facts.Location} is another subvolume than before, as after a rollback or when a clone took its place: new files are saved; what would be deleted or overwritten waits", true) { Doubts = new Doubts { Removals = true, Replacements = true } };
+            return new Refusal(RunReasons.OtherSubvolume, $"{facts.Name}: {facts.Location} is another subvolume than before, as after a rollback or when a clone took its place: new files are saved; what would be deleted or overwritten waits", true) { Doubts = new Doubts { Removals = true, Replacements = true } };
         return expected.Any(one => one.IsMarked) && IsBare(facts)
-            ? new Refusal("marker-missing", $"{facts.Name}: {facts.Location} is not the store used before (marker missing): {(facts.Kind == "local" ? "is its file system mounted?" : "were its files deleted?")} {IfOnPurpose(facts)}", false)
-            : new Refusal("other-store", $"{facts.Name}: {facts.Location} is a different store than before{Why(facts)}", false);
+            ? new Refusal(RunReasons.MarkerMissing, $"{facts.Name}: {facts.Location} is not the store used before (marker missing): {(facts.Kind == "local" ? "is its file system mounted?" : "were its files deleted?")} {IfOnPurpose(facts)}", false)
+            : new Refusal(RunReasons.OtherStore, $"{facts.Name}: {facts.Location} is a different store than before{Why(facts)}", false);
     }
 
     // Of two accounts, the files of one must not get into the copies of the other by an advice that was followed without a thought.

@@ -24,7 +24,7 @@ public static class WriterGuard
         if (isThisMachine && known.IsResumed) return null;
         // The state of this very machine was lost.
         if (isThisMachine && !known.Store && last!.Sources.Contains(source, StringComparer.Ordinal)) return null;
-        return new Refusal("other-writer", $"{store.Name}: {Cause(last, isThisMachine)}. Use a separate {(store.Kind == "s3" ? "prefix" : "directory")} for each, or take over with: holdfast stores take-over {store.Name}", false);
+        return new Refusal(RunReasons.OtherWriter, $"{store.Name}: {Cause(last, isThisMachine)}. Use a separate {(store.Kind == "s3" ? "prefix" : "directory")} for each, or take over with: holdfast stores take-over {store.Name}", false);
     }
 
     /// <summary>The reason not to change a store whose files are divided differently, or null. Records of parts would no longer fit the files.</summary>
@@ -36,7 +36,7 @@ public static class WriterGuard
         // A new store is divided by the first run that changes it.
         if (store.Division == division || (store.Division is null && store.MarkerIsNew)) return null;
         var remedy = store.Division is null ? "" : string.Create(CultureInfo.InvariantCulture, $"use job '{store.Division.Job}' with 'parts: {store.Division.Parts}', or ");
-        return new Refusal("parts", $"{store.Name}: {Describe(store.Division)}, but this run would change it {(division is null ? "as a whole" : string.Create(CultureInfo.InvariantCulture, $"in {division.Parts} parts"))}; {remedy}rename its directory .holdfast: files that are equal are then not copied again, but earlier versions are only in that directory", false);
+        return new Refusal(RunReasons.Parts, $"{store.Name}: {Describe(store.Division)}, but this run would change it {(division is null ? "as a whole" : string.Create(CultureInfo.InvariantCulture, $"in {division.Parts} parts"))}; {remedy}rename its directory .holdfast: files that are equal are then not copied again, but earlier versions are only in that directory", false);
     }
 
     private static string Describe(StoreDivision? division) =>

@@ -47,6 +47,12 @@ public sealed record Finding(string Code, Severity Severity, TreePath Path, stri
     /// <summary>Name of the store it was seen in.</summary>
     public string? Store { get; init; }
 
+    /// <summary>Name of what it is about besides its path, such as an environment; null for nothing.</summary>
+    public string? Subject { get; init; }
+
+    /// <summary>The cause without its consequences, where that is also shown by itself; null otherwise.</summary>
+    public string? Cause { get; init; }
+
     /// <summary>After what time an open finding of severity <see cref="Severity.Info"/> becomes a warning; null for never.</summary>
     public TimeSpan? WarnAfter { get; init; }
 

@@ -150,7 +150,10 @@ public sealed record RunRecord
     /// <summary>SHA-256 over the plan, lower-case hexadecimal; null for a run that streamed.</summary>
     public string? PlanDigest { get; init; }
 
-    /// <summary>Why it was refused or failed; null otherwise.</summary>
+    /// <summary>Why it needs approval, failed or is incomplete.</summary>
+    public RunReasons Reasons { get; init; }
+
+    /// <summary>Why it was refused or failed, for people; null otherwise.</summary>
     public string? Message { get; init; }
 
     /// <summary>Digest of the plan that was approved; null when none was.</summary>
@@ -165,6 +168,10 @@ public sealed record RunRecord
         ArgumentNullException.ThrowIfNull(store);
         return DestinationUuid is { } uuid ? uuid == store.Uuid : Destination == store.Name;
     }
+
+    /// <summary>The run as it continues after its plan was approved: the question is gone.</summary>
+    public RunRecord Approved() =>
+        this with { ApprovedDigest = PlanDigest, Reasons = RunReasons.None, Message = null, Ended = null };
 
     /// <summary>Whether somebody only wanted to see the plan.</summary>
     public bool IsPlanOnly => Trigger == RunTrigger.Plan || State == RunState.Planned;

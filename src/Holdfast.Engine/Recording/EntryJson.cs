@@ -89,9 +89,9 @@ public static class EntryJson
 
     private static Entry Plain { get; } = new() { Path = TreePath.Root, Kind = EntryKind.File };
 
-    private static void WriteUnlisted(Utf8JsonWriter writer, string? reason, string? like)
+    private static void WriteUnlisted(Utf8JsonWriter writer, string? reason, string? likeReason)
     {
-        if (reason == like) return;
+        if (reason == likeReason) return;
         if (reason is null) writer.WriteNull(JsonNames.Unlisted);
         else writer.WriteString(JsonNames.Unlisted, reason);
     }

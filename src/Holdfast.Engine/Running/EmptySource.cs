@@ -1,5 +1,4 @@
 using Holdfast.Engine.Abstractions;
-using Holdfast.Engine.Guarding;
 using Holdfast.Engine.Model;
 
 namespace Holdfast.Engine.Running;
@@ -8,7 +7,7 @@ namespace Holdfast.Engine.Running;
 public static class EmptySource
 {
     /// <summary>Code of the finding, and of the guard that asks when the source had files before.</summary>
-    public const string Code = PlanGuard.EmptySource;
+    public const string Code = "empty-source";
 
     /// <summary>The finding that reports it.</summary>
     /// <param name="source">Name of the source.</param>

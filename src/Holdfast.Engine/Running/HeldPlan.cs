@@ -39,8 +39,8 @@ internal sealed class HeldPlan
     /// <summary>Number of operations for which there is no room.</summary>
     public long Lacking { get; private set; }
 
-    /// <summary>What does not fit into the destination, for people; null when everything does.</summary>
-    public string? Shortage { get; private set; }
+    /// <summary>What does not fit into the destination; null when everything does.</summary>
+    public Refusal? Shortage { get; private set; }
 
     /// <summary>What was deleted to make room, or would be, for people; null when nothing.</summary>
     public string? Reclaimed { get; private set; }
@@ -125,9 +125,9 @@ internal sealed class HeldPlan
         (Count, Digest, Lacking) = (digest.Count, digest.Finish(), unfit);
         if (_room is not { } room) return;
         if (waiting.Count > 0)
-            _refusals.Add(new Refusal(PlanGuard.RecentTrash, $"{HumanFormat.Of(waiting.Count, "file")} with {HumanFormat.Bytes(waiting.Bytes)} would only fit without the trash of the last day ({HumanFormat.Bytes(room.Recent)}), which is deleted if this is approved", true));
+            _refusals.Add(new Refusal(RunReasons.RecentTrash, $"{HumanFormat.Of(waiting.Count, "file")} with {HumanFormat.Bytes(waiting.Bytes)} would only fit without the trash of the last day ({HumanFormat.Bytes(room.Recent)}), which is deleted if this is approved", true));
         if (lacking.Count > 0)
-            Shortage = $"{PlanGuard.FreeSpace}: not enough space in the destination for {HumanFormat.Of(lacking.Count, "file")} with {HumanFormat.Bytes(lacking.Bytes)}: {room.Room.Describe(room.Demand)}";
+            Shortage = new Refusal(RunReasons.FreeSpace, $"not enough space in the destination for {HumanFormat.Of(lacking.Count, "file")} with {HumanFormat.Bytes(lacking.Bytes)}: {room.Room.Describe(room.Demand)}", false);
     }
 
     private async IAsyncEnumerable<(Operation Operation, Part Part)> DivideAsync([EnumeratorCancellation] CancellationToken cancellation)

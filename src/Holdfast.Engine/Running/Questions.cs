@@ -76,7 +76,7 @@ public static class Questions
         {
             if (run.Id == approved.Id) continue;
             await state.Runs.DropPlanAsync(run.Id, cancellation);
-            await state.Runs.UpdateAsync(run with { State = RunState.Succeeded, ApprovedDigest = run.PlanDigest, Message = $"approved with run {approved.Id}" }, cancellation);
+            await state.Runs.UpdateAsync(Answered(run, $"approved with run {approved.Id}"), cancellation);
         }
     }
 
@@ -97,9 +97,12 @@ public static class Questions
         foreach (var run in await state.Runs.QuestionsAsync(job, destination, QuestionFilter.All, cancellation))
         {
             if ((await OfPartsAsync(state, run, cancellation)).Count == 0)
-                await state.Runs.UpdateAsync(run with { State = RunState.Succeeded, ApprovedDigest = run.PlanDigest, Message = "approved" }, cancellation);
+                await state.Runs.UpdateAsync(Answered(run, "approved"), cancellation);
         }
     }
+
+    private static RunRecord Answered(RunRecord run, string message) =>
+        run.Approved() with { State = RunState.Succeeded, Ended = run.Ended, Message = message };
 
     // The latest first.
     private static async ValueTask<IReadOnlyList<RunRecord>> SameAsync(IStateDb state, RunRecord run, int limit, CancellationToken cancellation, bool oldestFirst = false)

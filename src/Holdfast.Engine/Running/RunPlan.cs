@@ -107,12 +107,14 @@ internal sealed class RunPlan(IStateDb state, RunRequest request, SyncPair? pair
         return held is { Count: 0, Refusals.Count: 0, Shortage: null, Reclaimed: null } ? null : held;
     }
 
-    /// <summary>Tells what a run would ask about, delete to make room, and leave out; null when nothing.</summary>
-    public async Task<string?> PreviewAsync(IReadOnlyList<Refusal> refusals, CancellationToken cancellation)
+    /// <summary>Ends a run that only plans, with what a run would ask about, delete to make room, and leave out.</summary>
+    public async Task<RunRecord> PreviewAsync(RunRecord run, IReadOnlyList<Refusal> refusals, CancellationToken cancellation)
     {
-        if (refusals.All(refusal => refusal.MayBeApproved)) return RunResults.Text(refusals);
+        if (refusals.All(refusal => refusal.MayBeApproved)) return run.PlannedWith(refusals);
         var held = await HoldAsync(refusals, cancellation);
-        return held is null ? null : RunResults.Join(RunResults.Text(held.Refusals), held.Shortage, held.Reclaimed);
+        if (held is null) return run.PlannedWith([]);
+        run = run.PlannedWith(held.Shortage is { } shortage ? [.. held.Refusals, shortage] : held.Refusals);
+        return run with { Message = RunResults.Join(run.Message, held.Reclaimed) };
     }
 
     /// <summary>Collects what the guards judge.</summary>

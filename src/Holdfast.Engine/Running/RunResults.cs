@@ -7,15 +7,33 @@ namespace Holdfast.Engine.Running;
 internal static class RunResults
 {
     /// <summary>A store is not what it was, or somebody else's: nothing was done, and nobody can approve it.</summary>
-    public static RunRecord Refused(this RunRecord run, Refusal refusal) => run with { State = RunState.Failed, Message = Text([refusal]), StoreAbsent = true };
+    public static RunRecord Refused(this RunRecord run, Refusal refusal) =>
+        run with { State = RunState.Failed, Reasons = refusal.Reason, Message = refusal.Text, StoreAbsent = true };
 
     /// <summary>A part of the plan needs approval; the rest was applied.</summary>
     /// <param name="run">The run, with the result of the rest.</param>
-    /// <param name="reason">What guards doubt.</param>
+    /// <param name="refusals">What guards doubt.</param>
     /// <param name="digest">The digest of what waits.</param>
-    /// <param name="isForRoom">Whether it only waits for room.</param>
-    public static RunRecord Waiting(this RunRecord run, string reason, string digest, bool isForRoom = false) =>
-        run with { LacksRoom = isForRoom && (run.Tally.Failed == 0 || run.LacksRoom), State = RunState.Refused, PlanDigest = digest, ApprovedDigest = null, Message = run.Message is { } rest ? $"{reason}; {rest}" : reason };
+    public static RunRecord Waiting(this RunRecord run, IReadOnlyList<Refusal> refusals, string digest) =>
+        run.Asking(ReasonsOf(refusals), Text(refusals)!, digest) with
+        {
+            LacksRoom = ReasonsOf(refusals) == RunReasons.RecentTrash && (run.Tally.Failed == 0 || run.LacksRoom),
+        };
+
+    /// <summary>Adds a question to the result of a run.</summary>
+    public static RunRecord Asking(this RunRecord run, RunReasons reasons, string question, string digest) => run with
+    {
+        State = RunState.Refused,
+        Reasons = run.Reasons | reasons,
+        Message = run.Message is { } rest ? $"{question}; {rest}" : question,
+        PlanDigest = digest,
+        ApprovedDigest = null,
+        LacksRoom = false,
+    };
+
+    /// <summary>The plan was only made.</summary>
+    public static RunRecord PlannedWith(this RunRecord run, IReadOnlyList<Refusal> refusals) =>
+        run with { State = RunState.Planned, Reasons = ReasonsOf(refusals), Message = Text(refusals) };
 
     /// <summary>Notes whether everything that failed did so for lack of room.</summary>
     /// <param name="run">The run.</param>
@@ -29,11 +47,17 @@ internal static class RunResults
     /// <param name="unlisted">Number of directories that could not be listed.</param>
     /// <param name="shortage">What did not fit into the destination; null when everything did.</param>
     /// <param name="lacking">How many operations did not fit.</param>
-    public static RunRecord Applied(this RunRecord run, Tally undone, long unlisted, string? shortage = null, long lacking = 0)
+    public static RunRecord Applied(this RunRecord run, Tally undone, long unlisted, Refusal? shortage = null, long lacking = 0)
     {
         var shortfall = Shortfall.Of(run.Tally, unlisted);
-        if (shortage is not null) shortfall = Shortfall.Of(run.Tally with { Failed = Math.Max(0, run.Tally.Failed - lacking) }, unlisted) is { } rest ? $"{shortage}; {rest}" : shortage;
-        return run with { State = shortfall is null ? RunState.Succeeded : RunState.Partial, Message = shortfall, Tally = PlanSum.Without(run.Tally, undone) };
+        if (shortage is not null) shortfall = Shortfall.Of(run.Tally with { Failed = Math.Max(0, run.Tally.Failed - lacking) }, unlisted) is { } rest ? $"{shortage.Text}; {rest}" : shortage.Text;
+        return run with
+        {
+            State = shortfall is null ? RunState.Succeeded : RunState.Partial,
+            Reasons = Shortfall.ReasonsOf(run.Tally, unlisted) | (shortage?.Reason ?? RunReasons.None),
+            Message = shortfall,
+            Tally = PlanSum.Without(run.Tally, undone),
+        };
     }
 
     /// <summary>Joins the messages that there are; null for none.</summary>
@@ -60,6 +84,9 @@ internal static class RunResults
         },
     };
 
-    /// <summary>Refusals as one line; null when there are none.</summary>
-    public static string? Text(IReadOnlyList<Refusal> refusals) => refusals.Count == 0 ? null : string.Join("; ", refusals.Select(r => $"{r.Guard}: {r.Message}"));
+    private static RunReasons ReasonsOf(IReadOnlyList<Refusal> refusals) =>
+        refusals.Aggregate(RunReasons.None, (all, refusal) => all | refusal.Reason);
+
+    private static string? Text(IReadOnlyList<Refusal> refusals) =>
+        refusals.Count == 0 ? null : string.Join("; ", refusals.Select(refusal => refusal.Text));
 }

@@ -18,4 +18,12 @@ public static class Shortfall
         if (unlisted > 0) parts.Add($"{HumanFormat.Of(unlisted, "directory", "directories")} could not be listed");
         return parts.Count == 0 ? null : string.Join(", ", parts);
     }
+
+    /// <summary>The reasons that belong to <see cref="Of"/>. Failed operations are only counted.</summary>
+    public static RunReasons ReasonsOf(Tally tally, long unlisted = 0)
+    {
+        ArgumentNullException.ThrowIfNull(tally);
+        return (tally.Changed > 0 ? RunReasons.ChangedFiles : RunReasons.None)
+            | (unlisted > 0 ? RunReasons.UnlistedDirectories : RunReasons.None);
+    }
 }

@@ -81,7 +81,12 @@ internal sealed class TransferLog(IStateDb state, RunRequest request, TimeProvid
         {
             const string Advice = "the next run tries again; until then only this machine knows the versions of this run";
             _findings.Add(new Finding("catalog", Severity.Warning, TreePath.Root, $"the catalog in the store could not be written: {e.Message}", Advice));
-            return run with { State = RunState.Partial, Message = run.Message ?? $"all files were copied, but the catalog in the store could not be written: {e.Message}" };
+            return run with
+            {
+                State = RunState.Partial,
+                Reasons = run.Reasons | RunReasons.CatalogError,
+                Message = run.Message ?? $"all files were copied, but the catalog in the store could not be written: {e.Message}",
+            };
         }
         return run;
     }

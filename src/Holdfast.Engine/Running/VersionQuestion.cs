@@ -12,6 +12,10 @@ namespace Holdfast.Engine.Running;
 /// </summary>
 internal sealed class VersionQuestion(IStateDb state, RunRequest request)
 {
+    // What the run that first asked could not do says nothing about the runs that repeat its question.
+    private const RunReasons Results = RunReasons.FreeSpace | RunReasons.ChangedFiles
+        | RunReasons.UnlistedDirectories | RunReasons.CatalogError | RunReasons.HookError;
+
     /// <summary>The result of a run: it needs approval if it replaced too much, or if an earlier question is open.</summary>
     /// <param name="run">The run.</param>
     /// <param name="replaced">Files that it replaced.</param>
@@ -21,12 +25,16 @@ internal sealed class VersionQuestion(IStateDb state, RunRequest request)
     {
         // A run that was blocked as a whole replaced nothing; what it waited with is done by now.
         var open = request.Question?.First is { Tally.Done: > 0 } first && !request.Guards.MaxOverwrite.IsNone ? first : null;
+        var asked = (open?.Reasons ?? RunReasons.None) & ~Results;
         if (PlanGuard.CheckReplaced(replaced, entries, request.Guards) is { } doubt)
         {
-            var reason = $"{RunResults.Text([doubt])}; everything is saved, and earlier versions are kept until this is approved";
-            return run.Waiting(open is null ? reason : $"{reason}; {open.Message}", await DigestAsync(run.Id, open, cancellation));
+            var text = $"{doubt.Text}; everything is saved, and earlier versions are kept until this is approved";
+            return run.Asking(
+                asked | doubt.Reason | RunReasons.Overwritten,
+                open is null ? text : $"{text}; {open.Message}",
+                await DigestAsync(run.Id, open, cancellation));
         }
-        return open is not null && request.Scope.IsAll ? run.Waiting(open.Message ?? "", open.PlanDigest!) : run;
+        return open is not null && request.Scope.IsAll ? run.Asking(asked, open.Message ?? "", open.PlanDigest!) : run;
     }
 
     private async Task<string> DigestAsync(string run, RunRecord? open, CancellationToken cancellation)

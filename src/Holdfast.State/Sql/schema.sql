@@ -110,7 +110,8 @@ CREATE INDEX baseline_gone ON baseline (leg, gone_steady) WHERE gone_unix > 0;
 -- steady: started, when the time since the run before it counts as 0 to 7 days whatever the clock showed. Ages are differences of it;
 -- number tells the order. destination_uuid: the marker of the store that was changed, whatever it is called; empty when it was not opened.
 -- open_question: whether the run needs approval, and no complete run to the same disk has followed it. A daemon makes many runs a day, so what each of them asks
--- about earlier ones has an index.
+-- about earlier ones has an index. reasons: the bits of RunReasons. A complete run succeeded, or has Overwritten
+-- without UnlistedDirectories and FailedParts.
 CREATE TABLE runs (
   number INTEGER PRIMARY KEY,
   id TEXT NOT NULL UNIQUE,
@@ -142,7 +143,7 @@ CREATE TABLE runs (
   changed INTEGER NOT NULL,
   skipped INTEGER NOT NULL,
   bytes_done INTEGER NOT NULL
-, steady_unix INTEGER NOT NULL DEFAULT 0, destination_uuid TEXT NOT NULL DEFAULT '', open_question INTEGER NOT NULL DEFAULT 0) STRICT;
+, steady_unix INTEGER NOT NULL DEFAULT 0, destination_uuid TEXT NOT NULL DEFAULT '', open_question INTEGER NOT NULL DEFAULT 0, reasons INTEGER NOT NULL DEFAULT 0) STRICT;
 
 CREATE INDEX runs_started ON runs (started);
 CREATE INDEX runs_job ON runs (job);
@@ -150,7 +151,7 @@ CREATE INDEX runs_copy ON runs (job, destination);
 CREATE INDEX runs_store ON runs (destination_uuid);
 CREATE INDEX runs_full ON runs (job, destination) WHERE was_full;
 CREATE INDEX runs_complete ON runs (job, destination)
-  WHERE (state = 'succeeded' OR (state = 'refused' AND failed + changed = 0 AND substr(message, 1, length('max-overwrite: overwrote ')) = 'max-overwrite: overwrote '));
+  WHERE (state = 'succeeded' OR (state = 'refused' AND failed + changed = 0 AND reasons & 4751360 = 32768));
 CREATE INDEX runs_questions ON runs (job, destination) WHERE open_question;
 CREATE INDEX runs_question_digests ON runs (job, destination, plan_digest) WHERE open_question;
 
@@ -221,7 +222,7 @@ CREATE TABLE findings (
   since TEXT NOT NULL,
   seen TEXT NOT NULL,
   closed TEXT
-) STRICT;
+, subject TEXT, cause TEXT) STRICT;
 
 CREATE INDEX findings_open ON findings (job, code, path) WHERE closed IS NULL;
 

@@ -2,6 +2,7 @@ using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Guarding;
 using Holdfast.Engine.Model;
 using Holdfast.Engine.Running;
+using Holdfast.TestKit.Stores;
 using Holdfast.TestKit.Trees;
 
 namespace Holdfast.Tests.Engine;
@@ -216,9 +217,32 @@ public sealed class HeldPlanTests
         await lab.BuildAsync(lab.Source, "new = n");
         var next = await BackUpAsync(lab, asked);
         Assert.Equal((RunState.Refused, asked.PlanDigest, asked.Message, 1), (next.State, next.PlanDigest, next.Message, next.Tally.Creates));
+        Assert.Equal(RunReasons.MaxOverwrite | RunReasons.Overwritten, next.Reasons);
+        Assert.Equal(next.Started, (await lab.State.Runs.PastAsync("mirror", "destination", Cancellation)).LastSuccess?.Clock);
 
         Assert.Equal(RunState.Succeeded, (await ApproveAsync(lab, next)).State);
         Assert.Empty(await Questions.OpenAsync(lab.State, "mirror", "destination", Cancellation));
+    }
+
+    [Fact]
+    [Trait("row", "N2")]
+    public async Task A_backup_that_asks_about_a_mass_change_is_not_complete_while_a_directory_cannot_be_listed()
+    {
+        await using var lab = new EngineFixture();
+        await lab.BuildAsync(lab.Source, "a = one\nd/b = two");
+        var complete = await BackUpAsync(lab, null);
+        await DeleteAsync(lab, "a");
+        await lab.BuildAsync(lab.Source, "a = encrypted!");
+        await using var source = new FaultyStore(lab.Source);
+        source.Faults.Unlist(TreePath.From("d"));
+        lab.Time.Advance(TimeSpan.FromSeconds(10));
+
+        var request = lab.Request(new MirrorRules { IsBackup = true }, AnyOverwriteAsks);
+        var asked = await lab.Engine.RunAsync(request with { KeepsVersions = true, Source = source }, Cancellation);
+
+        Assert.Equal(RunState.Refused, asked.State);
+        var past = await lab.State.Runs.PastAsync("mirror", "destination", Cancellation);
+        Assert.Equal(complete.Started, past.LastSuccess?.Clock);
     }
 
     [Fact]
@@ -237,11 +261,13 @@ public sealed class HeldPlanTests
 
         Assert.Equal((RunState.Refused, 1L), (asked.State, asked.Tally.Failed));
         Assert.StartsWith("recent-trash: 1 file with 72 kB would only fit without the trash of the last day (61 kB), which is deleted if this is approved; free-space: ", asked.Message, StringComparison.Ordinal);
+        Assert.Equal(RunReasons.RecentTrash | RunReasons.FreeSpace, (await lab.State.Runs.FindAsync(asked.Id, Cancellation))!.Reasons);
         Assert.Equal("keep notes", await NamesAsync(lab));
         Assert.Equal(["Create:large"], await WaitingAsync(lab, asked));
 
         var approved = await lab.Engine.ApplyPlanAsync(request with { Run = asked, MayEmptyRecent = true }, Cancellation);
         Assert.Equal((RunState.Succeeded, "deleted the trash of 1 run (61 kB) to make room"), (approved.State, approved.Message));
+        Assert.Equal(RunReasons.None, approved.Reasons);
         Assert.Equal("keep large notes", await NamesAsync(lab));
     }
 

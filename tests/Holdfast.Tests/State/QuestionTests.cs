@@ -45,12 +45,12 @@ public sealed class QuestionTests : StateFixture
     public async Task An_older_state_keeps_its_questions()
     {
         var directory = StateDirectory + "-before";
-        await using (var db = SqliteStateDb.Open(directory, string.Concat(Migration.All.Take(15).Select(one => one.Sql)), [.. Migration.All.Take(15)]))
+        EarlierState.Write(directory, 15, connection =>
         {
-            await db.Runs.BeginAsync(Asking("a") with { Id = "1", WasFull = true }, Cancellation);
-            await db.Runs.BeginAsync(Asking("b") with { Id = "2", WasFull = true, State = RunState.Succeeded }, Cancellation);
-            await db.Runs.BeginAsync(Asking("c") with { Id = "3" }, Cancellation);
-        }
+            EarlierState.AddRun(connection, 1, "refused", "plan_digest = 'a', was_full = 1");
+            EarlierState.AddRun(connection, 2, "succeeded", "plan_digest = 'b', was_full = 1");
+            EarlierState.AddRun(connection, 3, "refused", "plan_digest = 'c'");
+        });
 
         await using var now = SqliteStateDb.Open(directory);
 

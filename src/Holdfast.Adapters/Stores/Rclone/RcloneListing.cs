@@ -25,7 +25,7 @@ internal sealed class RcloneListing(string store, RcloneDirectories directories,
         await foreach (var entry in walk.WalkAsync(top, cancellation)) yield return entry;
     }
 
-    private async Task<(List<Entry> Entries, string? Trouble)> ReadAsync(Entry directory, CancellationToken cancellation)
+    private async Task<(List<Entry>? Entries, string? Trouble)> ReadAsync(Entry directory, CancellationToken cancellation)
     {
         try
         {
@@ -34,7 +34,7 @@ internal sealed class RcloneListing(string store, RcloneDirectories directories,
             // If a folder has lost its marker, it is another one, or the listing is wrong.
             if (directory.Path.IsRoot && (items is null || (isMarked && !items.Exists(item => item.Name == RclonePaths.Own))))
                 throw new StoreException(store, TreePath.Root, StoreFault.Unavailable, "the remote's folder is gone, or another one is in its place");
-            if (items is null) return ([], ReadAheadWalk.HasVanished);
+            if (items is null) return (null, null);
             directories.Add(name);
             return (Entries(directory.Path, items), null);
         }

@@ -194,10 +194,11 @@ internal sealed class DatabaseProgram(SftpTransport server, TimeProvider time) :
         if (head[0] != 'R') throw new SftpProtocolException("the server sent something else than that it is ready");
     }
 
-    private static CaptureException Failure(string message)
+    // The reply begins with the name of the fault.
+    private static CaptureException Failure(string reply)
     {
-        var space = message.IndexOf(' ', StringComparison.Ordinal);
-        return space > 0 && Enum.TryParse<CaptureFault>(message[..space], out var fault) ? new CaptureException(fault, message[(space + 1)..].ReplaceLineEndings(" ")) : new CaptureException(CaptureFault.Failed, message.ReplaceLineEndings(" "));
+        var space = reply.IndexOf(' ', StringComparison.Ordinal);
+        return space > 0 && Enum.TryParse<CaptureFault>(reply[..space], out var fault) ? new CaptureException(fault, reply[(space + 1)..].ReplaceLineEndings(" ")) : new CaptureException(CaptureFault.Failed, reply.ReplaceLineEndings(" "));
     }
 
     private async Task FillAsync(Memory<byte> buffer, CancellationToken cancellation)

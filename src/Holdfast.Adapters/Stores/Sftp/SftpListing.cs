@@ -23,7 +23,7 @@ internal sealed class SftpListing(SftpService service, SftpPaths places, FilterS
     }
 
     /// <summary>Returns the entries of a directory in canonical order, or the reason why it cannot be listed.</summary>
-    private async Task<(List<Entry> Entries, string? Trouble)> ReadAsync(Entry directory, CancellationToken cancellation)
+    private async Task<(List<Entry>? Entries, string? Trouble)> ReadAsync(Entry directory, CancellationToken cancellation)
     {
         try
         {
@@ -48,7 +48,7 @@ internal sealed class SftpListing(SftpService service, SftpPaths places, FilterS
                 return entries;
             }, cancellation), null);
         }
-        catch (StoreException e) when (e.Fault == StoreFault.NotFound) { return ([], ReadAheadWalk.HasVanished); }
+        catch (StoreException e) when (e.Fault == StoreFault.NotFound) { return (null, null); }
         catch (StoreException e) when (e.Fault is StoreFault.Denied or StoreFault.Other) { return ([], e.Cause); }
     }
 

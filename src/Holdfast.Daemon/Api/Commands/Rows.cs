@@ -22,6 +22,7 @@ internal static class Rows
         PlanDigest = run.PlanDigest,
         ApprovedDigest = run.ApprovedDigest,
         Message = run.Message,
+        Reasons = run.Reasons == RunReasons.None ? null : RunReasonNames.Of(run.Reasons),
         WasFull = run.WasFull,
         Tally = Of(run.Tally),
     };

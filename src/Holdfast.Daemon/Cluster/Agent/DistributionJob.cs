@@ -4,6 +4,7 @@ using Holdfast.Daemon.Configuration;
 using Holdfast.Daemon.Jobs.Running;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Cluster;
+using Holdfast.Engine.Guarding;
 using Holdfast.Engine.Model;
 using Holdfast.Engine.Recording;
 using Holdfast.Engine.Running;
@@ -24,8 +25,6 @@ internal sealed class DistributionJob(string stateDirectory, IStateDb state, Fun
     private readonly SetExports _exports = new(time);
     private const string Stale = "set-stale";
     private const string Missing = "set-missing";
-    private const string MaxDelete = "max-delete";
-    private const string DamagedSet = "damaged-set";
     private static readonly TimeSpan Look = TimeSpan.FromSeconds(1);
 
     // A command waits until nodes have tried again, which they do every 30 seconds at least.
@@ -43,7 +42,7 @@ internal sealed class DistributionJob(string stateDirectory, IStateDb state, Fun
         var progress = new RunProgress { Phase = "transfer" };
         using var shown = live.Begin(run, progress);
         if (run.ApprovedDigest is null) await state.Runs.BeginAsync(run, cancellation);
-        else await state.Runs.UpdateAsync(run = run with { State = RunState.Running, Message = null, Ended = null }, cancellation);
+        else await state.Runs.UpdateAsync(run = run with { State = RunState.Running }, cancellation);
         try { run = await DistributeAsync(job, run, progress, cancellation); }
         catch (RegistryException e) when (e.Refusal == RegistryRefusal.Standby) { run = run with { State = RunState.Succeeded, Message = "this node is on standby; the first coordinator distributes the set" }; }
         catch (RegistryException e) { run = run with { State = RunState.Failed, Message = e.Message, MayPass = true }; }
@@ -69,14 +68,14 @@ internal sealed class DistributionJob(string stateDirectory, IStateDb state, Fun
             var isNews = !delivery.To.SequenceEqual(job.To, StringComparer.Ordinal);
             delivery = delivery with { To = job.To };
             var options = job.OptionsOf<DistributeOptions>();
-            var (question, guard) = ((string?)null, MaxDelete);
+            var (question, guard) = ((string?)null, RunReasons.None);
             if (SetRules.FindNewer(known.Sets, delivery, options.Quiet, options.Marker) is { } newer)
             {
                 var before = delivery.Set ?? FindReceived(known.Receivers, delivery);
                 question = newer.Report.Damage ?? (before is null ? null : SetRules.FindLoss(before, newer.Report.Set!, job.Guards.MaxDelete));
-                guard = newer.Report.Damage is null ? MaxDelete : DamagedSet;
+                guard = newer.Report.Damage is null ? RunReasons.MaxDelete : RunReasons.DamagedSet;
                 var plan = Describe(before, newer, question);
-                if (run.Trigger == RunTrigger.Plan) return await PlanAsync(run, plan, question, cancellation);
+                if (run.Trigger == RunTrigger.Plan) return await PlanAsync(question is null ? run : run with { Reasons = guard }, plan, question, cancellation);
                 if (question is null || run.ApprovedDigest == Digest(plan))
                 {
                     if (run.ApprovedDigest is not null) await state.Runs.CommitAsync(run.Id, null, [.. plan.Select(operation => new Outcome(operation, OutcomeKind.Done))], [], cancellation);
@@ -99,7 +98,7 @@ internal sealed class DistributionJob(string stateDirectory, IStateDb state, Fun
                 await Task.Delay(Look, time, cancellation);
                 continue;
             }
-            return await EndAsync(job, run, known, delivery, lacking, question is null ? null : $"{guard}: {question}", cancellation);
+            return await EndAsync(job, run, known, delivery, lacking, question is null ? null : new Refusal(guard, question, true), cancellation);
         }
     }
 
@@ -116,7 +115,7 @@ internal sealed class DistributionJob(string stateDirectory, IStateDb state, Fun
         return run with { PlanDigest = Digest(plan), Message = question };
     }
 
-    private async Task<RunRecord> EndAsync(JobConfig job, RunRecord run, SetOverview known, SetDelivery delivery, IReadOnlyList<LackingStore> lacking, string? question, CancellationToken cancellation)
+    private async Task<RunRecord> EndAsync(JobConfig job, RunRecord run, SetOverview known, SetDelivery delivery, IReadOnlyList<LackingStore> lacking, Refusal? question, CancellationToken cancellation)
     {
         var options = job.OptionsOf<DistributeOptions>();
         var findings = lacking.Where(one => !one.IsExpected)
@@ -128,7 +127,7 @@ internal sealed class DistributionJob(string stateDirectory, IStateDb state, Fun
         var receivers = known.Receivers.Count(receiver => delivery.IsFor(receiver.Report, receiver.Node.Role));
         var missing = lacking.Count(one => !one.IsExpected);
         var tally = new Tally { Entries = receivers, Checks = receivers, Done = receivers - lacking.Count, Failed = missing };
-        if (question is not null) return run with { State = RunState.Refused, Tally = tally, Message = question };
+        if (question is not null) return run with { State = RunState.Refused, Tally = tally, Reasons = question.Reason, Message = question.Text };
         if (delivery.Set is not { } set) return run with { State = RunState.Partial, Tally = tally, Message = $"no complete set of {delivery.Share}: {WhyNone(known, delivery, options)}" };
         var text = $"set {set.Id}, {HumanFormat.Time(delivery.Age)} old, is on {HumanFormat.Count(receivers - lacking.Count)} of {HumanFormat.Of(receivers, "store")}";
         if (receivers == 0) return run with { State = RunState.Partial, Tally = tally, Message = $"no store accepts {delivery.Share} for {string.Join(", ", delivery.To)}; {Advise(known, delivery)}" };

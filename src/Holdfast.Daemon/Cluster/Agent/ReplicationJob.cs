@@ -65,7 +65,7 @@ internal sealed class ReplicationJob(IStateDb state, ClusterReader reader, Holdf
     private static string Describe(ConfigError problem)
     {
         var text = problem.Message ?? $"found {problem.Found}, expected {problem.Expected}";
-        return text.StartsWith("line ", StringComparison.Ordinal) ? text : string.Create(CultureInfo.InvariantCulture, $"line {problem.Place.Line}: {text}");
+        return problem.NamesLines ? text : string.Create(CultureInfo.InvariantCulture, $"line {problem.Place.Line}: {text}");
     }
 
     // Before it ran Holdfast, its directories were read over SSH.

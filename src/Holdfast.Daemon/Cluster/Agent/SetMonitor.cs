@@ -39,11 +39,11 @@ internal sealed class SetMonitor(HoldfastConfig config, Func<CancellationToken, 
         var (options, delivery) = (job.OptionsOf<DistributeOptions>(), SetRules.DeliveryOf(known, job.Name, job.From!));
         // Nodes look for sets only after a run has told them what is distributed.
         var isTold = delivery.To.SequenceEqual(job.To, StringComparer.Ordinal);
-        var reason = isTold ? SetRules.FindNewer(known.Sets, delivery, options.Quiet, options.Marker)?.Report.Set?.Id : NotTold;
-        if (reason is null && SetRules.FindStaleAge(known.Sets, delivery, options.FreshWithin) is not null) reason = TooOld + delivery.Set?.Id;
+        var occasion = isTold ? SetRules.FindNewer(known.Sets, delivery, options.Quiet, options.Marker)?.Report.Set?.Id : NotTold;
+        if (occasion is null && SetRules.FindStaleAge(known.Sets, delivery, options.FreshWithin) is not null) occasion = TooOld + delivery.Set?.Id;
         // A set that waits for approval stays the newest one. It is no reason to start again.
-        if (reason is null || _started.GetValueOrDefault(job.Name) == reason) return;
-        _started[job.Name] = reason;
+        if (occasion is null || _started.GetValueOrDefault(job.Name) == occasion) return;
+        _started[job.Name] = occasion;
         start(job);
     }
 }

@@ -4,7 +4,6 @@ using Holdfast.Daemon.Jobs.StoreAccess;
 using Holdfast.Engine;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Cluster;
-using Holdfast.Engine.Guarding;
 using Holdfast.Engine.Model;
 using Holdfast.Engine.Planning;
 using Holdfast.Engine.Running;
@@ -103,7 +102,7 @@ internal sealed class SetCopier(HoldfastConfig config, IStateDb state, StoreOpen
             }, cancellation);
             if (run.State == RunState.Cancelled) throw new OperationCanceledException(cancellation);
             // Space is missing here. Everything else may go better with another node.
-            var isFull = run.State == RunState.Refused || run.Message?.StartsWith(PlanGuard.FreeSpace, StringComparison.Ordinal) == true;
+            var isFull = run.State == RunState.Refused || run.Reasons.HasFlag(RunReasons.FreeSpace);
             var failed = isFull ? place.Name : tree.Facts.Name;
             if (run.State != RunState.Succeeded) throw new StoreException(failed, TreePath.Root, StoreFault.Unavailable, run.Message ?? "the copy is not complete");
         }

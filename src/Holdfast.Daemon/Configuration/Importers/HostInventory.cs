@@ -45,7 +45,7 @@ internal sealed record HostInventory(IReadOnlyList<InventoryHost>? Hosts, IReadO
         var file = new HostsFile(root!);
         if (file.Hosts.Count == 0)
             return new HostInventory(null, [new ConfigError(new Origin(OriginKind.File, path, Math.Max(1, file.Top["hosts"].Line)), "hosts", file.Top["hosts"].Piece?.Show ?? "nothing", "a mapping with the hosts of the cluster by name")]);
-        problems.AddRange(new HostContradictions(file).Find().Where(line => line.NeedsALook).Select(line => Warning(line.Line, $"{line.Text}: {line.Became}") with { Subject = line.Subject, IsHarmless = line.IsHarmless }));
+        problems.AddRange(new HostContradictions(file).Find().Where(line => line.NeedsALook).Select(line => Warning(line.Line, $"{line.Text}: {line.Became}") with { Subject = line.Subject, IsHarmless = line.IsHarmless, NamesLines = true }));
         foreach (var host in file.Hosts.Where(host => host is { Presence: HostPresence.Ready, IsLoopback: true } && host.Directories(host.DefaultHome).Any()))
             problems.Add(Warning(host.Line, $"{Shorten.Text(host.Name)} cannot be read over SSH: its address is that of whoever asks. Its data is copied once it runs Holdfast") with { Subject = host.Name });
         foreach (var (name, first, last) in file.Top["hosts"].Table.Doubled)

@@ -32,13 +32,13 @@ internal sealed class TrackingCleaner(HoldfastConfig config, TrackingReader read
     {
         var (file, tracking) = await reader.ReadFileAsync(cancellation);
         var review = await reader.ReviewAsync(tracking, cancellation);
-        if (isDry || review.Stale.Count == 0) return new TrackingCleanup(Settled(review), review.Stale, null);
+        if (isDry || review.Stale.Count == 0) return new TrackingCleanup(review.Cleanable, review.Stale, null);
         var backup = file.Backup(TimeZoneInfo.ConvertTime(time.GetUtcNow(), config.TimeZone));
         await report($"Backed up {reader.Path} to {backup}");
         if (!review.IsBackendRunning)
         {
             Edit(file, file.Content.Span, review.Stale);
-            return new TrackingCleanup(Settled(review), review.Stale, backup);
+            return new TrackingCleanup(review.Cleanable, review.Stale, backup);
         }
         await report($"Stopping {config.Platform.Backend}");
         await using (await StoppedContainer.StopAsync(containers, config.Platform.Backend, config.StateDirectory, guard, time, cancellation))
@@ -50,10 +50,8 @@ internal sealed class TrackingCleaner(HoldfastConfig config, TrackingReader read
             Edit(now, (isComplete ? now : file).Content.Span, review.Stale);
         }
         await report($"Started {config.Platform.Backend}");
-        return new TrackingCleanup(Settled(review), review.Stale, backup);
+        return new TrackingCleanup(review.Cleanable, review.Stale, backup);
     }
-
-    private static IReadOnlyList<Finding> Settled(TrackingReview review) => [.. review.Findings.Where(finding => finding.Advice == TrackingReview.Clean)];
 
     private bool IsComplete(ExternalFile file)
     {

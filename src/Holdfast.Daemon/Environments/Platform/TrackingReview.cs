@@ -37,10 +37,9 @@ internal sealed class TrackingReview
     /// <summary>How long a container may take until it is started and recorded.</summary>
     public static readonly TimeSpan StartTime = TimeSpan.FromMinutes(10);
 
-    /// <summary>Advice of findings that <see cref="TrackingCleaner"/> settles.</summary>
-    public const string Clean = "run 'holdfast tracking clean', which restarts the backend";
     private static readonly DirectoryNames Names = DirectoryNames.Parse(["ai-lab"]);
     private readonly List<Finding> _findings = [];
+    private readonly List<Finding> _cleanable = [];
     private readonly HashSet<TrackedEntry> _stale = [];
 
     /// <summary>Compares.</summary>
@@ -52,7 +51,7 @@ internal sealed class TrackingReview
         foreach (var gone in tracked.Where(entry => !existing.Contains(entry.Environment)).GroupBy(entry => entry.Environment))
         {
             _stale.UnionWith(gone);
-            Add("tracked-gone", gone.Key, $"no longer exists, but counts against the quota of {string.Join(", ", gone.Select(entry => entry.User))}", Clean);
+            AddCleanable("tracked-gone", gone.Key, $"no longer exists, but counts against the quota of {string.Join(", ", gone.Select(entry => entry.User))}");
         }
         foreach (var environment in tracked.Where(entry => existing.Contains(entry.Environment)).GroupBy(entry => entry.Environment).Where(same => same.Count() > 1)) Shared(environment.Key, [.. environment], facts);
         var known = tracked.Select(entry => entry.Environment).ToHashSet(StringComparer.Ordinal);
@@ -69,6 +68,9 @@ internal sealed class TrackingReview
 
     /// <summary>What does not agree.</summary>
     public IReadOnlyList<Finding> Findings => _findings;
+
+    /// <summary>The findings that <see cref="TrackingCleaner"/> settles.</summary>
+    public IReadOnlyList<Finding> Cleanable => _cleanable;
 
     /// <summary>Entries of the tracking file that are surely wrong.</summary>
     public IReadOnlySet<TrackedEntry> Stale => _stale;
@@ -92,7 +94,7 @@ internal sealed class TrackingReview
         if (owners.Length == 1)
         {
             foreach (var entry in entries.Where(entry => entry != owners[0])) _stale.Add(entry);
-            Add("two-owners", environment, $"listed for {users}; it mounts the directory of {owners[0].User}", Clean);
+            AddCleanable("two-owners", environment, $"listed for {users}; it mounts the directory of {owners[0].User}");
         }
         else Add("two-owners", environment, $"listed for {users}{(directory is null ? "; it mounts no user's directory" : $", who share the directory users/{directory}")}", "delete it in the platform, and create it again for one of them");
     }
@@ -104,6 +106,12 @@ internal sealed class TrackingReview
         var address = new Uri(facts.Address, $"/api/environments/{Uri.EscapeDataString(environment)}/register-user");
         Add("untracked", environment, $"not in the tracking file: the user of users/{directory} does not see it in the platform",
             $"register it: curl -k -X POST -H 'Content-Type: application/json' -d {ShellWord.Of(body)} {ShellWord.Of(address.AbsoluteUri)}");
+    }
+
+    private void AddCleanable(string code, string path, string message)
+    {
+        Add(code, path, message, "run 'holdfast tracking clean', which restarts the backend");
+        _cleanable.Add(_findings[^1]);
     }
 
     // A damaged file may hold any text where the name of a container belongs.

@@ -22,9 +22,11 @@ internal sealed class SourceRemoval(IStateDb state, StoreOpener stores, Func<str
     /// <summary>The kind of its runs in the history.</summary>
     public const string Kind = "archive-removal";
 
-    private const string Clock = "min-age: the clock has jumped since the last run, so the age of files is doubtful";
     private const int ChunkSize = 100;
     private const int MaxFindings = 1000;
+
+    private static readonly Refusal Clock =
+        new(RunReasons.MinAge, "the clock has jumped since the last run, so the age of files is doubtful", true);
 
     /// <summary>Removes what may be removed after a run of the job.</summary>
     /// <param name="job">The job.</param>
@@ -58,9 +60,9 @@ internal sealed class SourceRemoval(IStateDb state, StoreOpener stores, Func<str
             var operations = OperationsOf(job, files);
             await state.Runs.AddOperationsAsync(run.Id, operations, cancellation);
             // What was asked for this reason waits until it is answered: later runs see nothing of the jump.
-            var isDoubtful = files.Count > 0 && (hasJumped || questions.Any(question => question.Latest.Message == Clock));
+            var isDoubtful = files.Count > 0 && (hasJumped || questions.Any(question => question.Latest.Reasons.HasFlag(Clock.Reason)));
             if ((isDoubtful ? Clock : Refuse(job, planner, files.Count)) is not { } refusal) return await RemoveAsync(job, run, source, copies, files, operations, cancellation);
-            run = run with { State = RunState.Refused, Message = refusal, PlanDigest = DigestOf(operations), Ended = time.GetUtcNow() };
+            run = run with { State = RunState.Refused, Reasons = refusal.Reason, Message = refusal.Text, PlanDigest = DigestOf(operations), Ended = time.GetUtcNow() };
             await state.Runs.UpdateAsync(run, cancellation);
             await Questions.KeepLatestAsync(state, run, cancellation);
             return run;
@@ -91,7 +93,7 @@ internal sealed class SourceRemoval(IStateDb state, StoreOpener stores, Func<str
     public async Task<RunRecord> ApproveAsync(JobConfig job, RunRecord waiting, Func<TreePath, bool>? selects, CancellationToken cancellation)
     {
         await Questions.TakePlanAsync(state, waiting, cancellation);
-        var run = waiting with { State = RunState.Running, ApprovedDigest = waiting.PlanDigest, Message = null, Ended = null };
+        var run = waiting.Approved() with { State = RunState.Running };
         var ended = await WithStoresAsync(job, async (source, copies) =>
         {
             var operations = await state.Runs.PendingAsync(run.Id, cancellation).ToDictionaryAsync(operation => operation.Path, cancellationToken: cancellation);
@@ -205,7 +207,7 @@ internal sealed class SourceRemoval(IStateDb state, StoreOpener stores, Func<str
             ? string.Create(CultureInfo.InvariantCulture, $"{HumanFormat.Of(planner.Removable - chosen.Count, "more archived file")} in {job.From}, {HumanFormat.Bytes(planner.RemovableBytes - chosen.Sum(file => file.Bytes))}, can be removed when its disk is over {percent:0.##} % full")
             : null;
 
-    private static string? Refuse(JobConfig job, ArchivePlanner planner, int files)
+    private static Refusal? Refuse(JobConfig job, ArchivePlanner planner, int files)
     {
         var facts = new PlanFacts
         {
@@ -216,7 +218,9 @@ internal sealed class SourceRemoval(IStateDb state, StoreOpener stores, Func<str
             IsFull = true,
             RemovedFiles = files,
         };
-        return PlanGuard.Check(facts, job.Guards) is [var refusal, ..] ? $"{refusal.Guard}: {refusal.Message} from {job.From}; all of them are archived" : null;
+        return PlanGuard.Check(facts, job.Guards) is [var refusal, ..]
+            ? refusal with { Message = $"{refusal.Message} from {job.From}; all of them are archived" }
+            : null;
     }
 
     private async Task<RunRecord> RemoveAsync(

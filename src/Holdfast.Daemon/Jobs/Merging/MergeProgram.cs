@@ -92,7 +92,7 @@ public static class MergeProgram
             Say(output, new MergeReport { Database = file.Path, Added = result.Added, Replaced = result.Replaced, Rejected = result.Rejected, Refused = merger.Rejected(file.Path).LongCount(row => !row.IsByRule), Problem = result.Problem, IsForeign = result.Problem is not null && site.IsForeign(file) }.Write());
             foreach (var row in merger.Rejected(file.Path).Take(MaxRejected - rejected))
             {
-                Say(output, new MergeReport { Database = file.Path, Key = row.Key, Problem = row.Reason }.Write());
+                Say(output, new MergeReport { Database = file.Path, Key = row.Key, Refused = row.IsByRule ? 0 : 1, Problem = row.Reason }.Write());
                 rejected++;
             }
         }

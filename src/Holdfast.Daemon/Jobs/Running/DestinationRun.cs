@@ -1,7 +1,6 @@
 using Holdfast.Daemon.Configuration;
 using Holdfast.Daemon.Jobs.Archiving;
 using Holdfast.Engine.Abstractions;
-using Holdfast.Engine.Guarding;
 using Holdfast.Engine.Model;
 using Holdfast.Engine.Running;
 using Holdfast.Formatting;
@@ -87,7 +86,7 @@ internal sealed class DestinationRun(RunParts parts, RunOrder order)
             if (SourceRemoval.IsOne(_job, waiting))
                 return await RecordErrorsAsync(waiting, async () => await parts.Removal.ApproveAsync(_job, waiting, await parts.Archiving.SelectAsync(_job, cancellation), cancellation), cancellation);
             if (parts.Runners.GetValueOrDefault(_job.Kind) is { } special)
-                return await RecordErrorsAsync(waiting, () => special(_job, waiting with { ApprovedDigest = waiting.PlanDigest }, cancellation), cancellation);
+                return await RecordErrorsAsync(waiting, () => special(_job, waiting.Approved(), cancellation), cancellation);
             return await ApplyPlanAsync(waiting, cancellation);
         }, cancellation);
     }
@@ -188,8 +187,10 @@ internal sealed class DestinationRun(RunParts parts, RunOrder order)
             throw new JobException($"this plan cannot be applied, because what is removed is checked again first; run: holdfast run {_job.Name}");
         await Questions.TakePlanAsync(parts.State, waiting, cancellation);
         await using var stores = await OpenAsync(waiting, cancellation);
-        var approved = waiting with { ApprovedDigest = waiting.PlanDigest, Message = null, Ended = null };
-        var request = await BuildAsync(approved, stores, Scope.All, null, cancellation) with { MayEmptyRecent = waiting.Message?.Contains($"{PlanGuard.RecentTrash}: ", StringComparison.Ordinal) == true };
+        var request = await BuildAsync(waiting.Approved(), stores, Scope.All, null, cancellation) with
+        {
+            MayEmptyRecent = waiting.Reasons.HasFlag(RunReasons.RecentTrash),
+        };
         using var shown = parts.Live.Begin(request.Run, request.Progress);
         order.Begun?.Invoke(request.Run, request.Progress);
         var ended = await parts.Engine.ApplyPlanAsync(request, cancellation);
@@ -287,9 +288,16 @@ internal sealed class DestinationRun(RunParts parts, RunOrder order)
     private async ValueTask<RunRecord> CallHooksAfterAsync(HookRunner hooks, RunRecord ended)
     {
         if (await hooks.AfterAsync(_job, ended) is not { } problem) return ended;
-        ended = ended with { Message = ended.Message is null ? problem : $"{ended.Message}; {problem}" };
+        ended = ended with
+        {
+            Reasons = ended.Reasons | RunReasons.HookError,
+            Message = ended.Message is null ? problem : $"{ended.Message}; {problem}",
+        };
         if (await parts.State.Runs.FindAsync(ended.Id, CancellationToken.None) is { } recorded)
-            await parts.State.Runs.UpdateAsync(recorded with { Message = ended.Message }, CancellationToken.None);
+        {
+            recorded = recorded with { Reasons = recorded.Reasons | RunReasons.HookError, Message = ended.Message };
+            await parts.State.Runs.UpdateAsync(recorded, CancellationToken.None);
+        }
         return ended;
     }
 

@@ -227,6 +227,11 @@ internal sealed class DividedRun(RunParts parts, RunOrder order)
         var messages = new List<string>();
         if (open > 0) messages.Add($"{HumanFormat.Of(open, "part")} of {_job.Parts} could not be done by any node");
         messages.AddRange(failed.Select(made => $"{made.Job}: {made.Message ?? "some files failed"}").Take(MostNamed));
+        sum = sum with
+        {
+            Reasons = waiting.Concat(failed).Aggregate(
+                messages.Count > 0 ? RunReasons.FailedParts : RunReasons.None, (all, made) => all | made.Reasons),
+        };
         if (waiting.Length > 0 && open == 0) return Ask(sum, waiting, messages);
         if (waiting.Length > 0) messages.Add($"some changes need approval: {string.Join(", ", waiting.Select(made => $"holdfast approve {made.Id}"))}");
         if (messages.Count == 0) return sum with { State = RunState.Succeeded, Message = string.Create(CultureInfo.InvariantCulture, $"{_made.Where(made => made.State != RunState.Cancelled).DistinctBy(made => made.Job).Count()} of {_job.Parts} parts were done here") };
@@ -236,8 +241,8 @@ internal sealed class DividedRun(RunParts parts, RunOrder order)
     // One question about all parts, which is recognized when the next run repeats it.
     private RunRecord Ask(RunRecord sum, RunRecord[] waiting, List<string> messages)
     {
-        // A backup that has saved everything, and only asks about it, counts as complete by the beginning of its message.
-        var asked = waiting.OrderBy(made => made.Message?.StartsWith(PlanGuard.Overwrote, StringComparison.Ordinal) == true).ThenBy(made => made.Job, StringComparer.Ordinal).ToArray();
+        // A part that holds changes back is named first. With such a part, the job has not saved everything.
+        var asked = waiting.OrderBy(made => made.Reasons.HasFlag(RunReasons.Overwritten)).ThenBy(made => made.Job, StringComparer.Ordinal).ToArray();
         var named = asked.Take(1).Select(made => $"{made.Message} ({made.Job})");
         var rest = asked.Length > 1 ? [HumanFormat.Of(asked.Length - 1, "more part")] : Array.Empty<string>();
         var digests = string.Join('\n', waiting.Select(made => $"{made.Job} {made.PlanDigest}").Order(StringComparer.Ordinal));
@@ -245,6 +250,7 @@ internal sealed class DividedRun(RunParts parts, RunOrder order)
         {
             State = RunState.Refused,
             PlanDigest = Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(digests))),
+            Reasons = asked[0].Reasons.HasFlag(RunReasons.Overwritten) ? sum.Reasons : sum.Reasons & ~RunReasons.Overwritten,
             Message = string.Join("; ", [.. named, .. rest, .. messages]),
             MayPass = _made.Exists(made => made.MayPass),
             LacksRoom = Array.TrueForAll(waiting, made => made.LacksRoom),

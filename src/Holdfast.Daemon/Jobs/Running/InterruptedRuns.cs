@@ -10,9 +10,6 @@ internal static class InterruptedRuns
     private const int RunsRead = 100;
     private const string Message = "interrupted: the process ended during the run";
 
-    /// <summary>Whether a run failed only because its process ended.</summary>
-    public static bool WasInterrupted(RunRecord run) => run is { State: RunState.Failed, Message: Message };
-
     /// <summary>Records their end. Only the process that holds the lock of the state may do so, before it starts runs.</summary>
     public static async Task EndAsync(IStateDb state, EventLog events, ILog log, TimeProvider time, CancellationToken cancellation)
     {
@@ -20,7 +17,13 @@ internal static class InterruptedRuns
         {
             if (run.State != RunState.Running) continue;
             log.Warn("daemon", "a run was interrupted when its process ended; the next run continues from there", ("run", run.Id), ("job", run.Job));
-            var ended = run with { State = RunState.Failed, Ended = time.GetUtcNow(), Message = Message };
+            var ended = run with
+            {
+                State = RunState.Failed,
+                Ended = time.GetUtcNow(),
+                Reasons = RunReasons.Interrupted,
+                Message = Message,
+            };
             await state.Runs.UpdateAsync(ended, cancellation);
             if (RunEvents.Ended(ended, recovered: false) is { } happened) events.Publish(happened);
         }

@@ -37,6 +37,7 @@ internal sealed class RunFailureHandler(HoldfastConfig config, IStateDb state, S
         {
             State = RunState.Failed,
             Ended = time.GetUtcNow(),
+            Reasons = StoreException.ReasonsOf(run, cause),
             Message = cause.Message,
             StoreAbsent = IsUnusable(cause),
             LacksRoom = cause is StoreException { Fault: StoreFault.Full },
@@ -81,7 +82,14 @@ internal sealed class RunFailureHandler(HoldfastConfig config, IStateDb state, S
     {
         if (await state.Runs.FindAsync(run.Id, cancellation) is not { } recorded) return Waiting(run, absence);
         var message = $"interrupted: {absence.Text}; completed operations are recorded, and the job continues when the store is back";
-        var interrupted = recorded with { State = RunState.Cancelled, Ended = time.GetUtcNow(), Message = message, StoreAbsent = true };
+        var interrupted = recorded with
+        {
+            State = RunState.Cancelled,
+            Ended = time.GetUtcNow(),
+            Reasons = RunReasons.None,
+            Message = message,
+            StoreAbsent = true,
+        };
         await state.Runs.UpdateAsync(interrupted, cancellation);
         // What could not be done to files of a store that is not there says nothing about them.
         var open = await state.Findings.ListAsync(FindingFilter.Open with { Job = run.Job }, MaxFindings, cancellation);

@@ -1,9 +1,7 @@
 using Holdfast.Contracts.Status;
-using Holdfast.Daemon.Jobs.Running;
 using Holdfast.Daemon.Jobs.StoreAccess;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
-using Holdfast.Engine.Running;
 
 namespace Holdfast.Daemon.Monitoring.Status;
 
@@ -63,9 +61,9 @@ public sealed record DestinationHealth(string Store, RunPast Past, SteadyTime Ti
         {
             if (!IsWaiting || Past.LatestResult is not { State: RunState.Failed } failed) return false;
             // The next run continues an interrupted one.
-            if (InterruptedRuns.WasInterrupted(failed)) return true;
+            if (failed.Reasons.HasFlag(RunReasons.Interrupted)) return true;
             // Whether the source can be read now is known from itself, and from the runs to other destinations.
-            return Absence is not null && failed.Source is { } source && StoreException.IsAbout(source, failed.Message);
+            return Absence is not null && failed.Reasons.HasFlag(RunReasons.SourceError);
         }
     }
 
@@ -112,7 +110,7 @@ public sealed record DestinationHealth(string Store, RunPast Past, SteadyTime Ti
     }
 
     // Files that change while they are copied are ordinary, and the next run copies them. If none ever does, the job becomes overdue.
-    private static bool HasOnlySkippedChanges(RunRecord run) => run.Tally is { Failed: 0, Changed: > 0 } && run.Message == Shortfall.Of(run.Tally);
+    private static bool HasOnlySkippedChanges(RunRecord run) => run is { Tally.Failed: 0, Reasons: RunReasons.ChangedFiles };
 
     // While deletions need approval, new and changed files are saved: the question stays open, but the copy does not get old.
     private static bool LacksOnlyDeletions(RunRecord run) => run.Tally is { Failed: 0, Changed: 0 } tally && tally.Touching - tally.Done <= tally.Removes;

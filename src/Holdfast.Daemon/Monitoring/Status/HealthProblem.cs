@@ -48,6 +48,9 @@ public sealed record HealthProblem(HealthProblemKind Kind, Severity Severity, st
     /// <summary>The problem in a list that names the job beside it.</summary>
     public string Message { get => field ?? Sentence; init; }
 
+    /// <summary>The sentence without the text of findings, for a page that lists those itself.</summary>
+    public string Headline { get => field ?? Sentence; init; }
+
     /// <summary>What to do; null for nothing.</summary>
     public string? Advice { get; init; }
 }

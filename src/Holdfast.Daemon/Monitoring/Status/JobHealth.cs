@@ -118,6 +118,11 @@ public sealed class JobHealth(HoldfastConfig config, JobConfig job, IReadOnlyLis
     /// <summary>Whether a run is in progress.</summary>
     internal bool IsRunning => Activity is null ? IsStateHeld && RecordedAsRunning is not null : Activity.RunningSince is not null;
 
+    // Not of disconnected stores: nothing can be done about those now.
+    private RunReasons Reasons => destinations.Where(one => !one.IsWaiting)
+        .SelectMany(one => new[] { one.Refused, one.Failed }).Append(Removal).OfType<RunRecord>()
+        .Aggregate(RunReasons.None, (all, run) => all | run.Reasons);
+
     private bool IsInterrupted => !IsStateHeld && RecordedAsRunning is not null;
 
     /// <summary>The last run that ended.</summary>
@@ -176,6 +181,7 @@ public sealed class JobHealth(HoldfastConfig config, JobConfig job, IReadOnlyLis
             LastEnd = Activity?.LastEnd ?? LastEnded?.Ended,
             LastResult = WordOf(Activity?.LastResult ?? ResultOf(LastEnded)),
             Summary = Summary,
+            Reasons = Reasons == RunReasons.None ? null : RunReasonNames.Of(Reasons),
             Failures = Activity?.Failures ?? RecordedFailures,
             NextDue = Activity?.NextDue,
             NextRescan = Activity?.NextRescan,

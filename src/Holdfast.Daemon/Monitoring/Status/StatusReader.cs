@@ -15,7 +15,11 @@ namespace Holdfast.Daemon.Monitoring.Status;
 /// <param name="Findings">Open findings, the most severe first.</param>
 /// <param name="Reasons">Every problem as a sentence, the most severe kind first; empty when everything is healthy.</param>
 public sealed record StatusSnapshot(
-    StatusRow Row, IReadOnlyList<JobHealth> Jobs, IReadOnlyList<RunRecord> Runs, IReadOnlyList<KnownFinding> Findings, IReadOnlyList<string> Reasons);
+    StatusRow Row, IReadOnlyList<JobHealth> Jobs, IReadOnlyList<RunRecord> Runs, IReadOnlyList<KnownFinding> Findings, IReadOnlyList<string> Reasons)
+{
+    /// <summary>The same problems, with open findings only by their number.</summary>
+    public IReadOnlyList<string> Headlines { get; init; } = [];
+}
 
 /// <summary>Reads the status with a few queries of the state and one of each store's file system. No tree is listed.</summary>
 /// <param name="config">The configuration.</param>
@@ -64,7 +68,10 @@ public sealed class StatusReader(HoldfastConfig config, IStateDb state, StoreOpe
         row = row with { JobsRunning = daemon is null ? 0 : row.Jobs.Count(job => job.State is not ("paused" or "stopped")), JobsTotal = row.Jobs.Count, EnvironmentSources = config.Environments.Count, IsClustered = ClusterIdentity.Exists(config.StateDirectory) };
         var problems = StatusSummary.Problems(config, row, jobs, now);
         row = row with { Health = HealthWord.Of(problems.Select(problem => problem.Severity)), Summary = problems.Count > 0 ? problems[0].Sentence : StatusSummary.Healthy(config, row, jobs, now) };
-        return new StatusSnapshot(row, jobs, runs, findings, [.. problems.Select(problem => problem.Sentence)]);
+        return new StatusSnapshot(row, jobs, runs, findings, [.. problems.Select(problem => problem.Sentence)])
+        {
+            Headlines = [.. problems.Select(problem => problem.Headline)],
+        };
     }
 
     /// <summary>Reads the jobs that copy, distribute, merge or archive data of a cluster. No store is opened.</summary>

@@ -33,8 +33,14 @@ internal static class StatusSummary
             yield return new HealthProblem(HealthProblemKind.Store, Severity.Error, $"Store {gone.Name} is unavailable: {gone.Message}");
         foreach (var gone in status.Stores.Where(store => StorePresence.IsLong(config, store.Name, store.AwaySince, now)))
             yield return new HealthProblem(HealthProblemKind.Disconnected, Severity.Warning, $"Store {gone.Name} has been disconnected for {HumanFormat.Time(now - gone.AwaySince!.Value)}, longer than max-away allows");
-        if (status.Errors > 0) yield return new HealthProblem(HealthProblemKind.Errors, Severity.Error, $"{HumanFormat.Of(status.Errors, "open error")}: {First(status, "error", status.Errors)}");
-        if (status.Warnings > 0) yield return new HealthProblem(HealthProblemKind.Warnings, Severity.Warning, $"{HumanFormat.Of(status.Warnings, "open warning")}: {First(status, "warning", status.Warnings)}");
+        if (status.Errors > 0) yield return Open(HealthProblemKind.Errors, Severity.Error, "error", status.Errors);
+        if (status.Warnings > 0) yield return Open(HealthProblemKind.Warnings, Severity.Warning, "warning", status.Warnings);
+
+        HealthProblem Open(HealthProblemKind kind, Severity severity, string word, int count)
+        {
+            var headline = HumanFormat.Of(count, $"open {word}");
+            return new HealthProblem(kind, severity, $"{headline}: {First(status, word, count)}") { Headline = headline };
+        }
     }
 
     private static string Away(StatusRow status)

@@ -1893,6 +1893,8 @@ export interface components {
             /** Format: date-time */
             until?: null | string;
             hash?: null | string;
+            run?: null | string;
+            job?: null | string;
             message?: null | string;
         };
         CopyStatus: {
@@ -2180,6 +2182,7 @@ export interface components {
             last_end?: null | string;
             last_result?: null | string;
             summary?: null | string;
+            reasons?: null | string[];
             /** Format: int32 */
             failures: number;
             /** Format: date-time */
@@ -2303,6 +2306,7 @@ export interface components {
         Overview: {
             state: string;
             reasons: string[];
+            headlines?: null | string[];
             /** Format: int64 */
             uptime_seconds: number;
             /** Format: int32 */
@@ -2448,6 +2452,7 @@ export interface components {
             plan_digest?: null | string;
             approved_digest?: null | string;
             message?: null | string;
+            reasons?: null | string[];
             was_full: boolean;
             /** Format: int64 */
             warnings?: null | number;
@@ -2603,6 +2608,7 @@ export interface components {
             daemon: components["schemas"]["SyncDaemon"];
             state: string;
             reasons: string[];
+            headlines?: null | string[];
             /** Format: int64 */
             uptime_seconds: number;
             /** Format: int32 */

@@ -19,15 +19,15 @@ export async function listen(listener: StreamListener, ended: AbortSignal): Prom
   let isFirst = true;
   while (!ended.aborted) {
     try {
-      for await (const message of messages(last, ended)) {
-        if (message === "open") {
+      for await (const item of messages(last, ended)) {
+        if (item === "open") {
           wait = shortestWait;
           listener.opened(isFirst);
           isFirst = false;
           continue;
         }
-        last = message.id ?? last;
-        listener.message(message);
+        last = item.id ?? last;
+        listener.message(item);
       }
     } catch {
       reportLoss(ended);

@@ -1,8 +1,19 @@
 import { expect, it } from "vitest";
 import type { Tally } from "../api/model";
-import { changesLine, effect, effectsOf, kindsOf } from "./operations";
+import { asksOnlyForRoom, changesLine, effect, effectsOf, hasLostFiles, kindsOf } from "./operations";
 
 const nothing: Tally = { entries: 5, creates: 0, replaces: 0, removes: 0, moves: 0, links: 0, directories: 0, metadata: 0, adopts: 0, checks: 0, bytes: 0, done: 0, failed: 0, changed: 0, skipped: 0, bytes_done: 0 };
+
+it("room is only offered when its approval deletes nothing else", () => {
+  expect(asksOnlyForRoom({ reasons: ["free-space", "recent-trash"] })).toBe(true);
+  expect(asksOnlyForRoom({ reasons: ["max-delete", "recent-trash"] })).toBe(false);
+  expect(asksOnlyForRoom({})).toBe(false);
+});
+
+it("an empty source has lost its files", () => {
+  expect(hasLostFiles({ reasons: ["empty-source"], tally: nothing })).toBe(true);
+  expect(hasLostFiles({ reasons: ["max-overwrite"], tally: nothing })).toBe(false);
+});
 
 it("a tally is summed up by effect", () => {
   const tally = { ...nothing, creates: 10, directories: 2, removes: 412 };

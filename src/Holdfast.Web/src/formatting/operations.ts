@@ -61,8 +61,16 @@ export function isIncomplete(run: { readonly state: string; readonly tally: Tall
 }
 
 /** Whether files have disappeared from the source of a run: it would remove their copies, or found nothing at all. */
-export function hasLostFiles(run: { readonly message?: string; readonly tally: Tally }): boolean {
-  return run.tally.removes > 0 || run.message?.includes("empty-source: ") === true;
+export function hasLostFiles(run: { readonly reasons?: readonly string[]; readonly tally: Tally }): boolean {
+  return run.tally.removes > 0 || run.reasons?.includes("empty-source") === true;
+}
+
+// What a run can report without asking anything.
+const results = ["free-space", "changed-files", "unlisted-directories", "catalog-error", "hook-error", "failed-parts"];
+
+/** Whether a run only asks whether the trash of the last day may make room. Its approval then deletes nothing else. */
+export function asksOnlyForRoom({ reasons = [] }: { readonly reasons?: readonly string[] }): boolean {
+  return reasons.includes("recent-trash") && reasons.every((name) => name === "recent-trash" || results.includes(name));
 }
 
 /** How much of its changes a run made that ended before all were made. */

@@ -35,8 +35,8 @@ export function CopyTable({ copies, origin }: Props): ReactNode {
 }
 
 function Name({ copy }: { readonly copy: Copy }): ReactNode {
-  // Buttons take the place of the command that the note of an older version ends with.
-  const note = copy.message?.split("; restore it with: ")[0];
+  // Buttons take the place of the command that the message of an older version ends with.
+  const note = copy.run === undefined ? copy.message : `replaced or removed by run ${copy.run} (${copy.job ?? ""})`;
   return (
     <span>
       <strong>{copy.store}</strong>

@@ -6,12 +6,9 @@ import { holdfast } from "../../api/holdfast";
 import type { Job, Run } from "../../api/model";
 import { Message } from "../../components/Message";
 import { RestoreEverything } from "../../components/RestoreEverything";
-import { hasLostFiles } from "../../formatting/operations";
+import { asksOnlyForRoom, hasLostFiles } from "../../formatting/operations";
 import css from "./ApprovalNotice.module.css";
 import { MakeRoomButton } from "./MakeRoomButton";
-
-// The guard that asks before deleted files of the last day make room for new ones.
-const recentTrash = "recent-trash: ";
 
 /** The runs of a job, or of its parts, that need approval. If files disappeared by mistake, they are restored from here. */
 export function ApprovalNotice({ job }: { readonly job: Pick<Job, "source" | "waiting"> }): ReactNode {
@@ -22,7 +19,7 @@ export function ApprovalNotice({ job }: { readonly job: Pick<Job, "source" | "wa
         <strong>Needs approval.</strong> {run.message !== undefined && <Message text={run.message} />}
       </p>
       {job.source !== undefined && hasLostFiles(run) && <RestoreEverything copies={[{ source: job.source, store: run.destination }]} size="xs" />}
-      {run.plan_digest !== undefined && run.message?.startsWith(recentTrash) === true && <MakeRoom run={run} digest={run.plan_digest} />}
+      {run.plan_digest !== undefined && asksOnlyForRoom(run) && <MakeRoom run={run} digest={run.plan_digest} />}
       <Button component={Link} to={`/runs/${encodeURIComponent(run.id)}`} size="xs" color="brand">
         Review
       </Button>

@@ -5,12 +5,9 @@ import type { Job } from "../../api/model";
 import css from "./ApprovalNotice.module.css";
 import { MakeRoomButton } from "./MakeRoomButton";
 
-// The guard that names files for which there is no room.
-const freeSpace = "free-space: ";
-
 /** For a backup whose files do not fit: its earlier versions can make room. */
 export function FullNotice({ job }: { readonly job: Job }): ReactNode {
-  if (job.kind !== "backup" || job.status.state === "running" || job.status.summary?.includes(freeSpace) !== true) return null;
+  if (job.kind !== "backup" || job.status.state === "running" || job.status.reasons?.includes("free-space") !== true) return null;
   const places = job.destinations.join(", ");
   return (
     <div className={css.notice} role="note">

@@ -13,7 +13,8 @@ const signs: Readonly<Partial<Record<Tone, Icon>>> = { good: IconShieldCheck, wa
 export function StatusCard({ status, jobs }: { readonly status: Overview; readonly jobs: readonly Job[] }): ReactNode {
   const { tone, label } = stateLabel(status.health);
   const Sign = signs[tone] ?? IconShieldExclamation;
-  const [summary = "", ...reasons] = withoutRepetitions([status.summary, ...status.reasons.filter((reason) => reason !== status.summary)]).map(withoutFindings);
+  // The page lists findings in a card of their own.
+  const [summary = status.summary, ...reasons] = withoutRepetitions([...new Set(status.headlines)]);
   const [title, rest] = split(summary);
   return (
     <section className={css.status} data-tone={tone} aria-label="Status">
@@ -40,11 +41,6 @@ export function StatusCard({ status, jobs }: { readonly status: Overview; readon
       </div>
     </section>
   );
-}
-
-// The page lists findings in a card of their own: "2 open errors: a/b: cannot be read (first)" is their number here.
-function withoutFindings(reason: string): string {
-  return /^([\d,]+ open (?:errors?|warnings?)): /.exec(reason)?.[1] ?? reason;
 }
 
 // "Your data is safe: 2 jobs healthy" becomes a title with its reason below. "photos: 3 files failed" names a job, and stays whole.

@@ -265,7 +265,13 @@ public sealed class ArchiveTests : IAsyncDisposable
         await RunAsync();
         Write("new", "words", days: 0);
         _time.JumpTo(_time.GetUtcNow().AddDays(900));
-        Assert.Equal(RunState.Refused, (await RunAsync()).State);
+        var asked = await RunAsync();
+        Assert.Equal(RunState.Refused, asked.State);
+        Assert.Equal(["new"], Games);
+
+        // The question stays open, also when a hook after the run has added its error to the message.
+        await _state.Runs.UpdateAsync(asked with { Message = $"{asked.Message}; hook h (after) failed" }, Cancellation);
+        Assert.Equal(RunReasons.MinAge, (await RunAsync()).Reasons);
         Assert.Equal(["new"], Games);
     }
 

@@ -194,12 +194,14 @@ public sealed class StatusReaderTests : IAsyncDisposable
     {
         await _lab.WriteAsync(_lab.Source, "f", "x");
         await _lab.MirrorAsync();
-        await BeginAsync("r8", RunState.Partial, "1 file skipped: changed since the plan", tally: new Tally { Replaces = 1, Changed = 1 });
+        await BeginAsync("r8", RunState.Partial, "1 skipped", tally: new Tally { Replaces = 1, Changed = 1 }, reasons: RunReasons.ChangedFiles);
         Assert.Equal("healthy", (await ReadAsync()).Row.Health);
         _lab.Time.Advance(TimeSpan.FromMinutes(11));
         Assert.StartsWith("Job mirror is overdue", (await ReadAsync()).Row.Summary, StringComparison.Ordinal);
 
-        await BeginAsync("r9", RunState.Partial, "free-space: not enough space; 3 files added before that", tally: new Tally { Creates = 9, Done = 3, Changed = 1 });
+        await BeginAsync("r9", RunState.Partial, "free-space: not enough space; 3 files added before that", tally: new Tally { Creates = 9, Done = 3, Changed = 1 },
+            reasons: RunReasons.FreeSpace | RunReasons.ChangedFiles);
+        Assert.Equal(["free-space", "changed-files"], (await ReadAsync()).Row.Jobs[0].Reasons);
         Assert.StartsWith("Job mirror is failing: free-space", (await ReadAsync()).Row.Summary, StringComparison.Ordinal);
     }
 
@@ -276,13 +278,14 @@ public sealed class StatusReaderTests : IAsyncDisposable
 
     [Theory]
     [Trait("row", "C4")]
-    [InlineData("lab: .: no route to host", "healthy")]
-    [InlineData("legacy: f: input/output error", "warnings")]
-    public async Task A_source_that_could_not_be_read_is_no_failure_of_a_disk_that_was_disconnected_since(string message, string health)
+    [InlineData("no route to host", RunReasons.SourceError, "healthy")]
+    [InlineData("killed", RunReasons.Interrupted, "healthy")]
+    [InlineData("lab: f: input/output error", RunReasons.None, "warnings")]
+    public async Task A_source_that_could_not_be_read_is_no_failure_of_a_disk_that_was_disconnected_since(string message, RunReasons reasons, string health)
     {
         await _lab.WriteAsync(_lab.Source, "f", "x");
         await _lab.MirrorAsync();
-        await BeginAsync("r9", RunState.Failed, message);
+        await BeginAsync("r9", RunState.Failed, message, reasons: reasons);
         Assert.Equal("errors", (await ReadAsync()).Row.Health);
 
         _config.Config = _config.Config with { Stores = [_config.Config.Stores[0], _config.Config.Stores[1] with { Removable = true }] };
@@ -299,7 +302,7 @@ public sealed class StatusReaderTests : IAsyncDisposable
         _config.Config = _config.Config with { Stores = [_config.Config.Stores[0], _config.Config.Stores[1] with { Removable = true }] };
         _config.Change(job => job with { To = ["legacy", "second"] });
         foreach (var store in new[] { "legacy", "second" }) await BeginAsync($"r1-{store}", RunState.Succeeded, null, store: store);
-        await BeginAsync("r2", RunState.Failed, "lab: .: no route to host");
+        await BeginAsync("r2", RunState.Failed, "lab: .: no route to host", reasons: RunReasons.SourceError);
         await BeginAsync("r3", RunState.Succeeded, null, store: "second");
         var failed = new TurnActivity { Destination = "legacy", State = TurnState.Failing, Failures = 1, Summary = "lab: .: no route to host" };
         var daemon = new DaemonStatus(42, _lab.Time.GetUtcNow(), [new JobActivity("mirror", default, [failed, new TurnActivity { Destination = "second", Summary = "1 new" }])]);
@@ -400,9 +403,10 @@ public sealed class StatusReaderTests : IAsyncDisposable
 
     private static JobActivity Activity(TurnActivity turn, JobSwitch state = JobSwitch.On) => new("mirror", new JobHold(state), [turn]);
 
-    private ValueTask BeginAsync(string id, RunState state, string? message, RunTrigger trigger = RunTrigger.Command, Tally? tally = null, string store = "legacy", string? disk = null)
+    private ValueTask BeginAsync(string id, RunState state, string? message, RunTrigger trigger = RunTrigger.Command, Tally? tally = null, string store = "legacy", string? disk = null,
+        RunReasons reasons = RunReasons.None)
     {
         _lab.Time.Advance(TimeSpan.FromSeconds(1));
-        return _lab.State.Runs.BeginAsync(new RunRecord { Id = id, Job = "mirror", Kind = "mirror", Source = "lab", Destination = store, DestinationUuid = disk, Trigger = trigger, Started = _lab.Time.GetUtcNow(), Ended = state == RunState.Running ? null : _lab.Time.GetUtcNow(), State = state, Message = message, Tally = tally ?? new Tally() }, DaemonFixture.None);
+        return _lab.State.Runs.BeginAsync(new RunRecord { Id = id, Job = "mirror", Kind = "mirror", Source = "lab", Destination = store, DestinationUuid = disk, Trigger = trigger, Started = _lab.Time.GetUtcNow(), Ended = state == RunState.Running ? null : _lab.Time.GetUtcNow(), State = state, Reasons = reasons, Message = message, Tally = tally ?? new Tally() }, DaemonFixture.None);
     }
 }
