@@ -34,10 +34,13 @@ internal static class SourceModel
     public static IEnumerable<TypeUse> HouseUses => Uses.Where(use => use.UsedNamespace.StartsWith("Holdfast.", StringComparison.Ordinal) && use.UsedNamespace != use.UserNamespace);
 
     /// <summary>Our C# files below a folder, as paths relative to the root with forward slashes.</summary>
-    public static IEnumerable<string> Sources(params string[] folders) => folders
+    public static IEnumerable<string> Sources(params string[] folders) => Files("*.cs", folders);
+
+    /// <summary>The same for files whose names match a pattern.</summary>
+    public static IEnumerable<string> Files(string pattern, params string[] folders) => folders
         .Select(folder => Path.Combine(Root, folder))
         .Where(Directory.Exists)
-        .SelectMany(folder => Directory.EnumerateFiles(folder, "*.cs", SearchOption.AllDirectories))
+        .SelectMany(folder => Directory.EnumerateFiles(folder, pattern, SearchOption.AllDirectories))
         .Select(file => Path.GetRelativePath(Root, file).Replace('\\', '/'))
         .Where(file => !file.Contains("/obj/", StringComparison.Ordinal) && !file.Contains("/bin/", StringComparison.Ordinal))
         .Order(StringComparer.Ordinal);
