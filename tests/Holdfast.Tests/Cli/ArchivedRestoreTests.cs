@@ -80,6 +80,22 @@ public sealed class ArchivedRestoreTests : IDisposable
         Assert.DoesNotContain("there is no run", output, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task An_archived_file_with_a_damaged_header_is_named_by_a_check_and_by_a_restore()
+    {
+        WriteOld("year/march", "archived");
+        WriteOld("year/april", "archived");
+        await _stage.RunAsync(ExitCode.Done, "run", "old");
+        var copy = _stage.Place("one", "year", "march.archived.gz");
+        var (bytes, time) = (File.ReadAllBytes(copy), File.GetLastWriteTimeUtc(copy));
+        bytes[12] ^= 1;
+        File.WriteAllBytes(copy, bytes);
+        File.SetLastWriteTimeUtc(copy, time);
+
+        Assert.Contains("year/march", await _stage.RunAsync(ExitCode.Failed, "verify", "old", "--read"), StringComparison.Ordinal);
+        Assert.Contains("year/march", await _stage.RunAsync(ExitCode.Failed, "restore", "files:year"), StringComparison.Ordinal);
+    }
+
     private void WriteOld(string path, string content)
     {
         _stage.Write($"data/{path}", content);

@@ -59,7 +59,11 @@ internal sealed partial class CompressedStore : IReadbackStore
         var there = await InnerAsync(expected, cancellation, isRead: true);
         if (there.Path == expected.Path) return await open(expected, cancellation);
         var content = await Do(expected.Path, open(there, cancellation));
-        return await DecompressingReader.TryOpenAsync(Name, content, expected.Path, cancellation) ?? await open(expected, cancellation);
+        if (await DecompressingReader.TryOpenAsync(Name, content, expected.Path, cancellation) is { } original)
+            return original;
+        // A file of another program can have such a name beside the one that is wanted.
+        if (await inner.StatAsync(expected.Path, cancellation) is not null) return await open(expected, cancellation);
+        throw new StoreException(Name, expected.Path, StoreFault.Other, "the header of its compressed file is damaged");
     }
 
     private static IEnumerable<ScopeItem> WithCompressed(ScopeItem item) =>
