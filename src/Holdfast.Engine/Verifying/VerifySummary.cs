@@ -67,6 +67,7 @@ public sealed record VerifySummary
     private static string Words(string code) => code switch
     {
         "content" => "with different content than recorded",
+        "version" => "with a damaged or missing version",
         "missing" => "missing in the destination",
         "differs" => "different from the record",
         "unlisted" => "unreadable directories",

@@ -220,6 +220,25 @@ public sealed class DamagedCopyTests : IDisposable
         Assert.Equal("content", _stage.Read("back/f"));
     }
 
+    [Fact]
+    public async Task A_check_that_reads_names_damaged_and_missing_versions()
+    {
+        foreach (var content in new[] { "first", "second one" })
+        {
+            foreach (var file in new[] { "a", "b", "c" }) _stage.Write($"data/{file}", content);
+            await _stage.DayAsync();
+        }
+        await _stage.RunAsync(ExitCode.Done, "verify", "--read");
+        var trash = _stage.Place("one", ".holdfast", "trash");
+        Damage(Directory.GetFiles(trash, "a", SearchOption.AllDirectories).Single());
+        File.Delete(Directory.GetFiles(trash, "b", SearchOption.AllDirectories).Single());
+
+        var told = await _stage.RunAsync(ExitCode.Failed, "verify", "--read");
+
+        Assert.Contains("data and one differ: 2 with a damaged or missing version", told, StringComparison.Ordinal);
+        Assert.Contains("data and two agree", told, StringComparison.Ordinal);
+    }
+
     // As a disk does it: size and date stay.
     private void Damage(params string[] file)
     {

@@ -3,6 +3,8 @@ using Holdfast.Contracts.Commands;
 using Holdfast.Daemon.Cluster.Archiving;
 using Holdfast.Daemon.Configuration;
 using Holdfast.Daemon.Jobs.Running;
+using Holdfast.Daemon.Restoring;
+using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
 using Holdfast.Engine.Verifying;
 
@@ -55,19 +57,28 @@ internal static class VerifyHandler
     {
         ProgressReporter? reporter = null;
         IReadOnlyList<RunRecord> runs;
+        var versions = new List<Finding>();
         try
         {
-            runs = await call.Services.Gate.ReserveAsync(JobRequests.DestinationsOf(job), token => call.Services.Runner.RunAsync(job, RunTrigger.Command, Scope.All, planOnly: false, (run, progress) =>
+            runs = await call.Services.Gate.ReserveAsync(JobRequests.DestinationsOf(job), async token =>
             {
-                reporter?.Dispose();
-                reporter = new ProgressReporter(call.Sink, call.Services.Time, run, progress);
-            }, token), cancellation);
+                var ended = await call.Services.Runner.RunAsync(job, RunTrigger.Command, Scope.All, planOnly: false, (run, progress) =>
+                {
+                    reporter?.Dispose();
+                    reporter = new ProgressReporter(call.Sink, call.Services.Time, run, progress);
+                }, token);
+                // While the stores are reserved, no run removes a version.
+                foreach (var run in ended.Where(run => call.Has("read") && run.State is RunState.Succeeded or RunState.Partial))
+                    versions.AddRange(await ReadVersionsAsync(call, job, run.Destination, token));
+                return ended;
+            }, cancellation);
         }
         finally { reporter?.Dispose(); }
         var findings = new List<(string Job, Finding Finding, DateTimeOffset Since)>();
         foreach (var run in runs)
         {
-            var seen = await SeenAsync(call, job, run, cancellation);
+            var seen = (await SeenAsync(call, job, run, cancellation)).ToList();
+            seen.AddRange(versions.Where(one => one.Store == run.Destination).Select(one => (job.Name, one, run.Started)));
             findings.AddRange(seen);
             RunLog.Write(call.Services.Log, run);
             await call.RowAsync(Rows.Of(run), RowJson.Default.RunRow, cancellation);
@@ -76,6 +87,30 @@ internal static class VerifyHandler
         foreach (var (name, finding, since) in findings) await call.RowAsync(FindingRows.Of(name, finding, since), RowJson.Default.FindingRow, cancellation);
         var differs = findings.Any(f => f.Finding.Severity > Severity.Info);
         return runs.Select(Rows.Exit).Aggregate(differs ? ExitCode.Failed : ExitCode.Done, RunHandler.Worse);
+    }
+
+    // Returns a finding for each kept version that a restore could not bring back.
+    private static async Task<List<Finding>> ReadVersionsAsync(
+        CommandCall call, JobConfig job, string destination, CancellationToken cancellation)
+    {
+        var (services, findings) = (call.Services, new List<Finding>());
+        var writer = services.Requests.WriterOf(job, destination);
+        if (!writer.KindInfo.KeepsVersions) return findings;
+        await using var store = await services.Stores.OpenAsync(destination, null, writable: false, cancellation);
+        var hashes = new RecordedHashes(services.State, store);
+        await foreach (var version in services.State.Versions.OfStoreAsync(store.Facts.Uuid, cancellation))
+        {
+            // What was never in place, such as a copy that was replaced because it was damaged, is not restored.
+            if (version.Was is not { IsFile: true } || version.Span.From == version.Span.Until) continue;
+            try { await hashes.CheckAsync(version, cancellation); }
+            catch (StoreException e) when (e.Fault != StoreFault.Unavailable)
+            {
+                var message = $"the version that run {version.Run} kept cannot be restored: {e.Cause}";
+                var advice = e.Advice ?? "'holdfast versions' shows other copies";
+                findings.Add(new Finding("version", Severity.Error, version.Path, message, advice) { Store = destination });
+            }
+        }
+        return findings;
     }
 
     // A run that failed has no findings.
