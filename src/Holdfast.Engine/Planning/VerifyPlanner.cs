@@ -25,18 +25,25 @@ public sealed class VerifyPlanner(int slices, int slice, IReadOnlySet<TreePath> 
         ArgumentNullException.ThrowIfNull(sink);
         _hasSourceFiles |= change.Source is { IsFile: true } || change.SourceState == SideState.Unknown;
         _lostFiles |= change is { SourceState: SideState.Removed, Baseline: { Kind: EntryKind.File } row } && !IsKept(change, row);
-        if (change.SourceState == SideState.Unknown || change.DestinationState == SideState.Unknown) return;
-        if (change.Source is { Kind: EntryKind.Special } || change.Destination is { Kind: EntryKind.Special }) return;
+        if (change.DestinationState == SideState.Unknown || change.Destination is { Kind: EntryKind.Special }) return;
         // The job leaves it out: that it is missing is as it should be.
         if (change is { Baseline: null, Destination: null, Source: { } source } && !_limits.Includes(source)) return;
-        if (HasGrown(change)) sink.Add(Check(change, "has grown since it was copied; the copied part is compared"));
-        else if (Difference(change) is { } difference) sink.Report(difference);
-        else if (CanBeRead(change) && Why(change) is { } reason) sink.Add(Check(change, reason));
+        if (HasGrown(change))
+        {
+            sink.Add(Check(change, "has grown since it was copied; the copied part is compared"));
+            return;
+        }
+        var isSourceKnown = change is { SourceState: not SideState.Unknown, Source: not { Kind: EntryKind.Special } };
+        if (isSourceKnown && Difference(change) is { } difference) sink.Report(difference);
+        // Whatever became of the source, the copy must have the recorded content.
+        if (!isSourceKnown || change.SourceState == SideState.Content) change = change with { Source = null };
+        if (CanBeRead(change) && Why(change) is { } reason) sink.Add(Check(change, reason));
     }
 
-    // A file that was archived or deleted has nothing but its copy, which is compared with the recorded hash.
+    // Without its source, a copy is compared with the recorded hash.
     private static bool CanBeRead(Change change) =>
-        change is { Source.IsFile: true, Destination.IsFile: true, Baseline: not null } or { Source: null, Destination.IsFile: true, Baseline.Hash: not null };
+        change is { Destination.IsFile: true, DestinationState: not SideState.Content, Baseline: { } row }
+        && (change.Source is not null || row.Hash is not null);
 
     /// <inheritdoc/>
     public void Finish(IPlanSink sink)

@@ -13,6 +13,8 @@ internal static class ContentCheck
         var recorded = operation.Baseline?.Hash;
         var kind = recorded?.Kind ?? ContentHasher.KindFor(operation.Source!);
         var source = operation.Source is null ? recorded : await ReadSourceAsync(job, operation, kind, recorded, cancellation);
+        var isSourceChanged = source is null;
+        source ??= recorded;
         var parts = recorded is not null && job.PartsOf is { } partsOf ? await partsOf(recorded, cancellation) : null;
         ContentHash? destination;
         try { destination = await ReadAsync(job, operation.Destination!, kind, parts?.Size ?? 0, cancellation); }
@@ -21,7 +23,8 @@ internal static class ContentCheck
         {
             return new Outcome(operation, OutcomeKind.Failed, e.Message) { Advice = e.Advice, IsCopyDamaged = true };
         }
-        if (source is null || destination is null) return new Outcome(operation, OutcomeKind.Changed, $"{operation.Path}: changed while it was read");
+        if (source is null || destination is null || (isSourceChanged && destination.Equals(recorded)))
+            return new Outcome(operation, OutcomeKind.Changed, $"{operation.Path}: changed while it was read");
         if (source.Equals(destination) && (recorded is null || recorded.Equals(source))) return new Outcome(operation, OutcomeKind.Done, Hash: source);
         var (sourceName, destinationName) = (job.Source!.Facts.Name, job.Destination.Facts.Name);
         if (destination.Equals(recorded) && operation.Source!.Size > operation.Baseline!.Size)

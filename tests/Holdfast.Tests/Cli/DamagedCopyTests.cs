@@ -220,6 +220,23 @@ public sealed class DamagedCopyTests : IDisposable
         Assert.Equal("content", _stage.Read("back/f"));
     }
 
+    [Theory]
+    [InlineData("edited")]
+    [InlineData(null)]
+    public async Task A_check_reads_the_copy_of_a_file_that_was_edited_or_deleted_since_the_last_run(string? content)
+    {
+        foreach (var file in new[] { "a", "b" }) _stage.Write($"data/{file}", $"content of {file}");
+        await _stage.DayAsync();
+        if (content is null) File.Delete(_stage.Place("data", "a"));
+        else _stage.Write("data/a", content);
+        await _stage.RunAsync(ExitCode.Done, "verify", "--read");
+        Damage("one", "a");
+
+        var told = await _stage.RunAsync(ExitCode.Failed, "verify", "--read");
+
+        Assert.Contains("content differs from what was written", told, StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task A_check_that_reads_names_damaged_and_missing_versions()
     {
