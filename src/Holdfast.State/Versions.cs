@@ -151,7 +151,10 @@ internal sealed class Versions(Gate writer, Gate reader) : IVersions
     }
 
     // What others put in the place of a copy is kept as a version too; the hash is that of the copy.
-    private static bool IsRecorded(BaselineEntry? known, Entry? was) => known is not null && (was is null || known.IsCopy(was));
+    // Another size with the recorded time is no edit: it is the copy, damaged.
+    private static bool IsRecorded(BaselineEntry? known, Entry? was) =>
+        known is not null
+        && (was is null || known.IsCopy(was) || (was.Mtime == known.Destination.Mtime && was.Size != known.Size));
 
     /// <summary>Reads a row of <see cref="Select"/>.</summary>
     public static TrashedVersion Read(Connection connection, Statement row)

@@ -256,6 +256,22 @@ public sealed class DamagedCopyTests : IDisposable
         Assert.Contains("data and two agree", told, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task A_copy_that_was_cut_short_before_it_became_a_version_is_not_restored_as_a_success()
+    {
+        _stage.Write("data/a", "the first content");
+        await _stage.DayAsync();
+        var time = File.GetLastWriteTimeUtc(_stage.Place("one", "a"));
+        _stage.Write("one/a", "the");
+        File.SetLastWriteTimeUtc(_stage.Place("one", "a"), time);
+        _stage.Write("data/a", "spoiled");
+        await _stage.DayAsync();
+
+        await _stage.RunAsync(ExitCode.Failed, "restore", "data:a", "--from", "one", "--at", "2026-11-01T18:00:00Z", "--force");
+
+        Assert.Equal("spoiled", _stage.Read("data/a"));
+    }
+
     // As a disk does it: size and date stay.
     private void Damage(params string[] file)
     {
