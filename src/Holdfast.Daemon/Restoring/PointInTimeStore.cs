@@ -321,7 +321,8 @@ internal sealed class PointInTimeStore(IStore inner, IStateDb state, RecordedRow
         IsExpected(row) && !row.IsDirectory && Stood(row) && !_renamed.Contains(row.Path) && Shown(row.AsSeen(row.Destination)) is { } shown && !elsewhere.ContainsKey(shown.Path) ? shown : null;
 
     // Retention may have removed a file that the source had lost, after the catalog was last written.
-    private bool IsExpected(BaselineEntry row) => ExpectsAll || (ListsMissing && (row.GoneAt == 0 || at is not null));
+    private bool IsExpected(BaselineEntry row) =>
+        ExpectsAll || (ListsMissing && (row.GoneAt == 0 || row.IsDamaged || at is not null));
 
     // What is not recorded belongs to whoever restores it, if the store does not keep owners.
     private Entry Recorded(BaselineEntry? known, Entry entry)

@@ -71,6 +71,9 @@ public sealed record Change
     /// <summary>Whether an ACL of the destination is removed even if this job did not put it there.</summary>
     public bool ReplacesAcl { get; init; }
 
+    /// <summary>Whether nobody expects its copy any more: the job excludes it, or its loss was acknowledged.</summary>
+    public bool IsWrittenOff { get; init; }
+
     /// <summary>Whether the source's content was read for this comparison: then its state is no guess by size and date.</summary>
     public bool IsSourceRead { get; init; }
 

@@ -189,6 +189,12 @@ public sealed class MirrorPlanner(MirrorRules rules, Fidelity common) : IPlanner
 
     private void PlanAbsent(Change change, IPlanSink sink)
     {
+        if (rules.IsBackup && change is { IsDirectory: false, IsWrittenOff: false }
+            && change.DestinationState is SideState.Removed or SideState.Content)
+        {
+            PlanLost(change, change.Baseline!, sink);
+            return;
+        }
         if (change.Destination is null)
         {
             if (change.Baseline is not null) sink.Add(Step(OperationKind.Forget, change, "gone from both sides, or excluded"));
@@ -223,6 +229,22 @@ public sealed class MirrorPlanner(MirrorRules rules, Fidelity common) : IPlanner
         }
         else if (change.IsDirectory) PlannerFindings.Extraneous(change, isOurs, rules.IsCopy, sink);
         else sink.Add(Step(OperationKind.Vacate, change, "gone from the source; extraneous: keep"));
+    }
+
+    // No run can copy it again. Its record stays, so that checks and restores name it.
+    private void PlanLost(Change change, BaselineEntry row, IPlanSink sink)
+    {
+        var withoutCopy = change with { Destination = null };
+        // Another time alone proves nothing; checks and restores compare the content.
+        var mayBeIntact = change is { Destination: { IsFile: true } copy, IsDestinationRead: false }
+            && row is { Kind: EntryKind.File, IsDamaged: false } && copy.Size == row.Size;
+        if (!mayBeIntact)
+        {
+            PlannerFindings.LostCopy(change, sink);
+            // The check fails and marks the record, so that only the run that finds the loss fails.
+            if (!row.IsDamaged) sink.Add(Step(OperationKind.Check, withoutCopy, "its only copy is lost"));
+        }
+        PlanGone(withoutCopy, sink);
     }
 
     // Whether the copy stays, and its record needs no other change.

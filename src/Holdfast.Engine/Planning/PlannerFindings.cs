@@ -27,6 +27,11 @@ internal static class PlannerFindings
         change.Baseline is null ? "exists only in the destination" : "deleted in the source, kept in the destination",
         !isOurs ? null : isCopy ? "a copy job deletes nothing: delete it there yourself, or use 'kind: mirror' with 'extraneous: delete'" : "set 'extraneous: delete' to delete it there too (moved to trash)"));
 
+    public static void LostCopy(Change change, IPlanSink sink) => sink.Report(new Finding(
+        Finding.LostCopy, Severity.Error, change.Path,
+        $"its copy {(change.Destination is null ? "is missing" : "was changed")}, and the source no longer has it",
+        "restore it from another copy if there is one; acknowledge this, and the next run forgets the file"));
+
     public static void Special(Change change, IPlanSink sink) => sink.Report(change.Source?.Unlisted is { } reason
         ? new Finding("special", Severity.Warning, change.Path, reason, "rename it")
         : new Finding("special", Severity.Info, change.Path, "skipped: device, socket or FIFO"));

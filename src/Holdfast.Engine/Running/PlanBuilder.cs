@@ -39,6 +39,7 @@ internal sealed class PlanBuilder : IPlanSink
     private readonly List<BaselineChange> _unchanged = [];
     private readonly List<BaselineChange> _checked = [];
     private readonly Dictionary<string, int> _reported = new(StringComparer.Ordinal);
+    private HashSet<TreePath> _acknowledgedLosses = [];
     private long _unchangedBytes;
     private bool _isSourceUnknown;
     private long _seq;
@@ -109,6 +110,7 @@ internal sealed class PlanBuilder : IPlanSink
             MissingMounts = _missingMounts,
             IsUnchecked = _inspector.IsUnchecked,
         });
+        if (_request.KeepsVersions) _acknowledgedLosses = await FindAcknowledgedLossesAsync(cancellation);
         await scan.BeginAsync(cancellation);
         while (!scan.IsAtEnd)
         {
@@ -204,7 +206,22 @@ internal sealed class PlanBuilder : IPlanSink
             _unchanged.Add(new BaselineChange(seen.Path, false, row with { Source = row.Source with { Inode = source.Inode, Ctime = source.Ctime }, Btime = source.Btime }));
             _unchangedBytes += inspection.BytesRead;
         }
-        _request.Planner.Take(seen, this);
+        _request.Planner.Take(IsWrittenOff(seen) ? seen with { IsWrittenOff = true } : seen, this);
+    }
+
+    private bool IsWrittenOff(Change change) =>
+        change is { Source: null, Baseline: { } row, DestinationState: SideState.Removed or SideState.Content }
+        && ((row.IsDamaged && _acknowledgedLosses.Contains(change.Path))
+            || !_request.Filters.DecideFromRoot(change.Path, change.IsDirectory).Included);
+
+    private async ValueTask<HashSet<TreePath>> FindAcknowledgedLossesAsync(CancellationToken cancellation)
+    {
+        var errors = new FindingFilter { Job = _request.FindingsJob, MinSeverity = Severity.Error };
+        return (await _state.Findings.ListAsync(errors, KeptFindings, cancellation))
+            .Where(known => known is { Finding.Code: Finding.LostCopy, Mark: { Until: null } })
+            .Where(known => known.Finding.Store == _request.Destination.Facts.Name)
+            .Select(known => known.Finding.Path)
+            .ToHashSet();
     }
 
     // Listed twice, reported once. What vanished meanwhile has no reason, and is no failure.

@@ -10,6 +10,11 @@ internal static class ContentCheck
     /// <summary>Returns a successful outcome if the content is equal, otherwise a failure that names the store with different content.</summary>
     public static async ValueTask<Outcome> ApplyAsync(TransferJob job, Operation operation, CancellationToken cancellation)
     {
+        if (operation.Destination is null)
+        {
+            var loss = $"{job.Destination.Facts.Name}: {operation.Path}: {operation.Reason}";
+            return new Outcome(operation, OutcomeKind.Failed, loss) { IsCopyDamaged = true, IsToldAbove = true };
+        }
         var recorded = operation.Baseline?.Hash;
         var kind = recorded?.Kind ?? ContentHasher.KindFor(operation.Source!);
         var source = operation.Source is null ? recorded : await ReadSourceAsync(job, operation, kind, recorded, cancellation);
@@ -17,7 +22,7 @@ internal static class ContentCheck
         source ??= recorded;
         var parts = recorded is not null && job.PartsOf is { } partsOf ? await partsOf(recorded, cancellation) : null;
         ContentHash? destination;
-        try { destination = await ReadAsync(job, operation.Destination!, kind, parts?.Size ?? 0, cancellation); }
+        try { destination = await ReadAsync(job, operation.Destination, kind, parts?.Size ?? 0, cancellation); }
         // Damage to a compressed or encrypted copy, or to one that is stored as changes, is an error when it is read.
         catch (StoreException e) when (e.Fault == StoreFault.Other && source is not null && source.Equals(recorded))
         {

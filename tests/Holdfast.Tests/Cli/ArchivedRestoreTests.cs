@@ -81,6 +81,29 @@ public sealed class ArchivedRestoreTests : IDisposable
     }
 
     [Fact]
+    public async Task A_lost_archived_file_fails_one_run_and_is_named_until_that_is_acknowledged()
+    {
+        WriteOld("year/march", "archived");
+        WriteOld("year/april", "archived");
+        await _stage.RunAsync(ExitCode.Done, "run", "old");
+        File.Delete(_stage.Place("one", "year", "march.archived.gz"));
+
+        await _stage.RunAsync(ExitCode.Failed, "run", "old");
+        await _stage.RunAsync(ExitCode.Done, "run", "old");
+        var finding = BackupFixture.Rows(await _stage.RunAsync(null, "findings", "--json"))
+            .Single(row => row.ToString().Contains("lost-copy", StringComparison.Ordinal));
+
+        Assert.Contains("year/march", await _stage.RunAsync(ExitCode.Failed, "verify", "old"), StringComparison.Ordinal);
+        var told = await _stage.RunAsync(ExitCode.Failed, "restore", "files:year", "--to", _stage.Place("back"));
+        Assert.Contains("year/march", told, StringComparison.Ordinal);
+        Assert.Contains("year/march", await _stage.RunAsync(ExitCode.Failed, "restore", "files:year"), StringComparison.Ordinal);
+
+        await _stage.RunAsync(ExitCode.Done, "findings", "ack", finding.GetProperty("id").ToString(), "--note", "lost");
+        await _stage.RunAsync(ExitCode.Done, "run", "old");
+        await _stage.RunAsync(ExitCode.Done, "verify", "old");
+    }
+
+    [Fact]
     public async Task An_archived_file_with_a_damaged_header_is_named_by_a_check_and_by_a_restore()
     {
         WriteOld("year/march", "archived");

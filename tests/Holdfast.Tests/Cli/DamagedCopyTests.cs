@@ -221,6 +221,48 @@ public sealed class DamagedCopyTests : IDisposable
     }
 
     [Theory]
+    [InlineData(true, false)]
+    [InlineData(false, false)]
+    [InlineData(true, true)]
+    public async Task The_lost_copy_of_a_deleted_file_fails_one_run_and_is_named_until_it_expires(bool wasNoted, bool isCut)
+    {
+        foreach (var file in new[] { "k/a", "k/b", "c" }) _stage.Write($"data/{file}", $"content of {file}");
+        await _stage.DayAsync();
+        Directory.Delete(_stage.Place("data", "k"), true);
+        if (wasNoted) await _stage.DayAsync();
+        foreach (var store in new[] { "one", "two" })
+        {
+            if (isCut) _stage.Write($"{store}/k/a", "");
+            else File.Delete(_stage.Place(store, "k", "a"));
+        }
+
+        await _stage.RunAsync(ExitCode.Failed, "run", "backup");
+        await _stage.DayAsync();
+
+        Assert.Contains("lost-copy", await _stage.RunAsync(null, "findings", "--json"), StringComparison.Ordinal);
+        Assert.Contains("k/a", await _stage.RunAsync(ExitCode.Failed, "verify"), StringComparison.Ordinal);
+        var told = await _stage.RunAsync(ExitCode.Failed, "restore", "data:k", "--at", "2026-11-01T18:00:00Z", "--to", "./back");
+        Assert.Contains("k/a", told, StringComparison.Ordinal);
+
+        _stage.Time.Advance(TimeSpan.FromDays(31));
+        await _stage.DayAsync();
+        await _stage.DayAsync();
+        await _stage.RunAsync(ExitCode.Done, "verify");
+    }
+
+    [Fact]
+    public async Task A_copy_that_the_job_excludes_now_is_not_lost()
+    {
+        foreach (var file in new[] { "a", "b" }) _stage.Write($"data/{file}", $"content of {file}");
+        await _stage.DayAsync();
+        File.WriteAllText(_stage.Place("holdfast.yaml"), _stage.Read("holdfast.yaml").Replace("*.tmp", "b", StringComparison.Ordinal));
+
+        await _stage.DayAsync();
+
+        Assert.DoesNotContain("lost-copy", await _stage.RunAsync(null, "findings", "--json"), StringComparison.Ordinal);
+    }
+
+    [Theory]
     [InlineData("edited")]
     [InlineData(null)]
     public async Task A_check_reads_the_copy_of_a_file_that_was_edited_or_deleted_since_the_last_run(string? content)

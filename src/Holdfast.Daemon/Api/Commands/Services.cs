@@ -206,7 +206,11 @@ internal sealed record Services
             var known = catalogs?.State ?? State;
             await new RestorePlanner(known).CheckMomentAsync(request.At, store.Facts, cancellation);
             var rows = await RecordedRows.OfAsync(known, store.Facts, cancellation);
-            return new(store, known, rows, request.Path, request.At, request.KeepsPath) { Catalogs = catalogs };
+            return new(store, known, rows, request.Path, request.At, request.KeepsPath)
+            {
+                Catalogs = catalogs,
+                ListsMissing = Retention.IsArchive(Config, store.Facts.Name),
+            };
         }
         catch
         {

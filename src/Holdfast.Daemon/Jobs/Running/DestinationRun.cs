@@ -183,7 +183,7 @@ internal sealed class DestinationRun(RunParts parts, RunOrder order)
 
     private async Task<RunRecord> ApplyPlanAsync(RunRecord waiting, CancellationToken cancellation)
     {
-        if (_job.MovesFiles && (!parts.Archiving.HasSource(_job) || await parts.State.Runs.PendingAsync(waiting.Id, cancellation).AnyAsync(step => step.Kind == OperationKind.Check, cancellation)))
+        if (_job.MovesFiles && (!parts.Archiving.HasSource(_job) || await parts.State.Runs.PendingAsync(waiting.Id, cancellation).AnyAsync(step => step is { Kind: OperationKind.Check, Baseline: null }, cancellation)))
             throw new JobException($"this plan cannot be applied, because what is removed is checked again first; run: holdfast run {_job.Name}");
         await Questions.TakePlanAsync(parts.State, waiting, cancellation);
         await using var stores = await OpenAsync(waiting, cancellation);
