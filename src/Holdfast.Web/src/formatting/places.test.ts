@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { before, directoryAddress, fieldValue, momentOf, pathParts, placeOf } from "./places";
+import { before, directoryAddress, fieldValue, momentOf, pathParts, placeOf, restoreTime } from "./places";
 
 it("an address holds store, path and time", () => {
   expect(directoryAddress({ store: "lab", path: "a b/ü&c", at: "2026-11-21T12:00:00.000Z" })).toBe("/files?store=lab&path=a+b%2F%C3%BC%26c&at=2026-11-21T12%3A00%3A00.000Z");
@@ -22,4 +22,11 @@ it("a time field shows the same moment that it was given", () => {
   expect(momentOf("")).toBeUndefined();
   expect(momentOf("no time")).toBeUndefined();
   expect(before("2026-11-21T12:00:00Z")).toBe("2026-11-21T11:59:59.000Z");
+});
+
+it("a deleted directory is restored with all its files, and a deleted file as it was last", () => {
+  const deleted = "2026-11-21T12:00:00Z";
+  expect(restoreTime({ kind: "directory", deleted }, undefined)).toBeUndefined();
+  expect(restoreTime({ kind: "directory", deleted }, "2026-11-22T00:00:00Z")).toBe(before(deleted));
+  expect(restoreTime({ kind: "file", deleted }, undefined)).toBe(before(deleted));
 });

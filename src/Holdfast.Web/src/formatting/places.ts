@@ -64,6 +64,13 @@ export function versionAt(at: string | undefined): { at?: string; with_deleted: 
   return at === undefined ? { with_deleted: true } : { at, with_deleted: false };
 }
 
+/** The time at which an entry of a directory is restored; undefined for the last version of each file. */
+export function restoreTime(entry: { kind: string; deleted?: string | undefined }, shownAt: string | undefined): string | undefined {
+  if (entry.deleted === undefined) return shownAt;
+  // The files of a directory can have been deleted over several runs, so that no single time has them all.
+  return entry.kind === "directory" && shownAt === undefined ? undefined : before(entry.deleted);
+}
+
 /** The last second in which something was there that was deleted or replaced at this time. */
 export function before(moment: string): string {
   return new Date(new Date(moment).getTime() - 1000).toISOString();

@@ -7,7 +7,7 @@ import { FileLink } from "../../components/links";
 import { DateTime, RelativeTime } from "../../components/RelativeTime";
 import { Table, type Column } from "../../components/Table";
 import { bytes } from "../../formatting/amounts";
-import { before, directoryAddress, nameOf, type Place } from "../../formatting/places";
+import { before, directoryAddress, nameOf, restoreTime, type Place } from "../../formatting/places";
 import css from "./DirectoryTable.module.css";
 import { DownloadButton } from "./DownloadButton";
 import { FileRestore } from "./FileRestore";
@@ -26,7 +26,7 @@ export function DirectoryTable({ directory, entries }: Props): ReactNode {
     { name: "Size", kind: "number", cell: (entry) => (entry.bytes === undefined ? "" : bytes(entry.bytes)) },
     { name: "Modified", kind: "number", cell: (entry) => entry.modified !== undefined && <DateTime at={entry.modified} /> },
     { name: "Versions", kind: "number", cell: (entry) => entry.versions !== undefined && <span className={css.versions}>{entry.versions}</span> },
-    { name: "Actions", kind: "actions", cell: (entry) => <Actions place={{ ...placeOfEntry(entry, directory), store: entry.copy }} entry={entry} /> },
+    { name: "Actions", kind: "actions", cell: (entry) => <Actions place={{ ...placeOfEntry(entry, directory), store: entry.copy }} entry={entry} at={restoreTime(entry, directory.at)} /> },
   ];
   return <Table label="Files" isDense columns={columns} rows={entries} rowKey={(entry) => `${entry.kind} ${entry.path_b64 ?? entry.path}`} isFaint={(entry) => entry.deleted !== undefined} />;
 }
@@ -61,11 +61,11 @@ function Name({ entry, directory }: { readonly entry: Entry; readonly directory:
   );
 }
 
-function Actions({ place, entry }: { readonly place: Place; readonly entry: Entry }): ReactNode {
+function Actions({ place, entry, at }: { readonly place: Place; readonly entry: Entry; readonly at: string | undefined }): ReactNode {
   return (
     <span className={css.actions}>
       <DownloadButton place={place} isDirectory={entry.kind === "directory"} size="xs" />
-      <FileRestore place={place} origin={entry.origin} isDirectory={entry.kind === "directory"} size="xs" />
+      <FileRestore place={{ ...place, at }} origin={entry.origin} isDirectory={entry.kind === "directory"} size="xs" />
     </span>
   );
 }
