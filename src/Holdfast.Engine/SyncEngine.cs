@@ -100,7 +100,22 @@ public sealed class SyncEngine(IStateDb state, TimeProvider time)
         request.Progress.TotalBytes = run.Tally.Bytes;
         await state.Runs.UpdateAsync(run, cancellation);
         var pending = held?.RestAsync(cancellation) ?? plan?.PendingAsync(cancellation) ?? state.Runs.PendingAsync(run.Id, cancellation);
-        try { await log.ApplyAsync(new Transfer(TransferOf(request, pair, recorder, log, pinned: plan is null) with { FindNew = late is null ? null : late.FindAsync }), RecentFiles.LastAsync(pending, time, cancellation), cancellation); }
+        var stale = pair is not null && StaleCopies.AppliesTo(request) ? new StaleCopies(state, request, pair) : null;
+        pending = stale?.WithoutOpeningAsync(pending, isStored: plan is null, cancellation) ?? pending;
+        var job = TransferOf(request, pair, recorder, log, pinned: plan is null);
+        try
+        {
+            var transfer = new Transfer(job with { FindNew = late is null ? null : late.FindAsync });
+            await log.ApplyAsync(transfer, RecentFiles.LastAsync(pending, time, cancellation), cancellation);
+            if (stale is not null)
+            {
+                var isIncomplete = held is { Count: > 0 } || recorder.Tally.Failed + recorder.Tally.Changed > 0;
+                var closing = await stale.PlanAsync(plan?.Unplanned ?? [], isIncomplete, cancellation);
+                run = run with { Tally = run.Tally with { Metadata = run.Tally.Metadata + closing.Count } };
+                if (closing.Count + stale.Opening.Count > 0)
+                    await log.ApplyAsync(new Transfer(job), closing.Concat(stale.Opening).ToAsyncEnumerable(), cancellation);
+            }
+        }
         finally
         {
             if (late is not null) run = run with { Tally = PlanSum.Total(run.Tally, late.Tally) };

@@ -52,6 +52,19 @@ public static class Acl
         return (mode & ~Modes.O77) | (((int)group.Allowed & 7) << 3) | ((int)others.Allowed & 7);
     }
 
+    /// <summary>An access list with the mask and the access of others that a mode gives, as after <c>chmod</c>.</summary>
+    public static byte[] WithMode(ReadOnlySpan<byte> list, int mode)
+    {
+        var value = list.ToArray();
+        for (var entry = value.AsSpan(VersionBytes); entry.Length >= EntryBytes; entry = entry[EntryBytes..])
+        {
+            var subject = (AccessSubject)BinaryPrimitives.ReadUInt16LittleEndian(entry);
+            if (subject is AccessSubject.Mask or AccessSubject.Others)
+                entry[2] = (byte)((subject == AccessSubject.Mask ? mode >> 3 : mode) & 7);
+        }
+        return value;
+    }
+
     /// <summary>The access list that is equal to a mode.</summary>
     public static byte[] Minimal(int mode)
     {

@@ -12,6 +12,9 @@ internal sealed class FileLimits(MirrorRules rules)
     /// <summary>Whether a job copies the file.</summary>
     public bool Includes(Entry source) => SettingAgainst(source) is null && (!rules.IsArchive || source.IsFile) && rules.Selects?.Invoke(source.Path) != false;
 
+    /// <summary>Whether a code is that of a finding about a file that is left out.</summary>
+    public static bool IsCode(string code) => code is "max-size" or "min-size" or "max-age" or "min-age";
+
     /// <summary>Reports a file that is left out and has no complete copy.</summary>
     public void Report(Change change, IPlanSink sink)
     {

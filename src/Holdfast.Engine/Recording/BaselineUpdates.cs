@@ -47,7 +47,11 @@ public static class BaselineUpdates
                 yield return new BaselineChange(operation.Path, true, Row(outcome, now, began).Unfinished());
                 break;
             case OperationKind.SetMetadata when operation is { Source: null, Baseline: { } kept } && outcome.Written is { } copy:
-                yield return new BaselineChange(operation.Path, kept.IsDirectory, kept with { Destination = Stamp.Of(copy) });
+                // A restore gives the recorded owner and mode of the source, so the copy's new limit is recorded there too.
+                var closed = kept.Source with { Mode = kept.Source.Mode & (copy.Mode | ~Modes.O77) };
+                if (operation.Metadata?.Parts.HasFlag(MetadataParts.Owner) == true) closed = closed with { Uid = copy.Uid };
+                yield return new BaselineChange(
+                    operation.Path, kept.IsDirectory, kept with { Source = closed, Destination = Stamp.Of(copy) });
                 break;
             default:
                 if (operation.Source is not null && outcome.Written is not null) yield return new BaselineChange(operation.Path, operation.Source.IsDirectory, outcome.IsDue ? Row(outcome, now, began).Unfinished() : Row(outcome, now, began)) { HasOtherNames = outcome.Written is { IsFile: true, Links: > 1 } };

@@ -2,6 +2,7 @@ using System.Runtime.CompilerServices;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Guarding;
 using Holdfast.Engine.Model;
+using Holdfast.Engine.Planning;
 using Holdfast.Engine.Scanning;
 
 namespace Holdfast.Engine.Running;
@@ -41,6 +42,10 @@ internal sealed class RunPlan(IStateDb state, RunRequest request, SyncPair? pair
 
     /// <summary>Names that could not be examined or inspected, for whatever reason.</summary>
     public IReadOnlyList<TreePath> MissedNames => _builder?.MissedNames ?? [];
+
+    /// <summary>Names that may have changed, and have no operation: they could not be inspected, or exceed a limit.</summary>
+    public IEnumerable<TreePath> Unplanned =>
+        MissedNames.Concat(Findings.Where(finding => FileLimits.IsCode(finding.Code)).Select(finding => finding.Path));
 
     /// <summary>Chooses whether the plan is applied while it is made.</summary>
     public async ValueTask ChooseAsync(CancellationToken cancellation) =>

@@ -22,7 +22,9 @@ public sealed class UnreadEntryTests
 
         var run = await RunAsync(lab, source);
 
-        Assert.Equal((RunState.Partial, failed, changed, 2), (run.State, run.Tally.Failed, run.Tally.Changed, run.Tally.Done));
+        // The entry that failed only loses the access that its source has revoked.
+        Assert.Equal((RunState.Partial, failed, changed, 3), (run.State, run.Tally.Failed, run.Tally.Changed, run.Tally.Done));
+        Assert.Equal(Modes.O600, (await lab.Destination.StatAsync(TreePath.From("a"), Cancellation))!.Mode);
         Assert.Equal(Modes.O600, (await lab.Destination.StatAsync(TreePath.From("b"), Cancellation))!.Mode);
         var finding = Assert.Single(await lab.State.Findings.OpenAsync("mirror", 10, Cancellation));
         Assert.Equal((code, "a"), (finding.Finding.Code, finding.Finding.Path.ToString()));

@@ -1,0 +1,95 @@
+namespace Holdfast.Engine.Model;
+
+/// <summary>
+/// Takes from a copy the access that something else denies. Only the bits for group and others are cleared; in an entry
+/// with an ACL the group bits are the mask. Owners are left out, because they can change the mode.
+/// </summary>
+public static class AccessLimit
+{
+    private const int All = 7;
+    private const int Enter = (int)AccessKinds.Enter;
+
+    /// <summary>The entry without access for those who cannot enter a directory.</summary>
+    public static Entry Below(Entry entry, Entry directory) =>
+        Limit(entry, directory, bits => (bits & Enter) == 0 ? 0 : All);
+
+    /// <summary>The copy without the access that its original does not give.</summary>
+    public static Entry Within(Entry copy, Entry original) => Limit(copy, original, bits => bits);
+
+    /// <summary>Whether a directory may let somebody enter whom another one keeps out.</summary>
+    public static bool IsMoreOpen(Entry directory, Entry other)
+    {
+        ArgumentNullException.ThrowIfNull(directory);
+        return ((directory.Mode ^ Within(directory, other).Mode) & Modes.O111) != 0;
+    }
+
+    private static Entry Limit(Entry entry, Entry other, Func<int, int> allows)
+    {
+        ArgumentNullException.ThrowIfNull(entry);
+        ArgumentNullException.ThrowIfNull(other);
+        if (entry.Kind == EntryKind.Symlink)
+        {
+            return entry;
+        }
+
+        var (ours, theirs) = (Grants(entry), Grants(other));
+        var mode = entry.Mode;
+        foreach (var grant in ours.Where(grant => grant.Subject != AccessSubject.User || grant.Id != other.Uid))
+        {
+            var excess = grant.Bits & ~allows(Least(grant, ours, theirs));
+            mode &= ~(grant.Subject == AccessSubject.Others ? excess : excess << 3);
+        }
+
+        if (mode == entry.Mode || entry.Xattrs is not { } own || !own.Values.TryGetValue(Acl.Access, out var list))
+        {
+            return entry with { Mode = mode };
+        }
+
+        // Linux ignores a list with an empty mask, so those whom it shuts out would count as others.
+        mode = ((mode >> 3) & All) == 0 ? mode & ~Modes.O77 : mode;
+        var values = own.Values.SetItem(Acl.Access, [.. Acl.WithMode(list.AsSpan(), mode)]);
+        return entry with { Mode = mode, Xattrs = own with { Values = values } };
+    }
+
+    // What the other entry gives to everybody for whom a grant is meant. Who is in which group is not known.
+    private static int Least(Grant grant, List<Grant> ours, List<Grant> theirs)
+    {
+        var isNamed = theirs.Exists(grant.HasSameSubject);
+        return theirs.Where(MayApply).Aggregate(All, (bits, one) => bits & one.Bits);
+
+        bool MayApply(Grant one) =>
+            grant.HasSameSubject(one)
+            || (grant.Subject, one.Subject) switch
+            {
+                (AccessSubject.User, AccessSubject.User) => false,
+                (AccessSubject.Others, _) or (_, AccessSubject.User) => !ours.Exists(one.HasSameSubject),
+                _ => !isNamed,
+            };
+    }
+
+    private static List<Grant> Grants(Entry entry)
+    {
+        var list = entry.Xattrs?.AccessList;
+        var mode = entry.Xattrs is { IsAclUnknown: true } unknown ? unknown.LimitMode(entry.Mode) : entry.Mode;
+        var mask = (mode >> 3) & All;
+        List<Grant> grants = [new(AccessSubject.Others, 0, mode & All)];
+        foreach (var one in list ?? [new AccessListEntry(AccessSubject.OwningGroup, (AccessKinds)All, 0)])
+        {
+            if (one.Subject is AccessSubject.User or AccessSubject.Group)
+            {
+                grants.Add(new(one.Subject, one.Id, (int)one.Allowed & mask));
+            }
+            else if (one.Subject == AccessSubject.OwningGroup)
+            {
+                grants.Add(new(AccessSubject.Group, entry.Gid, (int)one.Allowed & mask));
+            }
+        }
+
+        return grants;
+    }
+
+    private sealed record Grant(AccessSubject Subject, int Id, int Bits)
+    {
+        public bool HasSameSubject(Grant other) => Subject == other.Subject && Id == other.Id;
+    }
+}

@@ -1,0 +1,226 @@
+using System.Runtime.CompilerServices;
+using Holdfast.Engine.Abstractions;
+using Holdfast.Engine.Model;
+
+namespace Holdfast.Engine.Running;
+
+/// <summary>
+/// Closes copies whose content the source no longer has: those of deleted files, and those that a run could not replace.
+/// They lose the access that the source has revoked, and gain none when a directory above them is opened.
+/// </summary>
+internal sealed class StaleCopies(IStateDb state, RunRequest request, SyncPair pair)
+{
+    private readonly List<Operation> _opening = [];
+    private readonly Dictionary<TreePath, Entry> _closed = [];
+
+    /// <summary>Whether a run has copies that it could close.</summary>
+    public static bool AppliesTo(RunRequest request) =>
+        request is { Source: not null, IsReadOnly: false, CommonFidelity.Mode: true };
+
+    /// <summary>The operations that open directories. They follow those of <see cref="PlanAsync"/>.</summary>
+    public IReadOnlyList<Operation> Opening => _opening;
+
+    /// <summary>Returns the operations of a plan, except those that open a directory.</summary>
+    /// <param name="operations">The plan.</param>
+    /// <param name="isStored">Whether it was made earlier: its own run may have closed copies since.</param>
+    /// <param name="cancellation">Gives up.</param>
+    public async IAsyncEnumerable<Operation> WithoutOpeningAsync(
+        IAsyncEnumerable<Operation> operations,
+        bool isStored,
+        [EnumeratorCancellation] CancellationToken cancellation
+    )
+    {
+        await foreach (var operation in operations.WithCancellation(cancellation))
+        {
+            if (BeforeOpening(operation) is { } closed)
+            {
+                _opening.Add(operation);
+                _closed[operation.Path] = closed;
+            }
+            else
+            {
+                yield return isStored ? await AsRecordedAsync(operation, cancellation) : operation;
+            }
+        }
+    }
+
+    /// <summary>Plans what closes copies, after the other operations were applied.</summary>
+    /// <param name="unplanned">Files that the plan leaves out although they may have changed.</param>
+    /// <param name="isIncomplete">Whether operations wait, or did not succeed.</param>
+    /// <param name="cancellation">Gives up.</param>
+    public async Task<List<Operation>> PlanAsync(
+        IEnumerable<TreePath> unplanned,
+        bool isIncomplete,
+        CancellationToken cancellation
+    )
+    {
+        var (outdated, seq) = (unplanned.ToHashSet(), 0L);
+        if (!isIncomplete && outdated.Count == 0 && _closed.Count == 0)
+        {
+            return [];
+        }
+
+        await foreach (var (operation, kind, _, _, _, _) in state.Runs.OutcomesAsync(request.Run.Id, cancellation))
+        {
+            seq = Math.Max(seq, operation.Seq);
+            if (kind != OutcomeKind.Done && operation.Kind is OperationKind.Replace or OperationKind.Link)
+            {
+                outdated.Add(operation.Path);
+            }
+        }
+
+        var rows = await DeletedAsync(cancellation).ToListAsync(cancellation);
+        outdated.ExceptWith(rows.Select(row => row.Path));
+        foreach (var path in outdated)
+        {
+            if (await FindAsync(path, cancellation) is { } row)
+            {
+                rows.Add(row);
+            }
+        }
+
+        var operations = new List<Operation>();
+        foreach (var row in rows.Where(row => row.Kind != EntryKind.Symlink))
+        {
+            if (await CloseAsync(row, outdated.Contains(row.Path), cancellation) is { } operation)
+            {
+                operations.Add(operation with { Seq = ++seq });
+            }
+        }
+
+        return operations;
+    }
+
+    // The directory as the source had it, if the operation lets more users into it.
+    private static Entry? BeforeOpening(Operation operation)
+    {
+        if (
+            operation is not { Kind: OperationKind.FinishDirectory, Source: { } now, Baseline: { } row }
+            || (operation.Metadata!.Parts & (MetadataParts.Mode | MetadataParts.Owner)) == MetadataParts.None
+        )
+        {
+            return null;
+        }
+
+        var was = row.WithSafeMode(row.AsSeen(row.Source));
+        return was.Uid != now.Uid || AccessLimit.IsMoreOpen(now, was) ? was : null;
+    }
+
+    // Closing a copy changes its status time, which must not count as a change by somebody else.
+    private async ValueTask<Operation> AsRecordedAsync(Operation operation, CancellationToken cancellation) =>
+        operation is { Destination: { IsFile: true } copy, Baseline: { } planned }
+        && await FindAsync(copy.Path, cancellation) is { Destination: var now } row
+        && now != planned.Destination
+        && row.IsCopy(copy)
+            ? operation with
+            {
+                Destination = copy with { Ctime = now.Ctime, Mode = now.Mode, Uid = now.Uid },
+            }
+            : operation;
+
+    private ValueTask<BaselineEntry?> FindAsync(TreePath path, CancellationToken cancellation) =>
+        state
+            .Baselines.ReadAsync(pair, Scope.Of([new ScopeItem(path, false)]), cancellation)
+            .FirstOrDefaultAsync(row => !row.IsDirectory && row.Path == path, cancellation);
+
+    // The run may not have looked below the directories, and not every kind of job records deletions.
+    private async IAsyncEnumerable<BaselineEntry> DeletedAsync([EnumeratorCancellation] CancellationToken cancellation)
+    {
+        if (_closed.Count == 0)
+        {
+            yield break;
+        }
+
+        var scope = Scope.Of(_closed.Keys.Select(path => new ScopeItem(path, true)));
+        await using var entries = request
+            .Source!.ListAsync(new ListRequest(scope, request.Filters), cancellation)
+            .GetAsyncEnumerator(cancellation);
+        var hasMore = await entries.MoveNextAsync();
+        await foreach (var row in state.Baselines.ReadAsync(pair, scope, cancellation))
+        {
+            while (hasMore && Order(row) < 0)
+            {
+                hasMore = await entries.MoveNextAsync();
+            }
+
+            if (!hasMore || Order(row) > 0)
+            {
+                yield return row;
+            }
+        }
+
+        int Order(BaselineEntry row) =>
+            CanonicalOrder.Compare(
+                entries.Current.Path.Bytes,
+                entries.Current.IsDirectory,
+                row.Path.Bytes,
+                row.IsDirectory
+            );
+    }
+
+    private async ValueTask<Operation?> CloseAsync(BaselineEntry row, bool isOutdated, CancellationToken cancellation)
+    {
+        var copy = await LookAsync(request.Destination, row.Path, cancellation);
+        if (copy is null || copy.Kind != row.Kind || (copy.IsFile && !row.IsCopy(copy)))
+        {
+            return null;
+        }
+
+        // Not every destination keeps owners.
+        var closed = copy with
+        {
+            Gid = row.Source.Gid,
+        };
+        var parts = MetadataParts.Mode;
+        if (isOutdated && await LookAsync(request.Source!, row.Path, cancellation) is { IsFile: true } source)
+        {
+            // A list that somebody set on the copy stays.
+            var isOwnList = copy.Xattrs is { HasAcl: true } && !row.HasAcl && request.Acl == AclRule.Skip;
+            closed = isOwnList ? closed : AccessLimit.Within(closed, source);
+            if (request.CommonFidelity.Owner && source.Uid != copy.Uid)
+            {
+                (closed, parts) = (closed with { Uid = source.Uid }, parts | MetadataParts.Owner);
+            }
+        }
+
+        for (var above = row.Path; !above.IsRoot; above = above.Parent)
+        {
+            closed = _closed.TryGetValue(above.Parent, out var was) ? AccessLimit.Below(closed, was) : closed;
+        }
+
+        if (closed.Mode == copy.Mode && closed.Uid == copy.Uid)
+        {
+            return null;
+        }
+
+        var hasList = closed.Xattrs?.AccessList is not null;
+        return new Operation
+        {
+            Kind = OperationKind.SetMetadata,
+            Path = row.Path,
+            Destination = copy,
+            Baseline = row,
+            Metadata = Metadata.Of(closed with { Gid = copy.Gid }, hasList ? parts | MetadataParts.Acl : parts),
+            Reason = isOutdated ? "access: the copy is out of date" : "access: deleted before its directory was opened",
+        };
+    }
+
+    private static async ValueTask<Entry?> LookAsync(IStore store, TreePath path, CancellationToken cancellation)
+    {
+        var entry = await LinkedNames.LookAsync(store, path, cancellation);
+        if (entry is null || !store.Facts.Fidelity.Xattrs || store.GetCapability<IMetadataStore>() is not { } metadata)
+        {
+            return entry;
+        }
+
+        try
+        {
+            return await metadata.ReadXattrsAsync(entry, cancellation);
+        }
+        catch (StoreException e) when (e.Fault != StoreFault.Unavailable)
+        {
+            // It is unreadable or being written. Its mode is known all the same.
+            return entry;
+        }
+    }
+}
