@@ -39,13 +39,16 @@ internal sealed class DirectoryBackup(HoldfastConfig config, IStateDb state, Sto
 
     /// <summary>Copies it.</summary>
     /// <param name="job">The job.</param>
+    /// <param name="users">The store that the directory was removed from.</param>
     /// <param name="trash">The trash that has the directory.</param>
     /// <param name="removed">The directory.</param>
     /// <param name="destination">Name of the store.</param>
     /// <param name="progress">Updated meanwhile.</param>
     /// <param name="cancellation">Ends it between two files; the next attempt goes on.</param>
     /// <returns>Why the copy is not complete; null when it is.</returns>
-    public async Task<string?> CopyAsync(JobConfig job, IStore trash, RemovedDirectory removed, string destination, RunProgress progress, CancellationToken cancellation)
+    public async Task<string?> CopyAsync(
+        JobConfig job, IStore users, IStore trash, RemovedDirectory removed, string destination, RunProgress progress,
+        CancellationToken cancellation)
     {
         var before = await StoresBefore.ReadAsync(state.Stores, cancellation);
         await using var store = await stores.OpenAsync(destination, job, writable: true, cancellation);
@@ -53,7 +56,9 @@ internal sealed class DirectoryBackup(HoldfastConfig config, IStateDb state, Sto
         // The records of the copy are needed until it is complete. After a crash the next attempt finds them here.
         using var place = ScratchDirectory.Make(TemporaryDirectory.Of(config), $"orphans-{removed.Run}-{removed.Inode}-{destination}");
         await using var records = SqliteStateDb.Open(place.Place("state"));
-        var above = await store.StatAsync(TreePath.Root, cancellation) ?? new Entry { Path = TreePath.Root, Kind = EntryKind.Directory, Mode = Modes.O700 };
+        // The directory that holds the copy keeps out those whom the directory of all users kept out.
+        var top = (await TopAsync(store, cancellation)).ForStore(keepsAcls: false);
+        var above = AccessLimit.Below(top, await TopAsync(users, cancellation)) with { Xattrs = null };
         var source = new RelocatedStore(trash, removed.Kept, removed.Copy, above);
         for (var i = 0; i < MaxRuns; i++)
         {
@@ -66,6 +71,14 @@ internal sealed class DirectoryBackup(HoldfastConfig config, IStateDb state, Sto
             if (run is { State: RunState.Succeeded, Tally.Touching: 0 }) return null;
         }
         return "files in it keep changing";
+    }
+
+    private static async ValueTask<Entry> TopAsync(IStore store, CancellationToken cancellation)
+    {
+        if (await store.StatAsync(TreePath.Root, cancellation) is not { } top)
+            return new Entry { Path = TreePath.Root, Kind = EntryKind.Directory, Mode = Modes.O700 };
+        return store.Facts.Fidelity.Xattrs && store.GetCapability<IMetadataStore>() is { } metadata
+            ? await metadata.ReadXattrsAsync(top, cancellation) : top;
     }
 
     private RunRequest Request(JobConfig job, RelocatedStore source, IStore destination, RemovedDirectory removed, StoresBefore before, RunProgress progress) => new()

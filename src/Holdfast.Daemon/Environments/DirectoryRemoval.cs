@@ -101,7 +101,7 @@ internal sealed class DirectoryRemoval(JobConfig job, IStore store, DirectorySur
         if (await PutBackAsync(removed, cancellation) is { } early) return new Outcome(operation, OutcomeKind.Changed, early);
         foreach (var destination in removed.Stores)
         {
-            if (await backup.CopyAsync(job, _kept, removed, destination, progress, cancellation) is { } problem)
+            if (await backup.CopyAsync(job, store, _kept, removed, destination, progress, cancellation) is { } problem)
                 return new Outcome(operation, OutcomeKind.Failed, $"not backed up to {destination}: {problem}. The trash keeps it until a run has completed the backup; to bring it back, run: holdfast restore {store.Facts.Name}:{removed.Directory}");
         }
         if (await PutBackAsync(removed, cancellation) is { } late) return new Outcome(operation, OutcomeKind.Changed, late);

@@ -27,6 +27,7 @@ internal sealed class PointInTimeStore(IStore inner, IStateDb state, RecordedRow
     private readonly HashSet<TreePath> _absent = [];
     private IReadOnlyList<SyncPair>? _readers;
     private PointInTime? _time;
+    private List<Entry>? _protecting;
     private Dictionary<TreePath, Elsewhere>? _elsewhere;
     private Dictionary<TreePath, Entry?> _earlier = [];
     private readonly List<(TreePath Path, Entry? Version)> _inexact = [];
@@ -49,11 +50,11 @@ internal sealed class PointInTimeStore(IStore inner, IStateDb state, RecordedRow
         await foreach (var entry in StandingAsync(elsewhere, cancellation))
         {
             while (others.TryPeek(out var other) && CanonicalOrder.Compare(other, entry) < 0)
-                await foreach (var one in WithDirectoriesAsync(others.Dequeue(), above, cancellation)) if (IsWanted(request, one)) yield return await WithAclAsync(one, cancellation);
-            await foreach (var one in WithDirectoriesAsync(entry, above, cancellation)) if (IsWanted(request, one)) yield return await WithAclAsync(one, cancellation);
+                await foreach (var one in WithDirectoriesAsync(others.Dequeue(), above, cancellation)) if (IsWanted(request, one)) yield return await ProtectedAsync(one, cancellation);
+            await foreach (var one in WithDirectoriesAsync(entry, above, cancellation)) if (IsWanted(request, one)) yield return await ProtectedAsync(one, cancellation);
         }
         while (others.TryDequeue(out var left))
-            await foreach (var one in WithDirectoriesAsync(left, above, cancellation)) if (IsWanted(request, one)) yield return await WithAclAsync(one, cancellation);
+            await foreach (var one in WithDirectoriesAsync(left, above, cancellation)) if (IsWanted(request, one)) yield return await ProtectedAsync(one, cancellation);
     }
 
     public async ValueTask<Entry?> StatAsync(TreePath path, CancellationToken cancellation) =>
@@ -64,6 +65,15 @@ internal sealed class PointInTimeStore(IStore inner, IStateDb state, RecordedRow
 
     /// <summary>Whether the top directory of the store is listed too, for its owner and mode.</summary>
     public bool IncludesTop { get; init; }
+
+    /// <summary>
+    /// The directory that is restored into, if it does not get the access of those above what is restored. The entries
+    /// that it gets are then closed to those whom these keep out and it does not.
+    /// </summary>
+    public Entry? Target { get; init; }
+
+    /// <summary>Whether entries were listed with less access for that reason.</summary>
+    public bool HasLimited { get; private set; }
 
     /// <summary>Whether the last versions of deleted files are returned too; not used with a moment.</summary>
     public bool WithDeleted { get; init; }
@@ -172,6 +182,36 @@ internal sealed class PointInTimeStore(IStore inner, IStateDb state, RecordedRow
 
     public ValueTask<Entry> SetMetadataAsync(Entry expected, Metadata metadata, AclRule acl, CancellationToken cancellation) =>
         throw Past(expected.Path);
+
+    private async ValueTask<Entry> ProtectedAsync(Entry entry, CancellationToken cancellation)
+    {
+        entry = await WithAclAsync(entry, cancellation);
+        if (Target is not { } target || entry.Path.IsRoot || !entry.Path.Parent.IsRoot) return entry;
+        _protecting ??= await AboveAsync(cancellation)
+            .Where(directory => AccessLimit.IsMoreOpen(target, directory)).ToListAsync(cancellation);
+        if (_protecting.Count == 0) return entry;
+        var limited = _protecting.Aggregate(await ReadXattrsAsync(entry, cancellation), AccessLimit.Below);
+        if (limited.Mode == entry.Mode) return entry;
+        HasLimited = true;
+        return limited;
+    }
+
+    // The directories that are left behind, with the access that they gave at that time.
+    private async IAsyncEnumerable<Entry> AboveAsync([EnumeratorCancellation] CancellationToken cancellation)
+    {
+        foreach (var path in AndAbove(top.IsRoot ? top : top.Parent).Append(TreePath.Root))
+        {
+            var row = await recorded.FindDirectoryAsync(path, cancellation);
+            var there = await inner.StatAsync(path, cancellation);
+            if (there is { IsDirectory: true } && inner.Facts.Fidelity.Xattrs && inner.GetCapability<IMetadataStore>() is { } store)
+                there = await store.ReadXattrsAsync(there, cancellation);
+            var known = there is { IsDirectory: true } ? Recorded(row, there)
+                : row?.AsSeen(row.Source) ?? _earlier.GetValueOrDefault(path);
+            if (known is not { IsDirectory: true }) continue;
+            var then = AsThen(known, path);
+            yield return then.Xattrs?.AccessList is { } list ? then with { Mode = Acl.ModeWith(then.Mode, list) } : then;
+        }
+    }
 
     // The recorded mode is the one for a copy without the ACL.
     private async ValueTask<Entry> WithAclAsync(Entry entry, CancellationToken cancellation)

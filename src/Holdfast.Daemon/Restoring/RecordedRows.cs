@@ -62,11 +62,15 @@ internal sealed class RecordedRows(IStateDb state, params IReadOnlyList<SyncPair
     }
 
     /// <summary>Whether a directory is recorded.</summary>
-    public async ValueTask<bool> HasDirectoryAsync(TreePath path, CancellationToken cancellation)
+    public async ValueTask<bool> HasDirectoryAsync(TreePath path, CancellationToken cancellation) =>
+        await FindDirectoryAsync(path, cancellation) is not null;
+
+    /// <summary>The record of a directory; null for none.</summary>
+    public async ValueTask<BaselineEntry?> FindDirectoryAsync(TreePath path, CancellationToken cancellation)
     {
         foreach (var pair in pairs)
-            if (await state.Baselines.FindDirectoryAsync(pair, path, cancellation) is not null) return true;
-        return false;
+            if (await state.Baselines.FindDirectoryAsync(pair, path, cancellation) is { } row) return row;
+        return null;
     }
 
     private static int Compare(BaselineEntry left, BaselineEntry right) => CanonicalOrder.Compare(left.Path.Bytes, left.IsDirectory, right.Path.Bytes, right.IsDirectory);

@@ -55,6 +55,9 @@ internal sealed class RestoreElsewhere(IStateDb state, IStateDb record, Func<str
     /// <summary>Code of the finding about headers of objects, which files do not have.</summary>
     public const string Headers = "headers";
 
+    /// <summary>Code of the finding about entries that a directory above them protected.</summary>
+    public const string Protected = "protected";
+
     private const int MaxLeft = 1000;
     private const int NewMode = Modes.O700;
     private const int RunsRead = 20;
@@ -72,11 +75,14 @@ internal sealed class RestoreElsewhere(IStateDb state, IStateDb record, Func<str
         await planner.CheckMomentAsync(request.At, from.Facts, cancellation);
         var recorded = await RecordedRows.OfAsync(state, from.Facts, cancellation);
         var changed = new ConcurrentQueue<TreePath>();
+        var getsAbove = request.KeepsPath || (request.Path.IsRoot && request.IsNewPlace);
+        var target = getsAbove ? null : await TopAsync(to, cancellation);
         var past = Open(followsRenames: false);
         if (request.At is not null && !await HasAnyAsync(past, cancellation)) past = Open(followsRenames: true);
         // Of chosen files all may be known not to have been there.
         if (!await HasAnyAsync(past, cancellation) && (request.Only is null || past.Missing.Any())) throw Nothing(request);
         var result = await CopyAsync(request, past, to, before, Scope.All, planOnly, begun, cancellation);
+        if (past.HasLimited) result = result with { Left = [.. result.Left, Limited(request, to.Facts)] };
         return result with { IsNewPlace = request.IsNewPlace, MetRun = past.MetRun, Created = result.Failed.Count > 0 ? await CreatedAsync(result.Run.Id, cancellation) : [], Unreadable = past.Unreadable, Failed = [.. result.Failed, .. past.Missing], Left = [.. result.Left, .. past.Inexact.Take(MaxLeft).Select(one => OfOtherTime(one.Path, one.Version, request.At!.Value)), .. changed.Distinct().Take(MaxLeft).Select(path => ChangedSince(path, from.Facts.Name, request.IsServerVersion)), .. past.HasHeaders && !to.Facts.Fidelity.Headers ? [WithoutHeaders(request)] : Array.Empty<Finding>()] };
 
         PointInTimeStore Open(bool followsRenames) => new(from, state, recorded, request.Path, request.At, request.KeepsPath)
@@ -85,6 +91,7 @@ internal sealed class RestoreElsewhere(IStateDb state, IStateDb record, Func<str
             Chosen = request.Chosen,
             ReturnsChanged = request.TakesChanged ? changed.Enqueue : null,
             IncludesTop = request.Path.IsRoot,
+            Target = target,
             FollowsRenames = followsRenames,
             AwaitsRuns = request.AwaitsRuns,
             ExpectsAll = request.ExpectsAll,
@@ -93,6 +100,21 @@ internal sealed class RestoreElsewhere(IStateDb state, IStateDb record, Func<str
             WithDeleted = request.WithDeleted,
         };
     }
+
+    private static async ValueTask<Entry> TopAsync(IStore store, CancellationToken cancellation)
+    {
+        if (!store.Facts.Fidelity.Mode || await store.StatAsync(TreePath.Root, cancellation) is not { } top)
+            return new Entry { Path = TreePath.Root, Kind = EntryKind.Directory, Mode = Modes.O755 };
+        return store.Facts.Fidelity.Xattrs && store.GetCapability<IMetadataStore>() is { } metadata
+            ? await metadata.ReadXattrsAsync(top, cancellation) : top;
+    }
+
+    private static Finding Limited(RestoreRequest request, StoreFacts to) => to.Fidelity.Mode
+        ? new(Protected, Severity.Info, request.Path,
+            "a directory protected the original, and the target is more open, so what is restored into it gets a stricter mode",
+            "to keep all modes, restore into a directory with mode 700")
+        : new(Protected, Severity.Warning, request.Path,
+            $"a directory protected the original, and {to.Name} cannot store modes", $"check who can read {to.Name}");
 
     private static async ValueTask<bool> HasAnyAsync(PointInTimeStore past, CancellationToken cancellation) =>
         await past.ListAsync(ListRequest.Everything, cancellation).AnyAsync(entry => !entry.Path.IsRoot, cancellation);

@@ -107,6 +107,57 @@ public sealed class AclRestoreTests : IDisposable
         Assert.Equal(then, AclText.Of(_stage.Place("data/note")));
     }
 
+    [Theory]
+    [InlineData("data/hr", "one:hr/2026", "755", "2026", "user::rwx group::--- other::---")]
+    [InlineData("data/hr", "one:hr/2026/pay", "755", "pay", "user::rw- group::--- other::---")]
+    [InlineData("data", "one:.", "755", "hr", "user::rwx group::--- other::---")]
+    [InlineData("data/hr", "one:hr/2026/pay", "700", "pay", "user::rw- group::r-- other::r--")]
+    public async Task What_a_directory_above_protected_is_closed_unless_the_target_protects_it(
+        string closed,
+        string restored,
+        string mode,
+        string top,
+        string expected
+    )
+    {
+        _stage.Write("data/hr/2026/pay", "salary");
+        AclText.Set(_stage.Place(closed), "u:1001:rx,g::-,o::-");
+        await _stage.DayAsync();
+        Tools.Run("mkdir", "-m", mode, _stage.Place("back"));
+        var target = AclText.Of(_stage.Place("back"));
+
+        var output = await _stage.RunAsync(ExitCode.Done, "restore", restored, "--to", "./back");
+
+        Assert.Equal(expected, AclText.Of(_stage.Place("back", top)));
+        Assert.Equal(mode != "700", output.Contains("gets a stricter mode", StringComparison.Ordinal));
+        Assert.Equal(target, AclText.Of(_stage.Place("back")));
+        await _stage.RunAsync(ExitCode.Done, "restore", restored, "--to", "./back");
+    }
+
+    [Fact]
+    public async Task A_deleted_file_stays_closed_when_its_directory_is_opened()
+    {
+        const string Closed = "user::rw- group::--- other::---";
+        const string Open = "user::rw- group::r-- other::r--";
+        _stage.Write("data/paper/old/secret", "referees");
+        _stage.Write("data/paper/old/text", "text");
+        Tools.Run("chmod", "700", _stage.Place("data/paper"));
+        await _stage.DayAsync();
+        File.Delete(_stage.Place("data/paper/old/secret"));
+        await _stage.DayAsync();
+        Tools.Run("chmod", "755", _stage.Place("data/paper"));
+
+        await _stage.DayAsync();
+
+        await _stage.RunAsync(ExitCode.Done, "restore", "one:.", "--to", "./back");
+        await _stage.RunAsync(ExitCode.Done, "restore", "one:.", "--at", "60h", "--to", "./then");
+        Assert.Equal([Closed, Open, Closed, Open], Of("one").Concat(Of("back")));
+        Assert.Equal([Open, Open], Of("then"));
+
+        string[] Of(string top) =>
+            [AclText.Of(_stage.Place(top, "paper/old/secret")), AclText.Of(_stage.Place(top, "paper/old/text"))];
+    }
+
     private string[] Access(string top) =>
         [
             AclText.Of(_stage.Place(top)),

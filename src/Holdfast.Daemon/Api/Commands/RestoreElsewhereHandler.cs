@@ -90,7 +90,7 @@ internal static class RestoreElsewhereHandler
         finally { reporter?.Dispose(); }
     }
 
-    private static string Heading(Finding finding) => finding.Code switch { Finding.Conflict => "Skipped", RestoreElsewhere.Changed => "Not as copied", RestoreElsewhere.OtherVersion => "Not of that time", RestoreElsewhere.Headers => "Note", RestoreElsewhere.SetIds or RestoreElsewhere.Attributes => "Not fully restored", _ => "Not restored" };
+    private static string Heading(Finding finding) => finding.Code switch { Finding.Conflict => "Skipped", RestoreElsewhere.Changed => "Not as copied", RestoreElsewhere.OtherVersion => "Not of that time", RestoreElsewhere.Headers or RestoreElsewhere.Protected => "Note", RestoreElsewhere.SetIds or RestoreElsewhere.Attributes => "Not fully restored", _ => "Not restored" };
 
     private static async Task ShowAsync(CommandCall call, IReadOnlyList<Finding> damage, CancellationToken cancellation)
     {

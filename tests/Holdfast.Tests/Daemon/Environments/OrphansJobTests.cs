@@ -3,6 +3,7 @@ using Holdfast.Contracts.Commands;
 using Holdfast.Contracts.Events;
 using Holdfast.Engine.Model;
 using Holdfast.TestKit.Files;
+using Holdfast.Tests.Adapters.Files;
 
 namespace Holdfast.Tests.Daemon.Environments;
 
@@ -373,6 +374,19 @@ public sealed class OrphansJobTests
         await bench.RunAsync();
         Assert.Contains("will be backed up and removed on", (await bench.CommandAsync(CommandNames.Explain, [$"users:{Ada}/notes.txt"])).Text, StringComparison.Ordinal);
         Assert.Contains("did not find this to be one", (await bench.CommandAsync(CommandNames.Explain, ["users:zoe_at_example_com"])).Text, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task The_copy_is_closed_to_those_whom_the_directory_of_all_users_kept_out()
+    {
+        using var bench = new OrphanFixture();
+        bench.MakeHome(Ada);
+        AclText.Set(bench.Users, "g:3000:rx,g::-,o::-");
+
+        await bench.DaysAsync(Grace + 1);
+
+        var holder = Path.GetDirectoryName(Assert.Single(bench.Copies(Ada)))!;
+        Assert.Equal("user::rwx group::--- other::---", AclText.Of(holder));
     }
 
     [Fact]
