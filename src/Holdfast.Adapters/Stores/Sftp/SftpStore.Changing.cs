@@ -119,9 +119,17 @@ internal sealed partial class SftpStore
         {
             if (await session.LStatAsync(_places.InTrash(trashPath), token) is not { } kept)
                 return number.MayHaveBeenDone && await LookAsync(session, to, token) is { } back ? back : throw StoreErrors.NotInTrash(_name, to, trashPath);
-            await CheckFreeAsync(session, to, token);
-            if (kept.Kind != EntryKind.Directory) await RenameAsync(session, _places.InTrash(trashPath), to, token);
-            else await RecoverDirectoryAsync(session, kept, trashPath, to, token);
+            try
+            {
+                await CheckFreeAsync(session, to, token);
+                if (kept.Kind != EntryKind.Directory) await RenameAsync(session, _places.InTrash(trashPath), to, token);
+                else await RecoverDirectoryAsync(session, kept, trashPath, to, token);
+            }
+            catch (PreconditionFailedException) when (number.MayHaveBeenDone)
+            {
+                // The server can execute the request of a lost connection after this try has begun.
+                if (await session.LStatAsync(_places.InTrash(trashPath), token) is not null) throw;
+            }
             return await LookAsync(session, to, token) ?? throw StoreErrors.Disappeared(_name, to);
         }, cancellation);
     }
