@@ -57,6 +57,9 @@ internal sealed class TransferLog(IStateDb state, RunRequest request, TimeProvid
         request.Progress.Phase = "recover";
         foreach (var one in cut)
         {
+            // Checks and plans do not lock the destination, so the run that has the lock may still be at work.
+            var isUnlocked = request.IsReadOnly || request.PlanOnly;
+            if (isUnlocked && await state.Runs.FindAsync(one.Run, cancellation) is { State: RunState.Running }) continue;
             await RecoverAsync(one, pair, cancellation);
             await state.Transfers.CloseAsync(one.Run, cancellation);
         }

@@ -39,6 +39,19 @@ public sealed class TransferLogTests : IAsyncDisposable
         Assert.Empty(await _lab.State.Transfers.FindAsync("mirror", _lab.Destination.Facts.Uuid, Cancellation));
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_plan_or_check_leaves_the_record_of_a_run_that_is_still_at_work(bool isPlan)
+    {
+        await CutOffAsync();
+
+        await _lab.Engine.RunAsync(_lab.Request() with { PlanOnly = isPlan, IsReadOnly = !isPlan }, Cancellation);
+
+        var open = await _lab.State.Transfers.FindAsync("mirror", _lab.Destination.Facts.Uuid, Cancellation);
+        Assert.Equal("cut", Assert.Single(open).Run);
+    }
+
     private async Task ChangeAsync()
     {
         await _lab.Source.DeleteAsync((await _lab.Source.StatAsync(TreePath.From("a"), Cancellation))!, Cancellation);
