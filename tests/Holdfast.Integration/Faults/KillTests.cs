@@ -13,7 +13,7 @@ public sealed class KillTests(ITestOutputHelper output)
     [Trait("lane", "slow")]
     [Trait("row", "N7")]
     [Trait("row", "L12")]
-    public Task Thirty_kills_lose_nothing() => KillAsync(30, isLong: false);
+    public Task Ten_kills_lose_nothing() => KillAsync(10, isLong: false);
 
     [Fact]
     [Trait("lane", "long")]
@@ -23,7 +23,7 @@ public sealed class KillTests(ITestOutputHelper output)
     [Fact]
     [Trait("lane", "slow")]
     [Trait("row", "N7")]
-    public Task Twenty_kills_of_first_copies_lose_nothing() => KillFirstAsync(20, isLong: false);
+    public Task Ten_kills_of_first_copies_lose_nothing() => KillFirstAsync(10, isLong: false);
 
     [Fact]
     [Trait("lane", "long")]

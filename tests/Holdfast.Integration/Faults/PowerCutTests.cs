@@ -8,7 +8,7 @@ public sealed class PowerCutTests(ITestOutputHelper output)
 {
     [Theory]
     [InlineData("ext4")]
-    [InlineData("xfs")]
+    [InlineData("xfs", Traits = ["lane", "long"])]
     [Trait("lane", "slow")]
     [Trait("row", "N7")]
     public Task A_few_power_cuts_lose_nothing(string kind) => CutAsync(kind, 5, isLong: false);
@@ -22,7 +22,7 @@ public sealed class PowerCutTests(ITestOutputHelper output)
 
     [Theory]
     [InlineData("ext4", 5)]
-    [InlineData("xfs", 5)]
+    [InlineData("xfs", 5, Traits = ["lane", "long"])]
     [Trait("lane", "slow")]
     [Trait("row", "N7")]
     public Task A_few_power_cuts_in_first_copies_lose_nothing(string kind, int cuts) => CutFirstAsync(kind, cuts, isLong: false);

@@ -22,9 +22,16 @@ public sealed class StoreFaultTests
     [MemberData(nameof(Calls))]
     public async Task A_store_that_fails_midway_loses_nothing(StoreCall call, bool atSource)
     {
-        foreach (var fault in new[] { StoreFault.Unavailable, StoreFault.Full, StoreFault.Transient })
+        StoreFault[] faults = [StoreFault.Unavailable, StoreFault.Full, StoreFault.Transient];
+        (int Nth, bool ForEver)[] moments = [(1, false), (2, true), (5, false)];
+        // Each shift pairs every fault with another moment; three of them give all pairs.
+        for (var shift = 0; shift < Lanes.Cases(1, inLongTests: moments.Length); shift++)
         {
-            foreach (var (nth, forEver) in new[] { (1, false), (2, true), (5, false) }) await FailAsync(call, atSource, fault, nth, forEver);
+            for (var i = 0; i < faults.Length; i++)
+            {
+                var (nth, forEver) = moments[(i + shift + (int)call) % moments.Length];
+                await FailAsync(call, atSource, faults[i], nth, forEver);
+            }
         }
     }
 

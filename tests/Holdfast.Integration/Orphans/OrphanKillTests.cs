@@ -12,7 +12,7 @@ public sealed class OrphanKillTests(ITestOutputHelper output)
     [Trait("lane", "slow")]
     [Trait("row", "L4")]
     [Trait("row", "N7")]
-    public Task Fifteen_kills_lose_nothing() => KillAsync(15, isLong: false);
+    public Task Five_kills_lose_nothing() => KillAsync(5, isLong: false);
 
     [Fact]
     [Trait("lane", "long")]

@@ -224,7 +224,7 @@ public abstract class S3ContractTests(CephServer server) : StoreContract
 [Trait("row", "D4")]
 public sealed class NewServerContractTests(NewCeph server) : S3ContractTests(server), IClassFixture<NewCeph>;
 
-[Trait("lane", "slow")]
+[Trait("lane", "long")]
 [Trait("row", "D4")]
 public sealed class OldServerContractTests(OldCeph server) : S3ContractTests(server), IClassFixture<OldCeph>
 {

@@ -11,7 +11,7 @@ public sealed class SimulatedWeekTests(ITestOutputHelper output)
 
     [Theory]
     [InlineData(2)]
-    [InlineData(3)]
+    [InlineData(3, Traits = ["lane", "long"])]
     [Trait("lane", "slow")]
     public Task Trouble_with_several_destinations_at_once_delays_none_that_works(int destinations) => SimulateAsync(destinations, FaultCases.Seed(isLong: false));
 
@@ -25,7 +25,7 @@ public sealed class SimulatedWeekTests(ITestOutputHelper output)
     }
 
     [Fact]
-    [Trait("lane", "slow")]
+    [Trait("lane", "long")]
     public async Task A_source_that_fails_costs_only_what_cannot_be_read()
     {
         await using var week = new SimulatedWeek(FaultCases.Seed(isLong: false));
@@ -47,7 +47,7 @@ public sealed class SimulatedWeekTests(ITestOutputHelper output)
     }
 
     [Fact]
-    [Trait("lane", "slow")]
+    [Trait("lane", "long")]
     public async Task Disks_that_are_connected_in_turn_have_everything_a_minute_later()
     {
         await using var week = new SimulatedWeek(FaultCases.Seed(isLong: false), new WeekPlan { IsLastRemovable = true });
@@ -67,7 +67,7 @@ public sealed class SimulatedWeekTests(ITestOutputHelper output)
     }
 
     [Fact]
-    [Trait("lane", "slow")]
+    [Trait("lane", "long")]
     public async Task The_end_of_each_day_can_be_restored_when_daily_versions_are_kept()
     {
         await using var week = new SimulatedWeek(FaultCases.Seed(isLong: false), new WeekPlan { Days = 4, Moments = 4, Settings = ", keep: { daily: 7 }" });
@@ -77,7 +77,7 @@ public sealed class SimulatedWeekTests(ITestOutputHelper output)
     }
 
     [Fact]
-    [Trait("lane", "slow")]
+    [Trait("lane", "long")]
     public async Task Logs_uploads_and_databases_are_saved_while_they_change()
     {
         await using var week = new SimulatedWeek(FaultCases.Seed(isLong: false), new WeekPlan { Days = 2, HasDatabase = true });
