@@ -23,6 +23,8 @@ internal sealed class JobSlot(ScheduledJob job, DateTimeOffset since, JobHold ho
     // Whether it is only repeated to ask one question about everything, which is no failure.
     private bool _asksAgain;
     private Scope? _retried;
+    // Consecutive runs that failed as a whole. Those in which only some files failed do not lengthen the backoff.
+    private int _setbacks;
     private int _attempts;
 
     public ScheduledJob Job => job;
@@ -96,7 +98,7 @@ internal sealed class JobSlot(ScheduledJob job, DateTimeOffset since, JobHold ho
     }
 
     /// <summary>Makes a full run due at once, regardless of earlier failures.</summary>
-    public void Demand() => (Pending, Failures, _awaits, _attempts) = (RunTrigger.Command, 0, null, 0);
+    public void Demand() => (Pending, Failures, _setbacks, _awaits, _attempts) = (RunTrigger.Command, 0, 0, null, 0);
 
     public void Changed(StoreChanges changes, DateTimeOffset now)
     {
@@ -175,12 +177,13 @@ internal sealed class JobSlot(ScheduledJob job, DateTimeOffset since, JobHold ho
         {
             _lastEnd = end;
             Failures = end.Succeeded ? 0 : Failures + 1;
+            _setbacks = end.Succeeded || end.KeepsPace ? 0 : _setbacks + 1;
         }
         if (end is { Succeeded: true } or { KeepsPace: true } or { Retry: not null }) return;
         if (job.Watches.Count == 0)
         {
             // Its next turn may be a day away. Whoever runs a job by hand sees that it failed.
-            if (end is { NeedsApproval: false } && run.Start.Trigger != RunTrigger.Command) _retry ??= (run.Start.Scope, now + DueRule.Backoff(Failures, job.Backoff));
+            if (end is { NeedsApproval: false } && run.Start.Trigger != RunTrigger.Command) _retry ??= (run.Start.Scope, now + DueRule.Backoff(_setbacks, job.Backoff));
             return;
         }
         // The changes of the run still have to be processed.
@@ -299,7 +302,7 @@ internal sealed class JobSlot(ScheduledJob job, DateTimeOffset since, JobHold ho
         NotBefore = NotBefore,
     };
 
-    private DateTimeOffset? NotBefore => Failures > 0 && _lastEnd is not { KeepsPace: true } && LastEnd is { } end ? end + DueRule.Backoff(Failures, job.Backoff) : null;
+    private DateTimeOffset? NotBefore => _setbacks > 0 && LastEnd is { } end ? end + DueRule.Backoff(_setbacks, job.Backoff) : null;
 
     private ActiveRun Begin(ActiveRun run)
     {

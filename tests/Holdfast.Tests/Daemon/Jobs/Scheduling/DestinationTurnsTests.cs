@@ -65,6 +65,25 @@ public sealed class DestinationTurnsTests
     }
 
     [Fact]
+    public void Runs_in_which_a_file_failed_do_not_delay_the_retry_of_a_later_failure()
+    {
+        using var stage = new SchedulerFixture(Backup).Begin();
+        End(stage, "disk", Done);
+        for (var i = 0; i < 8; i++)
+        {
+            End(stage, "nas", FileFailed("bad"));
+            stage.Change("home", "new");
+            stage.Advance(1);
+            End(stage, "disk", Done);
+        }
+        End(stage, "nas", Unavailable);
+
+        stage.Advance(30);
+
+        Assert.Equal("nas", Assert.Single(stage.Running).Start.Destination);
+    }
+
+    [Fact]
     public void A_file_that_fails_is_tried_again_by_itself_and_new_files_do_not_wait_for_it()
     {
         using var stage = new SchedulerFixture(Backup).Begin();
