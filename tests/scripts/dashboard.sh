@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
-# Tests every page of the dashboard in Chromium with a real daemon. Screenshots are saved in artifacts/test/screens.
+# Tests every page of the dashboard in Chromium with a real daemon. Screenshots are saved in the directory $SCREENS,
+# which is artifacts/test/screens in ./test long.
 set -uo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/../.." || exit 1
 root=$PWD
@@ -17,7 +18,8 @@ if [ -z "$CHROMIUM" ]; then
     echo "skip dashboard-browser needs Chromium"
     exit $status
 fi
-export CHROMIUM SCREENS=$root/artifacts/test/screens EMULATOR=$root/tests/Holdfast.Integration/bin/Release/net10.0/Holdfast.Integration
+[ "${TEST_MODE:-}" != long ] || export SCREENS=${SCREENS:-$root/artifacts/test/screens}
+export CHROMIUM EMULATOR=$root/tests/Holdfast.Integration/bin/Release/net10.0/Holdfast.Integration
 if [ "${TEST_MODE:-}" = long ] && traefik=$(bash "$root/tests/servers/conda-forge.sh" traefik); then PATH+=:${traefik%/*}; fi
 # TAP reports a skipped test as "ok … # SKIP", which would count as passed.
 browser() { npx vitest run --config tests/vitest.config.ts "$@" | sed -uE 's/^ok [0-9]+ - (.*) # SKIP/skip \1/'; }

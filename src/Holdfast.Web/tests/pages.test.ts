@@ -47,7 +47,7 @@ describe.each(pages)("%s [D6]", (path, heading, sign) => {
     expect(await page.locator("h1").innerText()).toBe(heading);
     await dashboard().screenshot(`${screenshotName(path)}-${scheme}-${screen}`);
     expect(await dashboard().overflows()).toBe(false);
-    if (isChecked(scheme, screen)) expect(await dashboard().accessibilityViolations()).toEqual([]);
+    if (isChecked(scheme, screen) && (isLong || scheme === "light")) expect(await dashboard().accessibilityViolations()).toEqual([]);
     expect(browserErrors).toEqual([]);
   });
 });

@@ -67,7 +67,11 @@ public sealed partial class MessageTests
     /// <summary>The places in a source where a message is searched or compared.</summary>
     internal static IEnumerable<string> Comparisons(string source)
     {
-        var code = Comment().Replace(source, "");
+        // The expression is slow, so it only gets the lines with one of its words, and their neighbours.
+        var lines = Comment().Replace(source, "").Split('\n');
+        var hasWord = Array.ConvertAll(lines, Word().IsMatch);
+        var near = lines.Select((line, i) => hasWord.Take(Math.Max(0, i - 1)..(i + 2)).Contains(true) ? line : ";");
+        var code = string.Join('\n', near);
         return Comparison().Matches(code).Select(match => Space().Replace(match.Value, " "));
     }
 
@@ -105,6 +109,9 @@ public sealed partial class MessageTests
         RegexOptions.IgnorePatternWhitespace
     )]
     private static partial Regex Comparison();
+
+    [GeneratedRegex($@"(?:{Words}|error)\b", RegexOptions.IgnoreCase)]
+    private static partial Regex Word();
 
     [GeneratedRegex(@"^[ \t]*(?://|--|/?\*).*$", RegexOptions.Multiline)]
     private static partial Regex Comment();
