@@ -1,3 +1,4 @@
+using System.Text;
 using Holdfast.Adapters.Files;
 using Holdfast.Daemon.Configuration;
 using Holdfast.Engine.Abstractions;
@@ -22,6 +23,26 @@ internal sealed class DirectorySurvey(IStore store, HoldfastConfig config, IPath
         {
             if (entry.Path.IsRoot && entry.Unlisted is { } reason) throw new StoreException(store.Facts.Name, entry.Path, StoreFault.Unavailable, $"cannot be listed: {reason}");
             if (entry is { IsDirectory: true, Path.Depth: 1 } && entry.Path.Name[0] != (byte)'.' && !entry.Path.Name.SequenceEqual("lost+found"u8)) found.Add(Of(entry));
+        }
+        return found;
+    }
+
+    /// <summary>The links at the top of the store, once for each directory there that is on their way.</summary>
+    public async Task<IReadOnlyList<UserLink>> ListLinksAsync(CancellationToken cancellation)
+    {
+        var found = new List<UserLink>();
+        await foreach (var entry in store.ListAsync(new ListRequest(Scope.All, Top), cancellation))
+        {
+            if (entry is not { Kind: EntryKind.Symlink, Path.Depth: 1 }) continue;
+            var way = paths.Resolve(Path.Combine(_root.Path, Encoding.UTF8.GetString(entry.Target.Span)));
+            // A bind mount shows the store under another path.
+            var tops = way.Steps.Where(step => _root.End is { } root && Identity(step) == Identity(root));
+            var names =
+                from top in tops.Select(step => step.Path.TrimEnd('/') + "/")
+                from path in way.Steps.Select(step => step.Path).Append(way.Path)
+                where path.StartsWith(top, StringComparison.Ordinal)
+                select path[top.Length..].Split('/')[0];
+            found.AddRange(names.Distinct(StringComparer.Ordinal).Select(name => new UserLink(entry.Path, name)));
         }
         return found;
     }

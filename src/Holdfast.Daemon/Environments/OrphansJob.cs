@@ -67,7 +67,12 @@ internal sealed class OrphansJob(
             var known = await environments.FindAsync(job, token);
             var options = job.OptionsOf<OrphansOptions>();
             var names = DirectoryNames.Parse(options.DirectoryNames);
-            return new OrphanCheck(new OrphanPlanner(options.Rules, known.Users, known.Mounts, survey.Above) { Names = names }, known.Problems);
+            var planner = new OrphanPlanner(options.Rules, known.Users, known.Mounts, survey.Above)
+            {
+                Names = names,
+                Links = await survey.ListLinksAsync(token),
+            };
+            return new OrphanCheck(planner, known.Problems);
         }
 
         if (isPlan) return await PlanAsync(job, run, survey, await AskAsync(cancellation), progress, cancellation);

@@ -10,6 +10,11 @@ public readonly record struct DirectoryIdentity(ulong Device, ulong Inode);
 /// <param name="Identity">Which directory it is.</param>
 public sealed record UserDirectory(TreePath Path, DirectoryIdentity Identity);
 
+/// <summary>A symbolic link at the top of a store that leads to, into or through a directory beside it.</summary>
+/// <param name="Path">Its path in the store.</param>
+/// <param name="Directory">Name of the directory, which need not exist.</param>
+public sealed record UserLink(TreePath Path, string Directory);
+
 /// <summary>A user that a source of environments knows.</summary>
 /// <param name="Id">The id, as the source writes it.</param>
 /// <param name="Source">Name of the source.</param>

@@ -57,6 +57,7 @@ public sealed class OrphanPlanner
     private readonly IReadOnlyList<MountedDirectory> _mounts;
     private readonly IReadOnlyList<DirectoryIdentity> _above;
     private ILookup<string, KnownUser>? _spellings;
+    private ILookup<string, TreePath>? _links;
 
     /// <summary>Prepares the facts of one check.</summary>
     /// <param name="rules">The rules.</param>
@@ -73,12 +74,26 @@ public sealed class OrphanPlanner
     /// <summary>How the directories of users are named.</summary>
     public DirectoryNames Names { get; init; } = DirectoryNames.Parse(["plain"]);
 
+    /// <summary>The links at the top of the store. A directory belongs to the users of the links to it too.</summary>
+    public IReadOnlyList<UserLink> Links { get; init; } = [];
+
     private IEnumerable<KnownUser> Users => _owners.SelectMany(same => same).DistinctBy(user => user.Id, StringComparer.Ordinal);
 
     /// <summary>Who has a directory, or why it is left alone; null when it has lost its user.</summary>
     public DirectoryVerdict? FindUse(UserDirectory directory)
     {
         ArgumentNullException.ThrowIfNull(directory);
+        var linked =
+            from link in LinksTo(directory.Path)
+            let use = FindUseByName(directory with { Path = link })
+            where use is not null
+            select use with { Directory = directory, Reason = $"the link {link} leads to it: {use.Reason}" };
+        // The states of directories that are in use come before the unclear ones.
+        return linked.Prepend(FindUseByName(directory)).OfType<DirectoryVerdict>().MinBy(verdict => verdict.State);
+    }
+
+    private DirectoryVerdict? FindUseByName(UserDirectory directory)
+    {
         if (_rules.Protected.FirstOrDefault(rule => rule.Matches(directory.Path.Bytes, isDirectory: true)) is { } rule)
             return new DirectoryVerdict(directory, DirectoryState.Protected, $"protected by {rule}");
         if (directory.Path.Utf8 is not { } name) return new DirectoryVerdict(directory, DirectoryState.Unclear, "its name is not valid UTF-8, so that no source can tell whose it is");
@@ -95,7 +110,7 @@ public sealed class OrphanPlanner
     {
         var users = Users.Count();
         if (users == 0 || verdicts.All(verdict => verdict.State is DirectoryState.InUse or DirectoryState.Protected)) return null;
-        string[] names = [.. verdicts.Select(verdict => verdict.Directory.Path.Utf8).OfType<string>()];
+        string[] names = [.. verdicts.Select(verdict => UserNameOf(verdict.Directory.Path)).OfType<string>()];
         var matched = names.Count(_owners.Contains);
         var found = names.SelectMany(name => _owners.Contains(name) ? _owners[name] : FindSimilar(name))
             .DistinctBy(user => user.Id, StringComparer.Ordinal).Count();
@@ -111,7 +126,7 @@ public sealed class OrphanPlanner
     public string? FindReturn(TreePath directory)
     {
         if (directory.Utf8 is not { } name) return null;
-        if (FindUser(name) is { } user) return $"user '{user.Id}' exists in {user.Source}";
+        if (FindUser(UserNameOf(directory)!) is { } user) return $"user '{user.Id}' exists in {user.Source}";
         return _mounts.FirstOrDefault(mount => FindHeld(mount) is { } held ? held == name : mount.HasComponent(name)) is { } mount ? Of(mount) : null;
     }
 
@@ -153,6 +168,17 @@ public sealed class OrphanPlanner
     }
 
     private static string Of(MountedDirectory mount) => $"environment '{mount.Environment}' mounts {mount.Path}";
+
+    private IEnumerable<TreePath> LinksTo(TreePath directory)
+    {
+        _links ??= Links.ToLookup(link => link.Directory, link => link.Path, StringComparer.Ordinal);
+        return directory.Utf8 is { } name ? _links[name] : [];
+    }
+
+    /// <summary>The name of a directory, or of a link to it if only that one is named after a user.</summary>
+    private string? UserNameOf(TreePath directory) =>
+        LinksTo(directory).Prepend(directory).Select(path => path.Utf8).OfType<string>()
+            .FirstOrDefault(_owners.Contains) ?? directory.Utf8;
 
     private KnownUser? FindUser(string name) => _owners[name].FirstOrDefault();
 

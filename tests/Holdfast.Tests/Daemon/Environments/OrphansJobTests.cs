@@ -55,6 +55,25 @@ public sealed class OrphansJobTests
         Assert.Contains(left == 0 ? "could be removed now" : removal.Day, Assert.Single(await bench.FindingsAsync()).Message, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("bob_at_example_com", Ada, true)]
+    [InlineData("bob_at_example_com", $"../users/{Ada}/notebooks", true)]
+    [InlineData("bob_at_example_com", $"{Ada}/elsewhere", true)]
+    [InlineData("default", Ada, true)]
+    [InlineData("gone_at_example_com", Ada, false)]
+    public async Task A_directory_belongs_to_the_user_of_a_link_that_leads_to_it(string link, string target, bool stays)
+    {
+        using var bench = new OrphanFixture("auto-clean: on, grace: 2d, notify-before: 1d");
+        bench.Known.Add("bob@example.com");
+        bench.MakeHome(Ada);
+        File.CreateSymbolicLink(Path.Combine(bench.Users, Ada, "elsewhere"), bench.Attic);
+        File.CreateSymbolicLink(Path.Combine(bench.Users, link), target);
+
+        var run = await bench.DaysAsync(3);
+
+        Assert.Equal((RunState.Succeeded, stays), (run.State, Directory.Exists(Path.Combine(bench.Users, Ada))));
+    }
+
     [Fact]
     public async Task If_no_user_matches_any_directory_a_removal_needs_approval()
     {
