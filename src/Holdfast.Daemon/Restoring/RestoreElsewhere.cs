@@ -58,6 +58,7 @@ internal sealed class RestoreElsewhere(IStateDb state, IStateDb record, Func<str
     /// <summary>Code of the finding about entries that a directory above them protected.</summary>
     public const string Protected = "protected";
 
+    private const string StaleLog = "stale-log";
     private const int MaxLeft = 1000;
     private const int NewMode = Modes.O700;
     private const int RunsRead = 20;
@@ -172,7 +173,8 @@ internal sealed class RestoreElsewhere(IStateDb state, IStateDb record, Func<str
         // What it met is told now; it is nothing that stays open until somebody looks.
         await record.Findings.ReplaceAsync(Restorer.Kind, to.Facts.Name, Scope.All, [], time.GetUtcNow(), cancellation);
         // For a copy, files of others in the way are normal. A restore was asked for just these.
-        if (ended.State == RunState.Succeeded && left.Find(finding => finding.Code == Finding.Conflict) is { } first)
+        if (ended.State == RunState.Succeeded
+            && left.Find(finding => finding.Code is Finding.Conflict or StaleLog) is { } first)
         {
             ended = ended with { State = RunState.Partial, Message = $"{first.Path}: {first.Message}" };
             await record.Runs.UpdateAsync(ended, cancellation);
@@ -189,11 +191,13 @@ internal sealed class RestoreElsewhere(IStateDb state, IStateDb record, Func<str
     private static async ValueTask<Dictionary<TreePath, string>> RefusedAsync(IStore past, IStore to, Scope scope, CancellationToken cancellation)
     {
         var (stale, refused) = (new StaleLogs(to), new Dictionary<TreePath, string>());
-        if (!stale.AreLookedFor) return refused;
-        // The place it goes to is of this machine, and mostly empty; what is brought back may be a long list of a server.
-        await foreach (var beside in to.ListAsync(new ListRequest(scope, FilterSet.Empty), cancellation))
+        // The place it goes to is mostly empty; what is brought back may be a long list of a server.
+        await foreach (var there in to.ListAsync(new ListRequest(scope, FilterSet.Empty), cancellation))
         {
-            if (!beside.IsFile || DatabaseFiles.OwnerOf(beside.Path) is not { } path || await past.StatAsync(path, cancellation) is not { IsFile: true } entry) continue;
+            // A store that lists a database and its log as one file does not know the size of that file.
+            var database = there.IsSizeUnknown ? there.Path : DatabaseFiles.OwnerOf(there.Path);
+            if (!there.IsFile || database is not { } path) continue;
+            if (await past.StatAsync(path, cancellation) is not { IsFile: true } entry) continue;
             var why = await stale.RefuseAsync(path, async other => await past.StatAsync(other, cancellation) is not null, async () => await past.OpenReadAsync(entry, cancellation), cancellation);
             if (why is not null) refused[path] = why;
         }
@@ -300,7 +304,7 @@ internal sealed class RestoreElsewhere(IStateDb state, IStateDb record, Func<str
         {
             if (operation.Kind is OperationKind.Create or OperationKind.Replace && refused.TryGetValue(operation.Path, out var why))
             {
-                Report(new Finding("stale-log", Severity.Warning, operation.Path, why));
+                Report(new Finding(StaleLog, Severity.Warning, operation.Path, why));
                 return;
             }
             ReportSetIds(operation);

@@ -1,7 +1,11 @@
+using System.Text;
 using Holdfast.Daemon.Restoring;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
+using Holdfast.Engine.Running;
+using Holdfast.TestKit.Clouds.Sftp;
 using Holdfast.Tests.Adapters.Stores.S3;
+using Holdfast.Tests.Adapters.Stores.Sftp;
 
 namespace Holdfast.Tests.Daemon.Restoring;
 
@@ -81,6 +85,53 @@ public sealed class RestorerTests : IAsyncDisposable
         Assert.Equal("first", await _lab.ReadAsync(_lab.Destination, "notes"));
         Assert.Equal((comes ? RunState.Succeeded : RunState.Partial, comes ? 0 : 1), (restore.State, (int)restore.Tally.Skipped));
         Assert.Equal(log, await _lab.ReadAsync(_lab.Destination, "app.db" + suffix));
+    }
+
+    [Fact]
+    [Trait("row", "C13")]
+    public async Task A_version_of_a_database_on_a_server_is_not_restored_beside_a_log()
+    {
+        var host = new SftpFixture();
+        await using var server = await host.OpenAsync();
+        await _lab.WriteAsync(_lab.Source, "app.db", Database + "first");
+        await _lab.MirrorAsync(to: server);
+        await _lab.WriteAsync(_lab.Source, "app.db", Database + "second one");
+        var run = await _lab.MirrorAsync(to: server);
+        Plant(host, "app.db-wal", "left by a crash");
+        var restorer = new Restorer(_lab.State, async (_, _, _) => await host.OpenAsync(), _lab.NextId, _lab.Time);
+
+        var (restore, _) = await restorer.RunAsync(new RestoreRequest { Run = run.Id }, null, DaemonFixture.None);
+
+        Assert.Equal((RunState.Partial, 1, 0), (restore.State, (int)restore.Tally.Skipped, (int)restore.Tally.Done));
+    }
+
+    [Theory]
+    [Trait("row", "C13")]
+    [InlineData("app.db-wal", true)]
+    [InlineData("app.db-journal", true)]
+    [InlineData("app.db-wal", false)]
+    public async Task A_database_is_not_restored_to_a_server_beside_a_log(string log, bool hasDatabase)
+    {
+        await _lab.WriteAsync(_lab.Source, "app.db", Database + "kept");
+        var host = new SftpFixture();
+        if (hasDatabase) Plant(host, "app.db", Database + "of the crash");
+        Plant(host, log, "left by a crash");
+        var options = host.Options with { Databases = new SftpDatabaseTests.NoCapture() };
+        await using var server = await host.OpenAsync(options);
+        var before = await StoresBefore.ReadAsync(_lab.State.Stores, DaemonFixture.None);
+
+        var result = await new RestoreElsewhere(_lab.State, _lab.State, _lab.NextId, _lab.Time).CopyAsync(
+            new() { Force = true }, _lab.Source, server, before, Scope.All, false, null, DaemonFixture.None);
+
+        Assert.StartsWith(log, Assert.Single(result.Left).Message, StringComparison.Ordinal);
+        Assert.Equal((RunState.Partial, 0L), (result.Run.State, result.Run.Tally.Done));
+    }
+
+    private static void Plant(SftpFixture host, string name, string content)
+    {
+        var node = new SftpNode(SftpNode.File) { Mode = Modes.O644 };
+        node.Write(0, Encoding.ASCII.GetBytes(content));
+        host.Server.Disk.Add($"/lab/{name}", node);
     }
 
     [Fact]

@@ -40,7 +40,7 @@ public sealed class SftpDatabaseTests
         _bench.Server.Disk.Add($"/lab/{name}", node);
     }
 
-    private sealed class NoCapture : IDatabaseCapture
+    internal sealed class NoCapture : IDatabaseCapture
     {
         public ValueTask<CapturedDatabase> CaptureAsync(DatabasePlace place, CancellationToken cancellation) => throw new NotSupportedException();
 
