@@ -78,21 +78,28 @@ internal sealed partial class DaemonFacade(CommandContext context, string? confi
     }
 
     /// <summary>Pauses the jobs of a configuration that is about to be saved, so that no daemon starts them.</summary>
-    /// <returns>The jobs; null if the state belongs to another configuration, whose jobs may have the same names.</returns>
+    /// <returns>The paused jobs, and those whose pause could also stop a job of the configuration in use.</returns>
     /// <exception cref="CommandException">The state cannot be written.</exception>
-    public IReadOnlyList<string>? PauseJobs(HoldfastConfig next)
+    public (IReadOnlyList<string> Paused, IReadOnlyList<string> Unpaused) PauseJobs(HoldfastConfig next)
     {
-        if (state is null && _locator.Files(null)[0] is var usual && usual != NewConfigFile && File.Exists(usual)) return null;
         // Nodes replicate from 'cluster init' on. Pausing such a job would only end the check of their copies.
         string[] jobs = [.. next.Jobs.Where(job => job.Kind != JobKind.Replicate).Select(job => job.Name)];
-        using var ownership = new StateOwnership(next, context.IsRoot);
+        HoldfastConfig? inUse = null;
+        if (state is null && _locator.Files(null)[0] is var usual && usual != NewConfigFile && File.Exists(usual))
+        {
+            // With errors in the file, the names of the jobs that a daemon still runs are not known.
+            if ((inUse = Load(usual, null).Config) is null) return ([], jobs);
+        }
+        string[] shared = [.. jobs.Intersect(inUse?.Jobs.Select(job => job.Name) ?? [], StringComparer.Ordinal)];
+        jobs = [.. jobs.Except(shared, StringComparer.Ordinal)];
+        using var ownership = new StateOwnership(inUse ?? next, context.IsRoot);
         try
         {
             if (OperatingSystem.IsWindows()) Directory.CreateDirectory(next.StateDirectory);
             else Directory.CreateDirectory(next.StateDirectory, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
             var switches = new JobSwitches(next.StateDirectory);
             foreach (var job in jobs.Where(job => switches.Load(job).Switch != JobSwitch.Stopped)) switches.Save(job, JobSwitch.Paused);
-            return jobs;
+            return (jobs, shared);
         }
         catch (Exception problem) when (problem is IOException or UnauthorizedAccessException)
         {

@@ -50,7 +50,7 @@ internal static class InitCommand
         if (isDryRun) return ExitCode.Done;
         if (replaced is null) ConfigInit.CheckFree(daemon.NewConfigFile);
         // A running daemon loads the file as soon as it exists.
-        var paused = isImport ? daemon.PauseJobs(config) : [];
+        var (paused, unpaused) = isImport ? daemon.PauseJobs(config) : ([], []);
         if (replaced is null) ConfigInit.Save(daemon.NewConfigFile, text);
         else if (!daemon.Settings.Save(text, SettingsFile.Digest(replaced), isForDaemon: true)) throw new CommandException(ExitCode.Failed, $"{daemon.NewConfigFile} was changed meanwhile; try again");
         if (screen.IsJson) screen.Json(json =>
@@ -58,23 +58,28 @@ internal static class InitCommand
             json.WriteStartObject();
             json.WriteString("file", daemon.NewConfigFile);
             json.WriteStartArray("paused");
-            foreach (var job in paused ?? []) json.WriteStringValue(job);
+            foreach (var job in paused) json.WriteStringValue(job);
+            json.WriteEndArray();
+            json.WriteStartArray("unpaused");
+            foreach (var job in unpaused) json.WriteStringValue(job);
             json.WriteEndArray();
             json.WriteEndObject();
         });
-        else Print(screen, daemon.NewConfigFile, config, paused);
+        else Print(screen, daemon.NewConfigFile, config, paused, unpaused);
         return ExitCode.Done;
     }
 
-    private static void Print(Screen screen, string file, HoldfastConfig config, IReadOnlyList<string>? paused)
+    private static void Print(
+        Screen screen, string file, HoldfastConfig config, IReadOnlyList<string> paused, IReadOnlyList<string> unpaused)
     {
         screen.Line(Printable.Text($"Created {file}"));
-        if (paused is null)
+        if (unpaused.Count > 0)
         {
-            screen.Line("Its jobs are not paused, because the state belongs to another configuration.");
-            screen.Line("To see their plans before a daemon runs them, use 'holdfast pause --all' where this file is used.");
+            var names = string.Join(", ", unpaused);
+            screen.Line(Printable.Text($"Not paused, as that could stop jobs of the configuration in use: {names}"));
+            screen.Line("To see their plans first, run 'holdfast pause JOB' before you put this file in place.");
         }
-        if (paused is { Count: > 0 })
+        if (paused.Count > 0)
         {
             screen.Line(Printable.Text($"Paused until you resume them: {string.Join(", ", paused)}"));
             screen.Line("Next: holdfast plan JOB       show changes without making them");

@@ -1,3 +1,4 @@
+using Holdfast.Daemon.Configuration;
 using Holdfast.Daemon.Jobs.Running;
 using Holdfast.Daemon.Jobs.Scheduling;
 using Holdfast.TestKit;
@@ -42,6 +43,38 @@ public sealed class ImportPauseTests : IDisposable
         await RunAsync("resume", "--all");
         Assert.NotEqual(0, (await RunAsync("import", "data-sync.conf")).ExitCode);
         Assert.Equal(JobSwitch.On, Switch);
+    }
+
+    [Theory]
+    [InlineData("backup", true)]
+    [InlineData("permissions", false)]
+    public async Task Beside_a_configuration_in_use_jobs_with_new_names_are_paused(string jobInUse, bool isPaused)
+    {
+        var locator = new ConfigLocator(new Dictionary<string, string> { ["HOME"] = _place.Path }, _place.Path, false);
+        var inUse = locator.Files(null)[0];
+        Directory.CreateDirectory(Path.GetDirectoryName(inUse)!);
+        File.WriteAllText(
+            inUse,
+            $$"""
+            stores:
+              data: { kind: local, path: {{_place.Make("data")}} }
+              copy: { kind: local, path: {{_place.Make("copy")}} }
+            jobs:
+              {{jobInUse}}: { kind: backup, from: data, to: copy }
+            """
+        );
+
+        var (exitCode, output, _) = await CommandLine.RunAsync(
+            _place.Path,
+            null,
+            ["--config", "new.yaml", "import", "data-sync.conf"],
+            new FakeMachine()
+        );
+
+        var switches = new JobSwitches(locator.State(null));
+        Assert.Equal((0, JobSwitch.On), (exitCode, switches.Load(jobInUse).Switch));
+        Assert.Equal(isPaused, switches.Load("permissions").Switch == JobSwitch.Paused);
+        Assert.Equal(!isPaused, output.Contains("configuration in use: permissions", StringComparison.Ordinal));
     }
 
     private Task<(int ExitCode, string Output, string Error)> RunAsync(params string[] arguments) =>
