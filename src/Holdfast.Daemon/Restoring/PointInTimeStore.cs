@@ -263,6 +263,7 @@ internal sealed class PointInTimeStore(IStore inner, IStateDb state, RecordedRow
         var place = Inside(expected.Path);
         var listed = new Entry { Path = place, Kind = expected.Kind, Size = expected.Size, Inode = expected.Inode, Mtime = expected.Mtime };
         if (_time is null) return await inner.OpenReadAsync(listed, cancellation);
+        StoreException? missing = null;
         try
         {
             var content = await inner.OpenReadAsync(listed, cancellation);
@@ -272,13 +273,20 @@ internal sealed class PointInTimeStore(IStore inner, IStateDb state, RecordedRow
             if (isListed && Stood(row) && !(AwaitsRuns && IsOther(row, content.Entry) && await IsBeingChangedAsync(cancellation))) return content;
             await content.DisposeAsync();
         }
-        catch (StoreException e) when (e is PreconditionFailedException || e.Fault == StoreFault.NotFound) { /* it is a version now */ }
+        // It may be a version now.
+        catch (StoreException e) when (e is PreconditionFailedException || e.Fault == StoreFault.NotFound)
+        {
+            missing = e.Fault == StoreFault.NotFound ? e : null;
+        }
         await foreach (var version in VersionsAsync(Scope.Of([new ScopeItem(place, false)]), cancellation))
         {
             if (version.Was is not { IsDirectory: false } || !_time.Includes(version.Span.From, version.Span.Until)) continue;
             _replaced[expected.Path] = version;
             return await Kept.OpenKeptAsync(version.Place, cancellation);
         }
+        // No run took it away: the store has lost it.
+        if (missing is not null && !await IsBeingChangedAsync(cancellation)
+            && await RowAsync(place, cancellation) is { } recordedRow && Stood(recordedRow)) throw missing;
         _metRun = true;
         throw new StoreException(Facts.Name, place, StoreFault.Transient, "a run is replacing it at this moment") { Advice = "repeat the command" };
     }

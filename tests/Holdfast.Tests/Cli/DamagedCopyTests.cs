@@ -244,9 +244,8 @@ public sealed class DamagedCopyTests : IDisposable
         var told = await _stage.RunAsync(ExitCode.Failed, "restore", "data:k", "--at", "2026-11-01T18:00:00Z", "--to", "./back");
         Assert.Contains("k/a", told, StringComparison.Ordinal);
 
-        _stage.Time.Advance(TimeSpan.FromDays(31));
-        await _stage.DayAsync();
-        await _stage.DayAsync();
+        // Day by day, because retention does not count a jump of the clock.
+        for (var day = 0; day < 32; day++) await _stage.DayAsync();
         await _stage.RunAsync(ExitCode.Done, "verify");
     }
 
