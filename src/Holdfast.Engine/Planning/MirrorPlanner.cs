@@ -238,13 +238,10 @@ public sealed class MirrorPlanner(MirrorRules rules, Fidelity common) : IPlanner
         // Another time alone proves nothing; checks and restores compare the content.
         var mayBeIntact = change is { Destination: { IsFile: true } copy, IsDestinationRead: false }
             && row is { Kind: EntryKind.File, IsDamaged: false } && copy.Size == row.Size;
-        if (!mayBeIntact)
-        {
-            PlannerFindings.LostCopy(change, sink);
-            // The check fails and marks the record, so that only the run that finds the loss fails.
-            if (!row.IsDamaged) sink.Add(Step(OperationKind.Check, withoutCopy, "its only copy is lost"));
-        }
-        PlanGone(withoutCopy, sink);
+        if (!mayBeIntact) PlannerFindings.LostCopy(change, sink);
+        // The check fails and marks the record, so that only the run that finds the loss fails.
+        if (!mayBeIntact && !row.IsDamaged) sink.Add(Step(OperationKind.Check, withoutCopy, "its only copy is lost"));
+        else PlanGone(withoutCopy, sink);
     }
 
     // Whether the copy stays, and its record needs no other change.

@@ -65,17 +65,28 @@ internal sealed class Sequence(SequenceFixture bench, IReadOnlyList<JobRules> jo
         var wrong = new List<string>();
         var (source, before) = (Snapshot.Of(bench.Source), Snapshot.Of(bench.Destination(job)));
         var (run, notDone) = await bench.RunAsync(job, cancellation);
-        if (run.State != RunState.Succeeded) wrong.Add($"state: the run ended as {run.State}: {run.Message} [{string.Join("; ", notDone)}]");
+        var reportsLoss = job.KeepsVersions && notDone.Count > 0 && notDone.All(one => IsLostCopy(one, source));
+        if (run.State != (reportsLoss ? RunState.Partial : RunState.Succeeded))
+            wrong.Add($"state: the run ended as {run.State}: {run.Message} [{Describe(notDone)}]");
         var after = Snapshot.Of(bench.Destination(job));
         wrong.AddRange(_models[job].Check(source, bench.Away, before, after, Contents(bench.Trash(job)), bench.Theirs));
 
         var (again, still) = await bench.RunAsync(job, cancellation);
-        if (again is not { State: RunState.Succeeded, Tally: { Touching: 0, Adopts: 0, Checks: 0, BytesDone: 0 } }) wrong.Add($"settles: the next run ended as {again.State} {again.Message} [{string.Join("; ", still)}] with {again.Tally}");
+        if (again is not { State: RunState.Succeeded, Tally: { Touching: 0, Adopts: 0, Checks: 0, BytesDone: 0 } }) wrong.Add($"settles: the next run ended as {again.State} {again.Message} [{Describe(still)}] with {again.Tally}");
         if (!Snapshot.Of(bench.Destination(job)).Items.SequenceEqual(after.Items)) wrong.Add("settles: the next run changed the destination");
         if (!Snapshot.Of(bench.Source).Items.SequenceEqual(source.Items)) wrong.Add("source: a run changed the source");
         if (_moments.TryGetValue(job, out var moments)) moments.Add(source, after);
         return wrong;
     }
+
+    // Another program overwrote the copy of a file that the source no longer has. A backup reports that once.
+    private bool IsLostCopy(Outcome outcome, Snapshot source) =>
+        outcome is { Kind: OutcomeKind.Failed, Operation.Kind: OperationKind.Check }
+        && bench.Theirs.ContainsKey(outcome.Operation.Path.ToString())
+        && source.Find(outcome.Operation.Path.ToString()) is not { Sort: Sort.File };
+
+    private static string Describe(IEnumerable<Outcome> outcomes) => string.Join("; ", outcomes.Select(one =>
+        $"{one.Kind}: {one.Operation.Kind} {one.Operation.Path} ({one.Operation.Reason}): {one.Message}"));
 
     // Whatever it came to, the next run puts it right, and that is judged.
     private async Task<IReadOnlyList<string>> InterruptAsync(JobRules job, int calls, CancellationToken cancellation)

@@ -115,7 +115,7 @@ internal sealed class SequenceFixture : IDisposable
 
     /// <summary>Runs a job as a process of its own would, and approves what it asks, as a user would who knows what he did.</summary>
     /// <returns>How it ended, and what it did not do, a line each.</returns>
-    public async Task<(RunRecord Run, IReadOnlyList<string> NotDone)> RunAsync(JobRules job, CancellationToken cancellation)
+    public async Task<(RunRecord Run, IReadOnlyList<Outcome> NotDone)> RunAsync(JobRules job, CancellationToken cancellation)
     {
         Clock.Advance(TimeSpan.FromMinutes(1));
         // Below a disk that is away nothing is looked at.
@@ -124,9 +124,9 @@ internal sealed class SequenceFixture : IDisposable
         var runner = process.Services.Runner;
         var run = Assert.Single(await runner.RunAsync(job.Name, RunTrigger.Command, Scope.All, planOnly: false, null, cancellation));
         if (run.State == RunState.Refused) run = await runner.ApproveAsync(null, await runner.WaitingAsync(run.Id, null, cancellation), null, cancellation);
-        var notDone = new List<string>();
+        var notDone = new List<Outcome>();
         await foreach (var outcome in process.Services.State.Runs.OutcomesAsync(run.Id, cancellation))
-            if (outcome.Kind != OutcomeKind.Done) notDone.Add($"{outcome.Kind}: {outcome.Operation.Kind} {outcome.Operation.Path} ({outcome.Operation.Reason}): {outcome.Message}");
+            if (outcome.Kind != OutcomeKind.Done) notDone.Add(outcome);
         return (run, notDone);
     }
 
