@@ -2,6 +2,7 @@ using System.Net.Http.Headers;
 using System.Text;
 using System.Text.Json.Nodes;
 using Holdfast.Daemon.Api.Accounts;
+using Holdfast.TestKit;
 using Holdfast.Tests.Architecture;
 
 namespace Holdfast.Tests.Daemon.Api;
@@ -21,10 +22,10 @@ public sealed class FuzzTests(ITestOutputHelper output)
 
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
+    public static TheoryData<int> Seeds => [.. Enumerable.Range(1, Lanes.Cases(1, inLongTests: 10))];
+
     [Theory]
-    [InlineData(1)]
-    [InlineData(2)]
-    [InlineData(3)]
+    [MemberData(nameof(Seeds))]
     public async Task Nothing_that_is_sent_breaks_anything(int seed)
     {
         await using var stage = await ApiFixture.OpenAsync();
