@@ -151,6 +151,8 @@ internal sealed class DividedRun(RunParts parts, RunOrder order)
                     throw new StoreException(order.Destination, TreePath.Root, StoreFault.Refused, "stores of this kind cannot be written in parts; remove 'parts'");
                 var isRight = (await StoresBefore.ReadAsync(parts.State.Stores, cancellation)).Check(store.Facts) is null;
                 await using var held = await locking.TryLockAsync(cancellation);
+                // Locking a new store reads the marker that another node has written since it was opened.
+                if (store.Facts.Division is { } late && late.Job == division.Job) return late;
                 if (held is not null && store.Facts.Division is null && !await IsUsedAsync(store, cancellation))
                 {
                     await divided.DivideAsync(division, cancellation);
