@@ -68,7 +68,8 @@ public sealed class JobPartsTests(PostgresServer server) : IClassFixture<Postgre
 
     private void Write(int number)
     {
-        var directory = Path.Combine(_data.Path, "lab", $"d{number % 6}", $"e{number % 10}");
+        // So many directories that no part loses all its files with d1, which would need approval.
+        var directory = Path.Combine(_data.Path, "lab", $"d{number % 6}", $"e{number % 50}");
         Directory.CreateDirectory(directory);
         var content = new byte[_random.Next(100, 10_000)];
         _random.NextBytes(content);

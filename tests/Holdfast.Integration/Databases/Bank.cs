@@ -69,7 +69,7 @@ internal sealed class Bank : IDisposable
             .ToDictionary(words => words[0], words => int.Parse(words[1], CultureInfo.InvariantCulture));
 
     /// <summary>Names, times and content of the files in a directory.</summary>
-    public static string Files(string directory) => Shell.Run("cd \"$1\"; ls -l --time-style=full-iso; cksum *", directory);
+    public static string Files(string directory) => Shell.Run("cd \"$1\"; ls -ld --time-style=full-iso *; cksum *", directory);
 
     /// <summary>The number of the last transfer in a copy, or what is wrong with it.</summary>
     public static (int? Last, string Output) Check(string copy)
