@@ -130,6 +130,12 @@ public sealed class SyncEngine(IStateDb state, TimeProvider time)
         run = run.Applied(recorder.Undone, plan?.Unlisted ?? 0, held?.Shortage, held?.Lacking ?? 0).Lacking(recorder.Lacking, plan?.Unlisted ?? 0).Again([.. unread, .. recorder.Failing], unread.Count > 0 || recorder.MayPass);
         run = run with { Message = RunResults.Join(run.Message, held?.Reclaimed) };
         run = run.Missing([.. plan?.MissedNames ?? [], .. recorder.Missed], plan?.Unlisted ?? 0);
+        if (pair is not null && !request.IsReadOnly)
+        {
+            var isLeftOut = (plan?.Findings ?? []).Concat(recorder.Findings).Any(finding => finding.Code == Finding.Conflict);
+            var savedAll = run.State == RunState.Succeeded && held is null or { Count: 0 } && !isLeftOut && plan is null or { SawAll: true };
+            await state.Snapshots.EndAsync(pair, run.Id, savedAll, isFull: plan is not null && request.Scope.IsAll, cancellation);
+        }
         run = await log.WriteCatalogAsync(pair, run, isComplete: plan is { SawAll: true } && request.Scope.IsAll, cancellation);
         // A stored plan is applied without looking at the tree again, so nothing found before is over.
         return await ReportAsync(plan is null ? request with { Scope = Scope.Of([]) } : request, [.. plan?.Findings ?? [], .. recorder.Findings, .. log.Findings], run, cancellation);

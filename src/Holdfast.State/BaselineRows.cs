@@ -1,4 +1,5 @@
 using Holdfast.Engine.Model;
+using Holdfast.Engine.Recording;
 using Holdfast.State.Sqlite;
 
 namespace Holdfast.State;
@@ -8,20 +9,23 @@ internal static class BaselineRows
 {
     public const string Columns =
         "kind, size, mtime_ns, ctime_ns, inode, mode, uid, gid, destination_mtime_ns, destination_ctime_ns, destination_inode, destination_mode, "
-        + "destination_uid, destination_gid, links, flags, verified_unix, hash_kind, hash, target, xattr_digest, placed_unix, gone_unix, btime_ns";
+        + "destination_uid, destination_gid, links, flags, verified_unix, hash_kind, hash, target, xattr_digest, placed_unix, gone_unix, btime_ns, extra, since";
+
+    public const string Parameters =
+        "?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10, ?11, ?12, ?13, ?14, ?15, ?16, ?17, ?18, ?19, ?20, ?21, ?22, ?23, ?24, ?25, ?26, ?27, ?28";
 
     public const string Select = $"SELECT key, {Columns} FROM baseline ";
 
     public const string Insert =
-        $"INSERT INTO baseline (leg, key, {Columns}) VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10, ?11, ?12, ?13, ?14, ?15, ?16, ?17, ?18, ?19, ?20, ?21, ?22, ?23, ?24, ?25, ?26) "
+        $"INSERT INTO baseline (leg, key, {Columns}) VALUES (?1, ?2, {Parameters}) "
         + "ON CONFLICT DO NOTHING";
 
     public const string Update =
-        $"UPDATE baseline SET ({Columns}) = (?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10, ?11, ?12, ?13, ?14, ?15, ?16, ?17, ?18, ?19, ?20, ?21, ?22, ?23, ?24, ?25, ?26) WHERE leg = ?1 AND key = ?2";
+        $"UPDATE baseline SET ({Columns}) = ({Parameters}) WHERE leg = ?1 AND key = ?2";
 
     /// <summary>Records the newer version of a row beside the baseline; changes nothing where the baseline has no such row.</summary>
     public const string UpdateLater =
-        $"INSERT OR REPLACE INTO baseline_updates (leg, key, {Columns}) SELECT ?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10, ?11, ?12, ?13, ?14, ?15, ?16, ?17, ?18, ?19, ?20, ?21, ?22, ?23, ?24, ?25, ?26 "
+        $"INSERT OR REPLACE INTO baseline_updates (leg, key, {Columns}) SELECT ?1, ?2, {Parameters} "
         + "WHERE EXISTS (SELECT 1 FROM baseline WHERE leg = ?1 AND key = ?2)";
 
     /// <summary>Whether a row of <c>baseline</c> is the newest version; needed by queries that search other columns than the key.</summary>
@@ -38,7 +42,7 @@ internal static class BaselineRows
     private const long Racy = 1;
     private const int UncopiedShift = 1;
 
-    public static Statement Bind(Statement statement, long leg, ReadOnlySpan<byte> key, BaselineEntry entry)
+    public static Statement Bind(Statement statement, long leg, ReadOnlySpan<byte> key, BaselineEntry entry, long since)
     {
         var (source, destination) = (entry.Source, entry.Destination);
         statement.Bind(1, leg).Bind(2, key).Bind(3, (long)entry.Kind).Bind(4, entry.Size).Bind(5, source.Mtime).Bind(6, source.Ctime)
@@ -54,7 +58,8 @@ internal static class BaselineRows
         statement.BindMemory(22, TargetField.Of(entry.Kind, entry.Target, entry.Headers));
         statement.BindMemory(23, entry.XattrDigest);
         statement.Bind(24, entry.PlacedAt).Bind(25, entry.GoneAt).Bind(26, entry.Btime);
-        return statement;
+        statement.BindMemory(27, ExtraJson.Encode(entry.Extra));
+        return statement.Bind(28, since);
     }
 
     public static Statement BindOtherNames(Statement statement, long leg, ReadOnlySpan<byte> key, BaselineEntry entry)
@@ -92,6 +97,7 @@ internal static class BaselineRows
             PlacedAt = row.Int64(22),
             GoneAt = row.Int64(23),
             Btime = row.Int64(24),
+            Extra = ExtraJson.Decode(row.Bytes(25)),
         };
     }
 

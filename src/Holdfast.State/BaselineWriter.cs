@@ -1,10 +1,14 @@
 using Holdfast.Engine.Abstractions;
+using Holdfast.Engine.Model;
 using Holdfast.State.Sqlite;
 
 namespace Holdfast.State;
 
 /// <summary>Moves a baseline forward inside a transaction, and keeps count of its rows.</summary>
-internal sealed class BaselineWriter(Connection connection, long leg)
+/// <param name="connection">The database.</param>
+/// <param name="leg">The leg.</param>
+/// <param name="states">Ends and begins states; null for changes from a catalog, which tell their snapshots.</param>
+internal sealed class BaselineWriter(Connection connection, long leg, StateTracker? states)
 {
     // Newer versions are written into the baseline when there is one for every so many of its rows, which then share pages, and before one transaction would write too much.
     private const int RowsPerUpdate = 4;
@@ -40,8 +44,14 @@ internal sealed class BaselineWriter(Connection connection, long leg)
             Apply(changes[i]);
         }
         if (_added != 0) connection.Prepare("UPDATE legs SET entries = entries + ?2 WHERE id = ?1").Bind(1, leg).Bind(2, _added).Run();
+        states?.Save();
         if (_updated) FoldMany();
     }
+
+    /// <summary>Counts the rows of a baseline without newer versions anew.</summary>
+    public static void Recount(Connection connection, long leg) => connection.Prepare(
+        "UPDATE legs SET (entries, files, bytes) = (SELECT count(*), coalesce(sum(kind <> 2 AND gone_unix = 0), 0), "
+        + "coalesce(sum(size * (kind <> 2 AND gone_unix = 0)), 0) FROM baseline WHERE leg = ?1) WHERE id = ?1").Bind(1, leg).Run();
 
     private void FoldMany()
     {
@@ -62,34 +72,41 @@ internal sealed class BaselineWriter(Connection connection, long leg)
     private void Apply(in BaselineChange change)
     {
         var key = Values.Key(change.Path, change.IsDirectory);
-        if (change.Entry is null)
+        if (change.Entry is not { } entry)
         {
+            states?.Take(StateRows.Current(connection, leg, key), null);
             _added -= _delete.Bind(1, leg).Bind(2, key).Run();
             return;
         }
-        var isIndexed = change.IsGoneOnly || change.Entry is { GoneAt: > 0 } or { Links: > 1 };
+        var isIndexed = change.IsGoneOnly || entry is { GoneAt: > 0 } or { Links: > 1 };
         if (isIndexed) FoldRow(connection, leg, key);
-        if (change.Entry.GoneAt > 0) _goneAnew.Bind(1, leg).Bind(2, key).Bind(3, change.Entry.GoneAt).Run();
+        if (entry.GoneAt > 0) _goneAnew.Bind(1, leg).Bind(2, key).Bind(3, entry.GoneAt).Run();
         if (change.IsGoneOnly)
         {
-            _goneOnly.Bind(1, leg).Bind(2, key).Bind(3, change.Entry.GoneAt).Run();
+            if (StateRows.Current(connection, leg, key) is { } known) states?.Take(known, known.Row with { GoneAt = entry.GoneAt });
+            _goneOnly.Bind(1, leg).Bind(2, key).Bind(3, entry.GoneAt).Run();
             _gone.Bind(1, leg).Bind(2, key).Run();
             return;
         }
+        Put(key, entry, states?.Number ?? change.Since, isIndexed);
+        if (entry.GoneAt > 0) _gone.Bind(1, leg).Bind(2, key).Run();
+        if (change.HasOtherNames) BaselineRows.BindOtherNames(_updateOtherNames, leg, key, entry).Run();
+        if (entry.Hash is { Parts: { } parts } hash) _parts.Bind(1, hash.Value.Span).Bind(2, parts.Size).Bind(3, parts.Values.Span).Run();
+    }
+
+    private void Put(ReadOnlySpan<byte> key, BaselineEntry entry, long since, bool isIndexed)
+    {
         // Rows that are new come in long series, and so do rows that are not: the guess is right nearly always.
-        var update = isIndexed ? _update : _updateLater;
-        var (first, second) = _updatesFirst ? (update, _insert) : (_insert, update);
-        var isNew = !_updatesFirst;
-        if (BaselineRows.Bind(first, leg, key, change.Entry).Run() == 0)
+        var before = _updatesFirst ? StateRows.Current(connection, leg, key) : null;
+        _updatesFirst = before is not null || BaselineRows.Bind(_insert, leg, key, entry, since).Run() == 0;
+        if (!_updatesFirst)
         {
-            isNew = _updatesFirst;
-            _updatesFirst = !_updatesFirst;
-            BaselineRows.Bind(second, leg, key, change.Entry).Run();
+            states?.Take(null, entry);
+            _added++;
+            return;
         }
-        if (change.Entry.GoneAt > 0) _gone.Bind(1, leg).Bind(2, key).Run();
-        if (isNew) _added++;
-        else _updated |= !isIndexed;
-        if (change.HasOtherNames) BaselineRows.BindOtherNames(_updateOtherNames, leg, key, change.Entry).Run();
-        if (change.Entry.Hash is { Parts: { } parts } hash) _parts.Bind(1, hash.Value.Span).Bind(2, parts.Size).Bind(3, parts.Values.Span).Run();
+        since = states?.Take(before ?? StateRows.Current(connection, leg, key), entry) ?? since;
+        BaselineRows.Bind(isIndexed ? _update : _updateLater, leg, key, entry, since).Run();
+        _updated |= !isIndexed;
     }
 }

@@ -33,4 +33,9 @@ internal static class CatalogQueries
 
     /// <summary>The same of the old names of what was renamed.</summary>
     public const string GatherOldNames = $"INSERT OR IGNORE INTO temp.catalog_names (leg, key) SELECT ?4, o.from_path FROM runs r CROSS JOIN operations o ON o.run = r.number WHERE {Runs} AND o.outcome = 1 AND o.kind = 3";
+
+    /// <summary>The same of states that began or ended in the leg ?1 after the snapshot ?2. Not all have an operation.</summary>
+    public const string GatherStates =
+        "INSERT OR IGNORE INTO temp.catalog_names (leg, key) SELECT ?1, key FROM states WHERE leg = ?1 AND until > ?2 "
+        + "UNION ALL SELECT ?1, key FROM baseline INDEXED BY baseline_since WHERE leg = ?1 AND since > ?2 AND since > 1";
 }

@@ -5,7 +5,7 @@ using Holdfast.State.Sqlite;
 namespace Holdfast.State;
 
 /// <summary>What the state knows of the catalogs in stores.</summary>
-internal sealed class Catalogs(Gate writer, Gate reader, Baselines baselines) : ICatalogs, IDisposable
+internal sealed class Catalogs(Gate writer, Gate reader) : ICatalogs, IDisposable
 {
     // A job that has nothing to do for months is not asked about all its runs each time.
     private const int MaxShort = 7;
@@ -18,11 +18,10 @@ internal sealed class Catalogs(Gate writer, Gate reader, Baselines baselines) : 
 
     // Used by the writer alone, inside its turn.
     private readonly OperationRows _rows = new();
-    private readonly CatalogLines _lines = new(writer, baselines);
+    private readonly CatalogLines _lines = new(writer);
     // When the catalogs were written that are being read for legs of which the state knows something newer.
     private readonly Dictionary<long, long> _written = [];
 
-    private const string IsNewer = "max(placed_unix, gone_unix, verified_unix) > ?2";
 
     public ValueTask<KnownCatalog?> FindAsync(SyncPair pair, CancellationToken cancellation) =>
         reader.RunAsync(
@@ -63,18 +62,20 @@ internal sealed class Catalogs(Gate writer, Gate reader, Baselines baselines) : 
                 var changes = new List<BaselineChange>(lines.Count);
                 foreach (var line in lines)
                 {
-                    if (line is CatalogEntry { Row: var row }) Add(new BaselineChange(row.Path, row.IsDirectory, row));
+                    if (line is CatalogEntry { Row: var row, Since: var since }) Add(new BaselineChange(row.Path, row.IsDirectory, row) { Since = since });
+                    else if (line is CatalogState ended) StateRows.Put(connection, pair.Id, ended.State);
+                    else if (line is CatalogSnapshot snapshot) CatalogImport.Take(connection, pair.Id, snapshot.Snapshot);
                     else if (line is CatalogAbsence absence) Add(new BaselineChange(absence.Path, absence.IsDirectory, null));
                     else if (line is CatalogRun { Run: var run } catalogRun) Take(connection, catalogRun with { Run = run with { Destination = store, DestinationUuid = pair.DestinationUuid } });
                     // A run is only unknown where the catalog is damaged: without its time a version is of no use.
                     else if (line is CatalogOutcome outcome && Find(connection, outcome.Run) is { } number) _rows.Put(connection, number, outcome.Outcome);
                     else if (line is CatalogDrop drop && Find(connection, drop.Run) is { } dropped) connection.Prepare("UPDATE operations SET trash = NULL WHERE run = ?1 AND (?2 IS NULL OR seq = ?2)").Bind(1, dropped).Bind(2, drop.Seq).Run();
                 }
-                new BaselineWriter(connection, pair.Id).Apply(changes, cancellation);
+                new BaselineWriter(connection, pair.Id, null).Apply(changes, cancellation);
 
                 void Add(BaselineChange change)
                 {
-                    if (!_written.TryGetValue(pair.Id, out var written) || !IsKnownSince(connection, pair, change, written)) changes.Add(change);
+                    if (!_written.TryGetValue(pair.Id, out var written) || !CatalogImport.TakeIfOutdated(connection, pair.Id, change, written)) changes.Add(change);
                 }
             },
             cancellation);
@@ -83,11 +84,8 @@ internal sealed class Catalogs(Gate writer, Gate reader, Baselines baselines) : 
         writer.ChangeAsync(
             connection =>
             {
-                BaselineWriter.FoldAll(connection, pair.Id);
-                connection.Prepare($"DELETE FROM baseline WHERE leg = ?1 AND NOT {IsNewer}").Bind(1, pair.Id).Bind(2, written.ToUnixTimeSeconds()).Run();
-                connection.Prepare("UPDATE legs SET entries = (SELECT count(*) FROM baseline WHERE leg = ?1) WHERE id = ?1").Bind(1, pair.Id).Run();
                 _written.Remove(pair.Id);
-                if (Number(connection.Prepare("SELECT entries FROM legs WHERE id = ?1").Bind(1, pair.Id)) > 0) _written[pair.Id] = written.ToUnixTimeSeconds();
+                if (CatalogImport.Begin(connection, pair.Id, written.ToUnixTimeSeconds())) _written[pair.Id] = written.ToUnixTimeSeconds();
                 connection.Prepare("UPDATE operations SET trash = NULL WHERE trash IS NOT NULL AND run IN (SELECT number FROM runs r WHERE destination_uuid = ?1 AND (job = ?2 OR kind IN ('restore', 'retention')) AND r.started <= ?3)").Bind(1, pair.DestinationUuid).Bind(2, pair.Job).Bind(3, Values.Text(written)).Run();
             },
             cancellation);
@@ -96,9 +94,9 @@ internal sealed class Catalogs(Gate writer, Gate reader, Baselines baselines) : 
         writer.ChangeAsync(
             connection =>
             {
-                connection.Prepare("DELETE FROM baseline WHERE leg IN (SELECT id FROM legs WHERE destination_uuid = ?1)").Bind(1, storeUuid).Run();
-                connection.Prepare("DELETE FROM catalogs WHERE leg IN (SELECT id FROM legs WHERE destination_uuid = ?1)").Bind(1, storeUuid).Run();
-                connection.Prepare("UPDATE legs SET entries = 0 WHERE destination_uuid = ?1").Bind(1, storeUuid).Run();
+                foreach (var table in new[] { "baseline", "states", "snapshots", "catalogs" })
+                    connection.Prepare($"DELETE FROM {table} WHERE leg IN (SELECT id FROM legs WHERE destination_uuid = ?1)").Bind(1, storeUuid).Run();
+                connection.Prepare("UPDATE legs SET entries = 0, files = 0, bytes = 0 WHERE destination_uuid = ?1").Bind(1, storeUuid).Run();
                 connection.Prepare("UPDATE operations SET trash = NULL WHERE trash IS NOT NULL AND run IN (SELECT number FROM runs WHERE destination_uuid = ?1)").Bind(1, storeUuid).Run();
             },
             cancellation);
@@ -109,6 +107,7 @@ internal sealed class Catalogs(Gate writer, Gate reader, Baselines baselines) : 
             {
                 BaselineWriter.FoldAll(connection, pair.Id);
                 connection.Prepare("DELETE FROM baseline WHERE leg = ?1").Bind(1, pair.Id).Run();
+                SnapshotRows.Clear(connection, pair.Id);
                 connection.Prepare("DELETE FROM catalogs WHERE leg = ?1").Bind(1, pair.Id).Run();
                 connection.Prepare("UPDATE legs SET entries = 0 WHERE id = ?1").Bind(1, pair.Id).Run();
                 connection.Prepare("UPDATE operations SET trash = NULL WHERE trash IS NOT NULL AND run IN (SELECT number FROM runs WHERE destination_uuid = ?1 AND job = ?2)").Bind(1, pair.DestinationUuid).Bind(2, pair.Job).Run();
@@ -118,12 +117,17 @@ internal sealed class Catalogs(Gate writer, Gate reader, Baselines baselines) : 
     // A transfer that begins sets this back to before its own run.
     public ValueTask ContinueAsync(SyncPair pair, bool isWritten, CancellationToken cancellation) =>
         writer.ChangeAsync(
-            connection => connection.Prepare(isWritten
-                ? "UPDATE catalogs SET through_run = (SELECT max(number) FROM runs), through_drop = (SELECT coalesce(max(number), 0) FROM catalog_drops), unconfirmed = 0 WHERE leg = ?1"
-                : "UPDATE catalogs SET through_run = 0 WHERE leg = ?1").Bind(1, pair.Id).Run(),
+            connection =>
+            {
+                connection.Prepare(isWritten
+                    ? "UPDATE catalogs SET through_run = (SELECT max(number) FROM runs), through_drop = (SELECT coalesce(max(number), 0) FROM catalog_drops), "
+                        + "through_snapshot = (SELECT coalesce(max(number), 0) FROM snapshots WHERE leg = ?1), unconfirmed = 0 WHERE leg = ?1"
+                    : "UPDATE catalogs SET through_run = 0 WHERE leg = ?1").Bind(1, pair.Id).Run();
+                if (isWritten) connection.Prepare("UPDATE snapshots SET segment = 0 WHERE leg = ?1").Bind(1, pair.Id).Run();
+            },
             cancellation);
 
-    public ValueTask EndReadingAsync(SyncPair pair, string name, CatalogHeader? header, IReadOnlyList<CatalogSegment> segments, CancellationToken cancellation) =>
+    public ValueTask EndReadingAsync(SyncPair pair, string name, CatalogHeader? header, IReadOnlyList<CatalogSegment> segments, bool isDamaged, CancellationToken cancellation) =>
         writer.ChangeAsync(
             connection =>
             {
@@ -137,6 +141,7 @@ internal sealed class Catalogs(Gate writer, Gate reader, Baselines baselines) : 
                 connection.Prepare("INSERT OR REPLACE INTO catalogs (leg, name, through_run, through_drop, pruned_run, last_segment, unconfirmed) VALUES (?1, ?4, 0, 0, 0, ?2, ?3)")
                     .Bind(1, pair.Id).Bind(4, name).Bind(2, segments.Select(segment => segment.Last).DefaultIfEmpty().Max()).Bind(3, header is null ? 0 : 1).Run();
                 if (header is null) return;
+                CatalogImport.End(connection, pair.Id, header, isDamaged);
                 // Time goes on from the last run that is told of, as it would have done in the state that was lost: at most 7 days have passed since.
                 connection.Prepare(
                     "UPDATE runs SET steady_unix = min(runs.steady_unix, last.steady_unix + min(max(strftime('%s', substr(runs.started, 1, 19)) - strftime('%s', substr(last.started, 1, 19)), 0), 604800)) "
@@ -167,7 +172,8 @@ internal sealed class Catalogs(Gate writer, Gate reader, Baselines baselines) : 
             connection.Prepare("UPDATE catalog_segments SET state = ?3, parts = ?4, lines = ?5 WHERE leg = ?1 AND last = ?2").Bind(1, leg).Bind(2, segment.Last).Bind(3, Complete).Bind(4, parts).Bind(5, lines).Run();
             connection.Prepare("UPDATE catalog_segments SET state = ?4 WHERE leg = ?1 AND first >= ?2 AND last < ?3 AND state = ?5")
                 .Bind(1, leg).Bind(2, segment.First).Bind(3, segment.Last).Bind(4, Replaced).Bind(5, Complete).Run();
-            connection.Prepare("UPDATE catalogs SET through_run = ?2, through_drop = ?3 WHERE leg = ?1").Bind(1, leg).Bind(2, draft.ThroughRun).Bind(3, draft.ThroughDrop).Run();
+            connection.Prepare("UPDATE catalogs SET through_run = ?2, through_drop = ?3, through_snapshot = ?4 WHERE leg = ?1")
+                .Bind(1, leg).Bind(2, draft.ThroughRun).Bind(3, draft.ThroughDrop).Bind(4, draft.ThroughSnapshot).Run();
             // What all catalogs tell, also those segments that may still be merged, is not asked for again.
             connection.Execute("DELETE FROM catalog_drops WHERE number <= (SELECT min(number) FROM (SELECT through_drop AS number FROM catalogs UNION ALL SELECT since_drop FROM catalog_segments WHERE state = 1 AND since_run > 0))");
         }
@@ -209,52 +215,56 @@ internal sealed class Catalogs(Gate writer, Gate reader, Baselines baselines) : 
 
     private static CatalogDraft? Begin(Connection connection, SyncPair pair, RunRecord run)
     {
-        var known = connection.Prepare("SELECT through_run, through_drop, pruned_run, last_segment FROM catalogs WHERE leg = ?1").Bind(1, pair.Id);
+        var known = connection.Prepare("SELECT through_run, through_drop, pruned_run, last_segment, through_snapshot FROM catalogs WHERE leg = ?1").Bind(1, pair.Id);
         if (!known.Step()) return null;
         var (since, sinceDrop, pruned, last) = (known.Int64(0), known.Int64(1), known.Int64(2), known.Int64(3));
+        var sinceSnapshot = known.Int64(4);
         known.Reset();
+        var segments = Segments(connection, pair);
+        var first = segments.Count == 0 ? 1 : segments[^1].Last + 1;
         // Others may have begun meanwhile. Should one of them change the store later, it is told then: see Transfers.
         var throughRun = Number(connection.Prepare("SELECT number FROM runs WHERE id = ?1 OR state <> 'running' ORDER BY number DESC LIMIT 1").Bind(1, run.Id));
         var throughDrop = Math.Max(sinceDrop, connection.Scalar("SELECT max(number) FROM catalog_drops"));
         var lines = since == 0
             ? Number(connection.Prepare("SELECT entries FROM legs WHERE id = ?1").Bind(1, pair.Id))
             : Number(Bind(connection.Prepare(CatalogQueries.Count), since, pair.DestinationUuid, pair.Job)) + Number(Bind(connection.Prepare(CatalogQueries.CountDrops), 0, pair.DestinationUuid, pair.Job).Bind(4, sinceDrop));
+        lines += connection.Prepare("SELECT count(*) FROM snapshots WHERE leg = ?1 AND segment >= ?2").Bind(1, pair.Id).Bind(2, first).First();
         if (lines == 0)
         {
             if (since > 0 && throughRun - since > MaxIdleRuns) connection.Prepare("UPDATE catalogs SET through_run = ?2 WHERE leg = ?1").Bind(1, pair.Id).Bind(2, throughRun).Run();
             return null;
         }
-        var segments = Segments(connection, pair);
-        var first = segments.Count == 0 ? 1 : segments[^1].Last + 1;
         // Many short segments become one, with the longer ones before it that are not much longer: there are few in all, and a line is seldom written again.
         var merged = segments.Count;
         for (var length = lines; merged > 0 && since > 0 && CanMerge(segments[merged - 1]) && segments[merged - 1].Lines <= Math.Max(2 * length, ShortLines); length += segments[merged].Lines) merged--;
         if (segments.Count - merged >= MaxShort)
         {
-            (since, first) = (segments[merged].SinceRun, segments[merged].First);
+            (since, first, sinceSnapshot) = (segments[merged].SinceRun, segments[merged].First, segments[merged].SinceSnapshot);
             sinceDrop = segments.Skip(merged).Min(segment => Math.Min(sinceDrop, segment.SinceDrop));
         }
-        if (since < pruned || segments.Count >= MaxSegments) since = 0;
-        if (since == 0) (sinceDrop, first) = (0, 1);
-        connection.Prepare("INSERT INTO catalog_segments (leg, last, first, since_run, since_drop, parts, lines, state) VALUES (?1, ?2, ?3, ?4, ?5, 0, 0, ?6)")
-            .Bind(1, pair.Id).Bind(2, last + 1).Bind(3, first).Bind(4, since).Bind(5, sinceDrop).Bind(6, BeingWritten).Run();
+        if (since < pruned || sinceSnapshot == 0 || segments.Count >= MaxSegments) since = 0;
+        if (since == 0) (sinceDrop, first, sinceSnapshot) = (0, 1, 0);
+        connection.Prepare("INSERT INTO catalog_segments (leg, last, first, since_run, since_drop, parts, lines, state, since_snapshot) VALUES (?1, ?2, ?3, ?4, ?5, 0, 0, ?6, ?7)")
+            .Bind(1, pair.Id).Bind(2, last + 1).Bind(3, first).Bind(4, since).Bind(5, sinceDrop).Bind(6, BeingWritten).Bind(7, sinceSnapshot).Run();
+        connection.Prepare($"UPDATE snapshots SET segment = ?2 WHERE leg = ?1 AND segment = {SnapshotRows.Unwritten}").Bind(1, pair.Id).Bind(2, last + 1).Run();
         connection.Prepare("UPDATE catalogs SET last_segment = ?2 WHERE leg = ?1").Bind(1, pair.Id).Bind(2, last + 1).Run();
-        return new CatalogDraft(pair, new CatalogSegment(first, last + 1, 0), since, sinceDrop, throughRun, throughDrop);
+        return new CatalogDraft(pair, new CatalogSegment(first, last + 1, 0), since, sinceDrop, throughRun, throughDrop)
+        {
+            SinceSnapshot = sinceSnapshot,
+            ThroughSnapshot = connection.Prepare("SELECT number - 1 + ended FROM snapshots WHERE leg = ?1 ORDER BY number DESC LIMIT 1").Bind(1, pair.Id).First(),
+        };
 
         // Without the details of its runs, the whole catalog would have to be written.
-        bool CanMerge((long First, long Last, long SinceRun, long SinceDrop, long Lines) segment) => segment.SinceRun >= pruned;
+        bool CanMerge((long First, long Last, long SinceRun, long SinceDrop, long Lines, long SinceSnapshot) segment) => segment.SinceRun >= pruned;
     }
 
-    private static List<(long First, long Last, long SinceRun, long SinceDrop, long Lines)> Segments(Connection connection, SyncPair pair)
+    private static List<(long First, long Last, long SinceRun, long SinceDrop, long Lines, long SinceSnapshot)> Segments(Connection connection, SyncPair pair)
     {
-        var found = new List<(long, long, long, long, long)>();
-        var row = connection.Prepare("SELECT first, last, since_run, since_drop, lines FROM catalog_segments WHERE leg = ?1 AND state = ?2 ORDER BY last").Bind(1, pair.Id).Bind(2, Complete);
-        while (row.Step()) found.Add((row.Int64(0), row.Int64(1), row.Int64(2), row.Int64(3), row.Int64(4)));
+        var found = new List<(long, long, long, long, long, long)>();
+        var row = connection.Prepare("SELECT first, last, since_run, since_drop, lines, since_snapshot FROM catalog_segments WHERE leg = ?1 AND state = ?2 ORDER BY last").Bind(1, pair.Id).Bind(2, Complete);
+        while (row.Step()) found.Add((row.Int64(0), row.Int64(1), row.Int64(2), row.Int64(3), row.Int64(4), row.Int64(5)));
         return found;
     }
-
-    private static bool IsKnownSince(Connection connection, SyncPair pair, in BaselineChange change, long written) =>
-        Number(connection.Prepare($"SELECT count(*) FROM baseline WHERE leg = ?1 AND key = ?3 AND {IsNewer}").Bind(1, pair.Id).Bind(2, written).Bind(3, Values.Key(change.Path, change.IsDirectory))) > 0;
 
     private static void Take(Connection connection, CatalogRun run)
     {
@@ -269,10 +279,5 @@ internal sealed class Catalogs(Gate writer, Gate reader, Baselines baselines) : 
 
     private static long? Find(Connection connection, string run) => Number(connection.Prepare("SELECT number FROM runs WHERE id = ?1").Bind(1, run)) is > 0 and var number ? number : null;
 
-    private static long Number(Statement statement)
-    {
-        var number = statement.Step() ? statement.Int64(0) : 0;
-        statement.Reset();
-        return number;
-    }
+    private static long Number(Statement statement) => statement.First();
 }

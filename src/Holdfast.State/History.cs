@@ -14,8 +14,12 @@ internal static class History
         + "UNION SELECT rowid FROM operations WHERE from_path = ?1 AND kind = 3 AND outcome <> 0) "
         + "ORDER BY r.number DESC, o.seq DESC LIMIT ?3";
 
+    // A rename tells where the content of an earlier state is.
+    private const string IsSpent =
+        "NOT (kind = 3 AND outcome = 1 AND EXISTS (SELECT 1 FROM legs l CROSS JOIN states s ON s.leg = l.id WHERE s.key = from_path))";
+
     private const string Old =
-        "SELECT number FROM runs WHERE ended < ?1 AND EXISTS (SELECT 1 FROM operations WHERE run = runs.number) "
+        $"SELECT number FROM runs WHERE ended < ?1 AND EXISTS (SELECT 1 FROM operations WHERE run = runs.number AND {IsSpent}) "
         + "AND NOT EXISTS (SELECT 1 FROM operations WHERE run = runs.number AND trash IS NOT NULL)";
 
     private const int RunColumn = 19;
@@ -40,7 +44,7 @@ internal static class History
         {
             cancellation.ThrowIfCancellationRequested();
             Catalogs.Prune(connection, run);
-            connection.Prepare("DELETE FROM operations WHERE run = ?1").Bind(1, run).Run();
+            connection.Prepare($"DELETE FROM operations WHERE run = ?1 AND {IsSpent}").Bind(1, run).Run();
         }
         Catalogs.PruneDrops(connection);
         connection.Prepare("DELETE FROM findings WHERE closed < ?1").Bind(1, text).Run();

@@ -17,8 +17,12 @@ internal sealed record Migration(int Version, string Name, Lazy<string> Script)
     /// <summary>The statements of <see cref="Script"/>.</summary>
     public string Sql => Script.Value;
 
+    /// <summary>What follows the script and cannot be said in SQL; null for nothing.</summary>
+    public Action<Sqlite.Connection>? Convert { get; init; }
+
     /// <summary>All migrations, in order.</summary>
-    public static IReadOnlyList<Migration> All { get; } = Load("Holdfast.State.Sql.migrations.");
+    public static IReadOnlyList<Migration> All { get; } =
+        [.. Load("Holdfast.State.Sql.migrations.").Select(one => one.Name == "snapshots" ? one with { Convert = Reconstruction.Run } : one)];
 
     /// <summary>The schema a new database is made from.</summary>
     public static string Schema { get; } = Text("Holdfast.State.Sql.schema.sql");

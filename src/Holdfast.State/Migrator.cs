@@ -88,6 +88,7 @@ internal sealed class Migrator(string path, string schema, IReadOnlyList<Migrati
         using var transaction = connection.Begin();
         if (Version(connection) >= migration.Version) return;
         connection.Execute(migration.Sql);
+        migration.Convert?.Invoke(connection);
         SetVersion(connection, migration.Version);
         transaction.Commit();
     }

@@ -55,16 +55,15 @@ internal sealed class Runs(Gate writer, Gate reader) : IRuns, IDisposable
     public ValueTask<DateTimeOffset?> FirstSinceAsync(long steady, CancellationToken cancellation) =>
         reader.RunAsync(connection => SteadyClock.Reading(connection.Prepare("SELECT started, steady_unix FROM runs WHERE steady_unix >= ?1 ORDER BY number LIMIT 1").Bind(1, steady))?.Clock, cancellation);
 
-    public ValueTask<IReadOnlyList<long>> StartsAsync(CancellationToken cancellation) =>
-        reader.RunAsync<IReadOnlyList<long>>(
-            connection =>
-            {
-                var starts = new List<long>();
-                var row = connection.Prepare("SELECT CAST(strftime('%s', substr(started, 1, 19)) AS INTEGER) FROM runs ORDER BY number");
-                while (row.Step()) starts.Add(row.Int64(0));
-                return starts;
-            },
-            cancellation);
+    public ValueTask<IReadOnlyList<long>> StartsAsync(CancellationToken cancellation) => reader.RunAsync(Starts, cancellation);
+
+    public static IReadOnlyList<long> Starts(Connection connection)
+    {
+        var starts = new List<long>();
+        var row = connection.Prepare("SELECT CAST(strftime('%s', substr(started, 1, 19)) AS INTEGER) FROM runs ORDER BY number");
+        while (row.Step()) starts.Add(row.Int64(0));
+        return starts;
+    }
 
     public ValueTask AddOperationsAsync(string run, IReadOnlyList<Operation> operations, CancellationToken cancellation) =>
         writer.ChangeAsync(connection => Add(connection, run, operations, cancellation), cancellation);
@@ -136,7 +135,7 @@ internal sealed class Runs(Gate writer, Gate reader) : IRuns, IDisposable
                     if (outcomes[i] is { Kind: OutcomeKind.Done, Operation: { Kind: OperationKind.Create or OperationKind.Replace, From: { } place, Path: var path } }) Versions.Take(connection, path, place);
                 }
                 if (baseline.Count > 0)
-                    new BaselineWriter(connection, pair?.Id ?? throw new ArgumentNullException(nameof(pair), "a baseline belongs to a leg")).Apply(baseline, cancellation);
+                    Apply(connection, run, pair ?? throw new ArgumentNullException(nameof(pair), "a baseline belongs to a leg"), outcomes, baseline, cancellation);
                 if (announcement is not null) _announced.Put(connection, run, announcement);
             },
             cancellation);
@@ -248,8 +247,12 @@ internal sealed class Runs(Gate writer, Gate reader) : IRuns, IDisposable
             {
                 foreach (var run in runs)
                 {
+                    var paths = new List<TreePath>();
+                    var row = connection.Prepare("SELECT key FROM operations WHERE trash IS NOT NULL AND run = (SELECT number FROM runs WHERE id = ?1)").Bind(1, run);
+                    while (row.Step()) paths.Add(Values.Path(row.Bytes(0)));
                     if (connection.Prepare("UPDATE operations SET trash = NULL WHERE trash IS NOT NULL AND run = (SELECT number FROM runs WHERE id = ?1)").Bind(1, run).Run() > 0)
                         connection.Prepare("INSERT INTO catalog_drops (run) SELECT number FROM runs WHERE id = ?1").Bind(1, run).Run();
+                    Versions.Expire(connection, run, paths);
                 }
             },
             cancellation);
@@ -275,6 +278,22 @@ internal sealed class Runs(Gate writer, Gate reader) : IRuns, IDisposable
         _rows.Dispose();
         _announced.Dispose();
     }
+
+    private static void Apply(
+        Connection connection, string run, SyncPair pair, IReadOnlyList<Outcome> outcomes, IReadOnlyList<BaselineChange> changes, CancellationToken cancellation)
+    {
+        var states = new StateTracker(connection, pair.Id, run);
+        new BaselineWriter(connection, pair.Id, states).Apply(changes, cancellation);
+        // The files that a restore takes out of the baseline are still in the store.
+        if (states.Displaced.Count == 0 || connection.Prepare("SELECT kind = 'restore' FROM runs WHERE id = ?1").Bind(1, run).First() == 1) return;
+        var kept = outcomes.Where(KeepsContent).Select(outcome => outcome.Operation.Baseline!.Path).ToHashSet();
+        var places = new ContentPlaces(connection, pair.DestinationUuid);
+        foreach (var row in states.Displaced.Where(row => !kept.Contains(row.Path))) places.Expire(row.Path.Bytes);
+    }
+
+    private static bool KeepsContent(Outcome outcome) =>
+        (outcome.TrashPath is not null || outcome.Operation.Kind == OperationKind.Move)
+        && outcome.Operation is { Baseline: { IsDamaged: false } row, Destination: { } copy } && row.IsCopy(copy);
 
     private static int ReadOutcomes(Connection connection, long run, long after, List<Outcome> rows)
     {

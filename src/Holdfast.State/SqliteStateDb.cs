@@ -18,15 +18,15 @@ public sealed class SqliteStateDb : IStateDb
     {
         (_writer, _reader) = (new Gate(writer), new Gate(reader));
         _runs = new Runs(_writer, _reader);
-        var baselines = new Baselines(_writer, _reader);
-        Baselines = baselines;
+        Baselines = new Baselines(_writer, _reader);
         Transfers = new Transfers(_writer, _reader);
         Findings = new Findings(_writer, _reader);
         Stores = new KnownStores(_writer, _reader);
         Events = new Events(_writer, _reader);
         Views = new RunViews(_reader);
         Versions = new Versions(_writer, _reader);
-        _catalogs = new Catalogs(_writer, _reader, baselines);
+        Snapshots = new SnapshotRecord(_writer, _reader);
+        _catalogs = new Catalogs(_writer, _reader);
         Access = new AccountsDb(_writer, _reader);
         Alerts = new Alerts(_writer, _reader);
         Orphans = new Orphans(_writer, _reader);
@@ -62,6 +62,9 @@ public sealed class SqliteStateDb : IStateDb
 
     /// <inheritdoc/>
     public IVersions Versions { get; }
+
+    /// <inheritdoc/>
+    public ISnapshots Snapshots { get; }
 
     /// <inheritdoc/>
     public ICatalogs Catalogs => _catalogs;

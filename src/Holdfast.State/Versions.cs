@@ -53,9 +53,6 @@ internal sealed class Versions(Gate writer, Gate reader) : IVersions
             },
             cancellation);
 
-    public ValueTask<IReadOnlyList<RecordedEntry>> ListAsync(DirectoryQuery query, CancellationToken cancellation) =>
-        reader.RunAsync<IReadOnlyList<RecordedEntry>>(connection => new RecordedDirectoryReader(connection, query).Read(), cancellation);
-
     public async IAsyncEnumerable<TrashedVersion> OfStoreAsync(string storeUuid, Scope scope, [EnumeratorCancellation] CancellationToken cancellation)
     {
         foreach (var range in ScopeRanges.Of(scope))
@@ -83,8 +80,20 @@ internal sealed class Versions(Gate writer, Gate reader) : IVersions
                     row.Reset();
                     Forget(connection, run, version.Seq);
                 }
+                foreach (var run in versions.GroupBy(version => version.Run)) Expire(connection, run.Key, run.Select(version => version.Path));
             },
             cancellation);
+
+    /// <summary>Marks the snapshots that needed versions which a run had made of some paths, and which are forgotten.</summary>
+    public static void Expire(Connection connection, string run, IEnumerable<TreePath> paths)
+    {
+        var row = connection.Prepare("SELECT destination_uuid FROM runs WHERE id = ?1").Bind(1, run);
+        if (!row.Step()) return;
+        var store = row.Text(0);
+        row.Reset();
+        var places = new ContentPlaces(connection, store);
+        foreach (var path in paths) places.Expire(path.Bytes);
+    }
 
     /// <summary>Notes that a restore took a file out of the trash, back to the name under which it had stood.</summary>
     public static void Take(Connection connection, TreePath path, TreePath place)

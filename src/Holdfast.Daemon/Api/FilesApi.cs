@@ -67,7 +67,7 @@ internal static class FilesApi
         var most = Paging.Limit(limit);
         await using var returned = at is null ? parts.Services.ReturnedTo(where.Store) : null;
         await using var records = await parts.Records.OpenAsync(where.Store, cancellation);
-        var tree = new RecordedTree(records.State, where.Store, at ?? parts.Services.Time.GetUtcNow(), returned);
+        var tree = new RecordedTree(records.State, where.Store, new Moment(at ?? parts.Services.Time.GetUtcNow()), returned);
         var order = EntryOrder.Find(sort) ?? throw ProblemDetailsException.Wrong($"sort must be one of {string.Join(", ", EntryOrder.Names)}");
         var from = string.IsNullOrEmpty(after) ? null : EntryOrder.Read(after) ?? throw ProblemDetailsException.Wrong("after must be the value of next in an earlier response");
         var found = await order.TakeAsync(key => tree.ListAsync(where.Path, deleted, key, cancellation), from, most + 1, cancellation);

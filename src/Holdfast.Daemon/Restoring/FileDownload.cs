@@ -16,12 +16,12 @@ internal sealed class FileDownload : IAsyncDisposable
     // Reading a larger file takes longer than a browser waits for the first byte.
     private const long MaxReadTwice = 4L << 30;
     private readonly List<FileDownload> _opened = [];
-    private readonly PointInTimeStore _store;
+    private readonly RestoredView _store;
     private readonly TreePath _path;
 
     private readonly IReadOnlyList<Func<CancellationToken, Task<FileDownload>>> _others;
 
-    private FileDownload(PointInTimeStore store, TreePath path, Entry first, IReadOnlyList<Func<CancellationToken, Task<FileDownload>>> others) => (_store, _path, Entry, _others) = (store, path, first, others);
+    private FileDownload(RestoredView store, TreePath path, Entry first, IReadOnlyList<Func<CancellationToken, Task<FileDownload>>> others) => (_store, _path, Entry, _others) = (store, path, first, others);
 
     /// <summary>The file or directory.</summary>
     public Entry Entry { get; }
@@ -36,7 +36,7 @@ internal sealed class FileDownload : IAsyncDisposable
     /// <param name="others">Open the same path in other copies, which replace what is damaged in this one.</param>
     /// <param name="cancellation">Gives up.</param>
     /// <exception cref="RestoreException">Nothing of that name is there, or was then.</exception>
-    public static async Task<FileDownload> OpenAsync(PointInTimeStore store, TreePath path, DateTimeOffset? at, IReadOnlyList<Func<CancellationToken, Task<FileDownload>>> others, CancellationToken cancellation)
+    public static async Task<FileDownload> OpenAsync(RestoredView store, TreePath path, DateTimeOffset? at, IReadOnlyList<Func<CancellationToken, Task<FileDownload>>> others, CancellationToken cancellation)
     {
         var first = await store.ListAsync(ListRequest.Everything, cancellation).FirstOrDefaultAsync(cancellation)
             ?? throw RestoreElsewhere.Nothing(new RestoreRequest { Store = store.Facts.Name, Path = path, At = at });
@@ -143,7 +143,7 @@ internal sealed class FileDownload : IAsyncDisposable
         return null;
     }
 
-    private static async Task CheckAsync(PointInTimeStore store, Entry entry, CancellationToken cancellation)
+    private static async Task CheckAsync(RestoredView store, Entry entry, CancellationToken cancellation)
     {
         await using var content = await store.OpenReadAsync(entry, cancellation);
         await CheckedReader.ReadToEndAsync(content, cancellation);

@@ -7,6 +7,7 @@ namespace Holdfast.Daemon.Restoring;
 internal sealed class RecordedHashes(IStateDb state, IStore store)
 {
     private const int HistoryDepth = 50;
+    private IReadOnlyList<RecordedCopy>? _copies;
 
     /// <summary>The hash of a version; null if no run copied or restored its content.</summary>
     public async ValueTask<ContentHash?> FindAsync(TrashedVersion version, CancellationToken cancellation)
@@ -23,6 +24,22 @@ internal sealed class RecordedHashes(IStateDb state, IStore store)
     /// <summary>The operation of a restore that put a file in its place; null if none did.</summary>
     public async ValueTask<Outcome?> FindRestoreAsync(TreePath path, Entry file, CancellationToken cancellation) =>
         FindRestore(await state.Runs.HistoryAsync(path, HistoryDepth, cancellation), file);
+
+    /// <summary>The hash of a file that a job has read in this store; null if it has changed since.</summary>
+    public async ValueTask<ContentHash?> FindReadAsync(Entry file, CancellationToken cancellation)
+    {
+        _copies ??= await state.Versions.CopiesAsync(store.Facts.Name, cancellation);
+        foreach (var copy in _copies.Where(copy => copy.Source == store.Facts.Name))
+        {
+            var row = await state.Baselines.FindFileAsync(copy.Pair, file.Path, cancellation);
+            if (
+                row is { IsRacy: false, Source: var read }
+                && (row.Size, read.Mtime, read.Ctime, read.Inode) == (file.Size, file.Mtime, file.Ctime, file.Inode)
+            )
+                return row.Hash;
+        }
+        return null;
+    }
 
     /// <summary>Reads a version to its end, unless it has no recorded hash.</summary>
     /// <returns>Its hash; null if none is recorded.</returns>

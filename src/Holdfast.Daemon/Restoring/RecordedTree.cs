@@ -1,6 +1,5 @@
 using System.Runtime.CompilerServices;
 using Holdfast.Engine.Abstractions;
-using Holdfast.Engine.Cluster;
 using Holdfast.Engine.Model;
 
 namespace Holdfast.Daemon.Restoring;
@@ -13,22 +12,26 @@ internal sealed record ListedEntry(RecordedEntry Entry, RecordedCopy Copy);
 /// </summary>
 /// <param name="state">The records.</param>
 /// <param name="store">The store.</param>
-/// <param name="at">The time.</param>
+/// <param name="at">The moment.</param>
 /// <param name="returned">Finds what was restored since the last run; null for times in the past.</param>
-internal sealed class RecordedTree(IStateDb state, string store, DateTimeOffset at, ReturnedEntries? returned = null)
+internal sealed class RecordedTree(IStateDb state, string store, Moment at, ReturnedEntries? returned = null)
 {
     private const int PageSize = 1000;
 
-    /// <summary>The records that tell what the store held: for a source those of the latest copy that each job made. None when no run has copied anything.</summary>
-    /// <exception cref="RestoreException">All are of a later time.</exception>
-    public async Task<IReadOnlyList<RecordedCopy>> CopiesAsync(CancellationToken cancellation)
+    /// <summary>The jobs that copy to a store; for a source those that copy from it.</summary>
+    public static async Task<IReadOnlyList<RecordedCopy>> CopiesAsync(IStateDb state, string store, CancellationToken cancellation)
     {
         var all = await state.Versions.CopiesAsync(store, cancellation);
-        var copies = all.Where(copy => copy.Destination == store).ToArray() is { Length: > 0 } own ? own : all;
-        // A job that was given another name has adopted what the earlier one copied. Each of several disks, and each part of a job, has records of its own.
-        copies = [.. copies.GroupBy(copy => (copy.Pair.DestinationUuid, SharePart.Parse(copy.Pair.Job)?.Part)).Select(same => same.First() with { First = same.Min(copy => copy.First) })];
-        var known = copies.Where(copy => copy.First.ToUnixTimeSeconds() <= at.ToUnixTimeSeconds()).DistinctBy(copy => copy.Pair.Job).ToArray();
-        return known.Length > 0 || copies.Count == 0 ? known : throw RestorePlanner.Unknown(store, at, copies.Min(copy => copy.First));
+        return all.Where(copy => copy.Destination == store).ToArray() is { Length: > 0 } own ? own : all;
+    }
+
+    /// <summary>The snapshots that tell what the store held, one for each job. None when no run has copied anything.</summary>
+    /// <exception cref="RestoreException">All are of a later time.</exception>
+    public async Task<IReadOnlyList<SavedPart>> PartsAsync(CancellationToken cancellation)
+    {
+        if (await CopiesAsync(state, store, cancellation) is not { Count: > 0 } copies) return [];
+        var parts = (await SavedTree.OpenAsync(state, store, copies, at, cancellation)).Parts;
+        return [.. parts.OrderByDescending(part => part.Copy.Pair.DestinationUuid == at.Snapshot?.StoreUuid).ThenByDescending(part => part.Copy.Latest).DistinctBy(part => part.Copy.Pair.Job)];
     }
 
     /// <summary>What a directory held, in canonical order.</summary>
@@ -42,12 +45,12 @@ internal sealed class RecordedTree(IStateDb state, string store, DateTimeOffset 
         var listings = new List<(RecordedCopy Copy, IAsyncEnumerator<RecordedEntry> Entries)>();
         try
         {
-            var copies = await CopiesAsync(cancellation);
-            foreach (var copy in copies)
+            var parts = await PartsAsync(cancellation);
+            foreach (var part in parts)
             {
                 // One copy has to know what was deleted where another has not noticed it yet.
-                var entries = ReadAsync(copy, directory, withDeleted || copies.Count > 1 || returned is not null, after, cancellation).GetAsyncEnumerator(cancellation);
-                listings.Add((copy, entries));
+                var entries = ReadAsync(part, directory, withDeleted || parts.Count > 1 || returned is not null, after, cancellation).GetAsyncEnumerator(cancellation);
+                listings.Add((part.Copy, entries));
                 if (!await entries.MoveNextAsync()) await RemoveAsync(listings, listings.Count - 1);
             }
             while (listings.Count > 0)
@@ -80,52 +83,15 @@ internal sealed class RecordedTree(IStateDb state, string store, DateTimeOffset 
         return present ?? deleted;
     }
 
-    private async IAsyncEnumerable<RecordedEntry> ReadAsync(RecordedCopy copy, TreePath directory, bool withDeleted, byte[]? after, [EnumeratorCancellation] CancellationToken cancellation)
+    private async IAsyncEnumerable<RecordedEntry> ReadAsync(SavedPart part, TreePath directory, bool withDeleted, byte[]? after, [EnumeratorCancellation] CancellationToken cancellation)
     {
-        var time = await PointInTime.ReadAsync(state, copy.Pair.DestinationUuid, at, cancellation);
-        var renamed = new Queue<RecordedEntry>((await RenamedAsync(copy, time, directory, cancellation)).Where(entry => after is null || entry.Key.AsSpan().SequenceCompareTo(after) > 0));
-        var query = new DirectoryQuery(copy, directory, time.Seconds, (path, from, until, isKept) => time.Includes(from, until) && time.HadName(path, from, until, isKept), PageSize)
-        {
-            After = after,
-            WithDeleted = withDeleted,
-            RemovedAfter = time.IsClockRight ? time.Seconds : 0,
-        };
+        var query = new DirectoryQuery(part.Copy.Pair, part.Found!.Snapshot.Number, directory, PageSize) { After = after, WithDeleted = withDeleted };
         while (true)
         {
-            var page = await state.Versions.ListAsync(query, cancellation);
-            foreach (var entry in page)
-            {
-                while (renamed.TryPeek(out var other) && KeyComparer.Instance.Compare(other, entry) < 0) yield return renamed.Dequeue();
-                var isBoth = renamed.TryPeek(out var same) && KeyComparer.Instance.Compare(same, entry) == 0;
-                yield return isBoth && renamed.Dequeue() is var former && entry.DeletedAt > 0 ? former with { Versions = former.Versions + entry.Versions } : entry;
-            }
+            var page = await state.Snapshots.ListAsync(query, cancellation);
+            foreach (var entry in page) yield return entry;
             if (page.Count < PageSize) break;
             query = query with { After = page[^1].Key };
-        }
-        while (renamed.TryDequeue(out var left)) yield return left;
-    }
-
-    // What was in the directory and has another name by now; of a subdirectory one file is enough.
-    private async Task<IReadOnlyCollection<RecordedEntry>> RenamedAsync(RecordedCopy copy, PointInTime time, TreePath directory, CancellationToken cancellation)
-    {
-        var found = new SortedSet<RecordedEntry>(KeyComparer.Instance);
-        if (!time.HasRenames) return found;
-        foreach (var path in time.Renamed(directory))
-        {
-            var scope = Scope.Of([new ScopeItem(path, false)]);
-            await foreach (var row in state.Baselines.ReadAsync(copy.Pair, scope, cancellation))
-                if (!row.IsDirectory && time.Includes(row.PlacedAt, row.GoneAt)) Add(time.NameOf(path), path, new RecordedEntry(path, row.Kind, row.Size, row.Source.Mtime, 1, 0));
-            await foreach (var version in state.Versions.OfStoreAsync(copy.Pair.DestinationUuid, scope, cancellation))
-                if (version.Was is { IsDirectory: false } was && time.Includes(version.Span.From, version.Span.Until)) Add(time.NameOf(version), path, new RecordedEntry(path, was.Kind, was.Size, was.Mtime, 1, 0));
-        }
-        return found;
-
-        void Add(TreePath former, TreePath path, RecordedEntry entry)
-        {
-            if (former == path || !former.IsBelow(directory)) return;
-            var rest = former.Bytes[(directory.IsRoot ? 0 : directory.Bytes.Length + 1)..];
-            var slash = rest.IndexOf((byte)'/');
-            found.Add(slash < 0 ? entry with { Path = former } : new RecordedEntry(directory.Child(rest[..slash]), EntryKind.Directory, 0, 0, 0, 0));
         }
     }
 

@@ -41,16 +41,17 @@ internal sealed class RestoreDrill(HoldfastConfig config, IStateDb state, StoreO
         progress.Phase = "transfer";
         progress.TotalOperations = sample.Count;
         using var place = ScratchDirectory.Make(TemporaryDirectory.Of(config), $"drill-{job.Name}");
-        var outcomes = await CarryAsync(run, store, pair, sample, place, progress, cancellation);
+        var outcomes = await CarryAsync(run, store, sample, place, progress, cancellation);
         await state.Runs.CommitAsync(run.Id, null, outcomes, [], cancellation);
         return await EndAsync(job, run, outcomes, cancellation);
     }
 
-    private async Task<List<Outcome>> CarryAsync(RunRecord run, IStore store, SyncPair pair, IReadOnlyList<BaselineEntry> sample, ScratchDirectory place, RunProgress progress, CancellationToken cancellation)
+    private async Task<List<Outcome>> CarryAsync(RunRecord run, IStore store, IReadOnlyList<BaselineEntry> sample, ScratchDirectory place, RunProgress progress, CancellationToken cancellation)
     {
         await using var scratch = SqliteStateDb.Open(place.Place("state"));
         await using var to = await stores.OpenDirectoryAsync(place.Place("files"), cancellation);
-        var past = new PointInTimeStore(store, state, new RecordedRows(state, pair), TreePath.Root, null);
+        var whole = new RestoreRequest();
+        var past = new RestoredView(await SnapshotStore.OpenAsync(store, state, whole, null, cancellation), whole);
         var chosen = new SampleStore(past, sample);
         var copy = new RunRequest
         {
@@ -119,7 +120,7 @@ internal sealed class RestoreDrill(HoldfastConfig config, IStateDb state, StoreO
     }
 
     /// <summary>Some files of a store and the directories above them.</summary>
-    private sealed class SampleStore(PointInTimeStore inner, IReadOnlyList<BaselineEntry> sample) : IStore
+    private sealed class SampleStore(RestoredView inner, IReadOnlyList<BaselineEntry> sample) : IStore
     {
         public StoreFacts Facts => inner.Facts;
 

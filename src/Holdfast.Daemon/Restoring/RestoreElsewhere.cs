@@ -63,42 +63,35 @@ internal sealed class RestoreElsewhere(IStateDb state, IStateDb record, Func<str
     private const int NewMode = Modes.O700;
     private const int RunsRead = 20;
 
-    /// <summary>The store as its server kept it at the wanted time; null if it is not known.</summary>
-    public IStore? Earlier { get; init; }
-
     /// <summary>Restores, or only plans it.</summary>
     /// <exception cref="RestoreException">Nothing of that name stands there, or stood at that moment.</exception>
     /// <exception cref="StoreException">A store is not there, or is being changed by another run.</exception>
     public async Task<ElsewhereResult> RunAsync(RestoreRequest request, IStore from, IStore to, StoresBefore before, bool planOnly, Action<RunRecord, RunProgress>? begun, CancellationToken cancellation)
     {
         ArgumentNullException.ThrowIfNull(request);
-        var planner = new RestorePlanner(state);
-        await planner.CheckMomentAsync(request.At, from.Facts, cancellation);
-        var recorded = await RecordedRows.OfAsync(state, from.Facts, cancellation);
         var changed = new ConcurrentQueue<TreePath>();
         var getsAbove = request.KeepsPath || (request.Path.IsRoot && request.IsNewPlace);
-        var target = getsAbove ? null : await TopAsync(to, cancellation);
-        var past = Open(followsRenames: false);
-        if (request.At is not null && !await HasAnyAsync(past, cancellation)) past = Open(followsRenames: true);
-        // Of chosen files all may be known not to have been there.
-        if (!await HasAnyAsync(past, cancellation) && (request.Only is null || past.Missing.Any())) throw Nothing(request);
+        var saved = await SnapshotStore.OpenAsync(from, state, request, request.TakesChanged ? changed.Enqueue : null, cancellation);
+        var past = new RestoredView(saved, request) { IncludesTop = request.Path.IsRoot, Target = getsAbove ? null : await TopAsync(to, cancellation) };
+        if (!await HasAnyAsync(past, cancellation) && !(request is { Path.IsRoot: true, At: not null, Only: null })) throw Nothing(request);
         var result = await CopyAsync(request, past, to, before, Scope.All, planOnly, begun, cancellation);
-        if (past.HasLimited) result = result with { Left = [.. result.Left, Limited(request, to.Facts)] };
-        return result with { IsNewPlace = request.IsNewPlace, MetRun = past.MetRun, Created = result.Failed.Count > 0 ? await CreatedAsync(result.Run.Id, cancellation) : [], Unreadable = past.Unreadable, Failed = [.. result.Failed, .. past.Missing], Left = [.. result.Left, .. past.Inexact.Take(MaxLeft).Select(one => OfOtherTime(one.Path, one.Version, request.At!.Value)), .. changed.Distinct().Take(MaxLeft).Select(path => ChangedSince(path, from.Facts.Name, request.IsServerVersion)), .. past.HasHeaders && !to.Facts.Fidelity.Headers ? [WithoutHeaders(request)] : Array.Empty<Finding>()] };
-
-        PointInTimeStore Open(bool followsRenames) => new(from, state, recorded, request.Path, request.At, request.KeepsPath)
+        var inexact = saved.Inexact.Where(one => request.Only?.Contains(past.Outside(one.Key)) != false).Take(MaxLeft);
+        return result with
         {
-            Only = request.Only,
-            Chosen = request.Chosen,
-            ReturnsChanged = request.TakesChanged ? changed.Enqueue : null,
-            IncludesTop = request.Path.IsRoot,
-            Target = target,
-            FollowsRenames = followsRenames,
-            AwaitsRuns = request.AwaitsRuns,
-            ExpectsAll = request.ExpectsAll,
-            ListsMissing = true,
-            Earlier = Earlier,
-            WithDeleted = request.WithDeleted,
+            IsNewPlace = request.IsNewPlace,
+            MetRun = saved.MetRun,
+            Created = result.Failed.Count > 0 ? await CreatedAsync(result.Run.Id, cancellation) : [],
+            Unreadable = past.Unreadable,
+            Failed = [.. result.Failed, .. past.Missing],
+            Left =
+            [
+                .. result.Left,
+                .. past.HasLimited ? [Limited(request, to.Facts)] : Array.Empty<Finding>(),
+                .. inexact.Select(one => OfOtherTime(past.Outside(one.Key), one.Value, request.At!.Value)),
+                .. changed.Distinct().Take(MaxLeft).Select(path => ChangedSince(past.Outside(path), from.Facts.Name, request.IsServerVersion)),
+                .. past.HasHeaders && !to.Facts.Fidelity.Headers ? [WithoutHeaders(request)] : Array.Empty<Finding>(),
+                .. SnapshotFindings.Of(saved.Tree, request, past.Deleted),
+            ],
         };
     }
 
@@ -117,7 +110,7 @@ internal sealed class RestoreElsewhere(IStateDb state, IStateDb record, Func<str
         : new(Protected, Severity.Warning, request.Path,
             $"a directory protected the original, and {to.Name} cannot store modes", $"check who can read {to.Name}");
 
-    private static async ValueTask<bool> HasAnyAsync(PointInTimeStore past, CancellationToken cancellation) =>
+    private static async ValueTask<bool> HasAnyAsync(RestoredView past, CancellationToken cancellation) =>
         await past.ListAsync(ListRequest.Everything, cancellation).AnyAsync(entry => !entry.Path.IsRoot, cancellation);
 
     private static Finding OfOtherTime(TreePath path, Entry? version, DateTimeOffset at) => new(OtherVersion, Severity.Warning, path, version is null
@@ -160,9 +153,8 @@ internal sealed class RestoreElsewhere(IStateDb state, IStateDb record, Func<str
             // Whoever brings something back over what stands there has said so.
             Guards = new GuardRules { MaxOverwrite = MassLimit.None, MaxDelete = MassLimit.None },
             Scope = scope,
-            // Of the past it is not known which names were one file.
-            Pairs = past is not PointInTimeStore,
-            MayStream = !request.Force && past is PointInTimeStore,
+            Pairs = true,
+            MayStream = !request.Force && past is RestoredView,
             HasBaseline = false,
             PlanOnly = planOnly,
         };

@@ -36,7 +36,7 @@ internal sealed class RestorePlanner(IStateDb state)
             foreach (var step in await undo.BringBackAsync(request.Path, place, kept with { Path = request.Path }, null, "kept in the trash", _ => ValueTask.FromResult(false), cancellation, isOfWhole: true)) yield return step;
             yield break;
         }
-        await CheckMomentAsync(request.At, store.Facts, cancellation);
+        await SavedTree.OpenAsync(state, store.Facts, request.Moment, cancellation);
         var versions = await new KeptVersions(state, run => run.IsTo(store.Facts)).FindAsync(request.Path, request.At, cancellation);
         if (versions.Count == 0) throw new RestoreException(await NothingAsync(request, cancellation));
         foreach (var (path, version) in versions.OrderBy(pair => CanonicalOrder.Key(pair.Key, false), Comparer<byte[]>.Create(static (x, y) => x.AsSpan().SequenceCompareTo(y))))
@@ -53,24 +53,6 @@ internal sealed class RestorePlanner(IStateDb state)
         if (!undone.IsTo(store) || undone.Source is null || JobKinds.Find(undone.Kind) is not { Effect: JobEffect.CopiesFiles }) return [];
         return await state.Baselines.FindPairAsync(undone.Job, store.Uuid, cancellation) is { } pair ? [pair] : [];
     }
-
-    /// <summary>Refuses a moment before the first run that is known to have carried to a store: what stood there then cannot be told from what stands there now.</summary>
-    /// <exception cref="RestoreException">It is such a moment.</exception>
-    public async ValueTask CheckMomentAsync(DateTimeOffset? at, StoreFacts store, CancellationToken cancellation)
-    {
-        if (at is not { } moment) return;
-        var copies = await state.Versions.CopiesToAsync(store.Uuid, cancellation);
-        var since = copies.Count == 0 ? (DateTimeOffset?)null : copies.Min(copy => copy.First);
-        // Records are in seconds.
-        if (!(since?.ToUnixTimeSeconds() <= moment.ToUnixTimeSeconds())) throw new RestoreException($"{Unknown(store.Name, moment, since).Message}; omit --at to restore the current version");
-    }
-
-    /// <summary>Says that nothing is known of a store at a time.</summary>
-    /// <param name="store">The store.</param>
-    /// <param name="at">The time.</param>
-    /// <param name="first">When its records start; null when there are none.</param>
-    public static RestoreException Unknown(string store, DateTimeOffset at, DateTimeOffset? first) =>
-        new($"the state of {store} at {at:yyyy-MM-dd HH:mm:ss zzz} is unknown: {(first is { } since ? $"its records start at {since:yyyy-MM-dd HH:mm:ss zzz}" : "it has no records")}");
 
     private async ValueTask<string> NothingAsync(RestoreRequest request, CancellationToken cancellation)
     {

@@ -18,6 +18,12 @@ public sealed record RestoreRequest
     /// <summary>As it stood at this moment; null for the newest version the trash keeps.</summary>
     public DateTimeOffset? At { get; init; }
 
+    /// <summary>The snapshot that was named instead of a time, which <see cref="At"/> then has; null for none.</summary>
+    public SnapshotId? Snapshot { get; init; }
+
+    /// <summary>The point in the past; null for the present.</summary>
+    internal Moment? Moment => At is { } at ? new Moment(at, Snapshot) : null;
+
     /// <summary>Whether deleted files that only the trash has come back too; not used with a moment.</summary>
     public bool WithDeleted { get; init; }
 

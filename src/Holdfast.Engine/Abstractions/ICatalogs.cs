@@ -14,7 +14,14 @@ public sealed record KnownCatalog(string Name, bool IsUnconfirmed);
 /// <param name="SinceDrop">The same for deleted versions.</param>
 /// <param name="ThroughRun">The last run it contains.</param>
 /// <param name="ThroughDrop">The same for deleted versions.</param>
-public sealed record CatalogDraft(SyncPair Pair, CatalogSegment Segment, long SinceRun, long SinceDrop, long ThroughRun, long ThroughDrop);
+public sealed record CatalogDraft(SyncPair Pair, CatalogSegment Segment, long SinceRun, long SinceDrop, long ThroughRun, long ThroughDrop)
+{
+    /// <summary>It contains the states that began or ended after this snapshot.</summary>
+    public long SinceSnapshot { get; init; }
+
+    /// <summary>The last snapshot that it contains completely.</summary>
+    public long ThroughSnapshot { get; init; }
+}
 
 /// <summary>
 /// What the state records about the catalogs in stores. A segment is made from the state alone. It contains what runs did since the last one, and also
@@ -64,8 +71,9 @@ public interface ICatalogs
     /// <param name="name">Prefix of the names of its files.</param>
     /// <param name="header">Header of the catalog; null if there was none.</param>
     /// <param name="segments">The segments in the store.</param>
+    /// <param name="isDamaged">Whether a part could not be read. Its snapshots are then doubtful.</param>
     /// <param name="cancellation">Cancels the call.</param>
-    ValueTask EndReadingAsync(SyncPair pair, string name, CatalogHeader? header, IReadOnlyList<CatalogSegment> segments, CancellationToken cancellation);
+    ValueTask EndReadingAsync(SyncPair pair, string name, CatalogHeader? header, IReadOnlyList<CatalogSegment> segments, bool isDamaged, CancellationToken cancellation);
 
     /// <summary>Records that a complete run has confirmed the catalog.</summary>
     ValueTask ConfirmAsync(SyncPair pair, CancellationToken cancellation);

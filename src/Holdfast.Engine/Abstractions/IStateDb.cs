@@ -29,6 +29,9 @@ public interface IStateDb : IAsyncDisposable
     /// <summary>Versions of files.</summary>
     IVersions Versions { get; }
 
+    /// <summary>What sources were after each run.</summary>
+    ISnapshots Snapshots { get; }
+
     /// <summary>Catalogs in stores.</summary>
     ICatalogs Catalogs { get; }
 
@@ -167,6 +170,9 @@ public readonly record struct BaselineChange(TreePath Path, bool IsDirectory, Ba
 
     /// <summary>Whether only <see cref="BaselineEntry.GoneAt"/> is changed. The rest of the row may have been updated since it was read.</summary>
     public bool IsGoneOnly { get; init; }
+
+    /// <summary>The first snapshot of a row from a catalog. Other changes belong to the snapshot of their run.</summary>
+    public long Since { get; init; }
 }
 
 /// <summary>Runs, their plans and outcomes.</summary>

@@ -35,31 +35,6 @@ public sealed record Renamed(TreePath From, TreePath To, long At);
 /// <param name="Latest">When the latest run began.</param>
 public sealed record RecordedCopy(SyncPair Pair, string Source, string Destination, DateTimeOffset First, DateTimeOffset Latest);
 
-/// <summary>Whether a file was in place at the time of the query.</summary>
-/// <param name="path">Its last path.</param>
-/// <param name="from">When it was written, seconds since 1970-01-01 UTC; 0 if unknown.</param>
-/// <param name="until">When it was replaced or deleted, in the same unit; 0 if it was not.</param>
-/// <param name="isKept">Whether it is in the trash; otherwise it is still in place.</param>
-public delegate bool PlacedTest(ReadOnlySpan<byte> path, long from, long until, bool isKept);
-
-/// <summary>Selects entries of a directory at a point in time.</summary>
-/// <param name="Copy">The records to read.</param>
-/// <param name="Directory">The directory.</param>
-/// <param name="At">The time, seconds since 1970-01-01 UTC.</param>
-/// <param name="WasPlaced">Tells whether a version was in place then.</param>
-/// <param name="Limit">At most this many entries.</param>
-public sealed record DirectoryQuery(RecordedCopy Copy, TreePath Directory, long At, PlacedTest WasPlaced, int Limit)
-{
-    /// <summary>Only entries after the one with this <see cref="RecordedEntry.Key"/>; null for the first page.</summary>
-    public byte[]? After { get; init; }
-
-    /// <summary>Whether to include entries that had been deleted before.</summary>
-    public bool WithDeleted { get; init; }
-
-    /// <summary>Only runs after this time by the clock can have removed entries that were in place; 0 if the clock was wrong, so that any run can.</summary>
-    public long RemovedAfter { get; init; }
-}
-
 /// <summary>A recorded entry of a directory.</summary>
 /// <param name="Path">Its path.</param>
 /// <param name="Kind">What it is.</param>
@@ -84,9 +59,6 @@ public interface IVersions
 
     /// <summary>Records of the jobs that copy to the store with this marker, whatever it is called.</summary>
     ValueTask<IReadOnlyList<RecordedCopy>> CopiesToAsync(string storeUuid, CancellationToken cancellation);
-
-    /// <summary>The entries directly in a directory, in canonical order.</summary>
-    ValueTask<IReadOnlyList<RecordedEntry>> ListAsync(DirectoryQuery query, CancellationToken cancellation);
 
     /// <summary>Files in the trash of the store with this marker (<see cref="StoreFacts.Uuid"/>), by path and then age, the oldest first.</summary>
     IAsyncEnumerable<TrashedVersion> OfStoreAsync(string storeUuid, CancellationToken cancellation) => OfStoreAsync(storeUuid, Scope.All, cancellation);

@@ -41,6 +41,9 @@ public sealed record BaselineEntry
     /// <summary>Digest of the extended attributes (see <see cref="Xattrs.Digest"/>); empty for none.</summary>
     public ReadOnlyMemory<byte> XattrDigest { get; init; }
 
+    /// <summary>Further metadata of the source; null if it has none, or an earlier release made the row.</summary>
+    public ExtraMetadata? Extra { get; init; }
+
     /// <summary>What the source had and copies may lack.</summary>
     public UncopiedAttributes Uncopied { get; init; }
 
@@ -113,6 +116,20 @@ public sealed record BaselineEntry
     {
         Path = Path, Kind = Kind, Size = Size, Target = Target, Headers = Headers, Inode = side.Inode, Mtime = side.Mtime, Ctime = side.Ctime, Mode = side.Mode, Uid = side.Uid, Gid = side.Gid,
     };
+
+    /// <summary>The entry as the source had it. Its attributes are null if only a copy can tell them.</summary>
+    public Entry AsSaved()
+    {
+        var attributes = Extra?.Xattrs ?? (XattrDigest.IsEmpty && IsAclChecked && !HasAcl ? Xattrs.None : null);
+        var entry = AsSeen(Source) with
+        {
+            Mtime = IsUnfinished ? Destination.Mtime : Source.Mtime,
+            Links = Links,
+            Xattrs = attributes,
+            Uncopied = Uncopied & ~UncopiedAttributes.AclChecked,
+        };
+        return attributes?.AccessList is { } list ? entry with { Mode = Acl.ModeWith(entry.Mode, list) } : WithSafeMode(entry);
+    }
 
     /// <summary>Whether the owner and mode of the source are real ones. Only file systems have status times; others invent owners.</summary>
     public bool KnowsOwner => Source.Ctime != 0;

@@ -20,7 +20,15 @@ public sealed record CatalogOutcome(string Run, Outcome Outcome) : CatalogLine;
 public sealed record CatalogDrop(string Run, long? Seq) : CatalogLine;
 
 /// <summary>A name as source and store last agreed on it.</summary>
-public sealed record CatalogEntry(BaselineEntry Row) : CatalogLine;
+/// <param name="Row">What they agreed on.</param>
+/// <param name="Since">The first snapshot that has it; 0 if that is not known.</param>
+public sealed record CatalogEntry(BaselineEntry Row, long Since = 0) : CatalogLine;
+
+/// <summary>A state that has ended.</summary>
+public sealed record CatalogState(SavedState State) : CatalogLine;
+
+/// <summary>A snapshot.</summary>
+public sealed record CatalogSnapshot(Snapshot Snapshot) : CatalogLine;
 
 /// <summary>A name on which nothing is agreed any more.</summary>
 /// <param name="Path">The name.</param>
@@ -41,4 +49,8 @@ public readonly record struct CatalogSegment(long First, long Last, int Parts);
 /// <param name="Run">The run that wrote the file.</param>
 /// <param name="Written">When it was written.</param>
 /// <param name="Mounts">Where file systems were mounted in the source, with their ids.</param>
-public sealed record CatalogHeader(string Job, string Source, string SourceFileSystem, string DestinationFileSystem, string Run, DateTimeOffset Written, IReadOnlyList<(TreePath Path, string FileSystem)> Mounts);
+public sealed record CatalogHeader(string Job, string Source, string SourceFileSystem, string DestinationFileSystem, string Run, DateTimeOffset Written, IReadOnlyList<(TreePath Path, string FileSystem)> Mounts)
+{
+    /// <summary>Whether the catalog has snapshots and its files have checksums. Version 1 has neither.</summary>
+    public bool HasSnapshots { get; init; } = true;
+}

@@ -96,6 +96,12 @@ public readonly struct TreePath : IEquatable<TreePath>
         return true;
     }
 
+    /// <summary>This path and the directories above it, the deepest first, without the root.</summary>
+    public IEnumerable<TreePath> AndAbove()
+    {
+        for (var path = this; !path.IsRoot; path = path.Parent) yield return path;
+    }
+
     /// <summary>The path of a name inside this directory.</summary>
     public TreePath Child(ReadOnlySpan<byte> name)
     {

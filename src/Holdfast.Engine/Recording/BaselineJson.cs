@@ -18,6 +18,12 @@ public static class BaselineJson
     {
         ArgumentNullException.ThrowIfNull(writer);
         ArgumentNullException.ThrowIfNull(row);
+        Write(writer, new SavedState(row, 0, 0), path);
+    }
+
+    internal static void Write(Utf8JsonWriter writer, SavedState state, TreePath path)
+    {
+        var row = state.Row;
         writer.WriteStartObject();
         if (row.Path != path) WriteBytes(writer, JsonNames.Path, JsonNames.PathBase64, row.Path.Bytes);
         if (row.Kind != EntryKind.File) writer.WriteString(JsonNames.Kind, JsonNames.Of(row.Kind));
@@ -34,6 +40,13 @@ public static class BaselineJson
         if (row.VerifiedAt != 0) writer.WriteNumber(JsonNames.VerifiedUnix, row.VerifiedAt);
         if (row.PlacedAt != 0) writer.WriteNumber(JsonNames.PlacedUnix, row.PlacedAt);
         if (row.GoneAt != 0) writer.WriteNumber(JsonNames.GoneUnix, row.GoneAt);
+        if (row.Extra is { } extra)
+        {
+            writer.WritePropertyName("extra"u8);
+            ExtraJson.Write(writer, extra);
+        }
+        if (state.Since != 0) writer.WriteNumber("since"u8, state.Since);
+        if (state.Until != 0) writer.WriteNumber("until"u8, state.Until);
         writer.WriteEndObject();
     }
 
@@ -42,8 +55,11 @@ public static class BaselineJson
     /// <param name="path">The path when none is written.</param>
     /// <exception cref="FormatException">It is not a baseline row.</exception>
     /// <exception cref="JsonException">It is not JSON.</exception>
-    public static BaselineEntry Read(ref Utf8JsonReader reader, TreePath path)
+    public static BaselineEntry Read(ref Utf8JsonReader reader, TreePath path) => ReadState(ref reader, path).Row;
+
+    internal static SavedState ReadState(ref Utf8JsonReader reader, TreePath path)
     {
+        var (extra, since, until) = ((ExtraMetadata?)null, 0L, 0L);
         var (kind, size, links, racy, verified, placed, gone, btime) = (EntryKind.File, 0L, 1, false, 0L, 0L, 0L, 0L);
         var (hash, target, digest) = ((ContentHash?)null, ReadOnlyMemory<byte>.Empty, ReadOnlyMemory<byte>.Empty);
         var uncopied = UncopiedAttributes.None;
@@ -69,13 +85,17 @@ public static class BaselineJson
             else if (reader.ValueTextEquals("verified_unix"u8)) verified = ReadInt64(ref reader);
             else if (reader.ValueTextEquals("placed_unix"u8)) placed = ReadInt64(ref reader);
             else if (reader.ValueTextEquals("gone_unix"u8)) gone = ReadInt64(ref reader);
+            else if (reader.ValueTextEquals("since"u8)) since = ReadInt64(ref reader);
+            else if (reader.ValueTextEquals("until"u8)) until = ReadInt64(ref reader);
+            else if (reader.ValueTextEquals("extra"u8)) extra = ExtraJson.Read(ref reader);
             else throw Unknown(ref reader);
         }
-        return new BaselineEntry
+        var row = new BaselineEntry
         {
             Path = path, Kind = kind, Size = size, Hash = hash, Target = TargetField.Target(kind, target), Headers = TargetField.Headers(kind, target), XattrDigest = digest, Uncopied = uncopied, Source = source, Destination = destination,
-            Btime = btime, Links = links, IsRacy = racy, VerifiedAt = verified, PlacedAt = placed, GoneAt = gone,
+            Btime = btime, Links = links, IsRacy = racy, VerifiedAt = verified, PlacedAt = placed, GoneAt = gone, Extra = extra,
         };
+        return new SavedState(row, since, until);
     }
 
     private static void Write(Utf8JsonWriter writer, JsonEncodedText name, in Stamp stamp, in Stamp like)

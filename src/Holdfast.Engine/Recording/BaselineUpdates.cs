@@ -73,6 +73,7 @@ public static class BaselineUpdates
             Target = source.Target,
             Headers = source.Headers,
             XattrDigest = attributes?.Digest() ?? operation.Baseline?.XattrDigest ?? default,
+            Extra = attributes is null ? operation.Baseline?.Extra : ExtraMetadata.Of(attributes),
             Uncopied = UncopiedOf(source, attributes, operation.Baseline),
             Source = Stamp.Of(source) with { Mode = attributes?.LimitMode(source.Mode) ?? operation.Baseline?.WithSafeMode(source).Mode ?? source.Mode },
             Destination = Stamp.Of(outcome.Written!),

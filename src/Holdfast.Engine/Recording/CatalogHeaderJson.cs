@@ -8,7 +8,7 @@ namespace Holdfast.Engine.Recording;
 internal static class CatalogHeaderJson
 {
     /// <summary>Version of the format that this program writes, and the newest it reads.</summary>
-    public const int Version = 1;
+    public const int Version = 2;
 
     private const string Format = "holdfast-catalog";
 
@@ -46,7 +46,10 @@ internal static class CatalogHeaderJson
             if (root.GetProperty("format").GetString() != Format) throw new FormatException("this is not a catalog of Holdfast");
             var version = root.GetProperty("version").GetInt32();
             if (version > Version) throw new NotSupportedException($"the catalog has version {version}, and this program knows versions up to {Version}: it was written by a newer Holdfast, which must be used with this store");
-            return new CatalogHeader(Text("job"), Text("source"), Text("source_file_system"), Text("destination_file_system"), Text("run"), RunJson.Moment(Text("written")), [.. root.GetProperty("mounts").EnumerateArray().Select(Mount)]);
+            return new CatalogHeader(Text("job"), Text("source"), Text("source_file_system"), Text("destination_file_system"), Text("run"), RunJson.Moment(Text("written")), [.. root.GetProperty("mounts").EnumerateArray().Select(Mount)])
+            {
+                HasSnapshots = version > 1,
+            };
 
             string Text(string name) => root.GetProperty(name).GetString() ?? throw new FormatException($"'{name}' is missing");
         }

@@ -17,8 +17,15 @@ internal static class CatalogJson
         {
             case CatalogEntry entry:
                 writer.WritePropertyName(Entry);
-                // Earlier versions of the program do not expect directories that are gone. The next run finds that again.
-                BaselineJson.Write(writer, entry.Row.IsDirectory ? entry.Row with { GoneAt = 0 } : entry.Row, TreePath.Root);
+                BaselineJson.Write(writer, new SavedState(entry.Row, entry.Since, 0), TreePath.Root);
+                break;
+            case CatalogState ended:
+                writer.WritePropertyName("state"u8);
+                BaselineJson.Write(writer, ended.State, TreePath.Root);
+                break;
+            case CatalogSnapshot snapshot:
+                writer.WritePropertyName("snapshot"u8);
+                SnapshotJson.Write(writer, snapshot.Snapshot);
                 break;
             case CatalogAbsence absence:
                 writer.WriteStartObject(Absent);
@@ -54,7 +61,9 @@ internal static class CatalogJson
             var reader = new Utf8JsonReader(text);
             ReadStart(ref reader);
             if (!ReadProperty(ref reader)) throw new FormatException("the line is empty");
-            CatalogLine line = reader.ValueTextEquals("entry"u8) ? new CatalogEntry(BaselineJson.Read(ref reader, TreePath.Root))
+            CatalogLine line = reader.ValueTextEquals("entry"u8) ? EntryOf(BaselineJson.ReadState(ref reader, TreePath.Root))
+                : reader.ValueTextEquals("state"u8) ? new CatalogState(BaselineJson.ReadState(ref reader, TreePath.Root))
+                : reader.ValueTextEquals("snapshot"u8) ? new CatalogSnapshot(SnapshotJson.Read(ref reader))
                 : reader.ValueTextEquals("absent"u8) ? ReadAbsence(ref reader)
                 : reader.ValueTextEquals("operation"u8) ? ReadOutcome(ref reader)
                 : reader.ValueTextEquals("dropped"u8) ? ReadDrop(ref reader)
@@ -67,6 +76,8 @@ internal static class CatalogJson
             throw new FormatException(wrong.Message, wrong);
         }
     }
+
+    private static CatalogEntry EntryOf(SavedState state) => new(state.Row, state.Since);
 
     private static CatalogAbsence ReadAbsence(ref Utf8JsonReader reader)
     {

@@ -1,5 +1,7 @@
 using System.Buffers;
 using System.IO.Compression;
+using System.Security.Cryptography;
+using System.Text;
 using System.Text.Json;
 using Holdfast.Engine.Model;
 
@@ -12,6 +14,7 @@ public sealed class CatalogWriter(CatalogHeader header, int size) : IDisposable
 {
     private readonly ArrayBufferWriter<byte> _text = new(1 << 17);
     private readonly MemoryStream _file = new();
+    private readonly IncrementalHash _hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
     private Utf8JsonWriter? _json;
     private GZipStream? _gzip;
 
@@ -31,7 +34,9 @@ public sealed class CatalogWriter(CatalogHeader header, int size) : IDisposable
     {
         Begin();
         Compress();
-        _gzip!.Dispose();
+        _gzip!.Write(LastLine(_hash));
+        _gzip.Write("\n"u8);
+        _gzip.Dispose();
         _gzip = null;
         return _file.GetBuffer().AsMemory(0, (int)_file.Length);
     }
@@ -42,7 +47,12 @@ public sealed class CatalogWriter(CatalogHeader header, int size) : IDisposable
         _json?.Dispose();
         _gzip?.Dispose();
         _file.Dispose();
+        _hash.Dispose();
     }
+
+    /// <summary>The line that ends a file, with the checksum of all lines before it.</summary>
+    internal static byte[] LastLine(IncrementalHash hash) =>
+        Encoding.ASCII.GetBytes($"{{\"end\":\"sha256:{Convert.ToHexStringLower(hash.GetHashAndReset())}\"}}");
 
     private Utf8JsonWriter Begin()
     {
@@ -65,6 +75,7 @@ public sealed class CatalogWriter(CatalogHeader header, int size) : IDisposable
 
     private void Compress()
     {
+        _hash.AppendData(_text.WrittenSpan);
         _gzip!.Write(_text.WrittenSpan);
         _text.ResetWrittenCount();
     }

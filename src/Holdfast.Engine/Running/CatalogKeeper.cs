@@ -35,7 +35,7 @@ public sealed class CatalogKeeper(IStateDb state, TimeProvider time)
             if (await HeaderAsync(catalog, store, files, cancellation) is { } header && header.Job == job && header.Source == source)
                 return await ReadAsync(pair, header, catalog, store, files, cancellation);
         }
-        await state.Catalogs.EndReadingAsync(pair, CatalogFile.NameOf(job, source), null, [], cancellation);
+        await state.Catalogs.EndReadingAsync(pair, CatalogFile.NameOf(job, source), null, [], isDamaged: false, cancellation);
         return [];
     }
 
@@ -161,8 +161,8 @@ public sealed class CatalogKeeper(IStateDb state, TimeProvider time)
         }
         var there = catalog.GroupBy(file => (file.First, file.Last))
             .Select(segment => new CatalogSegment(segment.Key.First, segment.Key.Last, segment.Any(file => file.IsLast) ? segment.Max(file => file.Part) : 0));
-        await state.Catalogs.EndReadingAsync(pair, catalog[0].Catalog, header, [.. there], cancellation);
-        if (damage.Count == 0 && store.Facts.Division is not null) await state.Catalogs.ContinueAsync(pair, isWritten: true, cancellation);
+        await state.Catalogs.EndReadingAsync(pair, catalog[0].Catalog, header, [.. there], damage.Count > 0, cancellation);
+        if (damage.Count == 0 && store.Facts.Division is not null) await state.Catalogs.ContinueAsync(pair, isWritten: header.HasSnapshots, cancellation);
         if (damage.Count == 0) return [];
         var message = $"the catalog of job {pair.Job} is damaged; its readable part is used ({string.Join("; ", damage)})";
         return [new Finding("catalog", Severity.Warning, TreePath.Root, message, "versions missing from it stay in .holdfast/trash; the next run writes a new catalog")];

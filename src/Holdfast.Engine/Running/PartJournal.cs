@@ -51,9 +51,16 @@ internal sealed class PartJournal(IStateDb state, RunRequest request, TimeProvid
             if (reader.Header is not { } header || await state.Runs.FindAsync(header.Run, cancellation) is { State: not RunState.Cancelled }) continue;
             var lines = new List<CatalogLine>();
             while (reader.Next() is { } line) lines.Add(line);
+            CatalogLine[] runs = [.. lines.OfType<CatalogRun>()];
             if (name == _name + Next)
-                lines = [.. (await findPlaced([.. lines.OfType<CatalogEntry>().Select(entry => entry.Row)], header.DestinationFileSystem == request.Destination.Facts.FileSystemId)).Select(row => new CatalogEntry(row))];
-            foreach (var chunk in lines.Chunk(ChunkSize)) await state.Catalogs.TakeAsync(pair, request.Destination.Facts.Name, chunk, cancellation);
+                lines = [.. runs, .. (await findPlaced([.. lines.OfType<CatalogEntry>().Select(entry => entry.Row)], header.DestinationFileSystem == request.Destination.Facts.FileSystemId)).Select(row => new CatalogEntry(row))];
+            foreach (var chunk in lines.Chunk(ChunkSize))
+            {
+                // The run gets its snapshot here, as if it had been made on this machine.
+                await state.Catalogs.TakeAsync(pair, request.Destination.Facts.Name, [.. chunk.Where(line => ChangeOf(line) is null)], cancellation);
+                var changes = chunk.Select(ChangeOf).OfType<BaselineChange>().ToArray();
+                if (changes.Length > 0) await state.Runs.CommitAsync(header.Run, pair, [], changes, cancellation);
+            }
             wasTaken = true;
         }
         if (wasTaken) await state.Catalogs.ContinueAsync(pair, isWritten: false, cancellation);
@@ -64,6 +71,13 @@ internal sealed class PartJournal(IStateDb state, RunRequest request, TimeProvid
     {
         foreach (var name in await NamesAsync(cancellation)) await Files.DeleteSystemFileAsync(Folder, name, cancellation);
     }
+
+    private static BaselineChange? ChangeOf(CatalogLine line) => line switch
+    {
+        CatalogEntry { Row: var row } => new BaselineChange(row.Path, row.IsDirectory, row),
+        CatalogAbsence absence => new BaselineChange(absence.Path, absence.IsDirectory, null),
+        _ => null,
+    };
 
     private async Task<string[]> NamesAsync(CancellationToken cancellation) =>
         [.. (await Files.ListSystemFilesAsync(Folder, cancellation)).Select(file => file.Name).Where(name => name.StartsWith(_name, StringComparison.Ordinal)).Order(StringComparer.Ordinal)];

@@ -9,7 +9,7 @@ CREATE TABLE legs (
   destination_uuid TEXT NOT NULL,
   source_file_system TEXT NOT NULL DEFAULT '',
   destination_file_system TEXT NOT NULL DEFAULT '',
-  entries INTEGER NOT NULL DEFAULT 0,
+  entries INTEGER NOT NULL DEFAULT 0, files INTEGER NOT NULL DEFAULT 0, bytes INTEGER NOT NULL DEFAULT 0,
   UNIQUE (job, destination_uuid)
 ) STRICT;
 
@@ -17,6 +17,7 @@ CREATE TABLE legs (
 -- destination_… is NULL where it equals the source's. flags: 1 racy (2 was a mount point in older versions). placed: when the
 -- content was put there (0: before, or not known). gone: since when the source no longer has it (0: it has), by the clock and
 -- as steady of runs. btime: when the source's object was made (0: not known).
+-- extra: further metadata of the source, as JSON. since: the first snapshot that has the entry as it is.
 CREATE TABLE baseline (
   leg INTEGER NOT NULL REFERENCES legs (id) ON DELETE CASCADE,
   key BLOB NOT NULL,
@@ -40,7 +41,7 @@ CREATE TABLE baseline (
   hash_kind INTEGER,
   hash BLOB,
   target BLOB,
-  xattr_digest BLOB, placed_unix INTEGER NOT NULL DEFAULT 0, gone_unix INTEGER NOT NULL DEFAULT 0, btime_ns INTEGER NOT NULL DEFAULT 0, gone_steady INTEGER NOT NULL DEFAULT 0,
+  xattr_digest BLOB, placed_unix INTEGER NOT NULL DEFAULT 0, gone_unix INTEGER NOT NULL DEFAULT 0, btime_ns INTEGER NOT NULL DEFAULT 0, gone_steady INTEGER NOT NULL DEFAULT 0, extra BLOB, since INTEGER NOT NULL DEFAULT 1,
   PRIMARY KEY (leg, key)
 ) STRICT, WITHOUT ROWID;
 
@@ -72,7 +73,7 @@ CREATE TABLE baseline_updates (
   xattr_digest BLOB,
   placed_unix INTEGER NOT NULL,
   gone_unix INTEGER NOT NULL,
-  btime_ns INTEGER NOT NULL,
+  btime_ns INTEGER NOT NULL, extra BLOB, since INTEGER NOT NULL DEFAULT 1,
   PRIMARY KEY (leg, key),
   FOREIGN KEY (leg, key) REFERENCES baseline (leg, key) ON DELETE CASCADE
 ) STRICT, WITHOUT ROWID;
@@ -274,7 +275,7 @@ CREATE TABLE catalogs (
   pruned_run INTEGER NOT NULL,
   last_segment INTEGER NOT NULL,
   unconfirmed INTEGER NOT NULL
-) STRICT;
+, through_snapshot INTEGER NOT NULL DEFAULT 0) STRICT;
 
 -- Segments of catalogs: each holds what changed after since_run and since_drop (0: everything), and stands for all segments from
 -- first to last. parts: its files (0: not known). state: 0 being written, 1 complete, 2 replaced and still to be deleted.
@@ -286,7 +287,7 @@ CREATE TABLE catalog_segments (
   since_drop INTEGER NOT NULL,
   parts INTEGER NOT NULL,
   lines INTEGER NOT NULL,
-  state INTEGER NOT NULL,
+  state INTEGER NOT NULL, since_snapshot INTEGER NOT NULL DEFAULT 0,
   PRIMARY KEY (leg, last)
 ) STRICT;
 
@@ -459,3 +460,77 @@ END;
 CREATE TRIGGER baseline_updates_inserted AFTER INSERT ON baseline_updates BEGIN
   DELETE FROM settled_files WHERE leg = NEW.leg AND first = (SELECT max(first) FROM settled_files WHERE leg = NEW.leg AND first <= NEW.key) AND last >= NEW.key;
 END;
+
+-- The source of a leg as a run saved it. run: its id, which outlives its row. time_ns: when it began.
+-- ended: 0 while the run can add to it. files and bytes: of all entries but directories, like those of legs.
+-- gap_first, gap_time_ns: the first of the snapshots directly before this one that were forgotten.
+-- set_back: 1 if the clock showed a much later time in the snapshot before.
+-- segment: the catalog segment that first had the row as it is; the largest integer while none has.
+CREATE TABLE snapshots (
+  leg INTEGER NOT NULL REFERENCES legs (id) ON DELETE CASCADE,
+  number INTEGER NOT NULL,
+  run TEXT NOT NULL,
+  time_ns INTEGER NOT NULL,
+  complete INTEGER NOT NULL,
+  reconstructed INTEGER NOT NULL,
+  doubtful INTEGER NOT NULL,
+  expired INTEGER NOT NULL,
+  pinned INTEGER NOT NULL,
+  files INTEGER NOT NULL,
+  bytes INTEGER NOT NULL,
+  added INTEGER NOT NULL,
+  changed INTEGER NOT NULL,
+  removed INTEGER NOT NULL,
+  gap_first INTEGER,
+  gap_time_ns INTEGER,
+  ended INTEGER NOT NULL,
+  set_back INTEGER NOT NULL,
+  segment INTEGER NOT NULL,
+  PRIMARY KEY (leg, number)
+) STRICT, WITHOUT ROWID;
+
+CREATE INDEX snapshots_time ON snapshots (leg, time_ns);
+CREATE INDEX snapshots_run ON snapshots (leg, run);
+CREATE INDEX snapshots_segment ON snapshots (leg, segment);
+CREATE INDEX snapshots_kept ON snapshots (leg, number) WHERE expired = 0;
+CREATE INDEX snapshots_set_back ON snapshots (leg) WHERE set_back = 1;
+
+-- States that have ended: rows of the baseline as they were from snapshot since until before snapshot until.
+-- The states that last are the rows of the baseline that are not gone, so a first copy writes nothing here.
+CREATE TABLE states (
+  leg INTEGER NOT NULL REFERENCES legs (id) ON DELETE CASCADE,
+  key BLOB NOT NULL,
+  since INTEGER NOT NULL,
+  until INTEGER NOT NULL,
+  kind INTEGER NOT NULL,
+  size INTEGER NOT NULL,
+  mtime_ns INTEGER NOT NULL,
+  ctime_ns INTEGER NOT NULL,
+  inode INTEGER NOT NULL,
+  mode INTEGER NOT NULL,
+  uid INTEGER NOT NULL,
+  gid INTEGER NOT NULL,
+  destination_mtime_ns INTEGER,
+  destination_ctime_ns INTEGER,
+  destination_inode INTEGER,
+  destination_mode INTEGER,
+  destination_uid INTEGER,
+  destination_gid INTEGER,
+  links INTEGER NOT NULL,
+  flags INTEGER NOT NULL,
+  verified_unix INTEGER NOT NULL,
+  hash_kind INTEGER,
+  hash BLOB,
+  target BLOB,
+  xattr_digest BLOB,
+  placed_unix INTEGER NOT NULL,
+  gone_unix INTEGER NOT NULL,
+  btime_ns INTEGER NOT NULL,
+  extra BLOB,
+  PRIMARY KEY (leg, key, since)
+) STRICT, WITHOUT ROWID;
+
+CREATE INDEX states_until ON states (leg, until);
+CREATE INDEX states_since ON states (leg, since) WHERE since > 1;
+CREATE INDEX baseline_since ON baseline (leg, since) WHERE since > 1;
+CREATE INDEX operations_renamed ON operations (key) WHERE kind = 3 AND outcome <> 0;

@@ -19,6 +19,17 @@ internal sealed class Gate(Connection connection) : IAsyncDisposable
         }
     }
 
+    /// <summary>Does some reading, all of which sees the database at one moment.</summary>
+    public ValueTask<T> ReadAsync<T>(Func<Connection, T> work, CancellationToken cancellation) =>
+        RunAsync(
+            one =>
+            {
+                one.Prepare("BEGIN").Run();
+                try { return work(one); }
+                finally { one.Prepare("COMMIT").Run(); }
+            },
+            cancellation);
+
     /// <summary>Does some writing in one transaction, durable on return; nothing of it stands when it throws.</summary>
     public ValueTask<T> WriteAsync<T>(Func<Connection, T> work, CancellationToken cancellation) => RunAsync(one => InTransaction(one, work), cancellation);
 

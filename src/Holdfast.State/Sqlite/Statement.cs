@@ -66,6 +66,14 @@ internal sealed unsafe class Statement(Connection connection, sqlite3_stmt handl
         return connection.Changes;
     }
 
+    /// <summary>The number in the first row and column; 0 for none.</summary>
+    public long First()
+    {
+        var number = Step() ? Int64(0) : 0;
+        Reset();
+        return number;
+    }
+
     /// <summary>Leaves the rows that were not read.</summary>
     public void Reset() => raw.sqlite3_reset(handle);
 

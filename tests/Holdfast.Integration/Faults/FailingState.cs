@@ -27,6 +27,8 @@ internal sealed class FailingState(IStateDb inner, int from) : IStateDb, IRuns
 
     public IVersions Versions => inner.Versions;
 
+    public ISnapshots Snapshots => inner.Snapshots;
+
     public ICatalogs Catalogs => inner.Catalogs;
 
     public IAccountsDb Access => inner.Access;

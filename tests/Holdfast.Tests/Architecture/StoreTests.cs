@@ -29,7 +29,7 @@ public sealed class StoreTests
         .SelectMany(assembly => assembly.MainModule.Types)
         .Where(type => type.IsClass && !type.IsAbstract && type.Interfaces.Any(implemented => implemented.InterfaceType.FullName == Seam) && !IsView(type));
 
-    private static bool IsView(TypeDefinition type) => type.Methods.Any(method => method.IsConstructor && method.Parameters.Any(parameter => parameter.ParameterType.FullName == Seam));
+    private static bool IsView(TypeDefinition type) => type.Methods.Any(method => method.IsConstructor && method.Parameters.Any(parameter => parameter.ParameterType is { FullName: Seam } or { Name: "SnapshotStore" }));
 
     private static string? Folder(string space) => space.StartsWith(Stores, StringComparison.Ordinal) ? space[Stores.Length..].Split('.')[0] : null;
 }

@@ -330,7 +330,7 @@ public sealed class CatalogTests : IAsyncDisposable
         await _lab.PutAsync("f", "first");
         await _lab.RunAsync();
         var file = Assert.Single(await FilesAsync());
-        await _lab.Files.WriteSystemFileAsync(CatalogKeeper.Folder, file.Name, Compressed("""{"format":"holdfast-catalog","version":2}"""), Cancellation);
+        await _lab.Files.WriteSystemFileAsync(CatalogKeeper.Folder, file.Name, Compressed("""{"format":"holdfast-catalog","version":3}"""), Cancellation);
         await _lab.LoseStateAsync();
         await _lab.PutAsync("f", "second one");
 

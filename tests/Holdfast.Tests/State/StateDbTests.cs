@@ -21,7 +21,7 @@ public sealed class StateDbTests : StateFixture
             // So small a cache makes rows of an open transaction reach the log.
             dying.Execute("PRAGMA cache_size = 5; PRAGMA cache_spill = 5");
             using var transaction = dying.Begin();
-            new BaselineWriter(dying, pair.Id).Apply([.. Enumerable.Range(0, 20_000).Select(i => Put(Row($"f{i}")))], Cancellation);
+            new BaselineWriter(dying, pair.Id, null).Apply([.. Enumerable.Range(0, 20_000).Select(i => Put(Row($"f{i}")))], Cancellation);
             Copy(StateDirectory, StateDirectory + "-killed");
         }
 

@@ -15,7 +15,7 @@ internal static class ListHandler
         var isEmpty = true;
         await using var catalogs = await call.Services.CatalogsOfAsync(where.Store, cancellation);
         await using var returned = call.Option("at") is null ? call.Services.ReturnedTo(where.Store) : null;
-        await foreach (var listed in new RecordedTree(catalogs?.State ?? call.Services.State, where.Store, at, returned).ListAsync(where.Path, call.Has("deleted"), null, cancellation))
+        await foreach (var listed in new RecordedTree(catalogs?.State ?? call.Services.State, where.Store, new Moment(at), returned).ListAsync(where.Path, call.Has("deleted"), null, cancellation))
         {
             await call.RowAsync(Rows.Of(listed), RowJson.Default.EntryRow, cancellation);
             isEmpty = false;

@@ -72,12 +72,11 @@ internal static class RestoreElsewhereHandler
         await using var record = SqliteStateDb.Open(scratch.Path);
         var before = await StoresBefore.ReadAsync(record.Stores, cancellation);
         await using var from = await call.Services.OpenCopyAsync(request with { Store = store }, cancellation);
-        await using var earlier = await call.Services.OpenEarlierAsync(request with { Store = store }, cancellation);
         await using var to = await call.Services.Stores.OpenDirectoryAsync(place, cancellation);
         // A read-only state cannot import the store's catalog: for an unknown store, and after an older state was restored, this temporary state does.
         var isKnown = (await new RestorePlanner(call.Services.State).PairsAsync(null, from.Facts, cancellation)).Count > 0 && !await StoreRecords.HasNewsAsync(call.Services.State, call.Services.Time, from, cancellation);
         if (!isKnown) await ShowAsync(call, await StoreRecords.ReadAsync(record, call.Services.Time, from, request.At, cancellation), cancellation);
-        var restore = new RestoreElsewhere(isKnown ? call.Services.State : record, record, call.Services.Ids.Next, call.Services.Time) { Earlier = earlier };
+        var restore = new RestoreElsewhere(isKnown ? call.Services.State : record, record, call.Services.Ids.Next, call.Services.Time);
         var result = await ReportAsync(call, begun => restore.RunAsync(request, from, to, before, call.Has("dry-run"), begun, cancellation));
         return await ShowAsync(call, record, result, cancellation);
     }
@@ -90,7 +89,7 @@ internal static class RestoreElsewhereHandler
         finally { reporter?.Dispose(); }
     }
 
-    private static string Heading(Finding finding) => finding.Code switch { Finding.Conflict => "Skipped", RestoreElsewhere.Changed => "Not as copied", RestoreElsewhere.OtherVersion => "Not of that time", RestoreElsewhere.Headers or RestoreElsewhere.Protected => "Note", RestoreElsewhere.SetIds or RestoreElsewhere.Attributes => "Not fully restored", _ => "Not restored" };
+    private static string Heading(Finding finding) => finding.Code switch { SnapshotFindings.Note => "Note", SnapshotFindings.Doubtful => "Not exact", Finding.Conflict => "Skipped", RestoreElsewhere.Changed => "Not as copied", RestoreElsewhere.OtherVersion => "Not of that time", RestoreElsewhere.Headers or RestoreElsewhere.Protected => "Note", RestoreElsewhere.SetIds or RestoreElsewhere.Attributes => "Not fully restored", _ => "Not restored" };
 
     private static async Task ShowAsync(CommandCall call, IReadOnlyList<Finding> damage, CancellationToken cancellation)
     {

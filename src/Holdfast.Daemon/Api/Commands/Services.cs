@@ -196,21 +196,16 @@ internal sealed record Services
     /// <param name="request">The path and the time that are read.</param>
     /// <param name="cancellation">Cancels the call.</param>
     /// <exception cref="RestoreException">Nothing is recorded of that time.</exception>
-    internal async ValueTask<PointInTimeStore> WithRecordsAsync(
+    internal async ValueTask<RestoredView> WithRecordsAsync(
         IStore store, RestoreRequest request, CancellationToken cancellation)
     {
         CatalogRecords? catalogs = null;
         try
         {
             catalogs = await CatalogRecords.ReadAsync(State, store, Time, cancellation);
-            var known = catalogs?.State ?? State;
-            await new RestorePlanner(known).CheckMomentAsync(request.At, store.Facts, cancellation);
-            var rows = await RecordedRows.OfAsync(known, store.Facts, cancellation);
-            return new(store, known, rows, request.Path, request.At, request.KeepsPath)
-            {
-                Catalogs = catalogs,
-                ListsMissing = Retention.IsArchive(Config, store.Facts.Name),
-            };
+            var past = await SnapshotStore.OpenAsync(store, catalogs?.State ?? State, request, null, cancellation);
+            past.Catalogs = catalogs;
+            return new RestoredView(past, request);
         }
         catch
         {
@@ -237,10 +232,6 @@ internal sealed record Services
             }
         }
     }
-
-    /// <summary>Opens the store as its server kept it at the wanted time, to tell what others deleted since; null if that is not wanted.</summary>
-    internal async ValueTask<IStore?> OpenEarlierAsync(RestoreRequest request, CancellationToken cancellation) =>
-        request is { ExpectsAll: true, IsServerVersion: false, At: { } at } && Config.FindStore(request.Store!)?.Network?.AsOf(at) is not null ? await Stores.OpenAsOfAsync(request.Store!, at, cancellation) : null;
 
     /// <summary>Finds deleted files of a store that somebody restored since the last run.</summary>
     internal ReturnedEntries ReturnedTo(string store) => new(Config, store, (name, cancellation) => Restorer.OpenAsync(name, writable: false, cancellation));

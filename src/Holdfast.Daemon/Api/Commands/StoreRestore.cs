@@ -29,7 +29,6 @@ internal static class StoreRestore
             if (lost is not null) request = request with { IsNewPlace = true };
             var before = await StoresBefore.ReadAsync(services.State.Stores, token);
             await using var from = await services.OpenCopyAsync(request, token);
-            await using var earlier = await services.OpenEarlierAsync(request, token);
             await using var to = await services.Restorer.OpenAsync(place, writable: true, token);
             // The records of an earlier state of the bucket are in its catalog of that time.
             using var scratch = request.IsServerVersion ? ScratchDirectory.Make() : null;
@@ -37,7 +36,7 @@ internal static class StoreRestore
             var known = records ?? services.State;
             var damage = await StoreRecords.ReadAsync(known, services.Time, from, request.At, token);
             if (damaged is not null) await damaged(damage);
-            var result = await new RestoreElsewhere(known, services.State, services.Ids.Next, services.Time) { Earlier = earlier }.RunAsync(request, from, to, before, isDry, begun, token);
+            var result = await new RestoreElsewhere(known, services.State, services.Ids.Next, services.Time).RunAsync(request, from, to, before, isDry, begun, token);
             if (result.Run.State != RunState.Planned)
             {
                 RunLog.Write(services.Log, result.Run);

@@ -24,6 +24,8 @@ internal sealed class EventPublishingStateDb(IStateDb inner, EventLog events) : 
 
     public IVersions Versions => inner.Versions;
 
+    public ISnapshots Snapshots => inner.Snapshots;
+
     public ICatalogs Catalogs => inner.Catalogs;
 
     public IAccountsDb Access => inner.Access;

@@ -14,13 +14,13 @@ using Holdfast.State.Registry;
 namespace Holdfast.Daemon.Restoring.SelfBackup;
 
 /// <summary>Copies a database as it is at one moment into a new file, beside those who write it.</summary>
-internal delegate Task Snapshot(string file, CancellationToken cancellation);
+internal delegate Task CopyState(string file, CancellationToken cancellation);
 
 /// <summary>
 /// Backs Holdfast's own configuration, state and keys up: an encrypted archive in each destination, opened again where it lies before
 /// it counts, of which the newest are kept. Archives that this state has no run of, as another machine of the same name writes them, are left alone.
 /// </summary>
-internal sealed class SelfBackupJob(HoldfastConfig config, IStateDb state, StoreOpener stores, SecretReader secrets, IAccounts accounts, LiveRuns live, Snapshot snapshot, TimeProvider time)
+internal sealed class SelfBackupJob(HoldfastConfig config, IStateDb state, StoreOpener stores, SecretReader secrets, IAccounts accounts, LiveRuns live, CopyState snapshot, TimeProvider time)
 {
     /// <summary>How the directories begin in which archives are made.</summary>
     public const string Scratch = "own-state-";

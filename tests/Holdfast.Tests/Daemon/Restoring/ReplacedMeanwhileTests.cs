@@ -26,8 +26,8 @@ public sealed class ReplacedMeanwhileTests : IDisposable
         await using var state = SqliteStateDb.Open(_stage.Place("state"));
         await using var copies = LocalStore.Open("one", _stage.Place("one"), new LocalStoreOptions());
         var (path, now) = (TreePath.From("notes"), _stage.Time.GetUtcNow());
-        var rows = await RecordedRows.OfAsync(state, copies.Facts, Cancellation);
-        var past = new PointInTimeStore(copies, state, rows, path, now);
+        var request = new RestoreRequest { Path = path, At = now };
+        var past = new RestoredView(await SnapshotStore.OpenAsync(copies, state, request, null, Cancellation), request);
         var download = await FileDownload.OpenAsync(past, path, now, [], Cancellation);
         _stage.Time.Advance(TimeSpan.FromHours(1));
         _stage.Write("data/notes", "second, and longer");

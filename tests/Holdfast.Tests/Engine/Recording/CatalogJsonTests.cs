@@ -9,9 +9,8 @@ public sealed class CatalogJsonTests
 {
     [Theory]
     [InlineData(EntryKind.File, 5)]
-    // Earlier versions of the program would look for ever at a directory that is gone.
-    [InlineData(EntryKind.Directory, 0)]
-    public void A_catalog_says_since_when_a_file_is_gone_but_not_a_directory(EntryKind kind, long gone)
+    [InlineData(EntryKind.Directory, 5)]
+    public void A_catalog_says_since_when_an_entry_is_gone(EntryKind kind, long gone)
     {
         using var text = new MemoryStream();
         using (var writer = new Utf8JsonWriter(text))

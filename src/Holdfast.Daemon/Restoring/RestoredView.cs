@@ -1,0 +1,275 @@
+using System.Collections.Concurrent;
+using System.Runtime.CompilerServices;
+using Holdfast.Engine.Abstractions;
+using Holdfast.Engine.Model;
+
+namespace Holdfast.Daemon.Restoring;
+
+/// <summary>
+/// The part of the past that a request selects, as a store to copy from.
+/// A directory <c>a/b</c> is seen as <c>b</c>, unless the request keeps paths.
+/// </summary>
+internal sealed class RestoredView(SnapshotStore past, RestoreRequest request)
+    : IStore,
+        IRecordedHashStore,
+        IMetadataStore
+{
+    private readonly TreePath _base = request.KeepsPath ? TreePath.Root : request.Path.Parent;
+    private readonly HashSet<TreePath>? _only = request.Only?.SelectMany(path => path.AndAbove()).ToHashSet();
+    private readonly HashSet<TreePath>? _chosen = request.Chosen?.ToHashSet();
+    private readonly HashSet<TreePath> _aboveChosen =
+    [
+        .. (request.Chosen ?? []).SelectMany(path => path.Parent.AndAbove()),
+    ];
+    private readonly HashSet<TreePath> _missing = [.. request.Only ?? []];
+    private readonly ConcurrentDictionary<TreePath, TreePath> _unreadable = new();
+    private List<Entry>? _protecting;
+    private volatile bool _hasHeaders;
+
+    /// <summary>The facts of the store. It returns also what it does not keep, but is recorded.</summary>
+    public StoreFacts Facts { get; } =
+        past.Store.Facts with
+        {
+            Fidelity = past.Store.Facts.Fidelity with
+            {
+                Owner = true,
+                Mode = true,
+                Xattrs = true,
+                HardLinks = true,
+                Symlinks = true,
+                MtimeGrain = 1,
+            },
+        };
+
+    /// <summary>Whether the top directory of the store is listed too, for its owner and mode.</summary>
+    public bool IncludesTop { get; init; }
+
+    /// <summary>
+    /// The directory that is restored into, if it does not get the access of those above what is restored. The entries
+    /// that it gets are then closed to those whom these keep out and it does not.
+    /// </summary>
+    public Entry? Target { get; init; }
+
+    /// <summary>Whether entries were listed with less access for that reason.</summary>
+    public bool HasLimited { get; private set; }
+
+    /// <summary>Whether any file that was read is the copy of an object with headers of its own.</summary>
+    public bool HasHeaders => _hasHeaders;
+
+    /// <summary>Number of files in the last listing that their source had lost.</summary>
+    public long Deleted { get; private set; }
+
+    /// <summary>Files that are damaged or cannot be read, with their paths in the store.</summary>
+    public IReadOnlyDictionary<TreePath, TreePath> Unreadable => _unreadable;
+
+    /// <summary>Those of <see cref="RestoreRequest.Only"/> that were not listed.</summary>
+    public IReadOnlyCollection<TreePath> Missing => _missing;
+
+    /// <summary>The name in this view of a path of the store.</summary>
+    public TreePath Outside(TreePath path) =>
+        _base.IsRoot ? path : TreePath.Trusted(path.Bytes[(_base.Bytes.Length + 1)..].ToArray());
+
+    public T? GetCapability<T>()
+        where T : class => typeof(T) == typeof(IRemoteStore) ? past.Store.GetCapability<T>() : this as T;
+
+    public async IAsyncEnumerable<Entry> ListAsync(
+        ListRequest listing,
+        [EnumeratorCancellation] CancellationToken cancellation
+    )
+    {
+        Deleted = 0;
+        var open = new Stack<TreePath>();
+        await foreach (var entry in past.ListAsync(Scope.Of([new ScopeItem(request.Path, true)]), cancellation))
+        {
+            if (entry.Path.IsRoot ? !IncludesTop : entry.Path != request.Path && !entry.Path.IsBelow(request.Path))
+                continue;
+            while (open.TryPeek(out var last) && !entry.Path.IsBelow(last))
+                open.Pop();
+            var above = open.TryPeek(out var known) ? known : _base;
+            if (entry.Path.Depth > above.Depth + 1)
+            {
+                foreach (var path in entry.Path.Parent.AndAbove().TakeWhile(path => path != above).Reverse())
+                {
+                    open.Push(path);
+                    if (
+                        await ShowAsync(await DirectoryAsync(path, entry, cancellation), listing, cancellation) is
+                        { } directory
+                    )
+                        yield return directory;
+                }
+            }
+            if (entry.IsDirectory)
+                open.Push(entry.Path);
+            if (await ShowAsync(entry, listing, cancellation) is { } shown)
+                yield return shown;
+        }
+    }
+
+    public async ValueTask<Entry?> StatAsync(TreePath path, CancellationToken cancellation) =>
+        await past.StatAsync(Inside(path), cancellation) is { } entry ? entry with { Path = path } : null;
+
+    /// <summary>Opens a content. Reading it ends with an exception if it is not the recorded one.</summary>
+    public async ValueTask<IContentReader> OpenReadAsync(Entry expected, CancellationToken cancellation)
+    {
+        try
+        {
+            var content = await past.OpenReadAsync(Inside(expected.Path), cancellation);
+            if (expected.Headers.Length == 0)
+                expected = expected with { Headers = content.Entry.Headers };
+            if (expected.Headers.Length > 0)
+                _hasHeaders = true;
+            if (expected.Xattrs is null && content.Entry.Xattrs is { } own)
+                expected = expected with
+                {
+                    Xattrs = own.HasAcl ? await past.ReadXattrsAsync(Inside(expected.Path), cancellation) : own,
+                };
+            return new Reader(content, expected, () => NoteUnreadable(expected.Path));
+        }
+        catch (StoreException e) when (e is not PreconditionFailedException)
+        {
+            NoteUnreadable(expected.Path);
+            throw;
+        }
+    }
+
+    public ValueTask<ContentHash?> FindHashAsync(Entry entry, CancellationToken cancellation) =>
+        past.FindHashAsync(Inside(entry.Path), cancellation);
+
+    public async ValueTask<Entry> ReadXattrsAsync(Entry entry, CancellationToken cancellation) =>
+        entry.Xattrs is null
+            ? entry with
+            {
+                Xattrs = await past.ReadXattrsAsync(Inside(entry.Path), cancellation),
+            }
+            : entry;
+
+    public ValueTask<Entry> SetMetadataAsync(
+        Entry expected,
+        Metadata metadata,
+        AclRule acl,
+        CancellationToken cancellation
+    ) => throw ReadOnly(expected.Path);
+
+    public ValueTask<Written> WriteAsync(WriteRequest write, CancellationToken cancellation) =>
+        throw ReadOnly(write.Wanted.Path);
+
+    public ValueTask DeleteAsync(Entry expected, CancellationToken cancellation) => throw ReadOnly(expected.Path);
+
+    public ValueTask DisposeAsync() => past.DisposeAsync();
+
+    private TreePath Inside(TreePath path) => _base.IsRoot ? path : _base.Child(path.Bytes);
+
+    private void NoteUnreadable(TreePath path) => _unreadable[path] = Inside(path);
+
+    private StoreException ReadOnly(TreePath path) =>
+        new(Facts.Name, path, StoreFault.Denied, "earlier versions are read-only");
+
+    // What is not known of a directory follows an entry in it.
+    private async ValueTask<Entry> DirectoryAsync(TreePath path, Entry below, CancellationToken cancellation) =>
+        await past.StatAsync(path, cancellation) is { IsDirectory: true } known
+            ? known
+            : new Entry
+            {
+                Path = path,
+                Kind = EntryKind.Directory,
+                Mode = Modes.O755,
+                Uid = below.Uid,
+                Gid = below.Gid,
+                Mtime = below.Mtime,
+            };
+
+    // Null if the entry is not selected.
+    private async ValueTask<Entry?> ShowAsync(Entry entry, ListRequest listing, CancellationToken cancellation)
+    {
+        if (entry.Path.IsRoot)
+            return entry;
+        var path = Outside(entry.Path);
+        var isChosen =
+            _chosen is null
+            || (entry.IsDirectory && _aboveChosen.Contains(path))
+            || path.AndAbove().Any(_chosen.Contains);
+        if (
+            !isChosen
+            || _only?.Contains(path) == false
+            || !listing.Filters.DecideFromRoot(path, entry.IsDirectory).Included
+        )
+            return null;
+        if (!entry.IsDirectory)
+        {
+            _missing.Remove(path);
+            Deleted += past.WasDeleted(entry.Path) ? 1 : 0;
+        }
+        var shown = _base.IsRoot ? entry : entry with { Path = path };
+        return Target is { } target && path.Depth == 1 ? await ProtectAsync(shown, target, cancellation) : shown;
+    }
+
+    private async ValueTask<Entry> ProtectAsync(Entry entry, Entry target, CancellationToken cancellation)
+    {
+        _protecting ??= await AboveAsync(cancellation)
+            .Where(directory => AccessLimit.IsMoreOpen(target, directory))
+            .ToListAsync(cancellation);
+        if (_protecting.Count == 0)
+            return entry;
+        var limited = _protecting.Aggregate(await ReadXattrsAsync(entry, cancellation), AccessLimit.Below);
+        if (limited.Mode == entry.Mode)
+            return entry;
+        HasLimited = true;
+        return limited;
+    }
+
+    // The directories that are left behind, with the access that they gave at that time.
+    private async IAsyncEnumerable<Entry> AboveAsync([EnumeratorCancellation] CancellationToken cancellation)
+    {
+        foreach (var path in request.Path.Parent.AndAbove().Append(TreePath.Root))
+        {
+            if (await past.StatAsync(path, cancellation) is { IsDirectory: true } directory)
+                yield return directory with
+                {
+                    Xattrs = await past.ReadXattrsAsync(path, cancellation),
+                };
+        }
+    }
+
+    /// <summary>A content with the name and metadata that it is restored with.</summary>
+    private sealed class Reader(IContentReader content, Entry listed, Action unreadable) : IContentReader
+    {
+        public Entry Entry { get; } =
+            listed with
+            {
+                Size = content.Entry.Size,
+                Allocated = content.Entry.Allocated,
+                IsSizeUnknown = content.Entry.IsSizeUnknown,
+            };
+
+        public IContentReader Origin => content.Origin;
+
+        public async ValueTask<ContentBlock> ReadAsync(Memory<byte> buffer, CancellationToken cancellation)
+        {
+            try
+            {
+                return await content.ReadAsync(buffer, cancellation);
+            }
+            catch (StoreException e) when (e is not PreconditionFailedException)
+            {
+                unreadable();
+                throw;
+            }
+        }
+
+        // Whoever reads must notice when a file without a recorded hash changes meanwhile.
+        public async ValueTask<Entry> StatAsync(CancellationToken cancellation)
+        {
+            if (content is CheckedReader { ReadHash: not null })
+                return Entry;
+            var (then, now) = (content.Entry, await content.StatAsync(cancellation));
+            return Entry with
+            {
+                Size = now.Size,
+                Mtime = Entry.Mtime + (now.Mtime - then.Mtime),
+                Ctime = Entry.Ctime + (now.Ctime - then.Ctime),
+            };
+        }
+
+        public ValueTask DisposeAsync() => content.DisposeAsync();
+    }
+}

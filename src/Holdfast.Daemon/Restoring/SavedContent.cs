@@ -1,0 +1,186 @@
+using Holdfast.Engine.Abstractions;
+using Holdfast.Engine.Model;
+
+namespace Holdfast.Daemon.Restoring;
+
+/// <summary>Opens recorded contents, wherever a store keeps them. Reading one fails if it has another hash.</summary>
+/// <param name="store">The store.</param>
+/// <param name="state">Its records.</param>
+internal sealed class SavedContent(IStore store, IStateDb state)
+{
+    private const int MaxRunning = 100;
+    private volatile bool _metRun;
+
+    /// <summary>Takes files that others changed, and that are returned as they are; null if such a file is an error.</summary>
+    public Action<TreePath>? ReturnsChanged { get; init; }
+
+    /// <summary>Whether a file that differs from its record is left for later while a run may be replacing it.</summary>
+    public bool AwaitsRuns { get; init; }
+
+    /// <summary>Whether a file was left for that reason.</summary>
+    public bool MetRun => _metRun;
+
+    /// <summary>Whether a file of the store has the size and time of a recorded copy.</summary>
+    public static bool LooksLike(Entry file, BaselineEntry row) =>
+        file.Kind == row.Kind && file.Size == row.Size && file.Mtime == row.Destination.Mtime;
+
+    /// <summary>Whether the record knows a place of a content.</summary>
+    public async ValueTask<bool> IsKeptAsync(SavedEntry saved, CancellationToken cancellation) =>
+        saved.State.Until == 0
+        || (await state.Snapshots.FindPlacesAsync(saved.Part.Copy.Pair, saved.Row, cancellation)).Count > 0
+        || (await store.StatAsync(saved.Row.Path, cancellation) is { } file && LooksLike(file, saved.Row));
+
+    /// <summary>Opens the first intact place of a content.</summary>
+    /// <exception cref="StoreException">There is none.</exception>
+    public async ValueTask<IContentReader> OpenAsync(SavedEntry saved, CancellationToken cancellation)
+    {
+        var row = saved.Row;
+        // Nearly all contents are where their row says, and looking for other places would take as long as reading them.
+        if (
+            saved.State.Until == 0
+            && !row.IsDamaged
+            && await TryOpenAsync(new ContentPlace(row.Path, row), cancellation) is { } current
+        )
+            return Checked(current, row, isChanged: false);
+        List<ContentPlace> places = [.. await state.Snapshots.FindPlacesAsync(saved.Part.Copy.Pair, row, cancellation)];
+        var copies = places.Where(place => place.Copy is not null).ToList();
+        // The file of an excluded path is in no baseline, and neither is a version that was restored in the store.
+        if (!copies.Exists(place => place.Path == row.Path && place.Copy!.Destination.Mtime == row.Destination.Mtime))
+            places.Add(new ContentPlace(row.Path, row));
+        return await OpenIntactAsync(places, row, cancellation) ?? await OpenChangedAsync(copies, row, cancellation);
+    }
+
+    /// <summary>Compares a file that is read with the row of its path.</summary>
+    public IContentReader Checked(IContentReader content, BaselineEntry row, bool isChanged)
+    {
+        if (row.Hash is { } hash)
+            return new CheckedReader(content, hash, () => Differs(row.Path, isChanged));
+        if (isChanged)
+            ReturnsChanged?.Invoke(row.Path);
+        return content;
+    }
+
+    // What was read cannot be taken back, so all places but the last that exists are checked before one is used.
+    private async ValueTask<IContentReader?> OpenIntactAsync(
+        List<ContentPlace> places,
+        BaselineEntry row,
+        CancellationToken cancellation
+    )
+    {
+        StoreException? damage = null;
+        for (var i = 0; i < places.Count; i++)
+        {
+            try
+            {
+                if (await TryOpenAsync(places[i], cancellation) is not { } content)
+                    continue;
+                content = Checked(content, row, isChanged: false);
+                if (places.Skip(i + 1).All(place => ReferenceEquals(place.Copy, row)))
+                    return content;
+                await using (content)
+                    await CheckedReader.ReadToEndAsync(content, cancellation);
+                if (await TryOpenAsync(places[i], cancellation) is { } intact)
+                    return Checked(intact, row, isChanged: false);
+            }
+            catch (StoreException e) when (e.Fault == StoreFault.Other)
+            {
+                damage ??= e;
+            }
+        }
+        return damage is null ? null : throw damage;
+    }
+
+    // Another time proves nothing: the whole store may have been copied without its times.
+    private async ValueTask<IContentReader> OpenChangedAsync(
+        List<ContentPlace> copies,
+        BaselineEntry row,
+        CancellationToken cancellation
+    )
+    {
+        if (AwaitsRuns && await IsBeingChangedAsync(cancellation))
+        {
+            _metRun = true;
+            throw new StoreException(
+                store.Facts.Name,
+                row.Path,
+                StoreFault.Transient,
+                "a run is replacing it at this moment"
+            )
+            {
+                Advice = "repeat the command",
+            };
+        }
+        foreach (var place in copies)
+        {
+            if (await store.StatAsync(place.Path, cancellation) is not { IsFile: true } file)
+                continue;
+            if (ReturnsChanged is null && file.Size != row.Size)
+                throw Differs(row.Path, isChanged: true)!;
+            return Checked(await store.OpenReadAsync(file, cancellation), row, isChanged: true);
+        }
+        var cause =
+            copies.Count > 0 ? "it was deleted in the store" : "its version of that time is no longer in the store";
+        throw new StoreException(store.Facts.Name, row.Path, StoreFault.Other, cause) { IsPermanent = true };
+    }
+
+    // Null if the place is empty, or has another file.
+    private async ValueTask<IContentReader?> TryOpenAsync(ContentPlace place, CancellationToken cancellation)
+    {
+        try
+        {
+            if (place.Copy is not { } copy)
+                return store.GetCapability<IVersionReader>() is { } versions
+                    ? await versions.OpenKeptAsync(place.Path, cancellation)
+                    : null;
+            var content = await OpenFileAsync(copy, cancellation);
+            if (content is null || LooksLike(content.Entry, copy))
+                return content;
+            await content.DisposeAsync();
+            return null;
+        }
+        catch (StoreException e) when (e is PreconditionFailedException || e.Fault == StoreFault.NotFound)
+        {
+            return null;
+        }
+    }
+
+    private async ValueTask<IContentReader?> OpenFileAsync(BaselineEntry copy, CancellationToken cancellation)
+    {
+        try
+        {
+            return await store.OpenReadAsync(copy.AsSeen(copy.Destination), cancellation);
+        }
+        catch (PreconditionFailedException)
+        {
+            // In a copy of the store the files have other numbers.
+            return await store.StatAsync(copy.Path, cancellation) is { IsFile: true } file
+                ? await store.OpenReadAsync(file, cancellation)
+                : null;
+        }
+    }
+
+    private async ValueTask<bool> IsBeingChangedAsync(CancellationToken cancellation) =>
+        (await state.Views.RunsAsync(new RunQuery(null, RunState.Running, null, MaxRunning), cancellation)).Any(run =>
+            run.IsTo(store.Facts)
+        );
+
+    private StoreException? Differs(TreePath path, bool isChanged)
+    {
+        if (isChanged && ReturnsChanged is { } report)
+        {
+            report(path);
+            return null;
+        }
+        var why = isChanged ? "it was changed in the store after it was copied" : "the copy is damaged";
+        return new StoreException(
+            store.Facts.Name,
+            path,
+            StoreFault.Other,
+            $"its content does not match the recorded hash: {why}"
+        )
+        {
+            Advice = "'holdfast versions' shows other copies",
+            IsPermanent = true,
+        };
+    }
+}

@@ -1,0 +1,130 @@
+using System.Runtime.CompilerServices;
+using Holdfast.Engine.Abstractions;
+using Holdfast.Engine.Model;
+
+namespace Holdfast.Daemon.Restoring;
+
+/// <summary>What one job, or one part of a job, has saved in a store.</summary>
+/// <param name="Copy">The job and the store.</param>
+/// <param name="Found">Its snapshot; null for all that it has in the store now, with files that the source has lost.</param>
+internal sealed record SavedPart(RecordedCopy Copy, FoundSnapshot? Found)
+{
+    /// <summary>Whether another job began to write to the store after the last run of this one.</summary>
+    public bool IsFollowedBy(SavedPart other) =>
+        other != this && other.Copy.Pair.DestinationUuid == Copy.Pair.DestinationUuid && other.Copy.First > Copy.Latest;
+}
+
+/// <summary>A state, and whose it is.</summary>
+internal sealed record SavedEntry(SavedPart Part, SavedState State)
+{
+    public BaselineEntry Row => State.Row;
+}
+
+/// <summary>The record of a store at one moment: the snapshots of all jobs that write to it, as one tree.</summary>
+internal sealed class SavedTree(IStateDb state, IReadOnlyList<SavedPart> parts)
+{
+    /// <summary>The jobs, those with the newest snapshots first.</summary>
+    public IReadOnlyList<SavedPart> Parts => parts;
+
+    /// <summary>Finds the snapshots of some jobs.</summary>
+    /// <param name="state">The records.</param>
+    /// <param name="store">Name of the store, for the error.</param>
+    /// <param name="copies">The jobs, those with the latest runs first.</param>
+    /// <param name="moment">The moment; null for what the store has now.</param>
+    /// <param name="cancellation">Cancels the call.</param>
+    /// <exception cref="RestoreException">There is no snapshot of that moment.</exception>
+    public static async ValueTask<SavedTree> OpenAsync(
+        IStateDb state,
+        string store,
+        IReadOnlyList<RecordedCopy> copies,
+        Moment? moment,
+        CancellationToken cancellation
+    )
+    {
+        if (moment is not { } at)
+            return new SavedTree(state, [.. copies.Select(copy => new SavedPart(copy, null))]);
+        var parts = new List<SavedPart>();
+        foreach (var copy in copies)
+        {
+            if (await at.FindAsync(state, copy.Pair, cancellation) is { } found)
+                parts.Add(new SavedPart(copy, found));
+        }
+        if (parts.Count > 0)
+            return new SavedTree(state, [.. parts.OrderByDescending(part => part.Found!.Snapshot.Time)]);
+        var since = copies.Count == 0 ? (DateTimeOffset?)null : copies.Min(copy => copy.First);
+        var known =
+            since is null ? "it has no records"
+            : since <= at.Time ? "no snapshot of that time is kept; see: holdfast snapshots"
+            : $"its records start at {since:yyyy-MM-dd HH:mm:ss zzz}";
+        throw new RestoreException($"the state of {store} at {at.Time:yyyy-MM-dd HH:mm:ss zzz} is unknown: {known}");
+    }
+
+    /// <summary>Finds the snapshots of the jobs that write to a store.</summary>
+    /// <exception cref="RestoreException">There is no snapshot of that moment.</exception>
+    public static async ValueTask<SavedTree> OpenAsync(
+        IStateDb state,
+        StoreFacts store,
+        Moment? moment,
+        CancellationToken cancellation
+    )
+    {
+        var copies = await state.Versions.CopiesToAsync(store.Uuid, cancellation);
+        try
+        {
+            return await OpenAsync(state, store.Name, copies, moment, cancellation);
+        }
+        catch (RestoreException e)
+        {
+            throw new RestoreException($"{e.Message}; omit --at to restore the current version");
+        }
+    }
+
+    /// <summary>The entries in canonical order. Of a path that several jobs have, the newest.</summary>
+    public async IAsyncEnumerable<SavedEntry> ReadAsync(
+        Scope scope,
+        [EnumeratorCancellation] CancellationToken cancellation
+    )
+    {
+        IAsyncEnumerable<SavedEntry>? all = null;
+        foreach (var part in parts)
+        {
+            var own = ReadAsync(part, scope, cancellation);
+            all = all is null ? own : SortedStreams.UnionAsync(all, own, Compare, cancellation);
+        }
+        await foreach (var entry in all ?? AsyncEnumerable.Empty<SavedEntry>())
+        {
+            if (parts.Count == 1 || !await IsOutdatedAsync(entry, cancellation))
+                yield return entry;
+        }
+    }
+
+    /// <summary>The entry with a path; null if there is none.</summary>
+    public ValueTask<SavedEntry?> FindAsync(TreePath path, CancellationToken cancellation) =>
+        ReadAsync(Scope.Of([new ScopeItem(path, false)]), cancellation).FirstOrDefaultAsync(cancellation);
+
+    private static int Compare(SavedEntry left, SavedEntry right) =>
+        CanonicalOrder.Compare(left.Row.Path.Bytes, left.Row.IsDirectory, right.Row.Path.Bytes, right.Row.IsDirectory);
+
+    private IAsyncEnumerable<SavedEntry> ReadAsync(SavedPart part, Scope scope, CancellationToken cancellation) =>
+        part.Found is { } found
+            ? state
+                .Snapshots.ReadAsync(part.Copy.Pair, found.Snapshot.Number, scope, cancellation)
+                .Select(one => new SavedEntry(part, one))
+            : state
+                .Baselines.ReadAsync(part.Copy.Pair, scope, cancellation)
+                .Select(row => new SavedEntry(part, new SavedState(row, 0, 0)));
+
+    // A job that got another name has taken over the files of the earlier one, and knows when they were deleted.
+    private async ValueTask<bool> IsOutdatedAsync(SavedEntry entry, CancellationToken cancellation)
+    {
+        var scope = Scope.Of([new ScopeItem(entry.Row.Path, false)]);
+        foreach (var later in parts.Where(entry.Part.IsFollowedBy))
+        {
+            var last = later.Found?.Snapshot.Number ?? long.MaxValue;
+            var states = state.Snapshots.ReadAllAsync(later.Copy.Pair, scope, cancellation);
+            if (await states.AnyAsync(one => one.Since <= last, cancellation))
+                return true;
+        }
+        return false;
+    }
+}

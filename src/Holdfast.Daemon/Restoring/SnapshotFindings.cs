@@ -1,0 +1,54 @@
+using Holdfast.Engine.Model;
+using Holdfast.Formatting;
+
+namespace Holdfast.Daemon.Restoring;
+
+/// <summary>What a restore says about the snapshots that it read.</summary>
+internal static class SnapshotFindings
+{
+    /// <summary>Code of what is good to know.</summary>
+    public const string Note = "snapshot";
+
+    /// <summary>Code of the finding that the restored tree may not be that of the wanted time.</summary>
+    public const string Doubtful = "doubtful-snapshot";
+
+    /// <param name="tree">What was read.</param>
+    /// <param name="request">What was asked for.</param>
+    /// <param name="deleted">Number of restored files that their source had lost before.</param>
+    public static IEnumerable<Finding> Of(SavedTree tree, RestoreRequest request, long deleted)
+    {
+        if (deleted > 0 && request is { WithDeleted: false, Only: null })
+            yield return Of(
+                Note,
+                $"{HumanFormat.Of(deleted, "file")} had been deleted in the source before",
+                "for the last snapshot alone, add: --at now"
+            );
+        foreach (var found in tree.Parts.Select(part => part.Found).OfType<Engine.Abstractions.FoundSnapshot>())
+        {
+            var snapshot = found.Snapshot;
+            var name =
+                $"snapshot {snapshot.Number} of {snapshot.Time.ToOffset(request.At!.Value.Offset):yyyy-MM-dd HH:mm:ss zzz}";
+            if (found.IsSubstitute)
+                yield return Of(
+                    Doubtful,
+                    $"the snapshot of that time has expired; this is {name}",
+                    "see: holdfast snapshots"
+                );
+            if (snapshot.IsDoubtful)
+                yield return Of(
+                    Doubtful,
+                    $"a part of the catalog was damaged, so {name} may lack files or have others",
+                    "another copy may be intact"
+                );
+            else if (!snapshot.IsComplete && !snapshot.IsReconstructed)
+                yield return Of(
+                    Note,
+                    $"{name} is incomplete: its run did not save every change",
+                    $"see: holdfast history {snapshot.Run}"
+                );
+        }
+
+        Finding Of(string code, string message, string advice) =>
+            new(code, code == Note ? Severity.Info : Severity.Warning, request.Path, message, advice);
+    }
+}

@@ -1,0 +1,339 @@
+using System.Collections.Concurrent;
+using System.Runtime.CompilerServices;
+using Holdfast.Adapters.Files;
+using Holdfast.Engine.Abstractions;
+using Holdfast.Engine.Model;
+
+namespace Holdfast.Daemon.Restoring;
+
+/// <summary>
+/// The past of a store, for reading: the entries of a snapshot with their recorded metadata and contents.
+/// Without a moment it is what the store has now, which includes files that are in no record.
+/// </summary>
+internal sealed class SnapshotStore : IAsyncDisposable
+{
+    // Files are opened soon after they were listed.
+    private const int MaxListed = 50_000;
+
+    private readonly IStore _store;
+    private readonly RestoreRequest _request;
+    private readonly SavedContent _contents;
+    private readonly Substitutes _substitutes;
+    private readonly RecordedHashes _hashes;
+    private readonly ConcurrentDictionary<TreePath, Item> _listed = new();
+    private readonly ConcurrentDictionary<TreePath, Entry?> _inexact = new();
+    private Dictionary<TreePath, SavedEntry> _added = [];
+    private int _listedCount;
+
+    private SnapshotStore(
+        IStore store,
+        IStateDb state,
+        SavedTree tree,
+        RestoreRequest request,
+        Action<TreePath>? returnsChanged
+    )
+    {
+        (_store, Tree, _request) = (store, tree, request);
+        _contents = new SavedContent(store, state) { ReturnsChanged = returnsChanged, AwaitsRuns = request.AwaitsRuns };
+        _substitutes = new Substitutes(store, state, tree, _contents);
+        _hashes = new RecordedHashes(state, store);
+    }
+
+    /// <summary>The store that has the contents.</summary>
+    public IStore Store => _store;
+
+    /// <summary>The snapshots that are read.</summary>
+    public SavedTree Tree { get; }
+
+    /// <summary>Records that were read for this store alone, and are closed with it; null for none.</summary>
+    public IAsyncDisposable? Catalogs { get; set; }
+
+    /// <summary>Listed files whose content has expired, with the version that is returned instead; null for none.</summary>
+    public IReadOnlyDictionary<TreePath, Entry?> Inexact => _inexact;
+
+    /// <summary>Whether a run was replacing a file that was read, and had not recorded it yet.</summary>
+    public bool MetRun => _contents.MetRun;
+
+    /// <summary>Opens the past of a store.</summary>
+    /// <param name="store">The store; closed with the result.</param>
+    /// <param name="state">Its records.</param>
+    /// <param name="request">The moment, and how it is read.</param>
+    /// <param name="returnsChanged">See <see cref="SavedContent.ReturnsChanged"/>.</param>
+    /// <param name="cancellation">Cancels the call.</param>
+    /// <exception cref="RestoreException">There is no snapshot of that moment.</exception>
+    public static async ValueTask<SnapshotStore> OpenAsync(
+        IStore store,
+        IStateDb state,
+        RestoreRequest request,
+        Action<TreePath>? returnsChanged,
+        CancellationToken cancellation
+    )
+    {
+        var tree = await SavedTree.OpenAsync(state, store.Facts, request.Moment, cancellation);
+        var past = new SnapshotStore(store, state, tree, request, returnsChanged);
+        var scope = Scope.Of([new ScopeItem(request.Path, true)]);
+        if (request.WithDeleted)
+            past._added = await past._substitutes.DeletedAsync(scope, cancellation);
+        else if (request.At is { } at && !await tree.ReadAsync(scope, cancellation).AnyAsync(cancellation))
+            past._added = await past._substitutes.RenamedAsync(request.Path, at, cancellation);
+        return past;
+    }
+
+    /// <summary>Lists entries in canonical order. Directories that are not recorded can be missing.</summary>
+    public IAsyncEnumerable<Entry> ListAsync(Scope scope, CancellationToken cancellation)
+    {
+        var own = ItemsAsync(scope, cancellation).Select(Remember);
+        if (_added.Count == 0)
+            return own;
+        var added = _added
+            .Select(one => Describe(one.Value) with { Path = one.Key })
+            .Order(Comparer<Entry>.Create(CanonicalOrder.Compare));
+        return SortedStreams.UnionAsync(added.ToAsyncEnumerable(), own, CanonicalOrder.Compare, cancellation);
+    }
+
+    /// <summary>An entry; null if there is none.</summary>
+    public async ValueTask<Entry?> StatAsync(TreePath path, CancellationToken cancellation) =>
+        (await FindAsync(path, cancellation))?.Entry;
+
+    /// <summary>Whether a listed file is in the store, although its source had lost it.</summary>
+    public bool WasDeleted(TreePath path) =>
+        _listed.TryGetValue(path, out var item)
+            ? item.Saved?.Row.GoneAt > 0
+            : _request.WithDeleted && _added.ContainsKey(path);
+
+    /// <summary>Opens a file. Reading it fails if it does not have the recorded content.</summary>
+    public async ValueTask<IContentReader> OpenReadAsync(TreePath path, CancellationToken cancellation)
+    {
+        var item =
+            await FindAsync(path, cancellation)
+            ?? throw new StoreException(_store.Facts.Name, path, StoreFault.NotFound, "it no longer exists");
+        if (item is { Saved: { } saved, IsOther: false })
+            return await _contents.OpenAsync(saved, cancellation);
+        var content = await _store.OpenReadAsync(item.Entry, cancellation);
+        if (await FindUnrecordedHashAsync(item, cancellation) is { } hash)
+            return _contents.Checked(
+                content,
+                new BaselineEntry
+                {
+                    Path = path,
+                    Kind = EntryKind.File,
+                    Hash = hash,
+                    Source = default,
+                    Destination = default,
+                },
+                isChanged: false
+            );
+        return item.Saved is { Row: var row } ? _contents.Checked(content, row, isChanged: true) : content;
+    }
+
+    /// <summary>The recorded hash of a file; null if none is known.</summary>
+    public async ValueTask<ContentHash?> FindHashAsync(TreePath path, CancellationToken cancellation) =>
+        await FindAsync(path, cancellation) switch
+        {
+            { Saved: { } saved, IsOther: false } => saved.Row.Hash,
+            { } other => await FindUnrecordedHashAsync(other, cancellation),
+            null => null,
+        };
+
+    /// <summary>The attributes of an entry that the record does not have, from its copy; null if they are unknown.</summary>
+    public async ValueTask<Xattrs?> ReadXattrsAsync(TreePath path, CancellationToken cancellation) =>
+        await FindAsync(path, cancellation) is { } item ? await ReadXattrsAsync(item, cancellation) : null;
+
+    /// <inheritdoc/>
+    public async ValueTask DisposeAsync()
+    {
+        await _store.DisposeAsync();
+        if (Catalogs is not null)
+            await Catalogs.DisposeAsync();
+    }
+
+    private static int Compare(SavedEntry saved, Entry entry) =>
+        CanonicalOrder.Compare(saved.Row.Path.Bytes, saved.Row.IsDirectory, entry.Path.Bytes, entry.IsDirectory);
+
+    private Entry Remember(Item item)
+    {
+        if (Interlocked.Increment(ref _listedCount) % MaxListed == 0)
+            _listed.Clear();
+        return (_listed[item.Entry.Path] = item).Entry;
+    }
+
+    private async ValueTask<Item?> FindAsync(TreePath path, CancellationToken cancellation)
+    {
+        if (_added.TryGetValue(path, out var added))
+            return new Item(Describe(added) with { Path = path }, added);
+        if (_listed.TryGetValue(path, out var listed))
+            return listed;
+        var saved = await Tree.FindAsync(path, cancellation);
+        var file = _request.At is null ? await _store.StatAsync(path, cancellation) : null;
+        return await CombineAsync(
+            saved is null || file is null || saved.Row.IsDirectory == file.IsDirectory ? saved : null,
+            file,
+            cancellation
+        );
+    }
+
+    private async IAsyncEnumerable<Item> ItemsAsync(
+        Scope scope,
+        [EnumeratorCancellation] CancellationToken cancellation
+    )
+    {
+        // A server that would be asked about each file by itself need not be, where the record tells.
+        var isKnown = Tree.Parts.Any(part =>
+            part.Copy.Pair is { Entries: > 0 } pair && pair.DestinationFileSystem == _store.Facts.FileSystemId
+        );
+        var listing = new ListRequest(scope, FilterSet.Empty)
+        {
+            Known = isKnown
+                ? token => Tree.ReadAsync(scope, token).Select(saved => saved.Row.AsSeen(saved.Row.Destination))
+                : null,
+        };
+        var files = _request.At is null ? _store.ListAsync(listing, cancellation) : AsyncEnumerable.Empty<Entry>();
+        await foreach (
+            var (saved, file) in SortedStreams.JoinAsync(
+                Tree.ReadAsync(scope, cancellation),
+                files,
+                Compare,
+                cancellation
+            )
+        )
+        {
+            if (await CombineAsync(saved, file, cancellation) is { } item)
+                yield return item;
+        }
+    }
+
+    private async ValueTask<Item?> CombineAsync(SavedEntry? saved, Entry? file, CancellationToken cancellation)
+    {
+        if (saved is null)
+            return file is null or { Kind: EntryKind.Special } ? null : new Item(Unrecorded(file), null, IsOther: true);
+        if (file is not null && IsOther(file, saved.Row))
+            return new Item(
+                saved.Row.WithUncopied(saved.Row.KnowsOwner ? file with { Links = 1 } : Unrecorded(file)),
+                saved,
+                IsOther: true
+            );
+        if (file is null && _request.At is null && !IsExpected(saved))
+            return null;
+        if (
+            saved.Row.Kind == EntryKind.File
+            && _request is { At: { } at, ExpectsAll: false }
+            && !await _contents.IsKeptAsync(saved, cancellation)
+        )
+        {
+            var nearest = await _substitutes.NearestAsync(saved, at, cancellation);
+            _inexact[saved.Row.Path] = nearest is null ? null : Describe(nearest);
+            saved = nearest ?? saved;
+        }
+        var item = new Item(
+            Describe(saved) with
+            {
+                Unlisted = file?.Unlisted,
+                IsMountPoint = file?.IsMountPoint ?? false,
+            },
+            saved
+        );
+        // The mode depends on the access control list, which earlier releases kept only with the copy.
+        return item.Entry.LacksAcl && await ReadXattrsAsync(item, cancellation) is { ContainsAcl: true } own
+            ? item with
+            {
+                Entry = Describe(
+                    saved with
+                    {
+                        State = saved.State with { Row = saved.Row with { Extra = ExtraMetadata.Of(own) } },
+                    }
+                ),
+            }
+            : item;
+    }
+
+    private static bool IsOther(Entry file, BaselineEntry row) =>
+        file.IsFile
+            ? !SavedContent.LooksLike(file, row)
+            : file.Kind != row.Kind || !file.Target.Span.SequenceEqual(row.Target.Span);
+
+    // Retention may have removed a file that the source had lost, after the catalog was last written.
+    private bool IsExpected(SavedEntry saved) =>
+        _request.ExpectsAll
+        || ((saved.Row.GoneAt == 0 || saved.Row.IsDamaged) && !Tree.Parts.Any(saved.Part.IsFollowedBy));
+
+    private Entry Describe(SavedEntry saved)
+    {
+        var row = saved.Row;
+        var entry = row.AsSaved();
+        // Only file systems have owners. Of other sources the copy has all that is known.
+        if (!row.KnowsOwner)
+        {
+            var copy = Unrecorded(row.AsSeen(row.Destination));
+            var mode = _store.Facts.Fidelity.Mode || row.Source.Mode == 0 ? copy.Mode : entry.Mode;
+            entry = entry with { Uid = copy.Uid, Gid = copy.Gid, Mode = mode };
+        }
+        // Numbers of inodes are unique only in one file system, and the names of one can be recorded at different times.
+        return row.Links > 1 ? entry with { Inode = LinkGroup(row, entry) } : entry;
+    }
+
+    private static ulong LinkGroup(BaselineEntry row, Entry entry)
+    {
+        var text = FormattableString.Invariant(
+            $"{row.Source.Inode} {row.Size} {entry.Mtime} {entry.Mode} {entry.Uid} {entry.Gid} {row.Btime}"
+        );
+        return BitConverter.ToUInt64(
+            System.Security.Cryptography.SHA256.HashData(System.Text.Encoding.ASCII.GetBytes(text))
+        );
+    }
+
+    // What is not recorded belongs to whoever restores it, if the store does not keep owners.
+    private Entry Unrecorded(Entry file)
+    {
+        var kept = _store.Facts.Fidelity;
+        if (!kept.Owner)
+            file = file with { Uid = Ownership.CurrentUser, Gid = Ownership.CurrentUser };
+        return file with
+        {
+            Links = 1,
+            Mode =
+                kept.Mode ? file.Mode
+                : file.IsDirectory ? Modes.O755
+                : Modes.O644,
+        };
+    }
+
+    private async ValueTask<Xattrs?> ReadXattrsAsync(Item item, CancellationToken cancellation)
+    {
+        if (item.Entry.Xattrs is not null || item.Entry.Kind == EntryKind.Symlink || !_store.Facts.Fidelity.Xattrs)
+            return item.Entry.Xattrs;
+        try
+        {
+            Xattrs? found = null;
+            if (item is { Saved: { Row.Kind: EntryKind.File } saved, IsOther: false })
+            {
+                await using var content = await _contents.OpenAsync(saved, cancellation);
+                found = content.Entry.Xattrs;
+            }
+            else if (
+                await _store.StatAsync(item.Entry.Path, cancellation) is { } there
+                && there.Kind == item.Entry.Kind
+                && _store.GetCapability<IMetadataStore>() is { } metadata
+            )
+                found = (await metadata.ReadXattrsAsync(there, cancellation)).Xattrs;
+            // A list that the copy got later may give more access than the source did.
+            var isOwn = item.IsOther || found?.Digest().Span.SequenceEqual(item.Saved!.Row.XattrDigest.Span) == true;
+            return isOwn ? found : found?.WithoutAcl();
+        }
+        // Reading the content reports the failure, so that another copy is tried.
+        catch (StoreException e) when (item.Entry.IsFile && e.Fault != StoreFault.Unavailable)
+        {
+            return null;
+        }
+    }
+
+    // Of a version that was restored in the store itself, or of a file of a source that jobs have read.
+    private async ValueTask<ContentHash?> FindUnrecordedHashAsync(Item item, CancellationToken cancellation) =>
+        item.Saved is null
+            ? await _hashes.FindReadAsync(item.Entry, cancellation)
+            : (await _hashes.FindRestoreAsync(item.Entry.Path, item.Entry, cancellation))?.Hash;
+
+    /// <param name="Entry">What is listed.</param>
+    /// <param name="Saved">Its record; null for none.</param>
+    /// <param name="IsOther">Whether it is a file of the store that no run has saved.</param>
+    private sealed record Item(Entry Entry, SavedEntry? Saved, bool IsOther = false);
+}

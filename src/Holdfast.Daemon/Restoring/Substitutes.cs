@@ -1,0 +1,108 @@
+using Holdfast.Adapters.Captures;
+using Holdfast.Engine.Abstractions;
+using Holdfast.Engine.Model;
+
+namespace Holdfast.Daemon.Restoring;
+
+/// <summary>Finds states that a restore takes although its snapshot does not have them under that name.</summary>
+internal sealed class Substitutes(IStore store, IStateDb state, SavedTree tree, SavedContent contents)
+{
+    /// <summary>The state of a file that is nearest to its snapshot and whose content is kept; null if there is none.</summary>
+    public async ValueTask<SavedEntry?> NearestAsync(
+        SavedEntry expired,
+        DateTimeOffset at,
+        CancellationToken cancellation
+    )
+    {
+        var pair = expired.Part.Copy.Pair;
+        var states = await state
+            .Snapshots.ReadAllAsync(pair, Only(expired.Row.Path), cancellation)
+            .Where(one => one.Row.Kind == EntryKind.File)
+            .Select(one => expired with { State = one })
+            .ToListAsync(cancellation);
+        var before = await FirstKeptAsync(states.Where(one => one.State.Since < expired.State.Since).Reverse());
+        var after = await FirstKeptAsync(states.Where(one => one.State.Since > expired.State.Since));
+        if (before is null || after is null)
+            return before ?? after;
+        return at - await TimeAsync(before.State.Until) <= await TimeAsync(after.State.Since) - at ? before : after;
+
+        ValueTask<SavedEntry?> FirstKeptAsync(IEnumerable<SavedEntry> candidates) =>
+            candidates.ToAsyncEnumerable().FirstOrDefaultAsync(contents.IsKeptAsync, cancellation);
+
+        async ValueTask<DateTimeOffset> TimeAsync(long number) =>
+            await state.Snapshots.ListAsync(pair, number + 1, 1, cancellation) is [Snapshot found] ? found.Time : at;
+    }
+
+    /// <summary>What had other names in the snapshot, by the names that it has now in a directory.</summary>
+    public async ValueTask<Dictionary<TreePath, SavedEntry>> RenamedAsync(
+        TreePath top,
+        DateTimeOffset at,
+        CancellationToken cancellation
+    )
+    {
+        var former = new Dictionary<TreePath, TreePath>();
+        foreach (
+            var (from, to, _) in (
+                await state.Versions.RenamedAsync(store.Facts.Uuid, at.ToUnixTimeSeconds(), cancellation)
+            ).Reverse()
+        )
+            former[to] = former.Remove(from, out var first) ? first : from;
+        var found = new Dictionary<TreePath, SavedEntry>();
+        foreach (var (name, then) in former.Where(one => one.Key == top || one.Key.IsBelow(top)))
+        {
+            if (await tree.FindAsync(then, cancellation) is { Row.IsDirectory: false } saved)
+                found[name] = saved;
+        }
+        return found;
+    }
+
+    /// <summary>The last states of files that only the trash has, and of their directories, where their names are free.</summary>
+    public async ValueTask<Dictionary<TreePath, SavedEntry>> DeletedAsync(Scope scope, CancellationToken cancellation)
+    {
+        var deleted = new HashSet<TreePath>();
+        await foreach (var version in state.Versions.OfStoreAsync(store.Facts.Uuid, scope, cancellation))
+            _ = version is { WasDeleted: true, Was.IsDirectory: false }
+                ? deleted.Add(version.Path)
+                : deleted.Remove(version.Path);
+        var found = new Dictionary<TreePath, SavedEntry>();
+        foreach (var path in deleted)
+        {
+            if (path.Parent.AndAbove().Any(deleted.Contains) || await IsTakenAsync(path, cancellation))
+                continue;
+            foreach (var name in path.AndAbove().Where(name => !found.ContainsKey(name)))
+            {
+                if (
+                    await tree.FindAsync(name, cancellation) is not null
+                    || await LastAsync(name, name != path, cancellation) is not { } last
+                )
+                    break;
+                found[name] = last;
+            }
+        }
+        return found;
+    }
+
+    private static Scope Only(TreePath path) => Scope.Of([new ScopeItem(path, false)]);
+
+    // The log of an earlier state of a database would damage the database that is there now.
+    private async ValueTask<bool> IsTakenAsync(TreePath path, CancellationToken cancellation)
+    {
+        foreach (var name in path.AndAbove().Append(DatabaseFiles.OwnerOf(path) ?? path))
+        {
+            if (await tree.FindAsync(name, cancellation) is { Row.IsDirectory: false })
+                return true;
+        }
+        return await store.StatAsync(path, cancellation) is not null;
+    }
+
+    private async ValueTask<SavedEntry?> LastAsync(TreePath path, bool isDirectory, CancellationToken cancellation)
+    {
+        foreach (var part in tree.Parts)
+        {
+            var states = state.Snapshots.ReadAllAsync(part.Copy.Pair, Only(path), cancellation);
+            if (await states.LastOrDefaultAsync(one => one.Row.IsDirectory == isDirectory, cancellation) is { } last)
+                return new SavedEntry(part, last);
+        }
+        return null;
+    }
+}

@@ -1,0 +1,71 @@
+using Holdfast.Engine.Model;
+
+namespace Holdfast.Engine.Abstractions;
+
+/// <summary>The snapshot that stands for a time.</summary>
+/// <param name="Snapshot">The last one that began in or before that second.</param>
+/// <param name="IsSubstitute">Whether a later one was the right one, but was forgotten.</param>
+public sealed record FoundSnapshot(Snapshot Snapshot, bool IsSubstitute = false);
+
+/// <summary>Selects entries of a directory in a snapshot.</summary>
+/// <param name="Pair">The pair.</param>
+/// <param name="Snapshot">Number of the snapshot.</param>
+/// <param name="Directory">The directory.</param>
+/// <param name="Limit">At most this many entries.</param>
+public sealed record DirectoryQuery(SyncPair Pair, long Snapshot, TreePath Directory, int Limit)
+{
+    /// <summary>Only entries after the one with this <see cref="RecordedEntry.Key"/>; null for the first page.</summary>
+    public byte[]? After { get; init; }
+
+    /// <summary>Whether to include entries that had been deleted before, and are still kept.</summary>
+    public bool WithDeleted { get; init; }
+}
+
+/// <summary>
+/// The record: what the source of each pair was after each run. Commits of a baseline add to it, so the first change
+/// that a run records begins its snapshot.
+/// </summary>
+public interface ISnapshots
+{
+    /// <summary>Ends the snapshot of a run. A run without changes makes one only if it completes the last.</summary>
+    /// <param name="pair">The pair.</param>
+    /// <param name="run">The run.</param>
+    /// <param name="savedAll">Whether it saved all changes that it looked at.</param>
+    /// <param name="isFull">Whether it looked at the whole source.</param>
+    /// <param name="cancellation">Cancels the call.</param>
+    ValueTask EndAsync(SyncPair pair, string run, bool savedAll, bool isFull, CancellationToken cancellation);
+
+    /// <summary>Snapshots with a number below <paramref name="before"/>, the newest first.</summary>
+    ValueTask<IReadOnlyList<Snapshot>> ListAsync(SyncPair pair, long before, int limit, CancellationToken cancellation);
+
+    /// <summary>The snapshot with a number, or the last one of the run with an id; null if there is none.</summary>
+    ValueTask<Snapshot?> FindAsync(SyncPair pair, string name, CancellationToken cancellation);
+
+    /// <summary>The snapshot that stands for a time; null if all are later.</summary>
+    ValueTask<FoundSnapshot?> FindAsync(SyncPair pair, DateTimeOffset at, CancellationToken cancellation);
+
+    /// <summary>The states of a snapshot, in canonical order.</summary>
+    IAsyncEnumerable<SavedState> ReadAsync(SyncPair pair, long snapshot, Scope scope, CancellationToken cancellation);
+
+    /// <summary>The states of all snapshots, in canonical order. Those of one path come with the oldest first.</summary>
+    IAsyncEnumerable<SavedState> ReadAllAsync(SyncPair pair, Scope scope, CancellationToken cancellation);
+
+    /// <summary>The entries directly in a directory, in canonical order.</summary>
+    ValueTask<IReadOnlyList<RecordedEntry>> ListAsync(DirectoryQuery query, CancellationToken cancellation);
+
+    /// <summary>A part of <paramref name="top"/> that holds all paths whose states differ between two snapshots.</summary>
+    ValueTask<Scope> FindChangesAsync(SyncPair pair, long from, long to, TreePath top, CancellationToken cancellation);
+
+    /// <summary>Where the store keeps a content, also under later names: current files first, then versions.</summary>
+    ValueTask<IReadOnlyList<ContentPlace>> FindPlacesAsync(
+        SyncPair pair,
+        BaselineEntry row,
+        CancellationToken cancellation
+    );
+
+    /// <summary>Records whether a snapshot is kept whatever the rules say.</summary>
+    ValueTask PinAsync(SyncPair pair, long snapshot, bool isPinned, CancellationToken cancellation);
+
+    /// <summary>Deletes snapshots, and the states that no other one has. The last and pinned snapshots stay.</summary>
+    ValueTask ForgetAsync(SyncPair pair, IReadOnlyList<long> snapshots, CancellationToken cancellation);
+}

@@ -1,0 +1,55 @@
+namespace Holdfast.Engine.Model;
+
+/// <summary>A source as a run saved it in one destination. It consists of the states that span it.</summary>
+public sealed record Snapshot
+{
+    /// <summary>Its number among those of the job in this destination, from 1.</summary>
+    public required long Number { get; init; }
+
+    /// <summary>Id of the run that made it.</summary>
+    public required string Run { get; init; }
+
+    /// <summary>When that run began.</summary>
+    public required DateTimeOffset Time { get; init; }
+
+    /// <summary>Whether the run saved every change. Otherwise some entries are missing, or as they were before.</summary>
+    public bool IsComplete { get; init; }
+
+    /// <summary>Whether it was inferred from the records of a release without snapshots.</summary>
+    public bool IsReconstructed { get; init; }
+
+    /// <summary>Whether it was read from a damaged catalog, so that entries may be missing or wrong.</summary>
+    public bool IsDoubtful { get; init; }
+
+    /// <summary>Whether the content of one of its files is no longer kept.</summary>
+    public bool IsExpired { get; init; }
+
+    /// <summary>Whether its contents are kept whatever the rules say.</summary>
+    public bool IsPinned { get; init; }
+
+    /// <summary>Whether a restore gives the source as it was.</summary>
+    public bool IsExact => IsComplete && !IsReconstructed && !IsDoubtful && !IsExpired;
+
+    /// <summary>Number of its entries other than directories.</summary>
+    public long Files { get; init; }
+
+    /// <summary>Their size.</summary>
+    public long Bytes { get; init; }
+
+    /// <summary>Files that the snapshot before did not have.</summary>
+    public long Added { get; init; }
+
+    /// <summary>Files that had other content or metadata in the snapshot before.</summary>
+    public long Changed { get; init; }
+
+    /// <summary>Files that only the snapshot before had.</summary>
+    public long Removed { get; init; }
+
+    /// <summary>The snapshots directly before it that were forgotten; null if there are none.</summary>
+    public SnapshotGap? Gap { get; init; }
+}
+
+/// <summary>Consecutive snapshots that were forgotten.</summary>
+/// <param name="First">Number of the first one.</param>
+/// <param name="Time">Its time.</param>
+public readonly record struct SnapshotGap(long First, DateTimeOffset Time);

@@ -1,0 +1,104 @@
+using Holdfast.Engine.Model;
+using Holdfast.State.Sqlite;
+
+namespace Holdfast.State;
+
+/// <summary>Reads and writes rows of the table <c>snapshots</c>.</summary>
+internal static class SnapshotRows
+{
+    /// <summary>The value of <c>segment</c> for a row that no catalog has as it is.</summary>
+    public const string Unwritten = "9223372036854775807";
+
+    /// <summary>By how much clocks are set in ordinary life, in nanoseconds.</summary>
+    public const long ClockSlack = 86_400_000_000_000;
+
+    private const string Columns =
+        "number, run, time_ns, complete, reconstructed, doubtful, expired, pinned, "
+        + "files, bytes, added, changed, removed, gap_first, gap_time_ns";
+
+    /// <summary>The snapshots of the leg ?1.</summary>
+    public const string Select = $"SELECT {Columns} FROM snapshots WHERE leg = ?1 ";
+
+    public static Snapshot? Last(Connection connection, long leg) =>
+        One(connection.Prepare(Select + "ORDER BY number DESC LIMIT 1").Bind(1, leg));
+
+    /// <summary>The first snapshot that has at least a number.</summary>
+    public static Snapshot? From(Connection connection, long leg, long number) =>
+        One(connection.Prepare(Select + "AND number >= ?2 ORDER BY number LIMIT 1").Bind(1, leg).Bind(2, number));
+
+    /// <summary>Whether a run can still add to a snapshot.</summary>
+    public static bool IsOpen(Connection connection, long leg, long number) =>
+        connection
+            .Prepare("SELECT 1 FROM snapshots WHERE leg = ?1 AND number = ?2 AND ended = 0")
+            .Bind(1, leg)
+            .Bind(2, number)
+            .First() == 1;
+
+    /// <summary>Adds a snapshot, or replaces the one with its number.</summary>
+    public static void Put(Connection connection, long leg, Snapshot snapshot, bool hasEnded = true)
+    {
+        var insert = connection.Prepare(
+            $"INSERT OR REPLACE INTO snapshots (leg, {Columns}, ended, set_back, segment) "
+                + "VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10, ?11, ?12, ?13, ?14, ?15, ?16, ?17, coalesce("
+                + "(SELECT time_ns > ?4 + ?18 FROM snapshots WHERE leg = ?1 AND number < ?2 ORDER BY number DESC LIMIT 1)"
+                + $", 0), {Unwritten})"
+        );
+        insert.Bind(1, leg).Bind(2, snapshot.Number).Bind(3, snapshot.Run).Bind(4, Nanoseconds(snapshot.Time));
+        insert.Bind(5, Bit(snapshot.IsComplete)).Bind(6, Bit(snapshot.IsReconstructed));
+        insert.Bind(7, Bit(snapshot.IsDoubtful)).Bind(8, Bit(snapshot.IsExpired)).Bind(9, Bit(snapshot.IsPinned));
+        insert.Bind(10, snapshot.Files).Bind(11, snapshot.Bytes);
+        insert.Bind(12, snapshot.Added).Bind(13, snapshot.Changed).Bind(14, snapshot.Removed);
+        insert.Bind(15, snapshot.Gap?.First).Bind(16, snapshot.Gap is { } gap ? Nanoseconds(gap.Time) : (long?)null);
+        insert.Bind(17, Bit(hasEnded)).Bind(18, ClockSlack).Run();
+    }
+
+    /// <summary>Deletes all snapshots and ended states of a leg.</summary>
+    public static void Clear(Connection connection, long leg)
+    {
+        connection.Prepare("DELETE FROM states WHERE leg = ?1").Bind(1, leg).Run();
+        connection.Prepare("DELETE FROM snapshots WHERE leg = ?1").Bind(1, leg).Run();
+        connection.Prepare("UPDATE legs SET files = 0, bytes = 0 WHERE id = ?1").Bind(1, leg).Run();
+    }
+
+    public static Snapshot? One(Statement row)
+    {
+        var found = row.Step() ? Read(row) : null;
+        row.Reset();
+        return found;
+    }
+
+    public static List<Snapshot> All(Statement row)
+    {
+        var found = new List<Snapshot>();
+        while (row.Step())
+            found.Add(Read(row));
+        return found;
+    }
+
+    public static long Nanoseconds(DateTimeOffset time) =>
+        Math.Clamp((time - DateTimeOffset.UnixEpoch).Ticks, long.MinValue / 200, (long.MaxValue - ClockSlack) / 100)
+        * 100;
+
+    private static DateTimeOffset Time(long nanoseconds) => DateTimeOffset.UnixEpoch.AddTicks(nanoseconds / 100);
+
+    private static long Bit(bool isSet) => isSet ? 1 : 0;
+
+    private static Snapshot Read(Statement row) =>
+        new()
+        {
+            Number = row.Int64(0),
+            Run = row.Text(1),
+            Time = Time(row.Int64(2)),
+            IsComplete = row.Int64(3) != 0,
+            IsReconstructed = row.Int64(4) != 0,
+            IsDoubtful = row.Int64(5) != 0,
+            IsExpired = row.Int64(6) != 0,
+            IsPinned = row.Int64(7) != 0,
+            Files = row.Int64(8),
+            Bytes = row.Int64(9),
+            Added = row.Int64(10),
+            Changed = row.Int64(11),
+            Removed = row.Int64(12),
+            Gap = row.IsNull(13) ? null : new SnapshotGap(row.Int64(13), Time(row.Int64(14))),
+        };
+}
