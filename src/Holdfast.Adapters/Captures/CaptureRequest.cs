@@ -16,6 +16,9 @@ public sealed record CaptureRequest(DatabasePlace Place, string Staging)
     /// <summary>Whether the copy is there already, and is only checked.</summary>
     public bool IsReceived { get; init; }
 
+    /// <summary>Whether no program uses the database, and its file is only checked.</summary>
+    public bool IsClosed { get; init; }
+
     /// <summary>Whether the database may be held instead of copied.</summary>
     public bool MayHold { get; init; }
 
@@ -48,6 +51,7 @@ public sealed record CaptureRequest(DatabasePlace Place, string Staging)
             json.WriteNumber("size", Place.Size);
             json.WriteString("staging", Staging);
             if (IsReceived) json.WriteBoolean("received", true);
+            if (IsClosed) json.WriteBoolean("closed", true);
             if (MayHold) json.WriteBoolean("hold", true);
             if (!MayCopy) json.WriteBoolean("copy", false);
             if (IsCheckedLater) json.WriteBoolean("later", true);
@@ -72,6 +76,7 @@ public sealed record CaptureRequest(DatabasePlace Place, string Staging)
         return new CaptureRequest(place, root.GetProperty("staging").GetString()!)
         {
             IsReceived = root.TryGetProperty("received", out var received) && received.GetBoolean(),
+            IsClosed = root.TryGetProperty("closed", out var closed) && closed.GetBoolean(),
             MayHold = root.TryGetProperty("hold", out var hold) && hold.GetBoolean(),
             MayCopy = !root.TryGetProperty("copy", out var copy) || copy.GetBoolean(),
             IsCheckedLater = root.TryGetProperty("later", out var later) && later.GetBoolean(),

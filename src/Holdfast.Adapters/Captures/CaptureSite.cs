@@ -183,21 +183,28 @@ public sealed class CaptureSite : IDisposable
     {
         var place = request.Place;
         var root = Keep(TreeRoot.Open(Calls, Encoding.UTF8.GetBytes(place.Root), place.Mounts));
-        var (stat, above) = Hold(root, place.Path, place.Inode);
+        var (stat, above) = Hold(root, place.Path, place.Inode, request.IsClosed);
+        if (request.IsClosed)
+        {
+            // Only the open file is read from now on, which needs no rights.
+            if (Calls.GetEuid() == 0 && FindReader(stat, above) is { } user) UserSwitch.Become(user.User, user.Group);
+            return;
+        }
         var staging = Keep(TreeRoot.Open(Calls, Encoding.UTF8.GetBytes(request.Staging), MountRule.Skip));
         Staging = staging.Number;
         Become(stat, above, staging.Number);
     }
 
-    private (StatX File, StatX Directory) Hold(TreeRoot root, TreePath path, ulong inode)
+    private (StatX File, StatX Directory) Hold(TreeRoot root, TreePath path, ulong inode, bool isClosed = false)
     {
         var directory = Keep(root.OpenParent(path));
         var file = Keep(root.At(directory).Hold(TreePath.Trusted(path.Name.ToArray())));
         _ = EntryStat.Of(Calls, file.Number, path, out var stat);
         _ = EntryStat.Of(Calls, directory.Number, path.Parent, out var above);
         if (stat.Type != FileType.Regular || stat.Inode != inode) throw new CaptureException(CaptureFault.Changed, "it was replaced by another file");
-        if (stat.Links > 1) throw new CaptureException(CaptureFault.Refused, "has several hard links, so it is unclear which name its journal belongs to");
-        foreach (var suffix in (byte[][])[[.. DatabaseFiles.Log], [.. DatabaseFiles.Journal], [.. DatabaseFiles.Shared]]) CheckBeside(directory, path, suffix);
+        if (stat.Links > 1 && !isClosed) throw new CaptureException(CaptureFault.Refused, "has several hard links, so it is unclear which name its journal belongs to");
+        byte[][] suffixes = isClosed ? [] : [[.. DatabaseFiles.Log], [.. DatabaseFiles.Journal], [.. DatabaseFiles.Shared]];
+        foreach (var suffix in suffixes) CheckBeside(directory, path, suffix);
         // Opened while we may: later it must never be closed, nor another one taken for it.
         using (var descriptorReopener = DescriptorReopener.Open(Calls)) File = Keep(descriptorReopener.Read(file, path)).Number;
         (Directory, Name) = (directory.Number, path.Name.ToArray());

@@ -56,6 +56,19 @@ public sealed class DatabaseCaptures(IReadOnlyList<string> program, string state
     }
 
     /// <inheritdoc/>
+    public async ValueTask CheckAsync(DatabasePlace place, CancellationToken cancellation)
+    {
+        await _turn.WaitAsync(cancellation);
+        try
+        {
+            using var process = CaptureProcess.Start(program, Patience, time);
+            await process.SendAsync(new CaptureRequest(place, "") { IsClosed = true }.Write());
+            await process.AnswerAsync(cancellation);
+        }
+        finally { _turn.Release(); }
+    }
+
+    /// <inheritdoc/>
     public ValueTask<CapturedDatabase?> ReceiveAsync(long size, Func<Action<ReadOnlyMemory<byte>>, CancellationToken, Task<bool>> receive, CancellationToken cancellation)
     {
         ArgumentNullException.ThrowIfNull(receive);

@@ -17,6 +17,10 @@ public interface IDatabaseCapture
     /// <exception cref="CaptureException">It cannot be done, or not now.</exception>
     ValueTask<CapturedDatabase> CaptureAsync(DatabasePlace place, CancellationToken cancellation);
 
+    /// <summary>Checks the file of a database that no program uses, without a copy.</summary>
+    /// <exception cref="CaptureException">It is damaged, or cannot be checked.</exception>
+    ValueTask CheckAsync(DatabasePlace place, CancellationToken cancellation);
+
     /// <summary>Takes in a copy of a database that another machine makes, and checks it.</summary>
     /// <param name="size">Bytes it has, as far as that is known.</param>
     /// <param name="receive">Gets what writes each piece; false if there is no copy.</param>

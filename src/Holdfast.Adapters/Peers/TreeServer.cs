@@ -102,6 +102,15 @@ public static class TreeServer
         catch (EndOfStreamException e) { throw new InvalidDataException("the request ends before the entry does", e); }
     }
 
+    /// <summary>Checks the format of a file that is about to replace a copy on another node.</summary>
+    /// <exception cref="StoreException">It is damaged.</exception>
+    public static ValueTask CheckFormatAsync(IStore store, byte[] request, CancellationToken cancellation)
+    {
+        ArgumentNullException.ThrowIfNull(store);
+        var formats = store.GetCapability<IFormatCheckingStore>();
+        return formats?.CheckFormatAsync(PeerFormat.EntryOf(request), cancellation) ?? ValueTask.CompletedTask;
+    }
+
     /// <summary>Sends the content of a file.</summary>
     /// <param name="store">The store.</param>
     /// <param name="request">The entry, from <see cref="ReadEntryAsync"/>.</param>

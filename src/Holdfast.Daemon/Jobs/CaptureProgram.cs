@@ -46,6 +46,11 @@ public static class CaptureProgram
                 new SnapshotTaker(place, time, Beat).CheckReceived();
                 return null;
             }
+            if (request.IsClosed)
+            {
+                new SnapshotTaker(place, time, Beat).CheckClosed();
+                return null;
+            }
             using var watch = new LogWatch(site.LogSize, site.FreeSpace(), time, failure =>
             {
                 Write(output, CaptureAnswer.Last(failure));

@@ -368,6 +368,14 @@ public interface IReadbackStore
     ValueTask<IContentReader> OpenReadbackAsync(Entry expected, CancellationToken cancellation);
 }
 
+/// <summary>A source that recognizes damaged files by their format, such as SQLite databases.</summary>
+public interface IFormatCheckingStore
+{
+    /// <summary>Checks a file that is about to replace its earlier copy. Files of unknown formats pass.</summary>
+    /// <exception cref="StoreException">It is damaged.</exception>
+    ValueTask CheckFormatAsync(Entry file, CancellationToken cancellation);
+}
+
 /// <summary>A small file of Holdfast itself in a store.</summary>
 /// <param name="Name">Its name in its folder.</param>
 /// <param name="Size">Its size in bytes.</param>

@@ -20,6 +20,7 @@ internal sealed class FileTransfer(TransferJob job)
 {
     private const int Attempts = 3;
     private readonly IStore _source = job.Source!;
+    private readonly IFormatCheckingStore? _formats = job.Source!.GetCapability<IFormatCheckingStore>();
 
     /// <summary>Stages the content of an operation, or returns its outcome if there is nothing to write.</summary>
     /// <param name="operation">The operation.</param>
@@ -38,6 +39,9 @@ internal sealed class FileTransfer(TransferJob job)
             compared = null;
             if (job.IsPinned && !ContentComparer.SameContent(source, reader.Entry))
                 return (null, new Outcome(operation, OutcomeKind.Changed, $"{_source.Facts.Name}: {operation.Path}: changed in the source since the plan was made"));
+            // A damaged file is better than none, so only a file that replaces an intact copy is checked.
+            if (operation is { Kind: OperationKind.Replace, Baseline.IsDamaged: false } && _formats is not null)
+                await _formats.CheckFormatAsync(reader.Entry, cancellation);
             if (await TryStageAsync(operation, reader, directory, cancellation) is { } staged)
             {
                 if (IsSourceDamaged(operation, staged))

@@ -82,6 +82,11 @@ public sealed class SnapshotTaker(SnapshotPlace place, TimeProvider time, Action
         Check();
     }
 
+    /// <summary>Checks the file of the database itself, without locks, its log or its journal.</summary>
+    /// <exception cref="SnapshotException">It is damaged.</exception>
+    public void CheckClosed() =>
+        CheckComposed(RandomAccess.GetLength(Own), (buffer, offset) => RandomAccess.Read(Own, buffer, offset));
+
     /// <summary>Checks a snapshot that is put together as it is read.</summary>
     /// <param name="size">Its bytes.</param>
     /// <param name="read">Fills a buffer from an offset, and returns the number of bytes.</param>

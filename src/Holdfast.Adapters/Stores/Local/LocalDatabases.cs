@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Holdfast.Adapters.Captures;
+using Holdfast.Adapters.Captures.Checking;
 using Holdfast.Adapters.Files;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
@@ -12,6 +13,8 @@ namespace Holdfast.Adapters.Stores.Local;
 /// </summary>
 internal sealed class LocalDatabases(LocalTree tree, IDatabaseCapture capture, string root)
 {
+    private const int BufferSize = 256 << 10;
+
     // Databases that changed while their files were read. Between two transactions, a program that uses one with a journal leaves no trace of that.
     private readonly ConcurrentDictionary<TreePath, bool> _changing = new();
 
@@ -39,6 +42,42 @@ internal sealed class LocalDatabases(LocalTree tree, IDatabaseCapture capture, s
             await reader.DisposeAsync();
             throw;
         }
+    }
+
+    /// <summary>Checks a database that no program uses. One in use is checked while it is read.</summary>
+    /// <exception cref="StoreException">It is damaged, or cannot be checked now.</exception>
+    public async ValueTask CheckAsync(Entry expected, CancellationToken cancellation)
+    {
+        await using var reader = LocalContentReader.Open(tree, expected, false);
+        if (!reader.StartsAs(DatabaseFiles.Magic) || !IsQuiet(reader) || HasValidPages(reader, cancellation)) return;
+        var file = reader.Entry;
+        var place = new DatabasePlace(root, tree.Root.Mounts, file.Path, file.Inode, file.Size);
+        try { await capture.CheckAsync(place, cancellation); }
+        catch (CaptureException failure)
+        {
+            // A file that is being written looks damaged. Its reader notices the change.
+            var isChanging = !IsQuiet(reader) || (await reader.StatAsync(cancellation)).Mtime != file.Mtime;
+            if (isChanging || failure.Fault == CaptureFault.NotADatabase) return;
+            throw CaptureErrors.Translate(failure, tree.Name, file.Path);
+        }
+    }
+
+    // Saves starting a process for most databases. False does not mean damaged: SQLite decides that.
+    private static bool HasValidPages(LocalContentReader reader, CancellationToken cancellation)
+    {
+        var size = reader.Entry.Size;
+        if (size < DatabaseFiles.SmallestPage) return false;
+        var buffer = new byte[Math.Min(size, BufferSize)];
+        var read = reader.ReadAt(buffer, 0);
+        if (DatabaseFiles.PageSizeIn(buffer) is not { } pageSize) return false;
+        if (DatabaseCheck.Begin(pageSize, size) is not { } pages) return false;
+        for (var offset = 0L; read > 0; read = reader.ReadAt(buffer, offset))
+        {
+            cancellation.ThrowIfCancellationRequested();
+            pages.Add(buffer.AsSpan(0, read), offset);
+            offset += read;
+        }
+        return pages.Complete((number, page) => reader.ReadAt(page, (number - 1L) * pageSize)) is not null;
     }
 
     // Null for a file that only begins like a database. It is read like any other.

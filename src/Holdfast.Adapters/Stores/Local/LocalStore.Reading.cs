@@ -68,6 +68,13 @@ public sealed partial class LocalStore
             : OpenDatabaseAsync(_databases, expected, cancellation);
 
     /// <inheritdoc/>
+    public async ValueTask CheckFormatAsync(Entry file, CancellationToken cancellation)
+    {
+        try { await _databases!.CheckAsync(file, cancellation); }
+        catch (SystemCallException failure) { throw _tree.Translate(failure, file.Path); }
+    }
+
+    /// <inheritdoc/>
     public ValueTask<IContentReader> OpenReadbackAsync(Entry expected, CancellationToken cancellation) =>
         ValueTask.FromResult(Do<IContentReader>(expected.Path, () => LocalContentReader.Open(_tree, expected, true), cancellation));
 

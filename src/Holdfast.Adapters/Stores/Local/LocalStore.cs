@@ -10,7 +10,8 @@ namespace Holdfast.Adapters.Stores.Local;
 /// Calls are completed before they return.
 /// </summary>
 public sealed partial class LocalStore
-    : IStore, IStagingStore, IDirectoryStagingStore, IDirectoryStore, IMetadataStore, IMovingStore, ILinkingStore, ITrashStore, IDirectoryTrashStore, IReadableTrashStore, IVersionStore, IVersionReducingStore, ICapacityStore, ILockingStore, IReadbackStore, IMountStore, IProbingStore, IUnusedFileStore, IMarkedStore, IInterruptedStore, IDividedStore
+    : IStore, IStagingStore, IDirectoryStagingStore, IDirectoryStore, IMetadataStore, IMovingStore, ILinkingStore, ITrashStore, IDirectoryTrashStore, IReadableTrashStore, IVersionStore, IVersionReducingStore, ICapacityStore, ILockingStore, IReadbackStore, IMountStore, IProbingStore, IUnusedFileStore, IMarkedStore, IInterruptedStore, IDividedStore,
+        IFormatCheckingStore
 {
     private readonly LocalTree _tree;
     private readonly LocalStoreOptions _options;
@@ -114,6 +115,7 @@ public sealed partial class LocalStore
     public T? GetCapability<T>() where T : class
     {
         if (typeof(T) == typeof(ILinkingStore) && !Facts.Fidelity.HardLinks) return null;
+        if (typeof(T) == typeof(IFormatCheckingStore) && _databases is null) return null;
         return _options.Writable || !StoreChecks.IsChanging(typeof(T)) ? this as T : null;
     }
 

@@ -3,6 +3,7 @@ using System.IO.Compression;
 using System.Runtime.CompilerServices;
 using System.Security.Cryptography;
 using System.Text;
+using Holdfast.Adapters.Captures;
 using Holdfast.Adapters.Files;
 using Holdfast.Adapters.Networking;
 using Holdfast.Adapters.Peers;
@@ -121,11 +122,12 @@ public sealed class PeerStore : IStore, IRemoteStore, IMetadataStore, IMountStor
         {
             var record = PeerFormat.Of(expected);
             var basis = await FindBasisAsync(expected, token) is { } copy ? new BasisReader(_options.Basis!, copy, record) : null;
+            var check = basis is not null || await HasCopyAsync(expected, token) ? "&check=format" : "";
             HttpResponseMessage? response = null;
             FrameReader? frames = null;
             try
             {
-                response = await SendAsync(basis is null ? "content" : "changes-of-content", expected.Path, basis?.Messages ?? new ByteArrayContent(record), token);
+                response = await SendAsync(basis is null ? "content" : "changes-of-content", expected.Path, basis?.Messages ?? new ByteArrayContent(record), token, check);
                 frames = new FrameReader(await response.Content.ReadAsStreamAsync(token));
                 if (basis is not null) basis.Frames = frames;
                 return await frames.HeadAsync(token) is (FrameKind.Opened, var length)
@@ -188,6 +190,16 @@ public sealed class PeerStore : IStore, IRemoteStore, IMetadataStore, IMountStor
         catch (StoreException) { return null; }
     }
 
+    // The other node checks a database only if it would replace a copy. A server is asked only about whole pages.
+    private async ValueTask<bool> HasCopyAsync(Entry expected, CancellationToken cancellation)
+    {
+        if (_options.Basis is not { } basis) return false;
+        if (basis.GetCapability<IRemoteStore>() is not null && expected.Size % DatabaseFiles.SmallestPage != 0) return false;
+        try { return await basis.StatAsync(expected.Path, cancellation) is { IsFile: true }; }
+        // Checking is the safe choice.
+        catch (StoreException) { return true; }
+    }
+
     private async ValueTask<Entry?> NextAsync(ListingReader records, CancellationToken cancellation)
     {
         try { return await records.NextAsync(Facts.Name, cancellation); }
@@ -207,11 +219,11 @@ public sealed class PeerStore : IStore, IRemoteStore, IMetadataStore, IMountStor
             catch (Exception e) when (PeerErrors.IsOfConnection(e, token)) { throw Broken(path, e); }
         }, cancellation);
 
-    private async Task<HttpResponseMessage> SendAsync(string route, TreePath path, HttpContent content, CancellationToken cancellation)
+    private async Task<HttpResponseMessage> SendAsync(string route, TreePath path, HttpContent content, CancellationToken cancellation, string query = "")
     {
         // The response queues behind the content of other files on the same connection.
         StallTimer.Current?.Watch(() => Volatile.Read(ref _received));
-        var request = new HttpRequestMessage(HttpMethod.Post, $"{_options.Address}/{route}?session={_session}") { Content = content };
+        var request = new HttpRequestMessage(HttpMethod.Post, $"{_options.Address}/{route}?session={_session}{query}") { Content = content };
         HttpResponseMessage response;
         try { response = await _options.Send(request, cancellation); }
         catch (Exception e) when (PeerErrors.IsOfConnection(e, cancellation)) { throw Broken(path, e); }

@@ -135,6 +135,7 @@ internal sealed class PeerRoutes(ClusterIdentity identity, OpenTrees open, IShar
     {
         var cancellation = context.RequestAborted;
         var entry = await TreeServer.ReadEntryAsync(context.Request.Body, cancellation);
+        if (context.Request.Query.ContainsKey("check")) await TreeServer.CheckFormatAsync(lease.Store, entry, cancellation);
         var isLarge = TreeServer.IsLarge(entry);
         if (isLarge) await _transfers.WaitAsync(cancellation);
         try { await TreeServer.SendAsync(lease.Store, entry, hasBasis ? context.Request.Body : null, context.Response.BodyWriter, cancellation); }

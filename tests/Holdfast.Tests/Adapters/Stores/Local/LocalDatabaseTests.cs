@@ -288,6 +288,9 @@ public sealed class LocalDatabaseTests : IDisposable
 
         public CaptureException? Failure { get; set; }
 
+        public ValueTask CheckAsync(DatabasePlace place, CancellationToken cancellation) =>
+            throw new NotSupportedException();
+
         public ValueTask<CapturedDatabase?> ReceiveAsync(long size, Func<Action<ReadOnlyMemory<byte>>, CancellationToken, Task<bool>> receive, CancellationToken cancellation) => throw new NotSupportedException();
 
         public ValueTask<CapturedDatabase> CaptureAsync(DatabasePlace place, CancellationToken cancellation)

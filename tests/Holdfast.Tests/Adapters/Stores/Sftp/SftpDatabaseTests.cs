@@ -44,6 +44,9 @@ public sealed class SftpDatabaseTests
     {
         public ValueTask<CapturedDatabase> CaptureAsync(DatabasePlace place, CancellationToken cancellation) => throw new NotSupportedException();
 
+        public ValueTask CheckAsync(DatabasePlace place, CancellationToken cancellation) =>
+            throw new NotSupportedException();
+
         public ValueTask<CapturedDatabase?> ReceiveAsync(long size, Func<Action<ReadOnlyMemory<byte>>, CancellationToken, Task<bool>> receive, CancellationToken cancellation) => throw new NotSupportedException();
     }
 }

@@ -1,0 +1,50 @@
+using Holdfast.Integration.Cli;
+using Holdfast.Integration.Hostile;
+
+namespace Holdfast.Integration.Databases;
+
+/// <summary>Databases that no program has open.</summary>
+[Trait("lane", "slow")]
+[Trait("row", "C13")]
+public sealed class ClosedDatabaseTests : IDisposable
+{
+    private const string Rows = """
+        CREATE TABLE games (moves);
+        WITH RECURSIVE n (i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < 200)
+        INSERT INTO games SELECT hex(zeroblob(100)) FROM n;
+        """;
+
+    private const int PageSize = 4096;
+    private readonly CliFixture _lab = new();
+
+    public void Dispose() => _lab.Dispose();
+
+    [Fact]
+    public async Task A_damaged_database_is_copied_only_if_it_replaces_no_copy()
+    {
+        Execute("zeroed.db", Rows);
+        Execute("cut.db", $"PRAGMA journal_mode = WAL; {Rows}");
+        // Only SQLite can tell that a database with a map of its pages is intact.
+        Execute("intact.db", $"PRAGMA auto_vacuum = FULL; {Rows}");
+        Shell.Run("ln \"$1\" \"$2\"", _lab.Source("cut.db"), Path.Combine(_lab.Directory, "other name"));
+        (await _lab.RunAsync("run", "mirror")).Ended(0);
+        var (zeroed, cut) = (File.ReadAllBytes(_lab.Copy("zeroed.db")), File.ReadAllBytes(_lab.Copy("cut.db")));
+        byte[] damaged = [.. zeroed[..^PageSize], .. new byte[PageSize]];
+        File.WriteAllBytes(_lab.Source("zeroed.db"), damaged);
+        File.WriteAllBytes(_lab.Source("new.db"), damaged);
+        File.WriteAllBytes(_lab.Source("cut.db"), cut[..^PageSize]);
+        Execute("intact.db", "INSERT INTO games VALUES ('one more')");
+
+        (await _lab.RunAsync("run", "mirror")).Ended(1);
+
+        Assert.Equal(zeroed, File.ReadAllBytes(_lab.Copy("zeroed.db")));
+        Assert.Equal(cut, File.ReadAllBytes(_lab.Copy("cut.db")));
+        Assert.Equal(damaged, File.ReadAllBytes(_lab.Copy("new.db")));
+        Assert.Equal(File.ReadAllBytes(_lab.Source("intact.db")), File.ReadAllBytes(_lab.Copy("intact.db")));
+        var findings = (await _lab.RunAsync("findings", "--json")).Output;
+        Assert.Contains("zeroed.db: damaged database was not copied", findings, StringComparison.Ordinal);
+        Assert.Contains("cut.db: damaged database was not copied", findings, StringComparison.Ordinal);
+    }
+
+    private void Execute(string name, string sql) => Shell.Run("sqlite3 \"$1\" \"$2\"", _lab.Source(name), sql);
+}
