@@ -74,6 +74,9 @@ public sealed record Change
     /// <summary>Whether nobody expects its copy any more: the job excludes it, or its loss was acknowledged.</summary>
     public bool IsWrittenOff { get; init; }
 
+    /// <summary>Whether the copy differs from the record only because it has lost its end: that is damage, no edit.</summary>
+    public bool IsCopyCutShort { get; init; }
+
     /// <summary>Whether the source's content was read for this comparison: then its state is no guess by size and date.</summary>
     public bool IsSourceRead { get; init; }
 

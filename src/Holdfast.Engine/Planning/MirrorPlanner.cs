@@ -160,8 +160,9 @@ public sealed class MirrorPlanner(MirrorRules rules, Fidelity common) : IPlanner
         var saves = rules.IsBackup && (change.SourceState == SideState.Added || change.Baseline is { GoneAt: > 0 } || ContentMayDiffer(change));
         var replaces = rules.Conflict == ConflictRule.Overwrite || saves;
 
+        if (change.IsCopyCutShort) Touching(OperationKind.Replace, change, "the copy was cut short", sink);
         // A damaged compressed file cannot even be compared.
-        if (change.Baseline is { IsDamaged: true } && (replaces || rules.IsArchive)) Touching(OperationKind.Replace, change, "the copy is damaged", sink);
+        else if (change.Baseline is { IsDamaged: true } && (replaces || rules.IsArchive)) Touching(OperationKind.Replace, change, "the copy is damaged", sink);
         else if (sameLink || (sameTime && rules.Check == CheckRule.Quick && !change.IsDestinationRead)) PlanMetadata(change, sink);
         else if (sameSize) Touching(replaces ? OperationKind.Replace : OperationKind.Adopt, change, "same size on both sides; contents are compared", sink, compare: true);
         else if (replaces) Touching(OperationKind.Replace, change, saves ? "new in the source; the existing file is kept as a version" : "changed in the destination; conflict: overwrite", sink);

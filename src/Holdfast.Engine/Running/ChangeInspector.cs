@@ -74,6 +74,11 @@ internal sealed class ChangeInspector(RunRequest request, Fidelity common, TimeP
     private async ValueTask<(Change Change, long Bytes)> ReadAsync(Change change, CancellationToken cancellation)
     {
         var bytes = 0L;
+        if (await IsCutShortAsync(change, cancellation))
+        {
+            var damaged = change.Baseline! with { VerifiedAt = -time.GetUtcNow().ToUnixTimeSeconds() };
+            return (change with { IsCopyCutShort = true, Baseline = damaged }, bytes);
+        }
         if (ReadsDestination(change))
         {
             var recorded = change.Baseline!.Hash!;
@@ -93,6 +98,25 @@ internal sealed class ChangeInspector(RunRequest request, Fidelity common, TimeP
         return hash is not null && hash.Equals(known)
             ? (change with { IsSourceRead = true, Source = change.Source! with { HasNoWriters = read.HasNoWriters }, Baseline = row with { Hash = hash, VerifiedAt = verifiedAt } }, bytes)
             : (change with { IsSourceRead = true, SourceState = SideState.Content }, bytes);
+    }
+
+    // An edit sets the time and leaves some content. Users of a mirror may also have deleted the last lines of a file.
+    private async ValueTask<bool> IsCutShortAsync(Change change, CancellationToken cancellation)
+    {
+        if (change is not { Source.IsFile: true, Destination: { IsFile: true } copy, Baseline: { } row }) return false;
+        if (row.Kind != EntryKind.File || copy.Size >= row.Size) return false;
+        if (copy.Size == 0 || copy.Mtime == row.Destination.Mtime) return true;
+        if (!request.KeepsVersions) return false;
+        await using var source = await _source!.OpenReadAsync(change.Source, cancellation);
+        var start = new PrefixReader(source, copy.Size);
+        var expected = await ContentComparer.HashAllAsync(start, HashKind.Sha256, request.Progress, cancellation);
+        try
+        {
+            var found = await ContentComparer.HashAsync(request.Destination, copy, expected.Kind, request.Progress, cancellation);
+            return expected.Equals(found.Hash);
+        }
+        // An encrypted or compressed copy without its end cannot be read.
+        catch (StoreException e) when (e is not PreconditionFailedException && e.Fault == StoreFault.Other) { return true; }
     }
 
     // Damage to a compressed or encrypted copy is an error when it is read. A copy that is known to be damaged is copied again all the same.

@@ -313,6 +313,21 @@ public sealed class DamagedCopyTests : IDisposable
         Assert.Equal("spoiled", _stage.Read("data/a"));
     }
 
+    [Theory]
+    [InlineData("", "the whole content")]
+    [InlineData("the whole", "the whole content")]
+    [InlineData("an edit", "an edit")]
+    public async Task A_copy_that_was_cut_short_is_copied_again_but_an_edited_one_stays(string left, string after)
+    {
+        _stage.Write("data/a", "the whole content");
+        await _stage.DayAsync();
+        _stage.Write("one/a", left);
+
+        await _stage.RunAsync(null, "run", "backup");
+
+        Assert.Equal(after, _stage.Read("one/a"));
+    }
+
     // As a disk does it: size and date stay.
     private void Damage(params string[] file)
     {
