@@ -11,6 +11,9 @@ internal sealed record RecoverOptions(string From, string Passphrase)
     /// <summary>The machine, when there are several.</summary>
     public string? Machine { get; init; }
 
+    /// <summary>The time as of which a bucket with versioning is read; null for now.</summary>
+    public DateTimeOffset? At { get; init; }
+
     /// <summary>Where the configuration goes; null for where it was.</summary>
     public string? ConfigFile { get; init; }
 

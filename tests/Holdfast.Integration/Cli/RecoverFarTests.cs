@@ -44,6 +44,24 @@ public sealed class RecoverFarTests : IDisposable
         await ComeBackAsync(before, $"s3://b/kept?endpoint={Uri.EscapeDataString(server.Address)}&path-style=true&access-key=key&secret-key=secret");
     }
 
+    [Fact]
+    public async Task From_the_old_versions_of_a_bucket_in_which_everything_was_deleted()
+    {
+        var time = new TestTime(DateTimeOffset.UtcNow);
+        var bucket = new FakeS3(time) { KeepsVersions = true };
+        await using var server = await HandlerServer.StartAsync(bucket);
+        var keys = "path-style: true, access-key: key, secret-key: secret";
+        var before = await BackUpAsync($"far: {{ kind: s3, endpoint: \"{server.Address}\", bucket: b, {keys} }}");
+        time.Advance(TimeSpan.FromHours(2));
+        bucket.Attack(false);
+        var from = $"s3://b?endpoint={Uri.EscapeDataString(server.Address)}&path-style=true&access-key=key&secret-key=secret";
+
+        var refused = await _lab.StartAsync(CliFixture.Executable, ["recover", "--from", from, "--passphrase-file", Words]);
+
+        Assert.Contains("--at", refused.Ended(1).Error, StringComparison.Ordinal);
+        await ComeBackAsync(before, from, "--at", "1h");
+    }
+
     private async Task<string> BackUpAsync(string far)
     {
         await File.WriteAllTextAsync(Words, "a long and quiet passphrase\n", Cancellation);
@@ -65,13 +83,13 @@ public sealed class RecoverFarTests : IDisposable
     }
 
     // Nothing says where configuration and state are but the archive.
-    private async Task ComeBackAsync(string before, string from)
+    private async Task ComeBackAsync(string before, string from, params string[] more)
     {
         var config = await File.ReadAllTextAsync(_lab.ConfigFile, Cancellation);
         File.Delete(_lab.ConfigFile);
         Posix.RemoveTree(Posix.Join(_lab.StateDirectory, default));
 
-        (await _lab.StartAsync(CliFixture.Executable, ["recover", "--from", from, "--passphrase-file", Words])).Ended(0);
+        (await _lab.StartAsync(CliFixture.Executable, ["recover", "--from", from, "--passphrase-file", Words, .. more])).Ended(0);
 
         Assert.Equal(config, await File.ReadAllTextAsync(_lab.ConfigFile, Cancellation));
         Assert.Equal(before, await RunsAsync());

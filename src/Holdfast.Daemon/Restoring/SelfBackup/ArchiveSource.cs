@@ -15,6 +15,7 @@ internal static class ArchiveSource
     /// <param name="from">What was said; a path is absolute.</param>
     /// <param name="store">The store of a configuration that has several; null for the only one.</param>
     /// <param name="machine">Only archives of a machine; null for the one there is.</param>
+    /// <param name="at">Reads the store as its server kept it at this time; null for now.</param>
     /// <param name="sources">How configurations are read.</param>
     /// <param name="passphrase">The passphrase.</param>
     /// <param name="take">Takes what reads one, decrypted, into a stream.</param>
@@ -23,11 +24,12 @@ internal static class ArchiveSource
     /// <param name="cancellation">Gives up.</param>
     /// <exception cref="JobException">There is none, or it must be said which; the message says so.</exception>
     /// <exception cref="EncryptionException">None can be opened.</exception>
-    public static async Task<T> ReadAsync<T>(string from, string? store, string? machine, ConfigSources sources, string passphrase, Func<Func<Stream, Task>, Task<T>> take, Action<string> note, TimeProvider time, CancellationToken cancellation)
+    public static async Task<T> ReadAsync<T>(string from, string? store, string? machine, DateTimeOffset? at, ConfigSources sources, string passphrase, Func<Func<Stream, Task>, Task<T>> take, Action<string> note, TimeProvider time, CancellationToken cancellation)
     {
         ArgumentNullException.ThrowIfNull(from);
         if (File.Exists(from) && !IsYaml(from))
         {
+            if (at is not null) throw new JobException($"{from} is one archive; --at needs a bucket with versioning");
             return await take(async plain =>
             {
                 await using var file = File.OpenRead(from);
@@ -36,10 +38,15 @@ internal static class ArchiveSource
         }
         var config = Read(from, sources);
         var name = store ?? (config.Stores is [var only] ? only.Name : throw new JobException($"{from} has several stores; choose one with --store {string.Join(" | ", config.Stores.Select(one => one.Name))}"));
-        await using var opened = await new StoreOpener(config, time).OpenAsync(name, null, writable: false, cancellation);
+        var stores = new StoreOpener(config, time);
+        await using var opened = at is { } moment
+            ? await stores.OpenAsOfAsync(name, moment, cancellation)
+            : await stores.OpenAsync(name, null, writable: false, cancellation);
+        var earlier = config.FindStore(name)?.Network?.AsOf(time.GetUtcNow()) is null ? ""
+            : "; if archives were deleted or overwritten in a bucket with versioning, name a time before that with --at";
         var shelf = new ArchiveDirectory(opened);
         var found = await shelf.ListAsync(machine, time.GetUtcNow(), cancellation);
-        if (found.Count == 0) throw new JobException($"no self-backup archive found in {opened.Facts.Location} ({ArchiveName.Folder}/)");
+        if (found.Count == 0) throw new JobException($"no self-backup archive found in {opened.Facts.Location} ({ArchiveName.Folder}/){earlier}");
         var machines = found.Select(one => one.Name.Machine).Distinct(StringComparer.Ordinal).ToArray();
         if (machines.Length > 1) throw new JobException($"archives of several machines found; choose one with --machine {string.Join(" | ", machines)}");
         EncryptionException? first = null;
@@ -57,7 +64,7 @@ internal static class ArchiveSource
                 note($"{archive.Text} cannot be used: {e.Message}");
             }
         }
-        throw first!;
+        throw new EncryptionException(first!.Message + earlier, first);
     }
 
     private static HoldfastConfig Read(string from, ConfigSources sources)
