@@ -1,3 +1,5 @@
+using System.IO.Hashing;
+using System.Text;
 using System.Text.Json;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
@@ -47,6 +49,9 @@ internal static class MarkerText
     /// </summary>
     public const int DividedVersion = 6;
 
+    private const string Damage =
+        "the marker cannot be read, because it is damaged: restore it, or delete it to create a new one";
+
     private static readonly string[] Raised = ["version", "changes", "compressed", "parts"];
 
     /// <summary>The maximum size in bytes.</summary>
@@ -63,6 +68,7 @@ internal static class MarkerText
     {
         json.WriteString("uuid", uuid);
         json.WriteString("made", now);
+        json.WriteString("checksum", ChecksumOf(uuid, encryption));
         if (encryption is null) return;
         json.WriteStartObject("encryption");
         json.WriteNumber("format", StoreEncryption.Format);
@@ -117,18 +123,45 @@ internal static class MarkerText
     {
         try
         {
-            using var json = JsonDocument.Parse(text);
-            var version = json.RootElement.GetProperty("version").GetInt32();
-            if (version > DividedVersion)
-                throw new StoreException(store, Shown, StoreFault.Refused, $"the marker has version {version}, this program knows {DividedVersion}: use a newer Holdfast");
-            EncryptionMismatchException.Check(store, EncryptionOf(store, version, json.RootElement), encryption);
-            return new StoreMarker(json.RootElement.GetProperty("uuid").GetGuid(), HasChanges(version, json.RootElement), HasCompressed(version, json.RootElement)) { Division = DivisionOf(version, json.RootElement) };
+            var (marker, found) = Parse(store, text);
+            EncryptionMismatchException.Check(store, found, encryption);
+            return marker;
         }
         catch (Exception failure) when (JsonRecord.IsMalformed(failure))
         {
-            throw new StoreException(store, Shown, StoreFault.Refused, "the marker cannot be read: restore it, or delete it to create a new one", failure);
+            throw new StoreException(store, Shown, StoreFault.Refused, Damage, failure);
         }
     }
+
+    /// <summary>Whether a marker cannot be read by any version of the program.</summary>
+    public static bool IsDamaged(ReadOnlyMemory<byte> text)
+    {
+        try { _ = Parse("", text); }
+        catch (Exception failure) when (failure is StoreException || JsonRecord.IsMalformed(failure))
+        {
+            return failure is not StoreException;
+        }
+        return false;
+    }
+
+    private static (StoreMarker Marker, StoreEncryption? Encryption) Parse(string store, ReadOnlyMemory<byte> text)
+    {
+        using var json = JsonDocument.Parse(text);
+        var root = json.RootElement;
+        var version = root.GetProperty("version").GetInt32();
+        if (version > DividedVersion)
+            throw new StoreException(store, Shown, StoreFault.Refused, $"the marker has version {version}, this program knows {DividedVersion}: use a newer Holdfast");
+        var encryption = EncryptionOf(store, version, root);
+        var uuid = root.GetProperty("uuid").GetGuid();
+        if (root.TryGetProperty("checksum", out var sum) && !sum.ValueEquals(ChecksumOf(uuid, encryption)))
+            throw new FormatException("its checksum does not match");
+        var marker = new StoreMarker(uuid, HasChanges(version, root), HasCompressed(version, root));
+        return (marker with { Division = DivisionOf(version, root) }, encryption);
+    }
+
+    // Covers only what never changes: earlier programs keep the checksum when they raise the version.
+    private static string ChecksumOf(Guid uuid, StoreEncryption? encryption) =>
+        Convert.ToHexStringLower(XxHash64.Hash(Encoding.UTF8.GetBytes($"{uuid:D} {encryption?.Key} {encryption?.Names}")));
 
     private static bool HasChanges(int version, JsonElement marker) => version == IncrementalVersion || (version > IncrementalVersion && marker.GetProperty("changes").GetBoolean());
 

@@ -38,6 +38,8 @@ public static class StoreGuard
         // A marker tells of a destination which one it is. Of a source it matters what is deleted because of it.
         if (!StoreFacts.IsMarker(facts.Uuid) && expected.Any(one => !one.IsMarked && IsSubvolumeBeside(one, facts)))
             return new Refusal(RunReasons.OtherSubvolume, $"{facts.Name}: {facts.Location} is another subvolume than before, as after a rollback or when a clone took its place: new files are saved; what would be deleted or overwritten waits", true) { Doubts = new Doubts { Removals = true, Replacements = true } };
+        if (facts.MarkerProblem is { } problem && expected.Any(one => one.IsMarked))
+            return new Refusal(RunReasons.MarkerMissing, $"{facts.Name}: {problem}", false);
         return expected.Any(one => one.IsMarked) && IsBare(facts)
             ? new Refusal(RunReasons.MarkerMissing, $"{facts.Name}: {facts.Location} is not the store used before (marker missing): {(facts.Kind == "local" ? "is its file system mounted?" : "were its files deleted?")} {IfOnPurpose(facts)}", false)
             : new Refusal(RunReasons.OtherStore, $"{facts.Name}: {facts.Location} is a different store than before{Why(facts)}", false);

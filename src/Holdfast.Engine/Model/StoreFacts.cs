@@ -41,6 +41,9 @@ public sealed record StoreFacts(string Name, string Kind, string Uuid, string Fi
     /// </summary>
     public bool HasOnlyFiles { get; init; }
 
+    /// <summary>Why a store that is only read has no identity although it has a marker; null otherwise.</summary>
+    public string? MarkerProblem { get; init; }
+
     /// <summary>Whether newer contents of files may be stored as changes to them, so that a file alone can be outdated.</summary>
     public bool HasChanges { get; init; }
 

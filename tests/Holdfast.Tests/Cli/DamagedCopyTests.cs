@@ -328,6 +328,25 @@ public sealed class DamagedCopyTests : IDisposable
         Assert.Equal(after, _stage.Read("one/a"));
     }
 
+    [Fact]
+    public async Task A_marker_with_another_identity_is_replaced_by_its_copy_or_named()
+    {
+        _stage.Write("data/a", "content");
+        await _stage.DayAsync();
+        var marker = _stage.Read("one/.holdfast/marker");
+        var digit = marker.IndexOf("\"uuid\": \"", StringComparison.Ordinal) + 9;
+        var damaged = marker.Remove(digit, 1).Insert(digit, marker[digit] == '0' ? "1" : "0");
+        _stage.Write("one/.holdfast/marker", damaged);
+
+        await _stage.RunAsync(ExitCode.Done, "restore", "one:a", "--to", "./back");
+        await _stage.DayAsync();
+
+        Assert.Equal(marker, _stage.Read("one/.holdfast/marker"));
+        foreach (var name in new[] { "marker", "marker.copy" }) _stage.Write($"one/.holdfast/{name}", damaged);
+        var told = await _stage.RunAsync(null, "restore", "one:a", "--to", "./again");
+        Assert.Contains(".holdfast/marker: the marker cannot be read, because it is damaged", told, StringComparison.Ordinal);
+    }
+
     // As a disk does it: size and date stay.
     private void Damage(params string[] file)
     {

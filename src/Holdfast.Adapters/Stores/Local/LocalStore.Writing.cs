@@ -145,6 +145,8 @@ public sealed partial class LocalStore
             if (Marker.Read(_tree.Name, _tree.Calls, _tree.Own.Self.Number, _options.ClientEncryption) is { } marked)
             {
                 Facts = Facts with { Uuid = marked.ToString(), Division = marked.Division };
+                // Runs of several parts hold the lock together.
+                if (!_tree.Own.IsDivided) Marker.Repair(_tree.Calls, _tree.Own.Self.Number);
             }
             else
             {

@@ -86,11 +86,12 @@ public sealed partial class LocalStore
             var tree = new LocalTree(name, root, traits, fidelity, own, descriptorReopener, options.Time);
             var id = FileSystemIdentity.Id(root);
             var newUuid = options.NewId();
-            var marked = ReadMarker(tree, options);
+            var marked = ReadMarker(tree, options, out var problem);
             var uuid = marked?.ToString() ?? (options.Writable ? newUuid.ToString("D") : FileSystemIdentity.Unmarked(id, path));
             var facts = new StoreFacts(name, "local", uuid, id, fidelity, options.Writable && marked is null, path)
             {
                 HasChanges = marked?.HasChanges == true,
+                MarkerProblem = problem,
                 HasOnlyFiles = marked is null && HasOnlyFiles(root),
                 HasCompressed = marked?.HasCompressed == true,
                 Division = marked?.Division,
@@ -197,14 +198,16 @@ public sealed partial class LocalStore
     }
 
     // A read-only tree may contain the <c>.holdfast</c> of another service. It then has no marker for this one.
-    private static StoreMarker? ReadMarker(LocalTree tree, LocalStoreOptions options)
+    private static StoreMarker? ReadMarker(LocalTree tree, LocalStoreOptions options, out string? problem)
     {
+        problem = null;
         try
         {
             return tree.Own.TryOpen() is { } directory ? Marker.Read(tree.Name, tree.Calls, directory.Number, options.ClientEncryption) : null;
         }
         catch (Exception failure) when (!options.Writable && failure is (StoreException and not EncryptionMismatchException) or SystemCallException)
         {
+            problem = failure is StoreException own ? $"{own.Path}: {own.Cause}" : failure.Message;
             return null;
         }
     }

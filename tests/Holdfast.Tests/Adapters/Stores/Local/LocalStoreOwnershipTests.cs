@@ -83,6 +83,8 @@ public sealed class LocalStoreOwnershipTests : IDisposable
     public async Task A_marker_of_a_newer_program_or_a_broken_one_is_refused(string marker, string word)
     {
         await using (var store = Open()) await using (await store.TryLockAsync(Cancellation)) Posix.WriteFile(At(".holdfast/marker"), Encoding.UTF8.GetBytes(marker));
+        // An intact copy stands in for a damaged marker, but not for a newer one.
+        if (word != "newer") Posix.WriteFile(At(".holdfast/marker.copy"), Encoding.UTF8.GetBytes(marker));
         var refusal = Assert.Throws<StoreException>(() => Open());
         Assert.Equal(StoreFault.Refused, refusal.Fault);
         Assert.Contains(word, refusal.Message, StringComparison.Ordinal);
