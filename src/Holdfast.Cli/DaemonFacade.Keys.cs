@@ -44,7 +44,7 @@ internal sealed partial class DaemonFacade
     {
         try
         {
-            var text = TextDecoder.Decode(File.ReadAllBytes(path)).Text;
+            var text = TextDecoder.Decode(SmallFile.ReadBytes(path)).Text;
             var key = KeyFile.Read(text, KeyFile.NeedsPassphrase(text) ? passphrase() : null);
             return (key.Id, RecoveryLines.Of(key));
         }

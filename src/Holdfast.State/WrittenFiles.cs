@@ -92,7 +92,9 @@ public sealed class WrittenFiles(string stateDirectory, string kind)
     {
         var files = new Dictionary<string, string>(StringComparer.Ordinal);
         if (!File.Exists(_list)) return files;
-        var items = File.ReadAllText(_list).Split(Separator);
+        var items = SmallFile.ReadText(_list).Split(Separator);
+        // A damaged list begins anew: files that it no longer has are never removed.
+        if (items.Length == 1 || !items[0].All(char.IsAsciiDigit) || items[0].TrimStart('0').Length == 0) return files;
         if (items[0] != Version) throw new IOException($"{_list}: was written by a newer version of Holdfast");
         for (var i = 1; i + 1 < items.Length; i += 2) files[items[i + 1]] = items[i];
         return files;

@@ -3,6 +3,7 @@ using System.Text;
 using Holdfast.Cli.Host;
 using Holdfast.Contracts;
 using Holdfast.Contracts.Commands;
+using Holdfast.Contracts.Control;
 
 namespace Holdfast.Cli.Requests;
 
@@ -22,10 +23,10 @@ internal static class SavedPlan
     public static IReadOnlyList<RunRow> Runs(string path)
     {
         if (!File.Exists(path)) throw new CommandException(ExitCode.Usage, $"{path}: file not found");
-        if (new FileInfo(path).Length > SizeLimit) throw new CommandException(ExitCode.Usage, $"{path}: too large for a plan file");
+        if (new FileInfo(path).Length > SizeLimit) throw new CommandException(ExitCode.Usage, $"{path}: too large for a plan file (limit 8 GiB)");
         var runs = new List<RunRow>();
         var number = 0;
-        foreach (var line in File.ReadLines(path, Encoding.UTF8))
+        foreach (var line in Lines(path))
         {
             number++;
             var type = Read(path, number, line, out var row);
@@ -40,13 +41,32 @@ internal static class SavedPlan
     public static IEnumerable<string> Operations(string path, string run)
     {
         var isHere = false;
-        foreach (var line in File.ReadLines(path, Encoding.UTF8).Skip(1))
+        foreach (var line in Lines(path).Skip(1))
         {
             using var document = JsonDocument.Parse(line);
             var isRun = document.RootElement.GetProperty("type").GetString() == RowTypes.Run;
             if (isRun) isHere = document.RootElement.GetProperty("id").GetString() == run;
             else if (isHere) yield return PlainJson.Line(document.RootElement);
         }
+    }
+
+    // The rows were sent as lines of the control protocol, and have its limit.
+    private static IEnumerable<string> Lines(string path)
+    {
+        using var file = new StreamReader(path, Encoding.UTF8);
+        var (line, number) = (new StringBuilder(), 1);
+        for (int next; (next = file.Read()) >= 0;)
+        {
+            if (next == '\n')
+            {
+                yield return line.ToString();
+                line.Clear();
+                number++;
+            }
+            else if (line.Append((char)next).Length > ControlProtocol.MaxLine)
+                throw new CommandException(ExitCode.Usage, $"{NoPlan(path, number).Message}: a line is longer than 1 MiB");
+        }
+        if (line.Length > 0) yield return line.ToString();
     }
 
     private static string Read(string path, int number, string line, out JsonElement row)

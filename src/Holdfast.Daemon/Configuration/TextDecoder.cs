@@ -1,5 +1,6 @@
 using System.Text;
 using System.Text.Unicode;
+using Holdfast.State;
 
 namespace Holdfast.Daemon.Configuration;
 
@@ -26,7 +27,7 @@ public static class TextDecoder
     /// <summary>The first line of a file, for passwords and tokens.</summary>
     /// <exception cref="IOException">The file cannot be read.</exception>
     /// <exception cref="UnauthorizedAccessException">This process may not read it.</exception>
-    public static string FirstLine(string path) => Decode(File.ReadAllBytes(path)).Text.Split('\n', 2)[0].TrimEnd('\r');
+    public static string FirstLine(string path) => Decode(SmallFile.ReadBytes(path)).Text.Split('\n', 2)[0].TrimEnd('\r');
 
     /// <summary>How a file is saved if other programs cannot read it like this, for a sentence such as "it is saved as UTF-16"; null if they can.</summary>
     public static string? UnusualForm(ReadOnlySpan<byte> bytes) =>

@@ -44,6 +44,20 @@ public sealed class WrittenFilesTests : IDisposable
         Assert.Contains("newer version", Assert.Throws<IOException>(() => new WrittenFiles(_directory.Path, "logs").All()).Message, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("")]
+    [InlineData("\0\0\0")]
+    [InlineData("q\0stamp\0name\0")]
+    public void A_damaged_list_begins_anew(string content)
+    {
+        File.WriteAllText(Place("written-logs"), content);
+        var list = new WrittenFiles(_directory.Path, "logs");
+
+        list.Add("new");
+
+        Assert.Equal(["new"], list.All().Keys);
+    }
+
     private string Place(string name) => Path.Combine(_directory.Path, name);
 
     private string Make(string name)

@@ -29,7 +29,7 @@ internal sealed class SetupCode(string stateDirectory)
         lock (Gate)
         {
             // Codes without separators are those of earlier versions, which wrote them to logs.
-            if (File.Exists(_path) && File.ReadAllText(_path).Trim() is var known && known.Contains(Separator, StringComparison.Ordinal)) return known;
+            if (File.Exists(_path) && SmallFile.ReadText(_path).Trim() is var known && known.Contains(Separator, StringComparison.Ordinal)) return known;
             var code = string.Join(Separator, Enumerable.Range(0, Groups).Select(_ => RandomNumberGenerator.GetString(Alphabet, GroupLength)));
             AtomicFile.Write(_path, Encoding.ASCII.GetBytes(code + "\n"), UnixFileMode.UserRead | UnixFileMode.UserWrite);
             return code;

@@ -80,7 +80,7 @@ internal sealed class CopyArchives(HoldfastConfig config)
     {
         if (!File.Exists(_file)) return [];
         CopyArchiveList? list;
-        try { list = JsonSerializer.Deserialize(File.ReadAllBytes(_file), CopyArchivesJson.Default.CopyArchiveList); }
+        try { list = JsonSerializer.Deserialize(SmallFile.ReadBytes(_file), CopyArchivesJson.Default.CopyArchiveList); }
         catch (JsonException e) { throw new JobException($"{_file} is damaged: {e.Message}; remove it, and the next run of the archive job finds the archives again"); }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException) { throw new JobException(e.Message); }
         return list is { Version: Version } ? list.Archives : throw new JobException($"{_file} has version {list?.Version}, and this program knows version {Version}; install the version that wrote it");

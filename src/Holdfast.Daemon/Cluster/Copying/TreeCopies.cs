@@ -126,7 +126,8 @@ internal sealed class TreeCopies
         var file = FileOf(stateDirectory);
         if (!File.Exists(file)) return [];
         HeldCopies? read;
-        try { read = JsonSerializer.Deserialize(File.ReadAllBytes(file), CopiesJson.Default.HeldCopies); }
+        using var content = File.OpenRead(file);
+        try { read = JsonSerializer.Deserialize(content, CopiesJson.Default.HeldCopies); }
         catch (JsonException e) { throw new IOException($"{file} is damaged: {e.Message}; remove it, and all copies are compared again", e); }
         return read is { Version: LocalVersion or Version } ? read.Copies : throw new IOException($"{file} has version {read?.Version}, and this program knows versions up to {Version}; install the version that wrote it");
     }

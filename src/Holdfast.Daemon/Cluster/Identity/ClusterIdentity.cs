@@ -78,7 +78,7 @@ internal sealed class ClusterIdentity
         if (!File.Exists(file)) return null;
         try
         {
-            var known = JsonSerializer.Deserialize(File.ReadAllBytes(file), ClusterJson.Default.NodeFile) ?? throw new IOException($"{file} is empty");
+            var known = JsonSerializer.Deserialize(SmallFile.ReadBytes(file), ClusterJson.Default.NodeFile) ?? throw new IOException($"{file} is empty");
             if (known.Version > Version) throw new IOException($"{file} was written by a newer version of Holdfast; install that version");
             return new ClusterIdentity(directory, known, time ?? TimeProvider.System);
         }

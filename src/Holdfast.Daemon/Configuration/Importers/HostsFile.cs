@@ -9,6 +9,7 @@ internal sealed class HostsFile
     private readonly Dictionary<string, ForeignValue> _excluded = new(StringComparer.OrdinalIgnoreCase);
     private readonly Dictionary<string, ForeignValue> _storage = new(StringComparer.OrdinalIgnoreCase);
     private readonly Dictionary<string, ForeignValue> _unsynced = new(StringComparer.OrdinalIgnoreCase);
+    private readonly Dictionary<string, ClusterHost> _hosts = new(StringComparer.OrdinalIgnoreCase);
 
     public HostsFile(YamlPiece root)
     {
@@ -17,6 +18,8 @@ internal sealed class HostsFile
         foreach (var item in Routing["excluded_hosts"].Items) if (NameOf(item) is { } name) _excluded[name] = item;
         foreach (var item in Routing["allowed_external_storage"].Items) if (NameOf(item) is { } name) _storage[name] = item;
         foreach (var item in Top["auto_sync"].Table["exclude_hosts"].Items) if (NameOf(item) is { } name) _unsynced[name] = item;
+        foreach (var host in Hosts) _hosts.TryAdd(host.Name, host);
+        (Coordinator, AbleCoordinator) = (Lead(Hosts), Lead(Hosts.Where(host => host.Unsupported is null)));
     }
 
     public ForeignTable Top { get; }
@@ -26,10 +29,10 @@ internal sealed class HostsFile
     public IReadOnlyList<ClusterHost> Hosts { get; }
 
     /// <summary>The host that leads: the first coordinator that others can use, or who comes nearest.</summary>
-    public ClusterHost? Coordinator => Lead(Hosts);
+    public ClusterHost? Coordinator { get; }
 
     /// <summary>The host that leads among those on which Holdfast runs.</summary>
-    public ClusterHost? AbleCoordinator => Lead(Hosts.Where(host => host.Unsupported is null));
+    public ClusterHost? AbleCoordinator { get; }
 
     private static ClusterHost? Lead(IEnumerable<ClusterHost> hosts) => hosts.Where(host => host.Presence == HostPresence.Ready && host.Root(host.DefaultHome) is not null)
         .OrderBy(host => !host.IsCoordinator).ThenBy(host => host.Settings["skip_sync_receive"].Switch == true || host.Barrier.Line > 0)
@@ -44,7 +47,7 @@ internal sealed class HostsFile
     /// <summary>Hosts to which nothing is synced, by name.</summary>
     public IReadOnlyDictionary<string, ForeignValue> Unsynced => _unsynced;
 
-    public ClusterHost? Find(string name) => Hosts.FirstOrDefault(host => host.Name.Equals(name, StringComparison.OrdinalIgnoreCase));
+    public ClusterHost? Find(string name) => _hosts.GetValueOrDefault(name);
 
     /// <summary>The name in an item of a list of hosts: the item itself, or its <c>name</c> or <c>host</c>.</summary>
     public static string? NameOf(ForeignValue item) => item.Text ?? item.Table["name"].Text ?? item.Table["host"].Text;

@@ -1,4 +1,5 @@
 using Holdfast.Adapters.Files;
+using Holdfast.State;
 
 namespace Holdfast.Daemon.Configuration.Loading;
 
@@ -28,7 +29,7 @@ internal static class ConfigFileReader
         }
         try
         {
-            var bytes = File.ReadAllBytes(resolved.Path);
+            var bytes = SmallFile.ReadBytes(resolved.Path);
             if (bytes.Length <= SizeLimit) return bytes;
             errors.Add(new ConfigError(origin, field, $"{bytes.Length} bytes", "at most 4 MiB", "is it the right file?"));
         }

@@ -32,7 +32,7 @@ internal sealed class SettingsFile(ConfigSources sources)
 
     /// <summary>Its content; empty while there is no file.</summary>
     /// <exception cref="IOException">It cannot be read.</exception>
-    public string Read() => Exists ? TextDecoder.Decode(File.ReadAllBytes(Path)).Text : "";
+    public string Read() => Exists ? TextDecoder.Decode(SmallFile.ReadBytes(Path)).Text : "";
 
     /// <summary>SHA-256 of a text in lower-case hexadecimal.</summary>
     public static string Digest(string text) => Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(text)));
@@ -133,7 +133,7 @@ internal sealed class SettingsFile(ConfigSources sources)
         if (!File.Exists(_proposal)) return null;
         try
         {
-            var change = JsonSerializer.Deserialize(File.ReadAllBytes(_proposal), ApiJson.Default.SettingsChange) ?? throw new JsonException("it is empty");
+            var change = JsonSerializer.Deserialize(SmallFile.ReadBytes(_proposal), ApiJson.Default.SettingsChange) ?? throw new JsonException("it is empty");
             return new SettingsProposal { Text = change.Text, Digest = Digest(change.Text), WasDigest = change.WasDigest, Time = File.GetLastWriteTimeUtc(_proposal), Command = ApplyCommand };
         }
         catch (JsonException e) { throw new IOException($"the proposal {_proposal} is damaged ({e.Message}); delete it, and save the configuration again", e); }

@@ -34,7 +34,7 @@ internal sealed class JobSwitches(string stateDirectory) : IJobSwitches
     {
         var all = new Dictionary<string, JobHold>(StringComparer.Ordinal);
         if (!File.Exists(_path)) return all;
-        foreach (var line in File.ReadAllLines(_path))
+        foreach (var line in SmallFile.ReadText(_path).Split('\n'))
         {
             // Names of jobs have no spaces.
             var words = line.Split(' ');

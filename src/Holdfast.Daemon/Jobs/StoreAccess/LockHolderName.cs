@@ -1,4 +1,5 @@
 using System.Security.Cryptography;
+using Holdfast.State;
 
 namespace Holdfast.Daemon.Jobs.StoreAccess;
 
@@ -21,6 +22,6 @@ internal static class LockHolderName
             using var writer = new StreamWriter(file, options);
             writer.WriteLine(RandomNumberGenerator.GetHexString(32, lowercase: true));
         }
-        return $"{File.ReadAllText(file).Trim()}@{Environment.MachineName}";
+        return $"{SmallFile.ReadText(file).Trim()}@{Environment.MachineName}";
     }
 }
