@@ -68,7 +68,9 @@ internal sealed class DirectoryBackup(HoldfastConfig config, IStateDb state, Sto
             if (findings.FirstOrDefault(finding => finding.Severity > Severity.Info && Incomplete.Contains(finding.Code)) is { } missing) return $"{missing.Path}: {missing.Message}";
             if (run.State == RunState.Cancelled) throw new OperationCanceledException(cancellation);
             if (run.State is not (RunState.Succeeded or RunState.Partial)) return run.Message ?? "the copy failed";
-            if (run is { State: RunState.Succeeded, Tally.Touching: 0 }) return null;
+            if (run is not { State: RunState.Succeeded, Tally.Touching: 0 }) continue;
+            await RemovedRecords.WriteAsync(records, run, store, removed.Copy, time, cancellation);
+            return null;
         }
         return "files in it keep changing";
     }

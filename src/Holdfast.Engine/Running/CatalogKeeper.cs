@@ -9,7 +9,7 @@ namespace Holdfast.Engine.Running;
 /// Keeps in each store a catalog of what was placed there and which versions its trash holds, and reads it where the state knows nothing of the store: after the state was
 /// lost, runs, restores and retention go on as if it had not been.
 /// </summary>
-public sealed class CatalogKeeper(IStateDb state, TimeProvider time)
+public sealed class CatalogKeeper(IStateDb state, TimeProvider time, string folder = CatalogKeeper.Folder)
 {
     /// <summary>The folder of <c>.holdfast</c> that holds catalogs.</summary>
     public const string Folder = "catalog";
@@ -103,7 +103,7 @@ public sealed class CatalogKeeper(IStateDb state, TimeProvider time)
         {
             if (writer.IsFull)
             {
-                await files.WriteSystemFileAsync(Folder, file.Name, writer.Take(), cancellation);
+                await files.WriteSystemFileAsync(folder, file.Name, writer.Take(), cancellation);
                 file = file with { Part = file.Part + 1 };
             }
             // The state does not know yet how this run ends.
@@ -111,7 +111,7 @@ public sealed class CatalogKeeper(IStateDb state, TimeProvider time)
             lines++;
             await recorded.AdvanceAsync(cancellation);
         }
-        await files.WriteSystemFileAsync(Folder, (file with { IsLast = true }).Name, writer.Take(), cancellation);
+        await files.WriteSystemFileAsync(folder, (file with { IsLast = true }).Name, writer.Take(), cancellation);
         await state.Catalogs.EndAsync(draft, file.Part, lines, cancellation);
         await DeleteObsoleteAsync(pair, known.Name, files, cancellation);
     }
@@ -135,14 +135,14 @@ public sealed class CatalogKeeper(IStateDb state, TimeProvider time)
         var obsolete = await state.Catalogs.ObsoleteAsync(pair, cancellation);
         if (obsolete.Count == 0) return;
         // How far a segment came that was cut off is known to the store alone.
-        var there = obsolete.Any(segment => segment.Parts == 0) ? await files.ListSystemFilesAsync(Folder, cancellation) : [];
+        var there = obsolete.Any(segment => segment.Parts == 0) ? await files.ListSystemFilesAsync(folder, cancellation) : [];
         foreach (var segment in obsolete)
         {
             var names = segment.Parts == 0
                 ? there.Select(file => CatalogFile.Parse(file.Name)).OfType<CatalogFile>()
                     .Where(file => file.Catalog == catalog && file.First == segment.First && file.Last == segment.Last)
                 : Enumerable.Range(1, segment.Parts).Select(part => new CatalogFile(catalog, segment.First, segment.Last, part, part == segment.Parts));
-            foreach (var file in names) await files.DeleteSystemFileAsync(Folder, file.Name, cancellation);
+            foreach (var file in names) await files.DeleteSystemFileAsync(folder, file.Name, cancellation);
         }
         await state.Catalogs.ForgetAsync(pair, obsolete, cancellation);
     }
@@ -172,7 +172,7 @@ public sealed class CatalogKeeper(IStateDb state, TimeProvider time)
     /// <returns>What is wrong with it; null when nothing is.</returns>
     private async Task<string?> TakeAsync(SyncPair pair, CatalogFile file, IStore store, ISystemFileStore files, CancellationToken cancellation)
     {
-        if (await files.ReadSystemFileAsync(Folder, file.Name, cancellation) is not { } content) return "it is missing";
+        if (await files.ReadSystemFileAsync(folder, file.Name, cancellation) is not { } content) return "it is missing";
         using var reader = Open(content, file, store);
         var lines = new List<CatalogLine>(ChunkSize);
         while (reader.Next() is { } line)
@@ -187,24 +187,24 @@ public sealed class CatalogKeeper(IStateDb state, TimeProvider time)
     }
 
     // The newest file that can be read tells whose catalog it is.
-    private static async Task<CatalogHeader?> HeaderAsync(IReadOnlyList<CatalogFile> catalog, IStore store, ISystemFileStore files, CancellationToken cancellation)
+    private async Task<CatalogHeader?> HeaderAsync(IReadOnlyList<CatalogFile> catalog, IStore store, ISystemFileStore files, CancellationToken cancellation)
     {
         foreach (var file in catalog.OrderByDescending(file => file.Last))
         {
-            if (await files.ReadSystemFileAsync(Folder, file.Name, cancellation) is not { } content) continue;
+            if (await files.ReadSystemFileAsync(folder, file.Name, cancellation) is not { } content) continue;
             using var reader = Open(content, file, store);
             if (reader.Header is { } header) return header;
         }
         return null;
     }
 
-    private static async Task<IReadOnlyList<IReadOnlyList<CatalogFile>>> CatalogsAsync(ISystemFileStore files, CancellationToken cancellation) =>
-        [.. (await files.ListSystemFilesAsync(Folder, cancellation)).Select(file => CatalogFile.Parse(file.Name)).OfType<CatalogFile>()
+    private async Task<IReadOnlyList<IReadOnlyList<CatalogFile>>> CatalogsAsync(ISystemFileStore files, CancellationToken cancellation) =>
+        [.. (await files.ListSystemFilesAsync(folder, cancellation)).Select(file => CatalogFile.Parse(file.Name)).OfType<CatalogFile>()
             .GroupBy(file => file.Catalog, StringComparer.Ordinal).Select(group => group.ToArray())];
 
-    private static CatalogReader Open(ReadOnlyMemory<byte> content, CatalogFile file, IStore store)
+    private CatalogReader Open(ReadOnlyMemory<byte> content, CatalogFile file, IStore store)
     {
         try { return new CatalogReader(content); }
-        catch (NotSupportedException e) { throw new StoreException(store.Facts.Name, TreePath.From($".holdfast/{Folder}/{file.Name}"), StoreFault.Refused, e.Message, e); }
+        catch (NotSupportedException e) { throw new StoreException(store.Facts.Name, TreePath.From($".holdfast/{folder}/{file.Name}"), StoreFault.Refused, e.Message, e); }
     }
 }

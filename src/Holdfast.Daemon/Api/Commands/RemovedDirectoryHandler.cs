@@ -38,18 +38,51 @@ internal static class RemovedDirectoryHandler
     /// <summary>Restores it, and shows what was done.</summary>
     public static async Task<ExitCode> RunAsync(CommandCall call, RestoreRequest request, RemovedDirectory removed, CancellationToken cancellation)
     {
+        await using var records = removed.IsCopied ? await ReadRecordsAsync(call, removed, cancellation) : null;
+        var code = await IsKeptAsync(call, request, removed, records, cancellation)
+            ? await RestoreHandler.FromTrashAsync(call, request with { Kept = Inside(removed.Kept, removed, request) }, cancellation)
+            : await FromBackupsAsync(call, request, removed, records, cancellation);
+        if (records?.Damage is not { } damage) return code;
+        await call.Sink.ErrorAsync($"{damage}, so the restored files could not all be checked", cancellation);
+        return RunHandler.Worse(code, ExitCode.Failed);
+    }
+
+    // What is damaged or missing in one backup comes from the next.
+    private static async Task<ExitCode> FromBackupsAsync(
+        CommandCall call, RestoreRequest request, RemovedDirectory removed, RemovedRecords? records, CancellationToken cancellation)
+    {
+        IReadOnlyList<string?> backups = removed.IsCopied ? [.. removed.Stores] : [null];
+        for (var i = 0; ; i++)
+        {
+            var next = i + 1 < backups.Count ? backups[i + 1] : null;
+            try
+            {
+                var result = await CopyAsync(call, request, removed, backups[i], records, cancellation);
+                if (next is null || result.Failed.Count == 0) return RestoreElsewhereHandler.Exit(result);
+                await call.Sink.OutputAsync($"Trying the copy in {next}", cancellation);
+            }
+            catch (StoreException e) when (next is not null && e.Store == backups[i])
+            {
+                await call.Sink.OutputAsync($"{e.Message}. Trying the copy in {next}", cancellation);
+            }
+        }
+    }
+
+    // Without a backup, it is copied from the trash.
+    private static async Task<ElsewhereResult> CopyAsync(
+        CommandCall call, RestoreRequest request, RemovedDirectory removed, string? backup, RemovedRecords? records,
+        CancellationToken cancellation)
+    {
         var (services, name) = (call.Services, request.Store!);
-        var rest = request.Path.Bytes[removed.Directory.Bytes.Length..].ToArray();
-        var kept = TreePath.FromBytes([.. removed.Kept.Bytes, .. rest]);
-        if (await IsKeptAsync(services, name, kept, request.Path, cancellation)) return await RestoreHandler.FromTrashAsync(call, request with { Kept = kept }, cancellation);
         var isWhole = request.Path == removed.Directory;
         var result = await RestoreElsewhereHandler.ReportAsync(call, begun => services.Gate.ReserveAsync([name], async token =>
         {
             var before = await StoresBefore.ReadAsync(services.State.Stores, token);
             await using var to = await services.Restorer.OpenAsync(name, writable: true, token);
-            await using var from = removed.IsCopied ? await OpenCopyAsync(call, removed, request, token) : null;
-            var inside = removed.IsCopied ? TreePath.FromBytes([.. removed.Copy.Bytes, .. rest]) : kept;
-            var source = new RelocatedStore(from ?? to.GetCapability<IReadableTrashStore>()?.ReadTrash() ?? throw RestoreElsewhere.Nothing(request), inside, request.Path, new Entry { Path = removed.Directory, Kind = EntryKind.Directory, Mode = Modes.O755 });
+            await using var from = backup is null ? null : await services.Restorer.OpenAsync(backup, writable: false, token, request.Retrieval);
+            var holder = from ?? to.GetCapability<IReadableTrashStore>()?.ReadTrash() ?? throw RestoreElsewhere.Nothing(request);
+            IStore source = View(holder, from is null ? removed.Kept : removed.Copy, removed, request);
+            source = records?.Check(source, request.Path) ?? source;
             if (await source.StatAsync(request.Path, token) is null) throw RestoreElsewhere.Nothing(request);
             var restore = new RestoreElsewhere(services.State, services.State, services.Ids.Next, services.Time);
             var ended = await restore.CopyAsync(request with { KeepsPath = true }, source, to, before, Scope.Of([new ScopeItem(request.Path, true)]), call.Has("dry-run"), begun, token);
@@ -59,24 +92,48 @@ internal static class RemovedDirectoryHandler
             services.Events.Publish(RunEvents.Restored(ended.Run));
             return ended;
         }, cancellation));
-        return RestoreElsewhereHandler.Exit(await RestoreElsewhereHandler.ShowAsync(call, services.State, result, cancellation));
+        return await RestoreElsewhereHandler.ShowAsync(call, services.State, result, cancellation);
     }
 
-    // Of several copies, any that can be read will do.
-    private static async Task<IStore> OpenCopyAsync(CommandCall call, RemovedDirectory removed, RestoreRequest request, CancellationToken cancellation)
+    // All backups have the same records. Damaged ones are used only if no store has intact ones.
+    private static async Task<RemovedRecords?> ReadRecordsAsync(
+        CommandCall call, RemovedDirectory removed, CancellationToken cancellation)
     {
-        for (var i = 0; ; i++)
+        RemovedRecords? found = null;
+        foreach (var name in removed.Stores.Where(name => call.Services.Config.FindStore(name) is not null))
         {
-            try { return await call.Services.Restorer.OpenAsync(removed.Stores[i], writable: false, cancellation, request.Retrieval); }
-            catch (StoreException e) when (i + 1 < removed.Stores.Count) { await call.Sink.OutputAsync($"{e.Message}. Trying the copy in {removed.Stores[i + 1]}", cancellation); }
+            try
+            {
+                await using var store = await call.Services.Restorer.OpenAsync(name, writable: false, cancellation);
+                if (await RemovedRecords.ReadAsync(store, removed.Copy, call.Services.Time, cancellation) is not { } read) continue;
+                if (found is not null) await found.DisposeAsync();
+                found = read;
+                if (found.Damage is null) break;
+            }
+            catch (StoreException e) { await call.Sink.OutputAsync(e.Message, cancellation); }
         }
+        if (found is null) await call.Sink.OutputAsync($"No hashes of {removed.Directory} were found, so its files are not checked", cancellation);
+        return found;
     }
 
-    private static async Task<bool> IsKeptAsync(Services services, string store, TreePath kept, TreePath path, CancellationToken cancellation)
+    private static async Task<bool> IsKeptAsync(
+        CommandCall call, RestoreRequest request, RemovedDirectory removed, RemovedRecords? records, CancellationToken cancellation)
     {
-        await using var opened = await services.Restorer.OpenAsync(store, writable: false, cancellation);
-        return opened.GetCapability<IReadableTrashStore>()?.ReadTrash() is { } trash && await opened.StatAsync(path, cancellation) is null && await trash.StatAsync(kept, cancellation) is not null;
+        await using var opened = await call.Services.Restorer.OpenAsync(request.Store!, writable: false, cancellation);
+        if (opened.GetCapability<IReadableTrashStore>()?.ReadTrash() is not { } trash) return false;
+        var kept = View(trash, removed.Kept, removed, request);
+        if (await opened.StatAsync(request.Path, cancellation) is not null || await kept.StatAsync(request.Path, cancellation) is null) return false;
+        if (records is null || await records.IsIntactAsync(kept, request.Path, cancellation)) return true;
+        await call.Sink.OutputAsync($"{request.Path} was damaged or changed in the trash, and is restored from its backup", cancellation);
+        return false;
     }
+
+    // The wanted part of a copy of the directory, under the path that it had.
+    private static RelocatedStore View(IStore store, TreePath copy, RemovedDirectory removed, RestoreRequest request) =>
+        new(store, Inside(copy, removed, request), request.Path, new Entry { Path = removed.Directory, Kind = EntryKind.Directory, Mode = Modes.O755 });
+
+    private static TreePath Inside(TreePath copy, RemovedDirectory removed, RestoreRequest request) =>
+        TreePath.FromBytes([.. copy.Bytes, .. request.Path.Bytes[removed.Directory.Bytes.Length..]]);
 
     // Everything is back: nobody has to be told any more where its copy is.
     private static async Task ForgetAsync(IStore store, RemovedDirectory removed, CancellationToken cancellation)

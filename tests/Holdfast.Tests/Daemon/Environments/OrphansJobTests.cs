@@ -336,6 +336,30 @@ public sealed class OrphansJobTests
         Assert.True(Directory.Exists(Path.Combine(bench.Users, Ada, "notebooks/empty")) && Directory.Exists(Path.Combine(bench.Users, Ada, "workspace")));
     }
 
+    [Theory]
+    [InlineData("trash")]
+    [InlineData("backup")]
+    [InlineData("missing")]
+    public async Task A_damaged_file_of_a_removed_directory_comes_from_its_backup_or_is_named(string damage)
+    {
+        using var bench = new OrphanFixture();
+        bench.MakeHome(Ada);
+        await bench.DaysAsync(Grace);
+        var trash = Path.Combine(bench.Users, ".holdfast/trash");
+        var file = Directory.GetFiles(damage == "trash" ? trash : bench.Attic, "one.ipynb", SearchOption.AllDirectories).Single();
+        await File.WriteAllTextAsync(file, "{]", CancellationToken.None);
+        if (damage == "missing") File.Delete(file);
+        if (damage != "trash") Directory.Delete(trash, recursive: true);
+
+        var (code, text) = await bench.CommandAsync(CommandNames.Restore, [$"users:{Ada}"]);
+
+        var restored = Path.Combine(bench.Users, Ada, "notebooks/one.ipynb");
+        Assert.True(code == (damage == "trash" ? 0 : 1), text);
+        Assert.True(File.Exists(Path.Combine(bench.Users, Ada, "notes.txt")));
+        if (damage == "trash") Assert.Equal("{}", await File.ReadAllTextAsync(restored, CancellationToken.None));
+        else Assert.True(!File.Exists(restored) && text.Contains("one.ipynb", StringComparison.Ordinal), text);
+    }
+
     [Fact]
     public async Task A_single_file_comes_back_in_directories_as_they_were()
     {
