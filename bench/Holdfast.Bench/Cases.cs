@@ -39,6 +39,7 @@ internal static class Cases
         ["sftp-unchanged"] = CloudCases.SftpUnchanged(besideRsync: false),
         ["sftp-unchanged-rsync"] = CloudCases.SftpUnchanged(besideRsync: true),
         ["sftp-unchanged-daemon"] = CloudCases.SftpUnchanged(besideRsync: true, inDaemon: true),
+        ["verify"] = Verify,
         ["version-database"] = VersionCases.Database(VersionCases.Peer.Restic),
         ["version-database-borg"] = VersionCases.Database(VersionCases.Peer.Borg),
         ["version-log"] = VersionCases.Log(VersionCases.Peer.Restic),
@@ -73,6 +74,23 @@ internal static class Cases
             () => Shell.Measure($"{lab.Holdfast} run mirror {flags}"),
             () => Shell.Measure($"rsync -a {source}/ {theirs}/"));
         _ = ours;
+    }
+
+    // Both read the source from memory and the copy from its disk.
+    private static void Verify(BenchFixture lab)
+    {
+        var (source, copy) = (lab.Source(), lab.Fresh("ours"));
+        var flags = lab.Config("verify", BenchFixture.Mirror(source, copy));
+        Shell.Run($"{lab.Holdfast} run mirror {flags}");
+        var files = $"find {source} {copy} -name .holdfast -prune -o -type f -print0";
+        Pairs.Run("verify --read", 1.1, "sha256sum", lab.Options.Pairs,
+            () => Shell.Measure($"{lab.Holdfast} verify --read {flags}"),
+            () =>
+            {
+                const string Evict = "import os, sys; [(os.posix_fadvise(f := os.open(n, 0), 0, 0, 4), os.close(f)) for n in sys.argv[1:]]";
+                Shell.Run($"find {copy} -type f -exec python3 -c '{Evict}' {{}} +");
+                return Shell.Measure($"{files} | xargs -0 -n 500 -P 2 sha256sum > /dev/null");
+            });
     }
 
     // The run after the one that copied files which were written a moment before.

@@ -30,7 +30,11 @@ public sealed class SyncEngine(IStateDb state, TimeProvider time)
             var plan = new RunPlan(state, request, pair, time);
 
             // scan, diff and plan; a plan that no guard can refuse is applied on the way
-            var recorder = new RunRecorder(state, run, pair, request.KeepsVersions, time) { Recorded = log.Recorded };
+            var recorder = new RunRecorder(state, run, pair, request.KeepsVersions, time)
+            {
+                Recorded = log.Recorded,
+                ListsOnlyProblems = request.IsReadOnly,
+            };
             var late = new LateFiles(state, request, pair, log, time);
             await plan.ChooseAsync(cancellation);
             request.Progress.Phase = plan.Streams ? "transfer" : "scan";
@@ -123,7 +127,7 @@ public sealed class SyncEngine(IStateDb state, TimeProvider time)
             note(run);
         }
         request.Progress.Phase = "record";
-        if (pair is not null && request.Scope.IsAll)
+        if (pair is not null && request is { Scope.IsAll: true, IsReadOnly: false })
             await state.Baselines.SetFileSystemsAsync(pair, request.Source!.Facts.FileSystemId, request.Destination.Facts.FileSystemId, cancellation);
         var unread = plan?.Failing ?? [];
         run = run with { Tally = PlanSum.Recognizing(run.Tally, recorder.Recognized) };
@@ -236,6 +240,7 @@ public sealed class SyncEngine(IStateDb state, TimeProvider time)
         Verify = request.Verify,
         Batch = request.Batch ?? TransferJob.DefaultBatch,
         IsPinned = pinned,
+        IsReadOnly = request.IsReadOnly,
         HasOthers = request.Claim is not null,
         PartsOf = state.Baselines.PartsAsync,
         Fingerprint = request.Fingerprint,

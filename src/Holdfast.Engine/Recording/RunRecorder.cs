@@ -60,6 +60,9 @@ public sealed class RunRecorder(IStateDb state, RunRecord run, SyncPair? pair, b
     /// <summary>Whether another attempt may succeed soon.</summary>
     public bool MayPass { get; private set; }
 
+    /// <summary>Whether successful operations stay out of the history. The baseline says when a file was verified.</summary>
+    public bool ListsOnlyProblems { get; init; }
+
     /// <summary>Called with what was recorded and announced; optional.</summary>
     public Func<IReadOnlyList<Outcome>, IReadOnlyList<BaselineChange>, Announcement, CancellationToken, ValueTask>? Recorded { get; init; }
 
@@ -81,7 +84,8 @@ public sealed class RunRecorder(IStateDb state, RunRecord run, SyncPair? pair, b
         }
         var next = pair is null ? [] : announced.SelectMany(outcome => BaselineUpdates.Of(outcome, now, _began)).Select(change => change.Entry).OfType<BaselineEntry>().ToArray();
         var announcement = new Announcement(recordedThrough, batch, next);
-        await state.Runs.CommitAsync(run.Id, pair, outcomes, changes, announcement, cancellation);
+        var listed = ListsOnlyProblems ? [.. outcomes.Where(outcome => outcome.Kind != OutcomeKind.Done)] : outcomes;
+        await state.Runs.CommitAsync(run.Id, pair, listed, changes, announcement, cancellation);
         if (Recorded is not null) await Recorded(outcomes, changes, announcement, cancellation);
     }
 

@@ -8,8 +8,8 @@ using Holdfast.Engine.Scanning;
 namespace Holdfast.Engine.Running;
 
 /// <summary>
-/// The plan of a run. It is stored whole before anything is applied, unless no guard can refuse it: one that can only add and fits for certain, or that only sets
-/// permissions, is applied while it is made.
+/// The plan of a run. It is stored whole before anything is applied, unless no guard can refuse it: one that can only add and fits for certain, that only sets
+/// permissions, or that only reads, is applied while it is made.
 /// </summary>
 internal sealed class RunPlan(IStateDb state, RunRequest request, SyncPair? pair, TimeProvider time)
 {
@@ -49,7 +49,8 @@ internal sealed class RunPlan(IStateDb state, RunRequest request, SyncPair? pair
 
     /// <summary>Chooses whether the plan is applied while it is made.</summary>
     public async ValueTask ChooseAsync(CancellationToken cancellation) =>
-        Streams = request is { MayStream: true, PlanOnly: false } && (IsOfOneStore ? CanListWhatItChanges : pair is null or { Entries: 0 } && await FitsAsync(cancellation));
+        Streams = request is { IsReadOnly: true, PlanOnly: false }
+            || request is { MayStream: true, PlanOnly: false } && (IsOfOneStore ? CanListWhatItChanges : pair is null or { Entries: 0 } && await FitsAsync(cancellation));
 
     /// <summary>Makes and stores the whole plan.</summary>
     public async Task BuildAsync(CancellationToken cancellation)
@@ -177,6 +178,7 @@ internal sealed class RunPlan(IStateDb state, RunRequest request, SyncPair? pair
 
     // What can be applied before the rest of the plan is known.
     private bool IsIndependent(Operation operation) => IsOfOneStore ? operation.Kind == OperationKind.SetMetadata : operation.Kind is OperationKind.MakeDirectory
+        || request.IsReadOnly
         || (operation.Kind is OperationKind.Create or OperationKind.Adopt && !operation.CompareContent && operation.Source is { Links: 1 } or { IsDirectory: true });
 
     private async IAsyncEnumerable<IReadOnlyList<Operation>> ChunksAsync([EnumeratorCancellation] CancellationToken cancellation)

@@ -208,7 +208,7 @@ internal sealed class LocalContentReader : IPartReader
     // Only clean pages can be dropped. A sync error here means that the disk does not have the content.
     private static void DropCache(LocalTree tree, Descriptor file, TreePath path)
     {
-        SystemCallException.Check(tree.Calls.FSync(file.Number), "fsync", path);
+        if (!tree.IsFlushed) SystemCallException.Check(tree.Calls.FSync(file.Number), "fsync", path);
         SystemCallException.Check(tree.Calls.FAdvise(file.Number, 0, 0, FileAdvice.DontNeed), "posix_fadvise", path);
     }
 }

@@ -11,6 +11,9 @@ namespace Holdfast.Adapters.Stores.Local;
 /// <content>Listing and reading.</content>
 public sealed partial class LocalStore
 {
+    private const int ManyReadbacks = 100;
+    private long _readbacks;
+
     /// <inheritdoc/>
     public IAsyncEnumerable<Entry> ListAsync(ListRequest request, CancellationToken cancellation)
     {
@@ -76,7 +79,13 @@ public sealed partial class LocalStore
 
     /// <inheritdoc/>
     public ValueTask<IContentReader> OpenReadbackAsync(Entry expected, CancellationToken cancellation) =>
-        ValueTask.FromResult(Do<IContentReader>(expected.Path, () => LocalContentReader.Open(_tree, expected, true), cancellation));
+        ValueTask.FromResult(Do<IContentReader>(expected.Path, () =>
+        {
+            // A flush of each file would wait for the disk each time. If this one fails, they are flushed one by one.
+            if (!_options.Writable && Interlocked.Increment(ref _readbacks) == ManyReadbacks)
+                _tree.IsFlushed = _tree.Root.Mounts == MountRule.Skip && _tree.Calls.SyncFs(_tree.Root.Number) >= 0;
+            return LocalContentReader.Open(_tree, expected, true);
+        }, cancellation));
 
     /// <inheritdoc/>
     public ValueTask<Entry> ReadXattrsAsync(Entry entry, CancellationToken cancellation) =>

@@ -34,6 +34,9 @@ internal sealed class LocalTree(string name, TreeRoot root, FileSystemTraits tra
     /// <summary>Whether changes currently affect only files that are just being listed.</summary>
     public bool IsBeingListed { get; set; }
 
+    /// <summary>Whether its file system was flushed, and nothing is written through this tree.</summary>
+    public bool IsFlushed { get; set; }
+
     /// <summary>Time before the run examined anything, by the clock of the file system; 0 while the store is not locked.</summary>
     public long Moment { get; set; }
 
