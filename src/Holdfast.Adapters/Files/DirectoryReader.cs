@@ -23,6 +23,23 @@ internal sealed class DirectoryReader(ISystemCalls calls)
     /// <summary>Whether the name that was read last is a directory's, or the place where one is mounted.</summary>
     public bool IsDirectory { get; private set; }
 
+    /// <summary>
+    /// The names that an open directory has now. It is opened again for that: sshfs lists nothing after a rewind, and
+    /// then caches the empty listing.
+    /// </summary>
+    /// <exception cref="SystemCallException">It cannot be read.</exception>
+    public static List<byte[]> Names(ISystemCalls calls, Descriptor directory, TreePath path)
+    {
+        var how = new OpenHow { Flags = OpenFlags.Directory | OpenFlags.CloseOnExec };
+        var number = calls.OpenAt2(directory.Number, "."u8, how);
+        if (number == -Errno.ENOENT) return [];
+        using var opened = new Descriptor(calls, SystemCallException.Check(number, "openat2", path));
+        var (reader, names) = (new DirectoryReader(calls), new List<byte[]>());
+        reader.Begin(number);
+        for (var name = reader.Next(path); !name.IsEmpty; name = reader.Next(path)) names.Add(name.ToArray());
+        return names;
+    }
+
     /// <summary>Begins with a directory opened for reading.</summary>
     public void Begin(int descriptor) => (_descriptor, _next, _end) = (descriptor, 0, 0);
 

@@ -93,7 +93,7 @@ internal sealed class SpareFiles(LocalTree tree)
     private List<(byte[] Name, StatX Stat)> List()
     {
         var files = new List<(byte[] Name, StatX Stat)>();
-        foreach (var name in StoreLock.Names(tree, tree.Own.Spare, Shown))
+        foreach (var name in DirectoryReader.Names(tree.Calls, tree.Own.Spare, Shown))
             if (tree.Calls.StatX(tree.Own.Spare.Number, name, At.SymlinkNoFollow, EntryStat.Mask, out var stat) >= 0) files.Add((name, stat));
         return files;
     }

@@ -42,7 +42,7 @@ internal sealed class SteppedReplacement(LocalTree tree, Trash trash)
     }
 
     /// <summary>Whether replacements are under way, or were interrupted.</summary>
-    public static bool HasPending(LocalTree tree) => tree.Own.TryOpenPending() is not null && StoreLock.Names(tree, tree.Own.Pending, TreePath.Root).Count > 0;
+    public static bool HasPending(LocalTree tree) => tree.Own.TryOpenPending() is not null && DirectoryReader.Names(tree.Calls, tree.Own.Pending, TreePath.Root).Count > 0;
 
     /// <summary>Completes the replacements of an interrupted run.</summary>
     public static void CompleteAll(LocalTree tree, CancellationToken cancellation)
@@ -53,7 +53,7 @@ internal sealed class SteppedReplacement(LocalTree tree, Trash trash)
         while (open.TryPop(out var above))
         {
             using var directory = pending.Open(above, OpenFlags.Directory);
-            foreach (var name in StoreLock.Names(tree, directory, above))
+            foreach (var name in DirectoryReader.Names(tree.Calls, directory, above))
             {
                 var path = above.Child(name);
                 if (tree.Look(directory, name, path) is not { } entry) continue;
@@ -61,7 +61,7 @@ internal sealed class SteppedReplacement(LocalTree tree, Trash trash)
                 else Complete(tree, directory, path);
             }
         }
-        foreach (var name in StoreLock.Names(tree, tree.Own.Pending, TreePath.Root)) new TreeRemover(pending).Remove(TreePath.Trusted(name), cancellation);
+        foreach (var name in DirectoryReader.Names(tree.Calls, tree.Own.Pending, TreePath.Root)) new TreeRemover(pending).Remove(TreePath.Trusted(name), cancellation);
     }
 
     // If the path has a file, the former one was not moved away yet, or somebody has saved another one. The next run copies the file again.

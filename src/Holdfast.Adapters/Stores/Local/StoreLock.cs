@@ -34,7 +34,7 @@ internal sealed class StoreLock : IAsyncDisposable
     public static void Clear(LocalTree tree, CancellationToken cancellation)
     {
         tree.Own.RenewWorkspace();
-        foreach (var name in Names(tree, tree.Own.Temporary, TreePath.From(".holdfast/tmp")))
+        foreach (var name in DirectoryReader.Names(tree.Calls, tree.Own.Temporary, TreePath.From(".holdfast/tmp")))
         {
             if (name.AsSpan().SequenceEqual(tree.Own.Instance)) continue;
             var path = TreePath.Trusted(name);
@@ -44,7 +44,7 @@ internal sealed class StoreLock : IAsyncDisposable
         }
         SteppedReplacement.CompleteAll(tree, cancellation);
         new SpareFiles(tree).Clean();
-        var swapped = Names(tree, tree.Own.Swap, TreePath.From(".holdfast/swap"));
+        var swapped = DirectoryReader.Names(tree.Calls, tree.Own.Swap, TreePath.From(".holdfast/swap"));
         if (swapped.Count == 0) return;
         var run = string.Create(CultureInfo.InvariantCulture, $"recovered-{tree.Time.GetUtcNow():yyyyMMddTHHmmssZ}");
         var trash = new Trash(tree);
@@ -65,16 +65,5 @@ internal sealed class StoreLock : IAsyncDisposable
     {
         Release();
         return ValueTask.CompletedTask;
-    }
-
-    /// <summary>The names in an open directory.</summary>
-    public static List<byte[]> Names(LocalTree tree, Descriptor directory, TreePath path)
-    {
-        var names = new List<byte[]>();
-        var reader = new DirectoryReader(tree.Calls);
-        SystemCallException.Check(tree.Calls.LSeek(directory.Number, 0, Whence.Start), "lseek", path);
-        reader.Begin(directory.Number);
-        for (var name = reader.Next(path); !name.IsEmpty; name = reader.Next(path)) names.Add(name.ToArray());
-        return names;
     }
 }

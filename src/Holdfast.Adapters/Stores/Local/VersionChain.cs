@@ -418,14 +418,6 @@ internal sealed class VersionChain : IDisposable
     // The files of each version: there are two where storing it as changes was interrupted.
     private IEnumerable<IGrouping<(long Number, string? Run), ChainLink>> ListVersions() => ListFiles().GroupBy(link => (link.Number, link.Run));
 
-    private List<ChainLink> ListFiles()
-    {
-        var found = new List<ChainLink>();
-        SystemCallException.Check(Calls.LSeek(_directory.Number, 0, Whence.Start), "lseek", Path);
-        var reader = new DirectoryReader(Calls);
-        reader.Begin(_directory.Number);
-        for (var name = reader.Next(Path); !name.IsEmpty; name = reader.Next(Path))
-            if (ChainLink.Parse(name) is { } link) found.Add(link);
-        return found;
-    }
+    private IEnumerable<ChainLink> ListFiles() =>
+        DirectoryReader.Names(Calls, _directory, Path).Select(name => ChainLink.Parse(name)).OfType<ChainLink>();
 }

@@ -42,6 +42,17 @@ public sealed class VersionChainTests : IDisposable
     }
 
     [Fact]
+    public async Task Versions_are_reduced_and_found_where_a_directory_cannot_be_rewound()
+    {
+        await using var lab = await Fixture.OpenAsync(_directory.Make("a"), new WithoutRewinding());
+        for (var i = 0; i < 4; i++) await lab.ReplaceAsync(Database);
+
+        Assert.True(await lab.ReduceAsync(Database) > Fixture.Size);
+
+        await lab.CheckAsync("after reducing");
+    }
+
+    [Fact]
     public async Task The_only_version_of_a_file_and_small_linked_or_open_files_remain_as_they_are()
     {
         await using var lab = await Fixture.OpenAsync(_directory.Make("a"));
@@ -334,6 +345,13 @@ public sealed class VersionChainTests : IDisposable
 
         public override int PWrite(int descriptor, ReadOnlySpan<byte> buffer, long offset) =>
             base.PWrite(descriptor, IsWornOut && offset > 0 ? [.. buffer[..^1], (byte)~buffer[^1]] : buffer, offset);
+    }
+
+    /// <summary>Like sshfs: an open directory is listed only once.</summary>
+    private sealed class WithoutRewinding() : ForwardingCalls(LinuxSystemCalls.Instance)
+    {
+        public override long LSeek(int descriptor, long offset, int whence) =>
+            whence == Whence.Start && offset == 0 ? 0 : base.LSeek(descriptor, offset, whence);
     }
 
     private sealed class KilledException : Exception;
