@@ -24,13 +24,14 @@ public sealed class DiskTests : IDisposable
         Shell.Run("""
             cd "$1"; mkdir private Docs docs; echo upper > README; echo lower > readme; echo D > Docs/x; echo d > docs/x
             echo time > '10:30?'; echo dot > 'end.'; printf byte > "$(printf 'caf\351')"; ln -s README link; ln -s /nowhere private/dangling
+            mkdir Music; echo m > Music/x; ln -s Music music; echo n > Notes; ln -s Notes notes; ln -s end. Gone; echo g > gone
             echo secret > private/key; chmod 600 private/key; chmod 700 private; chown -R 1234:1235 private; touch -d 1995-05-05 README
             """, Source);
 
         Assert.Equal("", Run("run", "backup"));
         disk.Replug();
         Assert.Contains("nothing to do", Shell.Run("\"$1\" run backup --config \"$2\" --state \"$3\"", CliFixture.Executable, Config, State), StringComparison.Ordinal);
-        Shell.Run("cd \"$1\"; echo changed > readme; echo changed > docs/x; rm link; ln -s readme link", Source);
+        Shell.Run("cd \"$1\"; echo changed > readme; echo changed > docs/x; rm link notes Gone; ln -s readme link; ln -s end. notes; ln -s link Gone", Source);
         Assert.Equal("", Run("run", "backup"));
         disk.Replug();
         Assert.Equal("", Run("restore", "disk:", "--to", Path.Combine(_place.Path, "back")));

@@ -24,7 +24,8 @@ internal sealed class PortableCalls(ISystemCalls inner, ulong device, FileSystem
     public override int OpenAt2(int directory, ReadOnlySpan<byte> path, in OpenHow how)
     {
         var stored = Stored(directory, path);
-        var result = Inner.OpenAt2(directory, stored, how);
+        var isHidden = (how.Flags & OpenFlags.Create) == 0 && IsHiddenLink(directory, stored);
+        var result = isHidden ? -Errno.ENOENT : Inner.OpenAt2(directory, stored, how);
         if (result != -Errno.ENOENT || (how.Flags & OpenFlags.Create) != 0 || !HasLink(directory, stored)) return result;
         if ((how.Flags & OpenFlags.Directory) != 0) return -Errno.ENOTDIR;
         if ((how.Flags & OpenFlags.Path) == 0) return -Errno.ELOOP;
@@ -47,7 +48,7 @@ internal sealed class PortableCalls(ISystemCalls inner, ulong device, FileSystem
         var stored = Stored(directory, path);
         var answer = Inner.StatX(directory, stored, flags, mask, out result);
         var isLink = path.IsEmpty && _links.ContainsKey(directory);
-        if (answer == -Errno.ENOENT && MayBeLink(directory, stored))
+        if (answer == -Errno.ENOENT ? MayBeLink(directory, stored) : IsHiddenLink(directory, stored))
         {
             answer = Inner.StatX(directory, LinkOf(stored), flags, mask, out result);
             isLink = answer >= 0;
@@ -95,7 +96,7 @@ internal sealed class PortableCalls(ISystemCalls inner, ulong device, FileSystem
     {
         if (path.IsEmpty && _links.ContainsKey(directory)) return ReadTarget(At.WorkingDirectory, Descriptor.PathOf(directory), buffer);
         var stored = Stored(directory, path);
-        var result = Inner.ReadLinkAt(directory, stored, buffer);
+        var result = IsHiddenLink(directory, stored) ? -Errno.ENOENT : Inner.ReadLinkAt(directory, stored, buffer);
         return result == -Errno.ENOENT && HasLink(directory, stored) ? ReadTarget(directory, LinkOf(stored), buffer) : result;
     }
 
@@ -112,7 +113,7 @@ internal sealed class PortableCalls(ISystemCalls inner, ulong device, FileSystem
     public override int UnlinkAt(int directory, ReadOnlySpan<byte> path, int flags)
     {
         var stored = Stored(directory, path);
-        var result = Inner.UnlinkAt(directory, stored, flags);
+        var result = IsHiddenLink(directory, stored) ? -Errno.ENOENT : Inner.UnlinkAt(directory, stored, flags);
         var isLink = result == -Errno.ENOENT && HasLink(directory, stored);
         if (!isLink) return result;
         return flags == At.RemoveDirectory ? -Errno.ENOTDIR : Inner.UnlinkAt(directory, LinkOf(stored), flags);
@@ -161,7 +162,8 @@ internal sealed class PortableCalls(ISystemCalls inner, ulong device, FileSystem
     {
         var (source, target) = (Stored(fromDirectory, from).ToArray(), Stored(toDirectory, to).ToArray());
         if (!traits.MapsNames) return (source, target, []);
-        return !Exists(fromDirectory, source) && HasLink(fromDirectory, source) ? (LinkOf(source), LinkOf(target), target) : (source, target, LinkOf(target));
+        var isLink = Exists(fromDirectory, source) ? IsHiddenLink(fromDirectory, source) : HasLink(fromDirectory, source);
+        return isLink ? (LinkOf(source), LinkOf(target), target) : (source, target, LinkOf(target));
     }
 
     /// <summary>Whether a name exists with exactly this spelling.</summary>
@@ -184,6 +186,11 @@ internal sealed class PortableCalls(ISystemCalls inner, ulong device, FileSystem
     private bool MayBeLink(int directory, ReadOnlySpan<byte> stored) => traits.MapsNames && directory != At.WorkingDirectory && !stored.IsEmpty;
 
     private bool HasLink(int directory, ReadOnlySpan<byte> stored) => MayBeLink(directory, stored) && Exists(directory, LinkOf(stored));
+
+    // Where case is ignored, the name of the link 'docs' also finds the directory 'Docs' beside it.
+    private bool IsHiddenLink(int directory, ReadOnlySpan<byte> stored) =>
+        variants is not null && HasLink(directory, stored) && Exists(directory, stored)
+        && !variants.IsStored(directory, stored) && variants.IsStored(directory, LinkOf(stored));
 
     private bool Exists(int directory, ReadOnlySpan<byte> stored) => !stored.IsEmpty && Inner.StatX(directory, stored, At.SymlinkNoFollow, EntryStat.Mask, out _) >= 0;
 
