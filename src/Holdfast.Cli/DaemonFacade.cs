@@ -257,6 +257,9 @@ internal sealed partial class DaemonFacade(CommandContext context, string? confi
     /// <inheritdoc cref="StandardStreams.OccupyClosed"/>
     public static void OccupyClosedStreams() => StandardStreams.OccupyClosed();
 
+    /// <inheritdoc cref="ProcMount.RestartIfMissing"/>
+    public static void ProvideProc(Action<string> note) => ProcMount.RestartIfMissing(note);
+
     /// <inheritdoc cref="StandardStreams.IsReaderGone"/>
     public static bool IsReaderGone() => StandardStreams.IsReaderGone();
 

@@ -2,6 +2,7 @@ using System.Runtime.InteropServices;
 using Holdfast.Cli;
 using Holdfast.Cli.Host;
 
+DaemonFacade.ProvideProc(note => Console.Error.WriteLine($"holdfast: {note}"));
 DaemonFacade.OccupyClosedStreams();
 // Errors of other threads, which no command can catch, would print a stack trace and abort the process.
 AppDomain.CurrentDomain.UnhandledException += (_, crash) => Environment.Exit(UnhandledError.Report(crash.ExceptionObject as Exception, new MessageWriter(Console.Error)));

@@ -14,6 +14,7 @@ internal static class Program
         ["worker", .. var rest] => Worker.RunAsync(rest),
         ["orphans", .. var rest] => OrphanWorker.RunAsync(rest),
         ["cluster", .. var rest] => ClusterWorker.RunAsync(rest),
+        ["without-proc", .. var rest] => Task.FromResult(Cli.RescueSystemTests.Work(rest)),
         ["drive"] => EmulatorProgram.RunAsync(),
         ["s3"] => BucketProgram.RunAsync(),
         _ => Xunit.Runner.InProc.SystemConsole.ConsoleRunner.Run(args),

@@ -46,5 +46,6 @@ internal sealed class DescriptorReopener : IDisposable
     public void Dispose() => _descriptors.Dispose();
 
     private static PlatformNotSupportedException Missing() =>
-        new("/proc is not mounted, or a sandbox hides it; Holdfast needs it to open files without opening devices");
+        new("/proc is not mounted, or a sandbox hides it; Holdfast needs it to open files without opening devices. "
+            + "As root, run: mkdir -p /proc && mount -t proc proc /proc");
 }

@@ -31,6 +31,8 @@ internal sealed partial class PriorityCalls : IPriorityCalls
     {
         var (calls, path) = (LinuxSystemCalls.Instance, TreePath.From("proc/self/task"));
         var number = calls.OpenAt2(At.WorkingDirectory, "/proc/self/task"u8, new OpenHow { Flags = OpenFlags.Directory | OpenFlags.CloseOnExec });
+        // Without /proc only this thread is known. Opening a store says what to do.
+        if (number == -Errno.ENOENT) return [0];
         using var directory = new Descriptor(calls, SystemCallException.Check(number, "openat2", path));
         var reader = new DirectoryReader(calls);
         reader.Begin(directory.Number);
