@@ -37,4 +37,15 @@ public static class PrivateTree
         SystemCallException.Check(root.Calls.MkdirAt(root.Number, Encoding.UTF8.GetBytes(name), Modes.O700), "mkdirat", TreePath.From(name));
         return $"{above.TrimEnd('/')}/{name}";
     }
+
+    /// <summary>Removes a name like <see cref="Remove"/>, and gives its directory a time, in nanoseconds since 1970.</summary>
+    /// <exception cref="IOException">It cannot be removed.</exception>
+    public static void RemoveAndSetTime(string above, string name, long mtime)
+    {
+        RemoveIfThere(above, name);
+        using var root = TreeRoot.Open(new RestartingCalls(LinuxSystemCalls.Instance), Encoding.UTF8.GetBytes(above), MountRule.Skip);
+        var result = root.Calls.UTimeNsAt(root.Number, "."u8, TimeSpec.Omit, TimeSpec.At(mtime), 0);
+        // Only the owner can set a time, and then the restore has set none either.
+        if (result != -Errno.EPERM) SystemCallException.Check(result, "utimensat", TreePath.Root);
+    }
 }

@@ -18,6 +18,11 @@ internal static partial class PastTime
             ?? throw new CommandException(ExitCode.Usage, $"{option}: invalid time '{text}'; expected a time such as \"2026-11-21 18:00\", 2026-11-21T18:00Z, yesterday, \"yesterday 18:00\" or 3d for three days ago"))
         .ToString("o", CultureInfo.InvariantCulture);
 
+    /// <summary>The same, or the name of a snapshot as it is; null for null.</summary>
+    /// <exception cref="CommandException">It is neither.</exception>
+    public static string? ParseMoment(string option, string? text, TimeProvider time) =>
+        text is null || DaemonFacade.IsSnapshotName(text) ? text : Parse(option, text, time);
+
     private static DateTimeOffset? Relative(string text, TimeProvider time)
     {
         var now = time.GetUtcNow();

@@ -12,25 +12,29 @@ internal static class RestoreCommand
     /// <summary>Makes the command.</summary>
     public static Command Make(GlobalOptions globals)
     {
-        var path = new PathArguments();
+        var path = new BackupOptions();
         var run = new Option<string?>("--run") { Description = "Undo all changes of this run.", HelpName = "ID" };
-        var at = new Option<string?>("--at") { Description = "Restore the version of this time: \"2026-11-21 18:00\", yesterday, 3d (ago).", HelpName = "TIME" };
+        var at = new Option<string?>("--at") { Description = "Restore the snapshot of this time, number or run: \"2026-11-21 18:00\", yesterday, 3d (ago), 17, last.", HelpName = "TIME" };
         var to = new Option<string?>("--to") { Description = "Restore to another store, or to a directory (written with a slash, such as ./restored).", HelpName = "PLACE" };
         var from = new Option<string?>("--from") { Description = "Store with the copy to restore from (default: the newest copy).", HelpName = "STORE" };
         var force = new Option<bool>("--force") { Description = "Overwrite newer changes (moved to trash)." };
+        var exact = new Option<bool>("--exact") { Description = "Overwrite what differs from the snapshot, and remove what it does not have (both moved to trash)." };
+        var verbose = new Option<bool>("--verbose", "-v") { Description = "List every file, not only those that need attention." };
         var retrieve = new Option<string?>("--retrieve") { Description = "Request files that are in an archive storage class, at this speed: bulk, standard or expedited. Repeat the command when they are available.", HelpName = "TIER" };
         var days = new Option<string?>("--retrieve-days") { Description = "Days for which retrieved files stay available (default: 7).", HelpName = "DAYS" };
         var dryRun = GlobalOptions.DryRun();
-        var command = new Command("restore", "Restore files to where they were, or to another place.") { run, at, from, to, force, retrieve, days, dryRun };
+        var command = new Command("restore", "Restore files to where they were, or to another place.") { run, at, from, to, force, exact, verbose, retrieve, days, dryRun };
         path.AddTo(command);
         command.SetAction((parse, cancellation) =>
         {
             var (isPath, id) = (path.IsGiven(parse), parse.GetValue(run));
             if (isPath == (id is not null)) throw new CommandException(ExitCode.Usage, "restore: pass either a path or --run ID");
-            var empty = RequestForms.Request(CommandNames.Restore);
-            var request = (isPath ? path.AddTo(empty, parse, globals.Context) : empty)
-                .With("run", id).With("at", parse.GetValue(at) is { } text ? PastTime.Parse("--at", text, globals.Context.Time) : null).With("from", parse.GetValue(from)).With("to", Place(parse.GetValue(to), globals.Context)).With("force", parse.GetValue(force)).With("retrieve", parse.GetValue(retrieve)).With("retrieve-days", parse.GetValue(days)).With("dry-run", parse.GetValue(dryRun));
-            return globals.SendAsync(parse, request, cancellation);
+            if (path.IsBackup(parse) && Place(parse.GetValue(to), globals.Context) is not ['/', ..])
+                throw new CommandException(ExitCode.Usage, "restore: --backup requires a directory to restore to, such as: --to ./back");
+            var isBrief = !parse.GetValue(verbose) && !parse.GetValue(dryRun) && !parse.GetValue(globals.Json);
+            var request = RequestForms.Request(CommandNames.Restore).With("exact", parse.GetValue(exact)).With("brief", isBrief)
+                .With("run", id).With("at", PastTime.ParseMoment("--at", parse.GetValue(at), globals.Context.Time)).With("from", parse.GetValue(from)).With("to", Place(parse.GetValue(to), globals.Context)).With("force", parse.GetValue(force)).With("retrieve", parse.GetValue(retrieve)).With("retrieve-days", parse.GetValue(days)).With("dry-run", parse.GetValue(dryRun));
+            return path.SendAsync(globals, parse, request, new LineView(globals.Screen(parse)), cancellation);
         });
         return command;
     }

@@ -14,6 +14,9 @@ internal sealed class CommandClient(DaemonFacade daemon, RemoteServer? remote, S
     private const int Tries = 20;
     private static readonly TimeSpan Second = TimeSpan.FromSeconds(1);
 
+    /// <summary>The backup that requests are about instead of the configured stores; null for none.</summary>
+    public BackupChoice? Backup { get; init; }
+
     /// <summary>Sends and shows until the end.</summary>
     /// <param name="request">What is asked.</param>
     /// <param name="view">Shows the rows; with <c>--json</c> they are printed as they come.</param>
@@ -57,6 +60,11 @@ internal sealed class CommandClient(DaemonFacade daemon, RemoteServer? remote, S
 
     private async Task SendAsync(ControlRequest request, Action<ControlEvent> show, CancellationToken cancellation)
     {
+        if (Backup is not null)
+        {
+            show(new ControlEvent { Kind = ControlEvent.End, ExitCode = await daemon.CarryOutAsync(request, Backup, show, cancellation) });
+            return;
+        }
         if (remote is not null && DaemonFacade.IsOfThisProcess(request)) throw new CommandException(ExitCode.Usage, request.Command == CommandNames.Restore ? "--to DIR cannot be combined with --server: name a configured store" : $"{request.Command} cannot be combined with --server: run it on the machine itself");
         HoldfastClient? connected;
         for (var tries = 1; (connected = DaemonFacade.IsOfThisProcess(request) ? null : remote?.Connect() ?? await ConnectAsync(cancellation)) is null; tries++)

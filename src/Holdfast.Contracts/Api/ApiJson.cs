@@ -46,6 +46,8 @@ namespace Holdfast.Contracts.Api;
 [JsonSerializable(typeof(ReportRow))]
 [JsonSerializable(typeof(Listing<FileRow>))]
 [JsonSerializable(typeof(Listing<EntryRow>))]
+[JsonSerializable(typeof(Listing<SnapshotRow>))]
+[JsonSerializable(typeof(Listing<DifferenceRow>))]
 [JsonSerializable(typeof(FileExplanation))]
 [JsonSerializable(typeof(FileRestore))]
 [JsonSerializable(typeof(RunRestore))]

@@ -23,6 +23,12 @@ public sealed record FileRestore
     /// <summary>Restores the version from this time; null for the latest older version, or for the current one when restoring to another store.</summary>
     public DateTimeOffset? At { get; init; }
 
+    /// <summary>Restores the snapshot with this number or run id, instead of a time.</summary>
+    public string? Snapshot { get; init; }
+
+    /// <summary>Also moves to the trash what the snapshot does not have, and overwrites what differs. Requires <see cref="To"/>, and a time or snapshot.</summary>
+    public bool Exact { get; init; }
+
     /// <summary>Also restores deleted files that only the trash has. Requires <see cref="To"/>, and no time.</summary>
     public bool WithDeleted { get; init; }
 

@@ -63,6 +63,15 @@ public static class CommandNames
     /// <summary>List a directory as runs recorded it. Args and options: as for <see cref="Explain"/>; <c>at</c> (ISO 8601 with offset), as it was then; <c>deleted</c>, with what was deleted before. Rows: <see cref="EntryRow"/>.</summary>
     public const string List = "ls";
 
+    /// <summary>The snapshots of a store, the newest first. Args: the store. Options: <c>limit</c>, <c>all</c>. Rows: <see cref="SnapshotRow"/>.</summary>
+    public const string Snapshots = "snapshots";
+
+    /// <summary>
+    /// Compare two snapshots. Args and options: as for <see cref="Explain"/>; <c>from</c> and <c>to</c>, each a time or
+    /// the number or run id of a snapshot. Rows: <see cref="DifferenceRow"/>.
+    /// </summary>
+    public const string Diff = "diff";
+
     /// <summary>The copies of a path in all stores, then its earlier versions, the newest first. Args and options: as for <see cref="Explain"/>. Rows: <see cref="CopyRow"/>.</summary>
     public const string Versions = "versions";
 

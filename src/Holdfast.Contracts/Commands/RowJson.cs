@@ -29,6 +29,12 @@ public static class RowTypes
     /// <summary>An <see cref="EntryRow"/>.</summary>
     public const string Entry = "entry";
 
+    /// <summary>A <see cref="SnapshotRow"/>.</summary>
+    public const string Snapshot = "snapshot";
+
+    /// <summary>A <see cref="DifferenceRow"/>.</summary>
+    public const string Difference = "difference";
+
     /// <summary>A <see cref="CopyRow"/>.</summary>
     public const string Copy = "copy";
 
@@ -77,6 +83,8 @@ public static class RowTypes
 [JsonSerializable(typeof(DecisionRow))]
 [JsonSerializable(typeof(CopyRow))]
 [JsonSerializable(typeof(EntryRow))]
+[JsonSerializable(typeof(SnapshotRow))]
+[JsonSerializable(typeof(DifferenceRow))]
 [JsonSerializable(typeof(LogRow))]
 [JsonSerializable(typeof(ReportRow))]
 [JsonSerializable(typeof(ProgressRow))]

@@ -67,7 +67,7 @@ internal static class FilesApi
         var most = Paging.Limit(limit);
         await using var returned = at is null ? parts.Services.ReturnedTo(where.Store) : null;
         await using var records = await parts.Records.OpenAsync(where.Store, cancellation);
-        var tree = new RecordedTree(records.State, where.Store, new Moment(at ?? parts.Services.Time.GetUtcNow()), returned);
+        var tree = new RecordedTree(records.State, where.Store, at is { } time ? new Moment(time) : Moment.Latest, returned);
         var order = EntryOrder.Find(sort) ?? throw ProblemDetailsException.Wrong($"sort must be one of {string.Join(", ", EntryOrder.Names)}");
         var from = string.IsNullOrEmpty(after) ? null : EntryOrder.Read(after) ?? throw ProblemDetailsException.Wrong("after must be the value of next in an earlier response");
         var found = await order.TakeAsync(key => tree.ListAsync(where.Path, deleted, key, cancellation), from, most + 1, cancellation);
@@ -89,7 +89,7 @@ internal static class FilesApi
     };
 
     // A path of a store, in any bytes.
-    private static StorePath Find(ApiContext parts, string? path, string? bytes, string store)
+    internal static StorePath Find(ApiContext parts, string? path, string? bytes, string store)
     {
         if (parts.Services.Config.FindStore(store) is null) throw ProblemDetailsException.NotFound("store not found");
         var text = bytes is null ? path : ByteText.FromBase64(bytes) ?? throw ProblemDetailsException.Wrong("path_b64 is not valid base 64");
@@ -115,18 +115,25 @@ internal static class FilesApi
         return new Listing<OperationRow> { Items = [.. history.Where(one => one.Run.Destination == where.Store || one.Run.Source == where.Store).Select(one => Rows.Of(one.Run.Id, one.Outcome.Operation, one.Outcome))] };
     }
 
-    private static Task<RestoreAnswer> RestoreAsync(ApiContext parts, FileRestore asked, CancellationToken cancellation)
+    private static async Task<RestoreAnswer> RestoreAsync(ApiContext parts, FileRestore asked, CancellationToken cancellation)
     {
         var where = Find(parts, asked.Path, asked.PathB64, asked.Store);
-        var request = new RestoreRequest { Store = where.Store, Path = where.Path, At = asked.At, Force = asked.Force };
-        if (asked.WithDeleted && asked is { To: null } or { At: not null })
+        var request = new RestoreRequest { Store = where.Store, Path = where.Path, At = asked.At, Force = asked.Force || asked.Exact, IsExact = asked.Exact };
+        if (asked is { At: not null, Snapshot: not null }) throw ProblemDetailsException.Wrong("pass either at or snapshot, not both");
+        if (asked.Snapshot is { } name)
+        {
+            await using var records = await parts.Records.OpenAsync(where.Store, cancellation);
+            request = request.Of((await new SnapshotNames(records.State, where.Store).FindAsync(name, cancellation)).Moment);
+        }
+        if (asked.Exact && (asked.To is null || request.At is null)) throw ProblemDetailsException.Wrong("exact requires to, and at or snapshot");
+        if (asked.WithDeleted && (asked.To is null || request.At is not null))
             throw ProblemDetailsException.Wrong("with_deleted requires to, and cannot be combined with at");
         request = request with { WithDeleted = asked.WithDeleted };
         if (asked is { To: null, ChosenB64: not null }) throw ProblemDetailsException.Wrong("chosen_b64 requires to");
-        if (asked.To is not { } to) return RestoresApi.InPlaceAsync(parts, request, where.Store, asked.DryRun, cancellation);
+        if (asked.To is not { } to) return await RestoresApi.InPlaceAsync(parts, request, where.Store, asked.DryRun, cancellation);
         if (parts.Services.Config.FindStore(to) is null) throw ProblemDetailsException.NotFound("store not found");
         if (to == where.Store) throw ProblemDetailsException.Wrong("to must be another store");
-        return RestoresApi.ToStoreAsync(parts, request with { KeepsPath = true, Chosen = asked.ChosenB64?.Select(bytes => Find(parts, null, bytes, where.Store).Path).ToArray() }, to, asked.DryRun, cancellation);
+        return await RestoresApi.ToStoreAsync(parts, request with { KeepsPath = true, Chosen = asked.ChosenB64?.Select(bytes => Find(parts, null, bytes, where.Store).Path).ToArray() }, to, asked.DryRun, cancellation);
     }
 
     private static async Task<RestoreAnswer> RestoreAsync(ApiContext parts, string id, RunRestore asked, CancellationToken cancellation)

@@ -19,6 +19,7 @@ internal static class Routes
         ClusterApi.Map(api, parts);
         ConnectApi.Map(root, api, parts);
         FilesApi.Map(api, parts);
+        SnapshotsApi.Map(api, parts);
         UploadsApi.Map(api, parts);
         FindingsApi.Map(api, parts);
         EventsApi.Map(api, parts);

@@ -14,9 +14,16 @@ public sealed record SnapshotId(string Job, string StoreUuid, long Number);
 /// <param name="Snapshot">The snapshot that was named, which has that time; null if the time was.</param>
 internal readonly record struct Moment(DateTimeOffset Time, SnapshotId? Snapshot = null)
 {
+    /// <summary>The last snapshots, whatever the clock shows.</summary>
+    public static Moment Latest => new(DateTimeOffset.MaxValue);
+
     /// <summary>The snapshot of a pair at this point; null if it has none yet.</summary>
     public async ValueTask<FoundSnapshot?> FindAsync(IStateDb state, SyncPair pair, CancellationToken cancellation)
     {
+        if (this == Latest)
+            return await state.Snapshots.ListAsync(pair, long.MaxValue, 1, cancellation) is [Snapshot last]
+                ? new FoundSnapshot(last)
+                : null;
         if (Snapshot is not { } named || named.Job != pair.Job || named.StoreUuid != pair.DestinationUuid)
             return await state.Snapshots.FindAsync(pair, Time, cancellation);
         return await state.Snapshots.ListAsync(pair, named.Number + 1, 1, cancellation) is [Snapshot found]

@@ -17,6 +17,9 @@ internal sealed record ElsewhereResult(RunRecord Run, IReadOnlyList<Finding> Lef
     /// <summary>Files that could not be restored: another copy may have them.</summary>
     public IReadOnlyList<TreePath> Failed { get; init; } = [];
 
+    /// <summary>The result with what was found when the catalogs were read: without one, nothing could be checked.</summary>
+    public ElsewhereResult With(IReadOnlyList<Finding> catalogs) => this with { Left = [.. Left, .. catalogs.Where(finding => finding.Code == CatalogKeeper.Unreadable)] };
+
     /// <summary>Whether a run was just replacing some of them: the same copy has them in a moment.</summary>
     public bool MetRun { get; init; }
 
@@ -74,7 +77,9 @@ internal sealed class RestoreElsewhere(IStateDb state, IStateDb record, Func<str
         var saved = await SnapshotStore.OpenAsync(from, state, request, request.TakesChanged ? changed.Enqueue : null, cancellation);
         var past = new RestoredView(saved, request) { IncludesTop = request.Path.IsRoot, Target = getsAbove ? null : await TopAsync(to, cancellation) };
         if (!await HasAnyAsync(past, cancellation) && !(request is { Path.IsRoot: true, At: not null, Only: null })) throw Nothing(request);
-        var result = await CopyAsync(request, past, to, before, Scope.All, planOnly, begun, cancellation);
+        var top = past.Outside(request.Path);
+        var extra = new ExtraEntries(request, top, saved.Tree);
+        var result = await CopyAsync(request, past, to, before, Around(top), planOnly, begun, cancellation, extra);
         var inexact = saved.Inexact.Where(one => request.Only?.Contains(past.Outside(one.Key)) != false).Take(MaxLeft);
         return result with
         {
@@ -90,10 +95,19 @@ internal sealed class RestoreElsewhere(IStateDb state, IStateDb record, Func<str
                 .. inexact.Select(one => OfOtherTime(past.Outside(one.Key), one.Value, request.At!.Value)),
                 .. changed.Distinct().Take(MaxLeft).Select(path => ChangedSince(past.Outside(path), from.Facts.Name, request.IsServerVersion)),
                 .. past.HasHeaders && !to.Facts.Fidelity.Headers ? [WithoutHeaders(request)] : Array.Empty<Finding>(),
-                .. SnapshotFindings.Of(saved.Tree, request, past.Deleted),
+                .. SnapshotFindings.Of(saved.Tree, request, past.Deleted, await saved.Tree.IsPresentDoubtfulAsync(cancellation)),
+                .. extra.Findings(),
             ],
         };
     }
+
+    // A path with what is in it, the directories above it, and the logs that it has if it is a database.
+    private static Scope Around(TreePath top) => top.IsRoot ? Scope.All : Scope.Of(
+    [
+        new ScopeItem(top, true),
+        .. top.Parent.AndAbove().Concat([TreePath.Root, DatabaseFiles.Beside(top, DatabaseFiles.Log), DatabaseFiles.Beside(top, DatabaseFiles.Journal)])
+            .Select(path => new ScopeItem(path, false)),
+    ]);
 
     private static async ValueTask<Entry> TopAsync(IStore store, CancellationToken cancellation)
     {
@@ -133,7 +147,9 @@ internal sealed class RestoreElsewhere(IStateDb state, IStateDb record, Func<str
     /// <param name="planOnly">Whether nothing is changed.</param>
     /// <param name="begun">Told of the run once it begins.</param>
     /// <param name="cancellation">Ends it between two operations.</param>
-    public async Task<ElsewhereResult> CopyAsync(RestoreRequest request, IStore past, IStore to, StoresBefore before, Scope scope, bool planOnly, Action<RunRecord, RunProgress>? begun, CancellationToken cancellation)
+    /// <param name="extra">Finds what is there and not in the snapshot; null to ignore that.</param>
+    public async Task<ElsewhereResult> CopyAsync(
+        RestoreRequest request, IStore past, IStore to, StoresBefore before, Scope scope, bool planOnly, Action<RunRecord, RunProgress>? begun, CancellationToken cancellation, ExtraEntries? extra = null)
     {
         var run = new RunRecord { Id = nextId(), Job = Restorer.Kind, Kind = Restorer.Kind, Source = past.Facts.Name, Destination = to.Facts.Name, Started = time.GetUtcNow() };
         var planned = new List<Finding>();
@@ -149,9 +165,9 @@ internal sealed class RestoreElsewhere(IStateDb state, IStateDb record, Func<str
             Destination = to,
             Before = before,
             Planner = new CopyBackPlanner(new MirrorPlanner(
-                new MirrorRules { IsCopy = true, Conflict = request.Force ? ConflictRule.Overwrite : ConflictRule.Keep, Check = check }, common), await RefusedAsync(past, to, scope, cancellation), request, takesTop, await UnfinishedAsync(to, cancellation), common, to.Facts, planned),
+                new MirrorRules { IsCopy = !request.IsExact, Extraneous = ExtraneousRule.Delete, Conflict = request.Force ? ConflictRule.Overwrite : ConflictRule.Keep, Check = check }, common), await RefusedAsync(past, to, scope, cancellation), request, takesTop, await UnfinishedAsync(to, cancellation), common, to.Facts, planned) { Extra = extra },
             // Whoever brings something back over what stands there has said so.
-            Guards = new GuardRules { MaxOverwrite = MassLimit.None, MaxDelete = MassLimit.None },
+            Guards = new GuardRules { MaxOverwrite = MassLimit.None, MaxDelete = MassLimit.None, AllowsEmptySource = true },
             Scope = scope,
             Pairs = true,
             MayStream = !request.Force && past is RestoredView,
@@ -238,9 +254,12 @@ internal sealed class RestoreElsewhere(IStateDb state, IStateDb record, Func<str
         private readonly List<Entry> _inTheWay = [];
         private TreePath? _blocked;
 
+        public ExtraEntries? Extra { get; init; }
+
         public void Take(Change change, IPlanSink sink)
         {
             if (_blocked is { } directory && change.Path.IsBelow(directory)) return;
+            change = Extra?.Take(change) ?? change;
             // It may stand where something of another type is brought back, which takes its place by force alone.
             if (change.Source is null && !request.Force)
             {

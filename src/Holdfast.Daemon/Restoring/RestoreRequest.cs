@@ -24,6 +24,15 @@ public sealed record RestoreRequest
     /// <summary>The point in the past; null for the present.</summary>
     internal Moment? Moment => At is { } at ? new Moment(at, Snapshot) : null;
 
+    /// <summary>The same request for a point in the past.</summary>
+    internal RestoreRequest Of(Moment moment) => this with { At = moment.Time, Snapshot = moment.Snapshot };
+
+    /// <summary>Whether what the snapshot does not have is moved to the trash.</summary>
+    public bool IsExact { get; init; }
+
+    /// <summary>The jobs that copy to the store, for what they leave out; none if they are not known.</summary>
+    public IReadOnlyList<Configuration.JobConfig> Jobs { get; init; } = [];
+
     /// <summary>Whether deleted files that only the trash has come back too; not used with a moment.</summary>
     public bool WithDeleted { get; init; }
 

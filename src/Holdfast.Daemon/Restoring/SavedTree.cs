@@ -49,7 +49,7 @@ internal sealed class SavedTree(IStateDb state, IReadOnlyList<SavedPart> parts)
             if (await at.FindAsync(state, copy.Pair, cancellation) is { } found)
                 parts.Add(new SavedPart(copy, found));
         }
-        if (parts.Count > 0)
+        if (parts.Count > 0 || at == Moment.Latest)
             return new SavedTree(state, [.. parts.OrderByDescending(part => part.Found!.Snapshot.Time)]);
         var since = copies.Count == 0 ? (DateTimeOffset?)null : copies.Min(copy => copy.First);
         var known =
@@ -98,11 +98,23 @@ internal sealed class SavedTree(IStateDb state, IReadOnlyList<SavedPart> parts)
         }
     }
 
+    /// <summary>Whether the files that the store has now are compared with the rest of a damaged catalog.</summary>
+    public async ValueTask<bool> IsPresentDoubtfulAsync(CancellationToken cancellation) =>
+        await parts
+            .Where(part => part.Found is null)
+            .ToAsyncEnumerable()
+            .AnyAsync(
+                async (part, token) =>
+                    await Moment.Latest.FindAsync(state, part.Copy.Pair, token) is { Snapshot.IsDoubtful: true },
+                cancellation
+            );
+
     /// <summary>The entry with a path; null if there is none.</summary>
     public ValueTask<SavedEntry?> FindAsync(TreePath path, CancellationToken cancellation) =>
         ReadAsync(Scope.Of([new ScopeItem(path, false)]), cancellation).FirstOrDefaultAsync(cancellation);
 
-    private static int Compare(SavedEntry left, SavedEntry right) =>
+    /// <summary>Compares two entries in canonical order.</summary>
+    public static int Compare(SavedEntry left, SavedEntry right) =>
         CanonicalOrder.Compare(left.Row.Path.Bytes, left.Row.IsDirectory, right.Row.Path.Bytes, right.Row.IsDirectory);
 
     private IAsyncEnumerable<SavedEntry> ReadAsync(SavedPart part, Scope scope, CancellationToken cancellation) =>

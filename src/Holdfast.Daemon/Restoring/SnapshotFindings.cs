@@ -15,13 +15,20 @@ internal static class SnapshotFindings
     /// <param name="tree">What was read.</param>
     /// <param name="request">What was asked for.</param>
     /// <param name="deleted">Number of restored files that their source had lost before.</param>
-    public static IEnumerable<Finding> Of(SavedTree tree, RestoreRequest request, long deleted)
+    /// <param name="isPresentDoubtful">See <see cref="SavedTree.IsPresentDoubtfulAsync"/>.</param>
+    public static IEnumerable<Finding> Of(SavedTree tree, RestoreRequest request, long deleted, bool isPresentDoubtful)
     {
+        if (isPresentDoubtful)
+            yield return Of(
+                Doubtful,
+                "a part of the catalog was damaged, so hashes, owners and modes may be missing or outdated",
+                "another copy may be intact"
+            );
         if (deleted > 0 && request is { WithDeleted: false, Only: null })
             yield return Of(
                 Note,
                 $"{HumanFormat.Of(deleted, "file")} had been deleted in the source before",
-                "for the last snapshot alone, add: --at now"
+                "for the last snapshot alone, add: --at last"
             );
         foreach (var found in tree.Parts.Select(part => part.Found).OfType<Engine.Abstractions.FoundSnapshot>())
         {

@@ -210,7 +210,7 @@ public sealed class MirrorPlanner(MirrorRules rules, Fidelity common) : IPlanner
             if (!rules.IsArchive) PlannerFindings.Extraneous(change, isOurs, rules.IsCopy, sink);
         }
         else if (rules.IsBackup) PlanGone(change, sink);
-        else if (rules.IsCopy) PlannerFindings.Extraneous(change, isOurs, rules.IsCopy, sink);
+        else if (rules.IsCopy) PlanLeft(change, sink);
         // What is in it is not known, so neither is whether it can go. A failed attempt would leave it to others for good.
         else if (change.Destination is { Unlisted: { } reason } closed)
         {
@@ -228,8 +228,15 @@ public sealed class MirrorPlanner(MirrorRules rules, Fidelity common) : IPlanner
             _directories.Touch(change.Path);
             sink.Add(Step(OperationKind.Remove, change, Reason));
         }
-        else if (change.IsDirectory) PlannerFindings.Extraneous(change, isOurs, rules.IsCopy, sink);
+        else if (change.IsDirectory) PlanLeft(change, sink);
         else sink.Add(Step(OperationKind.Vacate, change, "gone from the source; extraneous: keep"));
+    }
+
+    // The copy stays and is never renamed, but later snapshots do not have it.
+    private void PlanLeft(Change change, IPlanSink sink)
+    {
+        PlannerFindings.Extraneous(change, true, rules.IsCopy, sink);
+        if (change.Baseline!.GoneAt == 0) sink.Add(Step(OperationKind.Vacate, change, "gone from the source; the copy stays") with { IsUnpaired = true });
     }
 
     // No run can copy it again. Its record stays, so that checks and restores name it.

@@ -180,7 +180,7 @@ public sealed class RunRecorder(IStateDb state, RunRecord run, SyncPair? pair, b
     {
         var path = outcome.Operation.Path;
         if (outcome is { Kind: OutcomeKind.Skipped, Operation.Kind: OperationKind.Vacate })
-            return keepsVersions ? null
+            return keepsVersions || outcome.Operation.IsOfDirectory || run.Kind == "copy" ? null
                 : new Finding("extraneous", Severity.Info, path, "deleted in the source, kept in the destination", "set 'extraneous: delete' to delete it there too (moved to trash)");
         if (outcome is { Kind: OutcomeKind.Skipped, Operation.Kind: OperationKind.RemoveDirectory })
             return new Finding("extraneous", Severity.Info, path, $"deleted in the source, kept in the destination: {outcome.Message}");

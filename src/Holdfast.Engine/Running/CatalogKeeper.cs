@@ -14,6 +14,9 @@ public sealed class CatalogKeeper(IStateDb state, TimeProvider time, string fold
     /// <summary>The folder of <c>.holdfast</c> that holds catalogs.</summary>
     public const string Folder = "catalog";
 
+    /// <summary>Code of the finding about a catalog of which nothing can be read.</summary>
+    public const string Unreadable = "catalog-unreadable";
+
     private const int PartSize = 4 << 20;
     private const int ChunkSize = 1000;
 
@@ -60,7 +63,12 @@ public sealed class CatalogKeeper(IStateDb state, TimeProvider time, string fold
         if (store.GetCapability<ISystemFileStore>() is not { } files) return findings;
         foreach (var catalog in await CatalogsAsync(files, cancellation))
         {
-            if (await FindNewsAsync(catalog, store, files, cancellation) is not { } header) continue;
+            if (await FindNewsAsync(catalog, store, files, cancellation) is not { } header)
+            {
+                if (await state.Catalogs.FindLastSegmentAsync(store.Facts.Uuid, catalog[0].Catalog, cancellation) is null && await HeaderAsync(catalog, store, files, cancellation) is null)
+                    findings.Add(new Finding(Unreadable, Severity.Warning, TreePath.Root, $"the catalog .holdfast/{Folder}/{catalog[0].Name} is damaged, and nothing of it can be read"));
+                continue;
+            }
             findings.AddRange(await ReadAsync(await state.Baselines.OpenPairAsync(header.Job, store.Facts.Uuid, cancellation), header, catalog, store, files, cancellation));
         }
         return findings;

@@ -58,18 +58,16 @@ public sealed class AclRestoreTests : IDisposable
     }
 
     [Fact]
-    public async Task A_copy_without_lists_restores_limited_modes_and_names_them_also_without_the_state()
+    public async Task A_store_without_lists_restores_them_from_its_catalog()
     {
         await _stage.RunAsync(ExitCode.Done, "key", "create", _stage.Place("key"));
         _stage.Configure(Keep, "encrypt: { key: \"file:key\" }");
         await _stage.DayAsync();
         Directory.Delete(_stage.Place("state"), recursive: true);
 
-        var output = await _stage.RunAsync(ExitCode.Failed, "restore", "one:.", "--to", "./back");
+        await _stage.RunAsync(ExitCode.Done, "restore", "one:.", "--to", "./back");
 
-        Assert.Contains("pay/list: it had an access control list", output, StringComparison.Ordinal);
-        Assert.Equal("user::rwx group::--- other::---", AclText.Of(_stage.Place("back/pay")));
-        Assert.Equal("user::rw- group::--- other::---", AclText.Of(_stage.Place("back/pay/list")));
+        Assert.Equal(Access("data"), Access("back"));
     }
 
     [Fact]

@@ -21,7 +21,7 @@ public sealed class ListTests : IDisposable
         var first = _stage.Time.GetUtcNow().AddHours(-1);
         _stage.Write("data/d/f.txt", "second one");
         _stage.Write("data/d/new.txt", "new");
-        File.Delete(_stage.Place("data", "d", "sub", "deep.txt"));
+        Directory.Delete(_stage.Place("data", "d", "sub"), recursive: true);
         var lost = _stage.Time.GetUtcNow();
         await _stage.DayAsync();
 

@@ -1,4 +1,3 @@
-using System.Globalization;
 using Holdfast.Contracts;
 using Holdfast.Contracts.Commands;
 using Holdfast.Daemon.Restoring;
@@ -11,11 +10,12 @@ internal static class ListHandler
     public static async Task<ExitCode> RunAsync(CommandCall call, CancellationToken cancellation)
     {
         var where = call.Path();
-        var at = call.Option("at") is { } text ? DateTimeOffset.Parse(text, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal) : call.Services.Time.GetUtcNow();
         var isEmpty = true;
         await using var catalogs = await call.Services.CatalogsOfAsync(where.Store, cancellation);
+        var state = catalogs?.State ?? call.Services.State;
+        var at = call.Option("at") is { } text ? await new SnapshotNames(state, where.Store).ParseAsync(text, cancellation) : Moment.Latest;
         await using var returned = call.Option("at") is null ? call.Services.ReturnedTo(where.Store) : null;
-        await foreach (var listed in new RecordedTree(catalogs?.State ?? call.Services.State, where.Store, new Moment(at), returned).ListAsync(where.Path, call.Has("deleted"), null, cancellation))
+        await foreach (var listed in new RecordedTree(state, where.Store, at, returned).ListAsync(where.Path, call.Has("deleted"), null, cancellation))
         {
             await call.RowAsync(Rows.Of(listed), RowJson.Default.EntryRow, cancellation);
             isEmpty = false;

@@ -1,3 +1,4 @@
+using Holdfast.Adapters.Files;
 using Holdfast.Contracts;
 using Holdfast.Contracts.Commands;
 using Holdfast.Daemon.Restoring;
@@ -14,6 +15,8 @@ namespace Holdfast.Daemon.Api.Commands;
 /// </summary>
 internal static class RestoreElsewhereHandler
 {
+    private const string Own = ".holdfast";
+
     /// <summary>Whether a place is a directory rather than a store.</summary>
     public static bool IsDirectory(string place) => place.StartsWith('/');
 
@@ -43,17 +46,31 @@ internal static class RestoreElsewhereHandler
         var made = new List<string>();
         for (var at = Path.GetFullPath(place); !Path.Exists(at); at = Path.GetDirectoryName(at)!) made.Add(at);
         Directory.CreateDirectory(place);
-        var hasRestored = false;
+        var (hasRestored, wasStore) = (false, Path.Exists(Path.Combine(place, Own)));
         try
         {
             var result = await CopyToDirectoryAsync(call, request with { IsNewPlace = request.IsNewPlace || made.Count > 0 }, store, place, cancellation);
             hasRestored = !call.Has("dry-run") && result.Run.State is RunState.Succeeded or RunState.Partial;
+            if (hasRestored && !wasStore) await RemoveOwnAsync(call, place, cancellation);
             return result;
         }
         finally
         {
             if (!hasRestored) RemoveEmpty(made);
         }
+    }
+
+    // The directory for work in progress is no part of what was restored. It stays if it has what was overwritten.
+    private static async Task RemoveOwnAsync(CommandCall call, string place, CancellationToken cancellation)
+    {
+        Entry? top;
+        await using (var store = await call.Services.Stores.OpenDirectoryAsync(place, writable: false, cancellation))
+        {
+            if (store.GetCapability<ITrashStore>() is { } trash && (await trash.ListTrashAsync(cancellation)).Count > 0) return;
+            top = await store.StatAsync(TreePath.Root, cancellation);
+        }
+        try { PrivateTree.RemoveAndSetTime(place, Own, top!.Mtime); }
+        catch (IOException e) { await call.Sink.ErrorAsync($"{Path.Combine(place, Own)} is no longer needed, but cannot be removed: {e.Message}", cancellation); }
     }
 
     // Directories that were made for nothing. One with anything in it stays, and those above it.
@@ -75,10 +92,11 @@ internal static class RestoreElsewhereHandler
         await using var to = await call.Services.Stores.OpenDirectoryAsync(place, cancellation);
         // A read-only state cannot import the store's catalog: for an unknown store, and after an older state was restored, this temporary state does.
         var isKnown = (await new RestorePlanner(call.Services.State).PairsAsync(null, from.Facts, cancellation)).Count > 0 && !await StoreRecords.HasNewsAsync(call.Services.State, call.Services.Time, from, cancellation);
-        if (!isKnown) await ShowAsync(call, await StoreRecords.ReadAsync(record, call.Services.Time, from, request.At, cancellation), cancellation);
+        var damage = isKnown || call.Has("backup") ? [] : await StoreRecords.ReadAsync(record, call.Services.Time, from, request.At, cancellation);
+        await ShowAsync(call, damage, cancellation);
         var restore = new RestoreElsewhere(isKnown ? call.Services.State : record, record, call.Services.Ids.Next, call.Services.Time);
         var result = await ReportAsync(call, begun => restore.RunAsync(request, from, to, before, call.Has("dry-run"), begun, cancellation));
-        return await ShowAsync(call, record, result, cancellation);
+        return await ShowAsync(call, record, result.With(damage), cancellation);
     }
 
     /// <summary>Reports the progress of a restore while it runs.</summary>
@@ -89,7 +107,7 @@ internal static class RestoreElsewhereHandler
         finally { reporter?.Dispose(); }
     }
 
-    private static string Heading(Finding finding) => finding.Code switch { SnapshotFindings.Note => "Note", SnapshotFindings.Doubtful => "Not exact", Finding.Conflict => "Skipped", RestoreElsewhere.Changed => "Not as copied", RestoreElsewhere.OtherVersion => "Not of that time", RestoreElsewhere.Headers or RestoreElsewhere.Protected => "Note", RestoreElsewhere.SetIds or RestoreElsewhere.Attributes => "Not fully restored", _ => "Not restored" };
+    private static string Heading(Finding finding) => finding.Code switch { SnapshotFindings.Note => "Note", SnapshotFindings.Doubtful or CatalogKeeper.Unreadable => "Not exact", Finding.Conflict => "Skipped", RestoreElsewhere.Changed => "Not as copied", RestoreElsewhere.OtherVersion => "Not of that time", RestoreElsewhere.Headers or RestoreElsewhere.Protected => "Note", RestoreElsewhere.SetIds or RestoreElsewhere.Attributes => "Not fully restored", _ => "Not restored" };
 
     private static async Task ShowAsync(CommandCall call, IReadOnlyList<Finding> damage, CancellationToken cancellation)
     {
@@ -100,7 +118,10 @@ internal static class RestoreElsewhereHandler
     public static async Task<ElsewhereResult> ShowAsync(CommandCall call, IStateDb record, ElsewhereResult result, CancellationToken cancellation)
     {
         await call.RowAsync(Rows.Of(result.Run), RowJson.Default.RunRow, cancellation);
-        await foreach (var outcome in record.Runs.OutcomesAsync(result.Run.Id, cancellation))
+        var outcomes = !call.Has("brief") ? record.Runs.OutcomesAsync(result.Run.Id, cancellation)
+            : result.Run.Tally is { Failed: 0, Changed: 0, Skipped: 0 } ? AsyncEnumerable.Empty<Outcome>()
+            : record.Runs.OutcomesAsync(result.Run.Id, cancellation).Where(outcome => outcome.Kind != OutcomeKind.Done);
+        await foreach (var outcome in outcomes)
             await call.RowAsync(Rows.Of(result.Run.Id, outcome.Operation, outcome.Kind == OutcomeKind.Planned ? null : outcome), RowJson.Default.OperationRow, cancellation);
         foreach (var finding in result.Left)
             await call.Sink.OutputAsync($"{Heading(finding)}: {finding.Path}: {finding.Message}{(finding.Code != Finding.Conflict && finding.Advice is { } advice ? $"; {advice}" : "")}", cancellation);

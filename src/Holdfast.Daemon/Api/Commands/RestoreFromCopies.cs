@@ -1,5 +1,6 @@
 using System.Runtime.ExceptionServices;
 using Holdfast.Contracts;
+using Holdfast.Daemon.Configuration;
 using Holdfast.Daemon.Restoring;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
@@ -51,6 +52,7 @@ internal static class RestoreFromCopies
                     Store = copy.Store,
                     At = copy.At,
                     Only = missing,
+                    Jobs = [.. services.Config.Jobs.Where(job => job.KindInfo.Effect == JobEffect.CopiesFiles && job.To.Contains(copy.Store))],
                     IsNewPlace = isNewPlace,
                     Created = created,
                     // At the wanted time a run may just have been saving a file that it had not recorded yet.

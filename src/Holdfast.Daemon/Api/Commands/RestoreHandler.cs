@@ -17,10 +17,10 @@ internal static class RestoreHandler
     public static async Task<ExitCode> RunAsync(CommandCall call, CancellationToken cancellation)
     {
         var services = call.Services;
-        var request = Request(call);
+        var (request, from) = await WithMomentAsync(call, Request(call), cancellation);
         await using var lost = call.Option("to") is null && request.Store is { } where ? await services.CreateLostAsync(where, cancellation) : null;
         if (lost is not null) request = request with { IsNewPlace = true };
-        if (call.Option("from") is { } from)
+        if (from is not null)
         {
             if (request.Store is null) throw new UsageException("restore: --from requires a path; it cannot be combined with --run");
             if (call.Services.Config.FindStore(from) is null) throw new UsageException($"restore: --from: unknown store '{from}'");
@@ -30,6 +30,7 @@ internal static class RestoreHandler
         if (call.Option("to") is { } place) return await RestoreToOriginHandler.ElsewhereAsync(call, request, place, cancellation);
         if (request.Store is { } holder && await RemovedDirectoryHandler.FindAsync(services, holder, request.Path, request.At, cancellation) is { } removed) return await RemovedDirectoryHandler.RunAsync(call, request, removed, cancellation);
         if (request.Store is { } origin && await RestoreToOriginHandler.FindAsync(call, request, origin, cancellation) is { Count: > 0 } copies) return await RestoreToOriginHandler.RunAsync(call, request, copies, cancellation);
+        if (request.IsExact) throw new UsageException("restore: --exact requires the path of a source, or --to");
         return await FromTrashAsync(call, request, cancellation);
     }
 
@@ -61,10 +62,30 @@ internal static class RestoreHandler
         return ExitCode.Done;
     }
 
+    /// <summary>Adds the moment that is wanted.</summary>
+    /// <returns>The request, and the store that was chosen by its name or by one of its snapshots.</returns>
+    private static async Task<(RestoreRequest Request, string? From)> WithMomentAsync(CommandCall call, RestoreRequest request, CancellationToken cancellation)
+    {
+        var (text, from) = (call.Option("at"), call.Option("from"));
+        if (text is not null && !SnapshotNames.IsName(text)) return (request with { At = SnapshotNames.ParseTime(text) }, from);
+        if (request.Store is null || (text is null && !request.IsExact && !call.Has("backup"))) return (request, from);
+        var store = from ?? request.Store;
+        await using var catalogs = await call.Services.CatalogsOfAsync(store, cancellation);
+        var names = new SnapshotNames(catalogs?.State ?? call.Services.State, store);
+        if (text is null && !request.IsExact && await (await names.ListAsync(cancellation)).FirstOrDefaultAsync(cancellation) is not { Snapshot.IsDoubtful: false })
+        {
+            await call.Sink.ErrorAsync("This backup has no intact catalog, so all its files are restored as they are", cancellation);
+            return (request, from);
+        }
+        var found = await names.FindAsync(text ?? SnapshotNames.Last, cancellation);
+        // The copies of a source are tried in their usual order, unless a snapshot of one of them was named.
+        var isNamed = found.Copy.Destination != store && text is not (null or SnapshotNames.Last);
+        return (request.Of(found.Moment), isNamed ? found.Copy.Destination : from);
+    }
+
     private static RestoreRequest Request(CommandCall call)
     {
-        DateTimeOffset? at = call.Option("at") is { } text ? DateTimeOffset.Parse(text, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal) : null;
-        var empty = new RestoreRequest { At = at, Force = call.Has("force"), Retrieval = Retrieval(call) };
+        var empty = new RestoreRequest { Force = call.Has("force") || call.Has("exact"), IsExact = call.Has("exact"), Retrieval = Retrieval(call) };
         if (call.Option("run") is { } run) return empty with { Run = run };
         var where = call.Path();
         return empty with { Store = where.Store, Path = where.Path };

@@ -48,13 +48,26 @@ internal static class RestoreToOriginHandler
         request = request with { OmitsArchived = call.Option("from") is not null };
         if (request.OmitsArchived) return await FromAsync([named], isChosen: true);
         if (!finder.IsSource(store)) return await FromAsync([named, .. finder.Siblings(store).Where(other => other != place).Select(other => new FoundCopy(other, request.At))], isChosen: true);
-        var isThere = request.At is null && await IsThereAsync(call, store, request.Path, cancellation);
+        var isThere = request.At is null && await IsThereAsync(call, store, request.Path, cancellation) && !await HasLostFilesAsync(call, store, request.Path, cancellation);
         var copies = (await CopiesAsync(call, request, store, cancellation)).Where(copy => copy.Store != place).ToList();
         return await FromAsync(isThere || copies.Count == 0 ? [named, .. copies] : copies, isThere);
 
         Task<ExitCode> FromAsync(IReadOnlyList<FoundCopy> copies, bool isChosen) =>
             RestoreFromCopies.RunAsync(call.Services, message => call.Sink.OutputAsync(message, cancellation).AsTask(), request, copies, isChosen, wanted => RestoreElsewhereHandler.RunAsync(call, wanted, place, cancellation),
                 (files, stores) => call.Services.IntactVersions.DescribeAsync(files, stores, (holder, path) => IntactVersions.ToPlace(place, holder, path, request.Force), cancellation), cancellation);
+    }
+
+    // A directory that is still there may have lost the files that are wanted. Those that were archived come with it.
+    private static async Task<bool> HasLostFilesAsync(CommandCall call, string name, TreePath path, CancellationToken cancellation)
+    {
+        var (services, scope) = (call.Services, Scope.Of([new ScopeItem(path, true)]));
+        if (services.Config.Jobs.Any(job => job.KindInfo.RemovesSource && job.From == name)) return false;
+        await using var store = await services.Restorer.OpenAsync(name, writable: false, cancellation);
+        var files = store.ListAsync(new ListRequest(scope, FilterSet.Empty), cancellation).Where(entry => !entry.IsDirectory);
+        if (!await files.AnyAsync(cancellation)) return true;
+        var tree = await SavedTree.OpenAsync(services.State, name, await RecordedTree.CopiesAsync(services.State, name, cancellation), Moment.Latest, cancellation);
+        var saved = tree.ReadAsync(scope, cancellation).Where(one => !one.Row.IsDirectory);
+        return await SortedStreams.JoinAsync(saved, files, (one, file) => one.Row.Path.Bytes.SequenceCompareTo(file.Path.Bytes), cancellation).AnyAsync(pair => pair.Right is null, cancellation);
     }
 
     // A store that is lost as a whole is the best reason to restore from a copy.

@@ -42,7 +42,7 @@ internal static class StoreRestore
                 RunLog.Write(services.Log, result.Run);
                 services.Events.Publish(RunEvents.Restored(result.Run));
             }
-            return result;
+            return result.With(damage);
         }, cancellation);
     }
 }

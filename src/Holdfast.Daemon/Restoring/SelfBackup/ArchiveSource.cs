@@ -67,25 +67,9 @@ internal static class ArchiveSource
         throw new EncryptionException(first!.Message + earlier, first);
     }
 
-    private static HoldfastConfig Read(string from, ConfigSources sources)
-    {
-        var text = IsYaml(from) ? null : $"stores:\n  from: {{ {Store(from)} }}\n";
-        var result = ConfigLoader.Load(sources with { File = text is null ? from : "--from", Text = text });
-        return result.Config ?? throw new JobException(string.Join('\n', result.Errors.Select(error => error.ToString())));
-    }
-
-    private static string Store(string from)
-    {
-        if (!Uri.TryCreate(from, UriKind.Absolute, out var url) || url.Scheme == Uri.UriSchemeFile) return $"kind: local, path: {YamlText.Scalar(from)}, watch: off";
-        var options = url.Query.TrimStart('?').Split('&', StringSplitOptions.RemoveEmptyEntries).Select(part => part.Split('=', 2)).Where(part => part.Length == 2).Select(part => $", {part[0]}: {YamlText.Scalar(Uri.UnescapeDataString(part[1]))}");
-        var path = Uri.UnescapeDataString(url.AbsolutePath);
-        return url.Scheme switch
-        {
-            "sftp" => $"kind: sftp, host: {YamlText.Scalar(url.Host)}, path: {YamlText.Scalar(path)}{(url.UserInfo.Length > 0 ? $", user: {YamlText.Scalar(Uri.UnescapeDataString(url.UserInfo))}" : "")}{(url.Port > 0 ? $", port: {url.Port}" : "")}{string.Concat(options)}",
-            "s3" => $"kind: s3, bucket: {YamlText.Scalar(url.Host)}{(path.Trim('/').Length > 0 ? $", prefix: {YamlText.Scalar(path.Trim('/'))}" : "")}{string.Concat(options)}",
-            _ => throw new JobException($"'{url.Scheme}://' is not supported; expected a directory, an archive, sftp://, s3://, or a configuration that names the store"),
-        };
-    }
+    private static HoldfastConfig Read(string from, ConfigSources sources) => IsYaml(from)
+        ? StoreLocation.Load(sources with { File = from })
+        : StoreLocation.Load(from, "from", sources with { File = "--from" }, [], null);
 
     private static bool IsYaml(string from) => from.EndsWith(".yaml", StringComparison.OrdinalIgnoreCase) || from.EndsWith(".yml", StringComparison.OrdinalIgnoreCase);
 }

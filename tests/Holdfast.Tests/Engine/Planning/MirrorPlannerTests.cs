@@ -121,8 +121,8 @@ public sealed class MirrorPlannerTests
     }
 
     [Fact]
-    public void A_copy_never_removes_or_vacates() =>
-        Assert.Equal("extraneous!b", Plan(new MirrorRules { IsCopy = true, Extraneous = ExtraneousRule.Delete }, "a=1 b=1", "a=1", "a=1 b=1"));
+    public void A_copy_never_removes_and_records_what_its_source_has_lost() =>
+        Assert.Equal("vacate:b extraneous!b", Plan(new MirrorRules { IsCopy = true, Extraneous = ExtraneousRule.Delete }, "a=1 b=1", "a=1", "a=1 b=1"));
 
     [Theory]
     [Trait("row", "N6")]
@@ -245,8 +245,8 @@ public sealed class MirrorPlannerTests
         Assert.Equal(Sorted(plan), Sorted(Plan(new MirrorRules { Conflict = ConflictRule.Overwrite }, baseline, source, destination)));
 
     [Theory]
-    [InlineData("x!", "vacate:x/in special!x")]
-    [InlineData("x=9", "vacate:x/in max-size!x")]
+    [InlineData("x!", "vacate:x vacate:x/in special!x")]
+    [InlineData("x=9", "vacate:x vacate:x/in max-size!x")]
     public void What_is_not_carried_replaces_no_directory(string source, string plan) =>
         Assert.Equal(Sorted($"{plan} extraneous!x"), Sorted(Plan(new MirrorRules { MaxSize = 5 }, "x/ x/in=1", source, "x/ x/in=1")));
 

@@ -1,0 +1,79 @@
+using System.CommandLine;
+using Holdfast.Cli.Host;
+using Holdfast.Cli.Requests;
+using Holdfast.Contracts;
+using Holdfast.Contracts.Control;
+
+namespace Holdfast.Cli.Commands;
+
+/// <summary>Selects a path in a configured store, or in a backup that is read without configuration and state.</summary>
+internal sealed class BackupOptions
+{
+    private readonly PathArguments _path = new();
+
+    private readonly Option<string?> _location = new("--backup")
+    {
+        Description =
+            "Read this backup without configuration and state: a directory, s3://BUCKET/PREFIX?region=R&endpoint=URL or sftp://USER@HOST/PATH.",
+        HelpName = "LOCATION",
+    };
+
+    private readonly Option<string[]> _keys = new("--key")
+    {
+        Description = "Key file of an encrypted backup; repeat it for older keys.",
+        HelpName = "FILE",
+    };
+
+    private readonly Option<string?> _passphrase = new("--passphrase-file")
+    {
+        Description = "File with the passphrase of that key.",
+        HelpName = "FILE",
+    };
+
+    /// <summary>Gives the arguments and options to a command.</summary>
+    public void AddTo(Command command)
+    {
+        _path.AddTo(command);
+        command.Add(_location);
+        command.Add(_keys);
+        command.Add(_passphrase);
+    }
+
+    /// <summary>Whether a backup was named.</summary>
+    public bool IsBackup(ParseResult parse) => parse.GetValue(_location) is not null;
+
+    /// <summary>Whether a path or a backup was named.</summary>
+    public bool IsGiven(ParseResult parse) => _path.IsGiven(parse) || IsBackup(parse);
+
+    /// <summary>Sends a request with the path, and shows the response.</summary>
+    public Task<int> SendAsync(
+        GlobalOptions globals,
+        ParseResult parse,
+        ControlRequest request,
+        IView view,
+        CancellationToken cancellation
+    )
+    {
+        var (context, keys) = (globals.Context, parse.GetValue(_keys) ?? []);
+        if (_path.IsGiven(parse))
+            request = _path.AddTo(request, parse, context);
+        if (parse.GetValue(_location) is not { } location)
+        {
+            return keys.Length == 0 && parse.GetValue(_passphrase) is null
+                ? globals.SendAsync(parse, request, view, cancellation)
+                : throw new CommandException(ExitCode.Usage, "--key and --passphrase-file require --backup");
+        }
+        if (parse.GetValue(globals.Server) is not null)
+            throw new CommandException(ExitCode.Usage, "--backup cannot be combined with --server");
+        var backup = new BackupChoice(
+            location.Contains("://", StringComparison.Ordinal) ? location : context.FullPath(location),
+            [.. keys.Select(context.FullPath)],
+            parse.GetValue(_passphrase) is { } file ? context.FullPath(file) : null
+        );
+        var client = new CommandClient(globals.Daemon(parse), null, globals.Screen(parse), context.Time)
+        {
+            Backup = backup,
+        };
+        return client.RunAsync(_path.IsGiven(parse) ? request : request with { Args = ["."] }, view, cancellation);
+    }
+}

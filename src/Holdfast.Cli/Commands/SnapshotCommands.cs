@@ -1,0 +1,79 @@
+using System.CommandLine;
+using Holdfast.Cli.Host;
+using Holdfast.Cli.Requests;
+using Holdfast.Contracts;
+using Holdfast.Contracts.Commands;
+
+namespace Holdfast.Cli.Commands;
+
+/// <summary><c>holdfast snapshots STORE</c> and <c>holdfast diff PATH --from TIME</c>.</summary>
+internal static class SnapshotCommands
+{
+    /// <summary>Makes <c>snapshots</c>.</summary>
+    public static Command MakeList(GlobalOptions globals)
+    {
+        var path = new BackupOptions();
+        var limit = new Option<string?>("--limit") { Description = "Show this many (default: 50).", HelpName = "N" };
+        var all = new Option<bool>("--all") { Description = "Show all of them." };
+        var command = new Command(CommandNames.Snapshots, "List the snapshots of a store, the newest first.")
+        {
+            limit,
+            all,
+        };
+        path.AddTo(command);
+        command.SetAction(
+            (parse, cancellation) =>
+            {
+                if (!path.IsGiven(parse))
+                    throw new CommandException(ExitCode.Usage, "snapshots: a store is required, or --backup LOCATION");
+                var request = RequestForms
+                    .Request(CommandNames.Snapshots)
+                    .With("limit", parse.GetValue(limit))
+                    .With("all", parse.GetValue(all));
+                return path.SendAsync(globals, parse, request, new SnapshotView(globals.Screen(parse)), cancellation);
+            }
+        );
+        return command;
+    }
+
+    /// <summary>Makes <c>diff</c>.</summary>
+    public static Command MakeDiff(GlobalOptions globals)
+    {
+        var path = new BackupOptions();
+        var from = new Option<string?>("--from")
+        {
+            Description = "The earlier time or snapshot: yesterday, 3d (ago), 17.",
+            HelpName = "TIME",
+        };
+        var to = new Option<string?>("--to")
+        {
+            Description = "The later time or snapshot (default: last).",
+            HelpName = "TIME",
+        };
+        var command = new Command(
+            CommandNames.Diff,
+            "Show what was added, changed, renamed and removed between two snapshots."
+        )
+        {
+            from,
+            to,
+        };
+        path.AddTo(command);
+        command.SetAction(
+            (parse, cancellation) =>
+            {
+                if (!path.IsGiven(parse) || parse.GetValue(from) is null)
+                    throw new CommandException(
+                        ExitCode.Usage,
+                        "diff: a path and --from are required, such as: holdfast diff STORE:. --from yesterday"
+                    );
+                var request = RequestForms
+                    .Request(CommandNames.Diff)
+                    .With("from", PastTime.ParseMoment("--from", parse.GetValue(from), globals.Context.Time))
+                    .With("to", PastTime.ParseMoment("--to", parse.GetValue(to), globals.Context.Time));
+                return path.SendAsync(globals, parse, request, new SnapshotView(globals.Screen(parse)), cancellation);
+            }
+        );
+        return command;
+    }
+}

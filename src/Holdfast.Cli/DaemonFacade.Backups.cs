@@ -1,0 +1,63 @@
+using Holdfast.Cli.Host;
+using Holdfast.Contracts;
+using Holdfast.Contracts.Control;
+using Holdfast.Daemon;
+using Holdfast.Daemon.Configuration;
+using Holdfast.Daemon.Jobs.Logging;
+using Holdfast.Daemon.Restoring;
+using Holdfast.State.Sqlite;
+
+namespace Holdfast.Cli;
+
+internal sealed partial class DaemonFacade
+{
+    /// <summary>Whether a text names a snapshot rather than a time.</summary>
+    public static bool IsSnapshotName(string text) => SnapshotNames.IsName(text);
+
+    /// <summary>Runs a request about a backup in this process, with a temporary state.</summary>
+    /// <exception cref="CommandException">The location is wrong, or no temporary state can be made.</exception>
+    public async Task<int> CarryOutAsync(
+        ControlRequest request,
+        BackupChoice backup,
+        Action<ControlEvent> onEvent,
+        CancellationToken cancellation
+    )
+    {
+        try
+        {
+            using var scratch = ScratchDirectory.Make();
+            var sources = Sources("--backup", null) with
+            {
+                StateDirectory = scratch.Path,
+                Flags = new Dictionary<string, string>(),
+            };
+            var usable = StoreLocation.Load(
+                backup.Location,
+                StoreLocation.Backup,
+                sources,
+                backup.Keys,
+                backup.PassphraseFile
+            );
+            await using var process = HoldfastProcess.Open(
+                usable,
+                writes: true,
+                null,
+                Log.Silent,
+                context.Time,
+                new Random()
+            );
+            var options = new Dictionary<string, string>(request.Options)
+            {
+                ["store"] = StoreLocation.Backup,
+                ["backup"] = "true",
+            };
+            return await process
+                .Handler()
+                .HandleAsync(request with { Options = options }, new Sink(onEvent), cancellation);
+        }
+        catch (Exception problem) when (problem is JobException or StateException)
+        {
+            throw new CommandException(problem is JobException ? ExitCode.Usage : ExitCode.Failed, problem.Message);
+        }
+    }
+}

@@ -1,0 +1,40 @@
+using Holdfast.Contracts.Commands;
+
+namespace Holdfast.Contracts.Api;
+
+public sealed partial class HoldfastClient
+{
+    /// <summary>The snapshots in a store, or those of a source in all its destinations, the newest first.</summary>
+    public Task<Listing<SnapshotRow>> SnapshotsAsync(string store, Page page, CancellationToken cancellation) =>
+        GetAsync(Listed("api/v1/snapshots", page, ("store", store)), ApiJson.Default.ListingSnapshotRow, cancellation);
+
+    /// <summary>What differs between two snapshots.</summary>
+    /// <param name="name">The file or directory.</param>
+    /// <param name="from">A time in ISO 8601, or the number or run id of a snapshot.</param>
+    /// <param name="to">The same; null for the last snapshot.</param>
+    /// <param name="page">The page.</param>
+    /// <param name="cancellation">Cancels the request.</param>
+    public Task<Listing<DifferenceRow>> DiffAsync(
+        FileName name,
+        string from,
+        string? to,
+        Page page,
+        CancellationToken cancellation
+    )
+    {
+        ArgumentNullException.ThrowIfNull(name);
+        return GetAsync(
+            Listed(
+                "api/v1/files/diff",
+                page,
+                ("path", name.Path),
+                ("path_b64", name.Bytes),
+                ("store", name.Store),
+                ("from", from),
+                ("to", to)
+            ),
+            ApiJson.Default.ListingDifferenceRow,
+            cancellation
+        );
+    }
+}

@@ -1,0 +1,33 @@
+using Holdfast.Contracts;
+using Holdfast.Daemon.Restoring;
+using Holdfast.Engine.Abstractions;
+
+namespace Holdfast.Daemon.Api.Commands;
+
+/// <summary>Prepares a command that reads a backup without a state: a temporary one gets the catalog.</summary>
+internal static class BackupCall
+{
+    /// <summary>Runs a command, after the catalog if it is about such a backup.</summary>
+    public static Command Of(Command command) =>
+        async (call, cancellation) =>
+        {
+            if (!call.Has("backup"))
+                return await command(call, cancellation);
+            if (call.Services.Gate.Daemon is not null)
+                throw new UsageException($"{call.Request.Command}: the daemon only reads configured stores");
+            var isIntact = await ReadAsync(call, cancellation);
+            var exit = await command(call, cancellation);
+            return exit == ExitCode.Done && !isIntact ? ExitCode.Failed : exit;
+        };
+
+    private static async Task<bool> ReadAsync(CommandCall call, CancellationToken cancellation)
+    {
+        var services = call.Services;
+        await using var store = await services.Restorer.OpenAsync(StoreLocation.Backup, writable: false, cancellation);
+        await services.State.Stores.SaveAsync(KnownStore.Of(store.Facts, services.Time.GetUtcNow()), cancellation);
+        var problems = await StoreRecords.ReadAsync(services.State, services.Time, store, null, cancellation);
+        foreach (var problem in problems)
+            await call.Sink.ErrorAsync(problem.Message, cancellation);
+        return problems.Count == 0;
+    }
+}

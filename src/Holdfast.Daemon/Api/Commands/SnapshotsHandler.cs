@@ -1,0 +1,103 @@
+using System.Globalization;
+using Holdfast.Contracts;
+using Holdfast.Contracts.Commands;
+using Holdfast.Daemon.Restoring;
+using Holdfast.Engine.Model;
+
+namespace Holdfast.Daemon.Api.Commands;
+
+/// <summary>Lists the snapshots of a store, and compares two of them.</summary>
+internal static class SnapshotsHandler
+{
+    private const int DefaultLimit = 50;
+
+    public static async Task<ExitCode> ListAsync(CommandCall call, CancellationToken cancellation)
+    {
+        var store = call.Path().Store;
+        var limit = DefaultLimit;
+        if (
+            call.Option("limit") is { } text
+            && !(int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out limit) && limit > 0)
+        )
+            throw new UsageException($"snapshots: --limit: expected a number above 0, got '{text}'");
+        await using var catalogs = await call.Services.CatalogsOfAsync(store, cancellation);
+        var count = 0;
+        await foreach (
+            var one in await new SnapshotNames(catalogs?.State ?? call.Services.State, store).ListAsync(cancellation)
+        )
+        {
+            if (count++ == limit && !call.Has("all"))
+            {
+                await call.Sink.ErrorAsync("There are older snapshots; --all lists them", cancellation);
+                break;
+            }
+            await call.RowAsync(Row(one), RowJson.Default.SnapshotRow, cancellation);
+        }
+        if (count > 0)
+            return ExitCode.Done;
+        await call.Sink.OutputAsync($"{store}: no snapshots; no job has copied from or to it", cancellation);
+        return ExitCode.Failed;
+    }
+
+    public static async Task<ExitCode> DiffAsync(CommandCall call, CancellationToken cancellation)
+    {
+        var where = call.Path();
+        await using var catalogs = await call.Services.CatalogsOfAsync(where.Store, cancellation);
+        var state = catalogs?.State ?? call.Services.State;
+        var names = new SnapshotNames(state, where.Store);
+        var from = await names.ParseAsync(call.Needed("from"), cancellation);
+        var to = await names.ParseAsync(call.Option("to") ?? SnapshotNames.Last, cancellation);
+        await foreach (var difference in SnapshotDiff.ReadAsync(state, where, from, to, cancellation))
+            await call.RowAsync(Row(difference), RowJson.Default.DifferenceRow, cancellation);
+        return ExitCode.Done;
+    }
+
+    public static SnapshotRow Row(StoredSnapshot stored)
+    {
+        var (copy, snapshot) = stored;
+        return new SnapshotRow
+        {
+            Number = snapshot.Number,
+            Run = snapshot.Run,
+            Time = snapshot.Time,
+            Job = copy.Pair.Job,
+            Store = copy.Destination,
+            State = snapshot switch
+            {
+                { IsExact: true } => "exact",
+                { IsDoubtful: true } => "doubtful",
+                { IsExpired: true } => "expired",
+                { IsReconstructed: true } => "reconstructed",
+                _ => "incomplete",
+            },
+            Pinned = snapshot.IsPinned,
+            Files = snapshot.Files,
+            Bytes = snapshot.Bytes,
+            Added = snapshot.Added,
+            Changed = snapshot.Changed,
+            Removed = snapshot.Removed,
+        };
+    }
+
+    public static DifferenceRow Row(SavedDifference difference)
+    {
+        var (before, after) = difference;
+        var row = after ?? before!;
+        var from = before is not null && before.Path != row.Path ? before.Path : (TreePath?)null;
+        return new DifferenceRow
+        {
+            Change =
+                before is null ? "added"
+                : after is null ? "removed"
+                : from is null ? "changed"
+                : "renamed",
+            Path = Rows.Text(row.Path),
+            PathB64 = Rows.Base64(row.Path),
+            From = from is null ? null : Rows.Text(from.Value),
+            FromB64 = from is null ? null : Rows.Base64(from.Value),
+            Kind = Rows.Word(row.Kind),
+            Bytes = row.Kind == EntryKind.File ? row.Size : null,
+            Parts = difference.Parts().ToArray() is { Length: > 0 } parts ? parts : null,
+        };
+    }
+}

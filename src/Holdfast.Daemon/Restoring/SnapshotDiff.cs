@@ -1,0 +1,120 @@
+using System.Runtime.CompilerServices;
+using Holdfast.Engine.Abstractions;
+using Holdfast.Engine.Model;
+
+namespace Holdfast.Daemon.Restoring;
+
+/// <summary>An entry that differs between two snapshots. The two rows have different paths if it was renamed.</summary>
+/// <param name="Before">Its row in the first; null if it was added.</param>
+/// <param name="After">Its row in the second; null if it was removed.</param>
+internal sealed record SavedDifference(BaselineEntry? Before, BaselineEntry? After)
+{
+    /// <summary>What differs, in words. The time of a directory changes with each entry in it, and does not count.</summary>
+    public IEnumerable<string> Parts()
+    {
+        if (Before is null || After is null)
+            yield break;
+        var (then, now) = (Before.AsSaved(), After.AsSaved());
+        var hasContent = SavedState.HasSameContent(Before, After);
+        if (!hasContent)
+            yield return "content";
+        if ((then.Uid, then.Gid) != (now.Uid, now.Gid))
+            yield return "owner";
+        if (then.Mode != now.Mode)
+            yield return "mode";
+        if (hasContent && !now.IsDirectory && then.Mtime != now.Mtime)
+            yield return "time";
+        if (!Equals(Before.Extra, After.Extra) || Before.Headers != After.Headers)
+            yield return "attributes";
+        if (Before.Links != After.Links)
+            yield return "links";
+    }
+}
+
+/// <summary>Compares two moments of a store by its record.</summary>
+internal static class SnapshotDiff
+{
+    /// <summary>The differences below a path, in canonical order.</summary>
+    /// <exception cref="RestoreException">There is no snapshot of one of the moments.</exception>
+    public static async IAsyncEnumerable<SavedDifference> ReadAsync(
+        IStateDb state,
+        StorePath where,
+        Moment from,
+        Moment to,
+        [EnumeratorCancellation] CancellationToken cancellation
+    )
+    {
+        var first = await new RecordedTree(state, where.Store, from).PartsAsync(cancellation);
+        // Both moments are read in the same copy of a source.
+        var copies = (await RecordedTree.CopiesAsync(state, where.Store, cancellation)).Where(copy =>
+            first.Any(part => part.Copy == copy) || first.All(part => part.Copy.Pair.Job != copy.Pair.Job)
+        );
+        var second = await SavedTree.OpenAsync(state, where.Store, [.. copies], to, cancellation);
+        var scope =
+            first is [var then] && second.Parts is [var now] && then.Copy == now.Copy
+                ? await state.Snapshots.FindChangesAsync(
+                    then.Copy.Pair,
+                    then.Found!.Snapshot.Number,
+                    now.Found!.Snapshot.Number,
+                    where.Path,
+                    cancellation
+                )
+                : Scope.Of([new ScopeItem(where.Path, true)]);
+        var renamed = await FindRenamesAsync(Changes(), cancellation);
+        var former = renamed.Values.Select(row => row.Path).ToHashSet();
+        await foreach (var change in Changes())
+        {
+            if (
+                change is { Before: null, After: { IsDirectory: false } added }
+                && renamed.TryGetValue(added.Path, out var was)
+            )
+                yield return change with
+                {
+                    Before = was,
+                };
+            else if (
+                change is not { Before: { IsDirectory: false } removed, After: null }
+                || !former.Contains(removed.Path)
+            )
+                yield return change;
+        }
+
+        IAsyncEnumerable<SavedDifference> Changes() =>
+            SortedStreams
+                .JoinAsync(
+                    new SavedTree(state, first).ReadAsync(scope, cancellation),
+                    second.ReadAsync(scope, cancellation),
+                    SavedTree.Compare,
+                    cancellation
+                )
+                .Select(pair => new SavedDifference(pair.Left?.Row, pair.Right?.Row))
+                .Where(change => change.Before is null || change.After is null || change.Parts().Any());
+    }
+
+    // A file was renamed if one that was removed had its inode and content.
+    private static async Task<Dictionary<TreePath, BaselineEntry>> FindRenamesAsync(
+        IAsyncEnumerable<SavedDifference> changes,
+        CancellationToken cancellation
+    )
+    {
+        var (removed, renamed) = (new Dictionary<ulong, BaselineEntry>(), new Dictionary<TreePath, BaselineEntry>());
+        await foreach (var change in changes.WithCancellation(cancellation))
+        {
+            if (change is { Before: { IsDirectory: false, Source.Inode: not 0 } row, After: null })
+                removed.TryAdd(row.Source.Inode, row);
+        }
+        if (removed.Count == 0)
+            return renamed;
+        await foreach (var change in changes.WithCancellation(cancellation))
+        {
+            if (
+                change is { Before: null, After: { } row }
+                && removed.TryGetValue(row.Source.Inode, out var was)
+                && SavedState.HasSameContent(was, row)
+                && removed.Remove(row.Source.Inode)
+            )
+                renamed[row.Path] = was;
+        }
+        return renamed;
+    }
+}

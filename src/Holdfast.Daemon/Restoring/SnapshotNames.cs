@@ -1,0 +1,99 @@
+using System.Globalization;
+using System.Text.RegularExpressions;
+using Holdfast.Engine.Abstractions;
+using Holdfast.Engine.Model;
+
+namespace Holdfast.Daemon.Restoring;
+
+/// <summary>A snapshot, with its job and store.</summary>
+internal sealed record StoredSnapshot(RecordedCopy Copy, Snapshot Snapshot)
+{
+    /// <summary>The moment that stands for just this snapshot.</summary>
+    public Moment Moment =>
+        new(Snapshot.Time, new SnapshotId(Copy.Pair.Job, Copy.Pair.DestinationUuid, Snapshot.Number));
+}
+
+/// <summary>Finds the snapshots of a store: its own, or those of its copies if it is a source.</summary>
+internal sealed partial class SnapshotNames(IStateDb state, string store)
+{
+    /// <summary>The name of the newest snapshot.</summary>
+    public const string Last = "last";
+
+    private const int PageSize = 200;
+
+    /// <summary>Whether a text is a number, the id of a run or <see cref="Last"/>, and so no time.</summary>
+    public static bool IsName(string text) => Name().IsMatch(text);
+
+    /// <summary>All of them, the newest first.</summary>
+    public async Task<IAsyncEnumerable<StoredSnapshot>> ListAsync(CancellationToken cancellation)
+    {
+        var all = AsyncEnumerable.Empty<StoredSnapshot>();
+        foreach (var copy in await RecordedTree.CopiesAsync(state, store, cancellation))
+            all = SortedStreams.UnionAsync(
+                all,
+                ListAsync(copy, cancellation),
+                (one, other) => one.Snapshot.Time >= other.Snapshot.Time ? -1 : 1,
+                cancellation
+            );
+        return all;
+    }
+
+    /// <summary>The snapshot with a name.</summary>
+    /// <exception cref="RestoreException">There is none, or several jobs have one with that number.</exception>
+    public async Task<StoredSnapshot> FindAsync(string name, CancellationToken cancellation)
+    {
+        var found = new List<StoredSnapshot>();
+        if (name == Last)
+            found.AddRange(await (await ListAsync(cancellation)).Take(1).ToListAsync(cancellation));
+        foreach (var copy in await RecordedTree.CopiesAsync(state, store, cancellation))
+        {
+            if (await state.Snapshots.FindAsync(copy.Pair, name, cancellation) is { } snapshot)
+                found.Add(new StoredSnapshot(copy, snapshot));
+        }
+        var ids = string.Join(
+            ", ",
+            found.Select(one => $"{one.Snapshot.Run} ({one.Copy.Pair.Job} to {one.Copy.Destination})")
+        );
+        return found switch
+        {
+            [var only] => only,
+            [] => throw new RestoreException($"{store} has no snapshot {name}; see: holdfast snapshots {store}"),
+            _ => throw new RestoreException(
+                $"{store} has several snapshots with the number {name}; name one by its run: {ids}"
+            ),
+        };
+    }
+
+    /// <summary>The moment that a name or a time in ISO 8601 stands for.</summary>
+    /// <exception cref="RestoreException">There is none.</exception>
+    public async Task<Moment> ParseAsync(string text, CancellationToken cancellation) =>
+        IsName(text) ? (await FindAsync(text, cancellation)).Moment : new Moment(ParseTime(text));
+
+    /// <summary>A time in ISO 8601.</summary>
+    /// <exception cref="RestoreException">It is none.</exception>
+    public static DateTimeOffset ParseTime(string text) =>
+        DateTimeOffset.TryParse(text, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out var time)
+            ? time
+            : throw new RestoreException(
+                $"'{text}' is neither a time nor a snapshot; expected a time such as 2026-11-21T18:00Z, a number or the id of a run"
+            );
+
+    [GeneratedRegex(@"\A(last|[0-9]+|[0-9]{8}-[0-9]{6}-[0-9a-z-]+)\z")]
+    private static partial Regex Name();
+
+    private async IAsyncEnumerable<StoredSnapshot> ListAsync(
+        RecordedCopy copy,
+        [System.Runtime.CompilerServices.EnumeratorCancellation] CancellationToken cancellation
+    )
+    {
+        for (
+            var before = long.MaxValue;
+            await state.Snapshots.ListAsync(copy.Pair, before, PageSize, cancellation) is { Count: > 0 } page;
+            before = page[^1].Number
+        )
+        {
+            foreach (var snapshot in page)
+                yield return new StoredSnapshot(copy, snapshot);
+        }
+    }
+}

@@ -1,0 +1,86 @@
+using Holdfast.Daemon.Configuration;
+using Holdfast.Daemon.Configuration.Loading;
+
+namespace Holdfast.Daemon.Restoring;
+
+/// <summary>
+/// A store as somebody without a configuration names it: a directory, <c>sftp://USER@HOST:PORT/PATH</c> or
+/// <c>s3://BUCKET/PREFIX</c>. The parameters of a URL are further fields of the store.
+/// </summary>
+internal static class StoreLocation
+{
+    /// <summary>The name that the store of <c>--backup</c> gets.</summary>
+    public const string Backup = "backup";
+
+    /// <summary>A configuration that has only this store.</summary>
+    /// <param name="location">An absolute path, or a URL.</param>
+    /// <param name="name">The name that the store gets.</param>
+    /// <param name="sources">How configurations are read.</param>
+    /// <param name="keys">Key files, the newest first; none if it is not encrypted.</param>
+    /// <param name="passphrase">The file with their passphrase; null for none.</param>
+    /// <exception cref="JobException">It is no such location.</exception>
+    public static HoldfastConfig Load(
+        string location,
+        string name,
+        ConfigSources sources,
+        IReadOnlyList<string> keys,
+        string? passphrase
+    )
+    {
+        var fields = Fields(location).ToList();
+        if (keys.Count > 0)
+        {
+            var secret = passphrase is null ? "" : $", passphrase: {Reference(passphrase)}";
+            fields.Add(
+                $"encrypt: {{ key: {Reference(keys[0])}, old-keys: [{string.Join(", ", keys.Skip(1).Select(Reference))}]{secret} }}"
+            );
+        }
+        return Load(sources with { Text = $"stores:\n  {name}: {{ {string.Join(", ", fields)} }}\n" });
+
+        static string Reference(string file) => YamlText.Scalar($"file:{file}");
+    }
+
+    /// <summary>Reads a configuration.</summary>
+    /// <exception cref="JobException">It has errors.</exception>
+    public static HoldfastConfig Load(ConfigSources sources)
+    {
+        var result = ConfigLoader.Load(sources);
+        return result.Config
+            ?? throw new JobException(string.Join('\n', result.Errors.Select(error => error.ToString())));
+    }
+
+    private static IEnumerable<string> Fields(string location)
+    {
+        if (location.StartsWith('/') || !Uri.TryCreate(location, UriKind.Absolute, out var url))
+            return ["kind: local", Field("path", location), "watch: off"];
+        var path = Uri.UnescapeDataString(url.AbsolutePath);
+        string?[] fields = url.Scheme switch
+        {
+            "sftp" =>
+            [
+                "kind: sftp",
+                Field("host", url.Host),
+                Field("path", path),
+                url.UserInfo.Length > 0 ? Field("user", Uri.UnescapeDataString(url.UserInfo)) : null,
+                url.Port > 0 ? $"port: {url.Port}" : null,
+            ],
+            "s3" =>
+            [
+                "kind: s3",
+                Field("bucket", url.Host),
+                path.Trim('/').Length > 0 ? Field("prefix", path.Trim('/')) : null,
+            ],
+            _ => throw new JobException($"'{url.Scheme}://' is not supported; expected a directory, sftp:// or s3://"),
+        };
+        var parameters = url
+            .Query.TrimStart('?')
+            .Split('&')
+            .Select(part => part.Split('=', 2))
+            .Where(part => part.Length == 2);
+        return fields
+            .OfType<string>()
+            .Concat(parameters.Select(part => Field(part[0], Uri.UnescapeDataString(part[1]))));
+    }
+
+    private static string Field(string name, string value) => $"{name}: {YamlText.Scalar(value)}";
+}

@@ -1,0 +1,229 @@
+"""The model test of snapshots: random histories, each restored and compared with manifests taken at the time.
+
+usage: history.py PROGRAM STORE [--files DIR] [--seed N] [--count N] [--seconds N]
+
+STORE is the destination's configuration, such as "kind: local, path: /mnt/disk/NAME". NAME stands for a name that each
+history gets. DIR, with NAME too, is where the files of that store are on this machine; some histories damage them.
+Needs root, rsync and setfacl.
+"""
+
+import argparse
+import json
+import os
+import random
+import shutil
+import subprocess
+import sys
+import tempfile
+import time
+
+from tree import Tree, differences, manifest
+
+JOBS = [
+    "kind: backup, keep: { days: 30 }",
+    "kind: backup, keep: { days: 30 }",
+    "kind: backup",
+    "kind: backup, keep: { last: 1 }",
+    "kind: backup, keep: { last: 2, deleted: 1s }",
+    "kind: mirror, extraneous: delete, max-delete: none",
+    "kind: mirror",
+    "kind: copy",
+]
+RUNS = 6
+
+
+class Wrong(Exception):
+    """Holdfast did something else than the model expects."""
+
+
+class History:
+    """One source, its destination, and what the source was at each snapshot."""
+
+    def __init__(self, options, seed, directory):
+        self.program, self.directory, self.chance = options.program, directory, random.Random(seed)
+        name = f"h{seed}-{os.getpid()}"
+        self.files = options.files and options.files.replace("NAME", name)
+        self.job = self.chance.choice(JOBS)
+        self.log, self.manifests, self.is_damaged = [self.job], {}, False
+        self.source = self.place("source")
+        os.makedirs(self.source)
+        if self.files:
+            os.makedirs(self.files)
+        self.tree = Tree(os.fsencode(self.source), self.chance)
+        with open(self.place("holdfast.yaml"), "w") as file:
+            file.write(
+                f"stores:\n  source: {{ kind: local, path: source }}\n"
+                f"  copy: {{ {options.store.replace('NAME', name)} }}\n"
+                f"jobs:\n  save: {{ {self.job}, from: source, to: copy, max-overwrite: none }}\n"
+            )
+
+    def place(self, name):
+        return os.path.join(self.directory, name)
+
+    def start(self, *arguments, state="state"):
+        self.log.append("holdfast " + " ".join(arguments) + f" --state {state}")
+        return subprocess.Popen(
+            [self.program, *arguments, "--config", "holdfast.yaml", "--state", state],
+            cwd=self.directory,
+            env={**os.environ, "AWS_EC2_METADATA_DISABLED": "true"},
+            stdout=subprocess.PIPE,
+            stderr=subprocess.STDOUT,
+            errors="replace",
+        )
+
+    def run(self, *arguments, state="state", must_succeed=True):
+        process = self.start(*arguments, state=state)
+        output = process.communicate(timeout=300)[0]
+        if process.returncode != 0 and must_succeed:
+            raise Wrong(f"exit code {process.returncode}: {output}")
+        return process.returncode, output
+
+    def rows(self, *arguments, state="state"):
+        output = self.run(*arguments, "--json", state=state)[1]
+        return [json.loads(line) for line in output.split("\n") if line.startswith("{")]
+
+    def live(self):
+        """Changes the source and saves it, several times. Some runs are killed, and the state gets lost."""
+        duration = 0
+        for round in range(RUNS):
+            for _ in range(self.chance.randint(1, 6) if round else 12):
+                self.log.append(self.tree.change())
+            fate = self.chance.random() if round else 1
+            if fate < 0.2:
+                self.kill_a_run(self.chance.uniform(0.3, 1) * duration)
+            elif fate < 0.3:
+                self.log.append("the state is lost")
+                shutil.rmtree(self.place("state"))
+            began = time.monotonic()
+            self.run("run")
+            duration = time.monotonic() - began
+            self.note_snapshot()
+
+    def kill_a_run(self, seconds):
+        process = self.start("run")
+        try:
+            process.communicate(timeout=seconds)
+        except subprocess.TimeoutExpired:
+            process.kill()
+            process.communicate()
+            self.log.append(f"killed after {seconds:.3f} s")
+
+    def note_snapshot(self):
+        last = self.rows("snapshots", "copy", "--limit", "1")[0]
+        now = manifest(os.fsencode(self.source))
+        if last["state"] != "exact":
+            raise Wrong(f"a run succeeded, and its snapshot is {last['state']}")
+        if last["number"] in self.manifests:
+            self.expect(differences(now, self.manifests[last["number"]]), "the source changed without a new snapshot")
+            return
+        files = sum(not entry["mode"].startswith("d") for entry in now.values())
+        self.expect([f"{last['files']} instead of {files}"] * (last["files"] != files), "the number of files is wrong")
+        self.manifests[last["number"]] = now
+        subprocess.run(["cp", "-a", self.source, self.place(f"was-{last['number']}")], check=True)
+
+    def damage(self):
+        """Changes a byte of a stored file, cuts it short or deletes it."""
+        paths = sorted(os.path.join(top, name) for top, _, names in os.walk(self.files) for name in names)
+        paths = [path for path in paths if not os.path.islink(path) and os.path.isfile(path) and os.path.getsize(path)]
+        path, how = self.chance.choice(paths), self.chance.choice(["change", "cut", "delete"])
+        info = os.stat(path)
+        self.log.append(f"damage: {how} {os.fsencode(path)}")
+        self.is_damaged = True
+        if how == "delete":
+            os.unlink(path)
+            return
+        with open(path, "r+b") as file:
+            offset = file.seek(self.chance.randrange(info.st_size))
+            if how == "cut":
+                file.truncate()
+            else:
+                byte = file.read(1)[0]
+                file.seek(offset)
+                file.write(bytes([byte ^ 0x20]))
+        os.utime(path, ns=(info.st_atime_ns, info.st_mtime_ns))
+
+    def check(self):
+        """Restores each snapshot with the state and without it."""
+        listed = {row["number"]: row["state"] for row in self.rows("snapshots", "copy", "--all")}
+        if "last" not in self.job:
+            inexact = [f"{number}: {listed.get(number)}" for number in self.manifests if listed.get(number) != "exact"]
+            self.expect(inexact, "snapshots that the rules keep are not exact")
+        self.check_diff()
+        if self.files and self.chance.random() < 0.3:
+            self.damage()
+        for number in self.manifests:
+            is_exact = listed.get(number) == "exact" and not self.is_damaged
+            self.check_restore(number, is_exact, f"with-{number}", "state")
+            self.check_restore(number, is_exact, f"without-{number}", f"new-state-{number}")
+        # What a restore of one snapshot left becomes another one.
+        first, second = (self.chance.choice(list(self.manifests)) for _ in range(2))
+        self.check_restore(
+            second, listed.get(second) == "exact" and not self.is_damaged, f"with-{first}", "state", "--exact"
+        )
+
+    def check_restore(self, number, is_exact, name, state, *options):
+        wanted = self.manifests[number]
+        command = ["restore", "copy:.", "--at", str(number), "--to", f"./{name}", *options]
+        code, output = self.run(*command, state=state, must_succeed=is_exact)
+        if code != 0:
+            self.expect([output] * ("Unhandled" in output or code < 0), "the restore crashed")
+            return
+        self.expect(differences(wanted, manifest(os.fsencode(self.place(name)))), f"{name} is not snapshot {number}")
+        judge = ["rsync", "-aHAXn", "--checksum", "--delete", "--itemize-changes", "--exclude=/.holdfast"]
+        judged = subprocess.run(
+            [*judge, self.place(f"was-{number}/"), self.place(name)], capture_output=True, check=True
+        )
+        lines = [str(line) for line in judged.stdout.splitlines() if not line.endswith(b" ./")]
+        self.expect(lines, f"rsync finds differences in {name}")
+
+    def check_diff(self):
+        first, last = min(self.manifests), max(self.manifests)
+        then, now = self.manifests[first], self.manifests[last]
+        rows = self.rows("diff", "copy:.", "--from", str(first))
+        added = sum(row["change"] in ("added", "renamed") for row in rows)
+        removed = sum(row["change"] in ("removed", "renamed") for row in rows)
+        before, after = ({(path, entry["mode"][0] == "d") for path, entry in one.items()} for one in (then, now))
+        wanted = (len(after - before), len(before - after))
+        self.expect([f"{(added, removed)} instead of {wanted}"] * ((added, removed) != wanted), "diff counts wrongly")
+
+    @staticmethod
+    def expect(problems, what):
+        if problems:
+            raise Wrong(what + ":\n  " + "\n  ".join(problems))
+
+
+def try_seed(options, seed):
+    """Whether a history is right. The files of one that is not stay."""
+    directory = os.path.realpath(tempfile.mkdtemp(prefix=f"holdfast-history-{seed}-"))
+    history = History(options, seed, directory)
+    try:
+        history.live()
+        history.check()
+    except Wrong as wrong:
+        print("\n".join(["# " + line for line in history.log]))
+        print(f"not ok seed {seed} (files in {directory}): {wrong}", flush=True)
+        return False
+    shutil.rmtree(directory)
+    if history.files:
+        shutil.rmtree(history.files)
+    print(f"ok seed {seed}: {len(history.manifests)} snapshots; {history.job}", flush=True)
+    return True
+
+
+def main():
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("program")
+    parser.add_argument("store")
+    parser.add_argument("--files")
+    parser.add_argument("--seed", type=int, default=random.randrange(10**9))
+    parser.add_argument("--count", type=int, default=1)
+    parser.add_argument("--seconds", type=int, default=0)
+    options = parser.parse_args()
+    end, results = time.monotonic() + options.seconds, []
+    while len(results) < options.count or time.monotonic() < end:
+        results.append(try_seed(options, options.seed + len(results)))
+    return 0 if all(results) else 1
+
+
+if __name__ == "__main__":
+    sys.exit(main())
