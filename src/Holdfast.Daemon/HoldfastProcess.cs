@@ -101,6 +101,7 @@ internal sealed class HoldfastProcess : IAsyncDisposable
                 [JobKind.SelfBackup] = new SelfBackupJob(config, telling, stores, secrets, accounts, live, state.SnapshotAsync, time).RunAsync,
                 [JobKind.Tracking] = new TrackingJob(config, telling, new EnvironmentSources(config, secrets, time), live, time).RunAsync,
             },
+            CheckKept = (check, pair, findings, token) => new KeptCheck(telling, check, pair, time).RunAsync(findings, token),
             OpenLeases = parts.Open,
             Random = new Random(random.Next()),
             Retrying = text =>
@@ -109,8 +110,15 @@ internal sealed class HoldfastProcess : IAsyncDisposable
                 delays.Add(text, isRare: true);
             },
         };
-        JobRunner CreateRunner(HoldfastConfig own, StoreOpener opener, MakeRoom? makeRoom) =>
-            new(own, telling, opener, new JobRequests(own, accounts, time, MachineId.Current), ids, live, time, options with { MakeRoom = makeRoom });
+        var turns = new StoreTurns();
+        JobRunner CreateRunner(HoldfastConfig own, StoreOpener opener, MakeRoom? makeRoom)
+        {
+            var ownRequests = new JobRequests(own, accounts, time, MachineId.Current);
+            var drill = new RestoreDrill(own, telling, opener, ownRequests, live, time, new Random(time.GetUtcNow().Ticks.GetHashCode()));
+            var runners = new Dictionary<JobKind, SpecialRun>(options.Runners) { [JobKind.RestoreDrill] = drill.RunAsync };
+            return new(own, telling, opener, ownRequests, ids, live, time, options with { MakeRoom = makeRoom, Turns = turns, Runners = runners });
+        }
+        var copyChecks = new CopyChecks(config, telling, stores, CreateRunner, time);
         var archiver = new CopyArchiver
         {
             Config = config,
@@ -143,7 +151,8 @@ internal sealed class HoldfastProcess : IAsyncDisposable
             Delays = delays,
             UnavailableStores = unavailableStores,
             Requests = requests,
-            Runner = new JobRunner(config, telling, stores, requests, ids, live, time, options with { ArchiveCopies = archiver.RunAsync }),
+            Runner = new JobRunner(config, telling, stores, requests, ids, live, time, options with { ArchiveCopies = archiver.RunAsync, CheckCopies = copyChecks.AddAsync }),
+            CopyChecks = copyChecks,
             CreateRunner = CreateRunner,
             OpenRegistry = writes ? registry.OpenAsync : null,
             Registry = registry,

@@ -141,8 +141,10 @@ public sealed class SyncEngine(IStateDb state, TimeProvider time)
             await state.Snapshots.EndAsync(pair, run.Id, savedAll, isFull: plan is not null && request.Scope.IsAll, cancellation);
         }
         run = await log.WriteCatalogAsync(pair, run, isComplete: plan is { SawAll: true } && request.Scope.IsAll, cancellation);
+        IReadOnlyList<Finding> findings = [.. plan?.Findings ?? [], .. recorder.Findings, .. log.Findings];
+        if (pair is not null && request.CheckKept is { } checkKept) findings = await checkKept(pair, findings, cancellation);
         // A stored plan is applied without looking at the tree again, so nothing found before is over.
-        return await ReportAsync(plan is null ? request with { Scope = Scope.Of([]) } : request, [.. plan?.Findings ?? [], .. recorder.Findings, .. log.Findings], run, cancellation);
+        return await ReportAsync(plan is null ? request with { Scope = Scope.Of([]) } : request, findings, run, cancellation);
     }
 
     /// <summary>Completes the record of a run, however its body ends. The body reports its progress through the callback.</summary>

@@ -68,6 +68,18 @@ internal sealed class Versions(Gate writer, Gate reader) : IVersions
         }
     }
 
+    public ValueTask MoveAsync(TrashedVersion version, TreePath place, CancellationToken cancellation) =>
+        writer.ChangeAsync(
+            connection =>
+            {
+                connection.Prepare("UPDATE operations SET trash = ?3 WHERE run = (SELECT number FROM runs WHERE id = ?1) AND seq = ?2")
+                    .Bind(1, version.Run).Bind(2, version.Seq).Bind(3, place.Bytes).Run();
+                connection.Prepare(
+                    "UPDATE catalogs SET through_run = 0 WHERE leg IN "
+                    + "(SELECT l.id FROM legs l JOIN runs r USING (destination_uuid) WHERE r.id = ?1)").Bind(1, version.Run).Run();
+            },
+            cancellation);
+
     public ValueTask ForgetAsync(IReadOnlyList<TrashedVersion> versions, CancellationToken cancellation) =>
         writer.ChangeAsync(
             connection =>
@@ -180,6 +192,7 @@ internal sealed class Versions(Gate writer, Gate reader) : IVersions
         {
             Hash = IsRecorded(known, was) ? known!.Hash : null,
             Headers = IsRecorded(known, was) ? known!.Headers : "",
+            WasDamaged = known is { IsDamaged: true },
             WasDeleted = known is { GoneAt: > 0 } || outcome.Operation.Kind is OperationKind.Remove,
         };
     }

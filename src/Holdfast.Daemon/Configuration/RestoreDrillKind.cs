@@ -23,7 +23,7 @@ internal static class RestoreDrillKind
         OptionsFollow = "settle",
         OptionFields =
         [
-            Of.Value("sample", new CountShape(1, 10_000), "Number of files to restore in each drill, chosen at random.", options => options.Sample, (options, files) => options with { Sample = files }),
+            Of.Value("sample", new CountShape(1, 10_000), "Number of files and versions to restore in each drill, chosen at random.", options => options.Sample, (options, files) => options with { Sample = files }),
         ],
     };
 }

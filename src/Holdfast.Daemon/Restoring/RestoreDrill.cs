@@ -37,11 +37,12 @@ internal sealed class RestoreDrill(HoldfastConfig config, IStateDb state, StoreO
         }
         var pair = await state.Baselines.FindPairAsync(writer.Name, store.Facts.Uuid, cancellation)
             ?? throw new JobException($"job '{job.Name}': no records of {run.Destination} yet; run '{writer.Name}' first");
-        var sample = await SampleAsync(pair, job.OptionsOf<RestoreDrillOptions>().Sample, cancellation);
+        var (sample, versions) = await SampleAsync(pair, job.OptionsOf<RestoreDrillOptions>().Sample, cancellation);
         progress.Phase = "transfer";
-        progress.TotalOperations = sample.Count;
+        progress.TotalOperations = sample.Count + versions.Count;
         using var place = ScratchDirectory.Make(TemporaryDirectory.Of(config), $"drill-{job.Name}");
         var outcomes = await CarryAsync(run, store, sample, place, progress, cancellation);
+        outcomes.AddRange(await ReadVersionsAsync(store, pair, versions, outcomes.Count, cancellation));
         await state.Runs.CommitAsync(run.Id, null, outcomes, [], cancellation);
         return await EndAsync(job, run, outcomes, cancellation);
     }
@@ -74,6 +75,30 @@ internal sealed class RestoreDrill(HoldfastConfig config, IStateDb state, StoreO
         return outcomes;
     }
 
+    // A restore reads a version in the same way, and writes it like the files above.
+    private async Task<List<Outcome>> ReadVersionsAsync(
+        IStore store, SyncPair pair, IReadOnlyList<TrashedVersion> versions, int seq, CancellationToken cancellation)
+    {
+        var (hashes, damages, outcomes) = (new RecordedHashes(state, store), new List<Damage>(), new List<Outcome>());
+        foreach (var version in versions)
+        {
+            try { await hashes.CheckAsync(version, cancellation); }
+            catch (StoreException e) when (e.Fault != StoreFault.Unavailable)
+            {
+                damages.Add(await KeptCheck.DescribeAsync(hashes, version, e.Cause, cancellation));
+            }
+        }
+        var needs = await ContentNeeds.ReadAsync(state, pair, damages, cancellation);
+        foreach (var version in versions)
+        {
+            var read = new Operation { Seq = ++seq, Kind = OperationKind.Check, Path = version.Path, Destination = version.Was, Reason = "read a version" };
+            outcomes.Add(damages.Find(damage => damage.Version == version) is { } found
+                ? new Outcome(read, OutcomeKind.Failed, (await needs.NameSnapshotsAsync(found, cancellation)).Message)
+                : new Outcome(read, OutcomeKind.Done));
+        }
+        return outcomes;
+    }
+
     private static async ValueTask<string?> ProblemAsync(IStore to, BaselineEntry row, IReadOnlyList<(RunRecord Run, Outcome Outcome)> history, CancellationToken cancellation)
     {
         if (await to.StatAsync(row.Path, cancellation) is not { } back)
@@ -95,28 +120,32 @@ internal sealed class RestoreDrill(HoldfastConfig config, IStateDb state, StoreO
     {
         var failed = outcomes.Where(outcome => outcome.Kind == OutcomeKind.Failed).ToList();
         var tally = new Tally { Checks = outcomes.Count, Done = outcomes.Count - failed.Count, Failed = failed.Count, Bytes = outcomes.Sum(o => o.Operation.Bytes), BytesDone = outcomes.Where(o => o.Kind == OutcomeKind.Done).Sum(o => o.Operation.Bytes) };
-        var findings = failed.ConvertAll(outcome => new Finding("restore-drill", Severity.Error, outcome.Operation.Path, $"{outcome.Message}", "check the store: this backup cannot be restored") { Store = run.Destination });
+        var findings = failed.ConvertAll(outcome => new Finding("restore-drill", Severity.Error, outcome.Operation.Path, $"{outcome.Message}", "this backup cannot be restored; 'holdfast verify --read' finds all damage, and repairs it from other copies") { Store = run.Destination });
         await state.Findings.ReplaceAsync(job.Name, run.Destination, Scope.All, findings, time.GetUtcNow(), cancellation);
         run = run with { State = failed.Count == 0 ? RunState.Succeeded : RunState.Partial, Tally = tally, Ended = time.GetUtcNow(), Message = failed.Count == 0 ? null : $"{failed.Count} of {HumanFormat.Of(outcomes.Count, "file")} could not be restored correctly" };
         await state.Runs.UpdateAsync(run, cancellation);
         return run;
     }
 
-    // Each file has the same chance, and no list of all of them is held.
-    private async Task<IReadOnlyList<BaselineEntry>> SampleAsync(SyncPair pair, int count, CancellationToken cancellation)
+    // Each file and each version has the same chance, and no list of all of them is held.
+    private async Task<(List<BaselineEntry> Files, List<TrashedVersion> Versions)> SampleAsync(
+        SyncPair pair, int count, CancellationToken cancellation)
     {
-        var sample = new List<BaselineEntry>(count);
+        var files = state.Baselines.ReadAsync(pair, Scope.All, cancellation).Where(row => row.Kind == EntryKind.File);
+        var versions = state.Versions.OfStoreAsync(pair.DestinationUuid, cancellation)
+            .Where(version => KeptCheck.IsRestored(version) && version.Hash is not null);
+        var sample = new List<object>(count);
         var seen = 0;
-        await foreach (var row in state.Baselines.ReadAsync(pair, Scope.All, cancellation))
+        await foreach (var content in files.Concat<object>(versions))
         {
-            if (row.Kind != EntryKind.File) continue;
             int place;
             lock (_gate) place = random.Next(++seen);
-            if (sample.Count < count) sample.Add(row);
-            else if (place < count) sample[place] = row;
+            if (sample.Count < count) sample.Add(content);
+            else if (place < count) sample[place] = content;
         }
-        sample.Sort((a, b) => CanonicalOrder.Compare(a.Path.Bytes, false, b.Path.Bytes, false));
-        return sample;
+        var rows = sample.OfType<BaselineEntry>().ToList();
+        rows.Sort((a, b) => CanonicalOrder.Compare(a.Path.Bytes, false, b.Path.Bytes, false));
+        return (rows, [.. sample.OfType<TrashedVersion>()]);
     }
 
     /// <summary>Some files of a store and the directories above them.</summary>

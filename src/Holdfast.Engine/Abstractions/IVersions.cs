@@ -17,6 +17,9 @@ public sealed record TrashedVersion(string Run, long Seq, TreePath Path, TreePat
     /// <summary>Headers of the object it was copied from (see <see cref="Entry.Headers"/>).</summary>
     public string Headers { get; init; } = "";
 
+    /// <summary>Whether it is a damaged copy that was replaced, and no version of its file.</summary>
+    public bool WasDamaged { get; init; }
+
     /// <summary>Whether it was deleted, not replaced. It is then the last version.</summary>
     public bool WasDeleted { get; init; }
 }
@@ -65,6 +68,9 @@ public interface IVersions
 
     /// <summary>Some files in the trash of the store with this marker.</summary>
     IAsyncEnumerable<TrashedVersion> OfStoreAsync(string storeUuid, Scope scope, CancellationToken cancellation);
+
+    /// <summary>Records that a version has another place in the trash. The next catalogs are written as a whole.</summary>
+    ValueTask MoveAsync(TrashedVersion version, TreePath place, CancellationToken cancellation);
 
     /// <summary>Records that files were deleted from the trash.</summary>
     ValueTask ForgetAsync(IReadOnlyList<TrashedVersion> versions, CancellationToken cancellation);

@@ -25,7 +25,7 @@ public sealed class VerifyPlanner(int slices, int slice, IReadOnlySet<TreePath> 
         ArgumentNullException.ThrowIfNull(sink);
         _hasSourceFiles |= change.Source is { IsFile: true } || change.SourceState == SideState.Unknown;
         _lostFiles |= change is { SourceState: SideState.Removed, Baseline: { Kind: EntryKind.File } row } && !IsKept(change, row);
-        if (change.DestinationState == SideState.Unknown || change.Destination is { Kind: EntryKind.Special }) return;
+        if (change.DestinationState == SideState.Unknown || change is { Baseline: null, Destination.Kind: EntryKind.Special }) return;
         // The job leaves it out: that it is missing is as it should be.
         if (change is { Baseline: null, Destination: null, Source: { } source } && !_limits.Includes(source)) return;
         if (HasGrown(change))
@@ -39,6 +39,13 @@ public sealed class VerifyPlanner(int slices, int slice, IReadOnlySet<TreePath> 
         if (!isSourceKnown || change.SourceState == SideState.Content) change = change with { Source = null };
         if (CanBeRead(change) && Why(change) is { } reason) sink.Add(Check(change, reason));
     }
+
+    /// <summary>Whether a share of the content is read.</summary>
+    public bool ReadsContent => slices > 0;
+
+    /// <summary>Whether the version of a path in a place of the trash is read. The same share applies as to files.</summary>
+    public bool ReadsVersion(TreePath path, TreePath place) =>
+        (slices > 0 && SliceOf(place) == slice) || doubtful.Contains(path);
 
     // Without its source, a copy is compared with the recorded hash.
     private static bool CanBeRead(Change change) =>

@@ -45,6 +45,13 @@ public sealed class CatalogReader : IDisposable
         return null;
     }
 
+    /// <summary>Reads to the end without parsing lines, which shows whether the checksum is right.</summary>
+    public void Skip()
+    {
+        while (Header is not null && NextLine() is not null) { }
+        if (Header is { HasSnapshots: true } && !_hasEnded) Damage ??= "it is truncated";
+    }
+
     /// <inheritdoc/>
     public void Dispose()
     {

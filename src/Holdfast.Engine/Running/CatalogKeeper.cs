@@ -87,6 +87,41 @@ public sealed class CatalogKeeper(IStateDb state, TimeProvider time, string fold
         return false;
     }
 
+    /// <summary>Checks a catalog that this state has written.</summary>
+    /// <param name="pair">Whose catalog it is.</param>
+    /// <param name="store">The store.</param>
+    /// <param name="isRead">Whether its files are read, and not only listed.</param>
+    /// <param name="cancellation">Cancels the call.</param>
+    /// <returns>The first damage; null if there is none.</returns>
+    public async Task<string?> FindDamageAsync(SyncPair pair, IStore store, bool isRead, CancellationToken cancellation)
+    {
+        ArgumentNullException.ThrowIfNull(pair);
+        ArgumentNullException.ThrowIfNull(store);
+        if (store.GetCapability<ISystemFileStore>() is not { } files || pair.Entries == 0) return null;
+        if (await state.Catalogs.FindAsync(pair, cancellation) is not { IsUnconfirmed: false } known) return null;
+        var catalog = (await CatalogsAsync(files, cancellation)).FirstOrDefault(one => one[0].Catalog == known.Name) ?? [];
+        var (segments, missing) = CatalogFile.Choose(catalog);
+        var last = await state.Catalogs.FindLastSegmentAsync(store.Facts.Uuid, known.Name, cancellation);
+        if (last > 0 && store.Facts.Division is null && !segments.Any(segment => segment[0].Last >= last)) missing ??= $"segment {last}";
+        if (missing is not null) return $".holdfast/{folder} lacks {missing}";
+        foreach (var file in isRead ? segments.SelectMany(segment => segment) : [])
+        {
+            if (await FindDamageAsync(file, store, files, cancellation) is { } damage) return $".holdfast/{folder}/{file.Name}: {damage}";
+        }
+        return null;
+    }
+
+    private async Task<string?> FindDamageAsync(CatalogFile file, IStore store, ISystemFileStore files, CancellationToken cancellation)
+    {
+        ReadOnlyMemory<byte>? content;
+        try { content = await files.ReadSystemFileAsync(folder, file.Name, cancellation); }
+        catch (StoreException e) when (e.Fault is StoreFault.Other or StoreFault.Refused) { return e.Cause; }
+        if (content is null) return "it is missing";
+        using var reader = Open(content.Value, file, store);
+        reader.Skip();
+        return reader.Damage;
+    }
+
     /// <summary>Writes to a store's catalog what it does not tell yet; nothing when nothing changed. Needs the store's lock.</summary>
     /// <param name="pair">Whose catalog it is.</param>
     /// <param name="run">The run that writes, as it will be recorded.</param>

@@ -68,6 +68,8 @@ public sealed record VerifySummary
     {
         "content" => "with different content than recorded",
         "version" => "with a damaged or missing version",
+        "repaired" => "damaged and repaired",
+        "catalog" => "damaged catalog",
         "missing" => "missing in the destination",
         "differs" => "different from the record",
         "unlisted" => "unreadable directories",

@@ -72,6 +72,14 @@ internal sealed class BackupFixture : IDisposable
 
     public async Task<string> RunAsync(ExitCode? expected, params string[] arguments)
     {
+        var (code, told) = await TryAsync(arguments);
+        if (expected is { } wanted) Assert.True(wanted == code, $"{string.Join(' ', arguments)} ended with {(int)code}: {told}");
+        return told;
+    }
+
+    /// <summary>Runs a command, and returns its exit code and all of its output.</summary>
+    public async Task<(ExitCode Code, string Told)> TryAsync(params string[] arguments)
+    {
         using var output = new StringWriter();
         // No process begins at the very moment at which the one before it did.
         Time.Advance(TimeSpan.FromMilliseconds(1));
@@ -80,8 +88,7 @@ internal sealed class BackupFixture : IDisposable
             Out = output, Error = output, In = TextReader.Null, Environment = new Dictionary<string, string> { ["HOME"] = _directory.Path }, WorkingDirectory = _directory.Path, Time = Time,
         };
         var code = await Application.RunAsync(["--config", Place("holdfast.yaml"), "--state", Place("state"), .. arguments], context, TestContext.Current.CancellationToken);
-        if (expected is { } wanted) Assert.True((int)wanted == code, $"{string.Join(' ', arguments)} ended with {code}: {output}");
-        return output.ToString();
+        return ((ExitCode)code, output.ToString());
     }
 
     /// <summary>What the sqlite3 program says to a statement about sync_state.db.</summary>

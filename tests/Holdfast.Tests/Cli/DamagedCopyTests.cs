@@ -293,7 +293,7 @@ public sealed class DamagedCopyTests : IDisposable
 
         var told = await _stage.RunAsync(ExitCode.Failed, "verify", "--read");
 
-        Assert.Contains("data and one differ: 2 with a damaged or missing version", told, StringComparison.Ordinal);
+        Assert.Contains("data and one differ: 2 damaged and repaired", told, StringComparison.Ordinal);
         Assert.Contains("data and two agree", told, StringComparison.Ordinal);
     }
 

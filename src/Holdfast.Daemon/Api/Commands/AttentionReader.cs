@@ -26,5 +26,6 @@ internal static class AttentionReader
 
     // Checks keep their findings with the job whose copies they check.
     private static string KeyOf(Services services, RunRecord run) =>
-        services.Config.FindJob(run.Job) is { KindInfo.ChecksAnotherJob: true } job && run.State != RunState.Failed ? CheckFindings.KeyOf(services.Requests.WriterOf(job, run.Destination).Name) : run.Job;
+        services.Config.FindJob(run.Job) is { KindInfo.ChecksAnotherJob: true } job && run.State != RunState.Failed
+            && services.Requests.FindWriter(job, run.Destination) is { } writer ? CheckFindings.KeyOf(writer.Name) : run.Job;
 }

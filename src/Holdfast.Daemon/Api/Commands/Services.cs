@@ -57,6 +57,9 @@ internal sealed record Services
 
     public required JobRunner Runner { get; init; }
 
+    /// <summary>Verifies copies of other nodes' data.</summary>
+    public required CopyChecks CopyChecks { get; init; }
+
     /// <summary>How far the runs under way are.</summary>
     public required LiveRuns Live { get; init; }
 

@@ -3,129 +3,202 @@ using Holdfast.Contracts.Commands;
 using Holdfast.Daemon.Cluster.Archiving;
 using Holdfast.Daemon.Configuration;
 using Holdfast.Daemon.Jobs.Running;
-using Holdfast.Daemon.Restoring;
-using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
 using Holdfast.Engine.Verifying;
 
 namespace Holdfast.Daemon.Api.Commands;
 
-/// <summary>Verifies the copies of jobs against the recorded state, or with <c>read</c> by reading every file on both sides.</summary>
+/// <summary>Verifies what jobs keep against the records; with <c>read</c> by reading every content.</summary>
 internal static class VerifyHandler
 {
+    private const double Everything = 100;
+
     public static async Task<ExitCode> RunAsync(CommandCall call, CancellationToken cancellation)
     {
+        var config = call.Services.Config;
+        var copies = call.Services.CopyChecks.List();
+        // A node can hold copies for a job that only the coordinator has in its configuration.
+        var names =
+            call.Request.Args.Count > 0
+                ? call.Request.Args
+                :
+                [
+                    .. config
+                        .Jobs.Where(job => job.WritesDestinations)
+                        .Select(job => job.Name)
+                        .Union(copies.Select(copy => copy.Job)),
+                ];
+        if (names.Count == 0)
+            throw new UsageException("verify: no configured job makes copies, and this machine holds none");
+        var jobs = names.Select(name => (Name: name, Job: Find(call, name, copies))).ToList();
         var worst = ExitCode.Done;
-        foreach (var job in Jobs(call))
+        foreach (var (name, job) in jobs)
         {
-            var archiving = call.Services.Config.Jobs.FirstOrDefault(other => other.MovesFiles && CheckFindings.KeyOf(other.Name) == job.Name);
-            var archives = archiving is null ? [] : new CopyArchives(call.Services.Config).Read().Where(archive => archive.Job == archiving.Name).ToArray();
-            if (archiving is null || call.Services.Config.FindStore(archiving.From!) is not null) worst = RunHandler.Worse(worst, await OneAsync(call, job, cancellation));
-            else if (archives.Length == 0) await call.Sink.OutputAsync($"{archiving.Name}: nothing is archived yet", cancellation);
-            foreach (var archive in archives) worst = RunHandler.Worse(worst, await ArchiveAsync(call, archiving!, archive, cancellation));
+            var isCheck = job?.Kind == JobKind.Verify;
+            var percent =
+                call.Has("read") ? Everything
+                : isCheck ? job!.ReadPercent
+                : null;
+            var held = copies.Where(copy => isCheck ? copy.Place.Store == job!.Store : copy.Job == name).ToList();
+            if (OwnCheck(call.Services, job, held.Count > 0) is { } check)
+                worst = RunHandler.Worse(
+                    worst,
+                    await JobAsync(call, check with { ReadPercent = percent }, cancellation)
+                );
+            else if (held.Count == 0)
+                await call.Sink.OutputAsync(
+                    job is { MovesFiles: true }
+                        ? $"{name}: nothing is archived yet"
+                        : $"{name}: this machine holds no copies; run verify on the nodes that do",
+                    cancellation
+                );
+            foreach (var copy in held)
+                worst = RunHandler.Worse(worst, await CopyAsync(call, copy, percent, cancellation));
         }
         return worst;
     }
 
-    // The copy that it was made of may be gone: it is compared with its records alone.
-    private static async Task<ExitCode> ArchiveAsync(CommandCall call, JobConfig job, CopyArchive archive, CancellationToken cancellation)
+    private static JobConfig? Find(CommandCall call, string name, IReadOnlyList<NestedCopy> copies)
     {
-        var services = call.Services;
-        var source = new StoreConfig { Name = "records", Kind = StoreConfig.MemoryKind };
-        var writer = new JobConfig { Name = job.Name, Kind = job.Kind, From = source.Name, To = [archive.Place.Name] };
-        var config = services.Config with { Stores = [source, archive.Place.ConfigIn(services.Config)], Jobs = [writer] };
-        var own = services with { Config = config, Stores = services.Stores.For(config), Requests = new JobRequests(config, services.SystemAccounts, services.Time) };
-        // No run writes to it any more, so after the state was lost only its catalog has records.
-        await using var catalog = await own.CatalogsOfAsync(archive.Place.Name, cancellation);
-        var state = catalog?.State ?? own.State;
-        own = own with { State = state, Runner = new JobRunner(config, state, own.Stores, own.Requests, own.Ids, own.Live, own.Time) };
-        return await OneAsync(call with { Services = own }, JobRequests.CheckOf(writer, call.Has("read")), cancellation);
+        if (call.Services.Config.FindJob(name) is null && copies.Any(copy => copy.Job == name))
+            return null;
+        var job = call.Services.Runner.Find(name);
+        return job.WritesDestinations || job.Kind is JobKind.Verify or JobKind.Replicate
+            ? job
+            : throw new UsageException(
+                $"verify: job '{name}' makes no copies; name a mirror, copy, backup, archive, replicate or verify job"
+            );
     }
 
-    private static List<JobConfig> Jobs(CommandCall call)
+    // The check of what was copied from a store of this machine; null if nothing was.
+    private static JobConfig? OwnCheck(Services services, JobConfig? job, bool hasCopies)
     {
-        var services = call.Services;
-        var named = call.Request.Args.Count > 0 ? call.Request.Args.Select(services.Runner.Find) : services.Config.Jobs.Where(j => j.WritesDestinations);
-        var jobs = named.Select(j => j.Kind == JobKind.Verify && !call.Has("read") ? j
-            : j.WritesDestinations ? JobRequests.CheckOf(j, call.Has("read"))
-            : j.Kind == JobKind.Verify ? j with { ReadPercent = 100 }
-            : throw new UsageException($"verify: job '{j.Name}' makes no copies; name a mirror, copy, backup or verify job")).ToList();
-        return jobs.Count > 0 ? jobs : throw new UsageException("verify: no configured job makes copies");
+        if (job is { Kind: JobKind.Verify } && !hasCopies)
+            return job;
+        var writer = job is { Kind: JobKind.Verify } ? services.Requests.FindWriter(job, job.Store!) : job;
+        if (writer is not { WritesDestinations: true } || services.Config.FindStore(writer.From!) is null)
+            return null;
+        return JobRequests.CheckOf(writer, read: false) with { To = job!.Store is { } store ? [store] : writer.To };
     }
 
-    private static async Task<ExitCode> OneAsync(CommandCall call, JobConfig job, CancellationToken cancellation)
+    private static async Task<ExitCode> JobAsync(CommandCall call, JobConfig job, CancellationToken cancellation)
+    {
+        var services = call.Services;
+        var runs = await WithProgressAsync(
+            call,
+            begun =>
+                services.Gate.ReserveAsync(
+                    JobRequests.DestinationsOf(job),
+                    token =>
+                        services.Runner.RunAsync(job, RunTrigger.Command, Scope.All, planOnly: false, begun, token),
+                    cancellation
+                )
+        );
+        return await ShowAsync(call, runs, run => services.Requests.WriterOf(job, run.Destination).Name, cancellation);
+    }
+
+    private static async Task<ExitCode> CopyAsync(
+        CommandCall call,
+        NestedCopy copy,
+        double? percent,
+        CancellationToken cancellation
+    )
+    {
+        var run = await WithProgressAsync(
+            call,
+            begun => call.Services.CopyChecks.VerifyAsync(copy, percent, RunTrigger.Command, begun, cancellation)
+        );
+        if (run is not null)
+            return await ShowAsync(
+                call with
+                {
+                    Services = call.Services.WithCopies(),
+                },
+                [run],
+                _ => copy.Job,
+                cancellation
+            );
+        await call.Sink.OutputAsync($"{copy.Place.Name}: nothing is copied yet", cancellation);
+        return ExitCode.Done;
+    }
+
+    private static async Task<T> WithProgressAsync<T>(CommandCall call, Func<RunBegun, Task<T>> body)
     {
         ProgressReporter? reporter = null;
-        IReadOnlyList<RunRecord> runs;
-        var versions = new List<Finding>();
         try
         {
-            runs = await call.Services.Gate.ReserveAsync(JobRequests.DestinationsOf(job), async token =>
-            {
-                var ended = await call.Services.Runner.RunAsync(job, RunTrigger.Command, Scope.All, planOnly: false, (run, progress) =>
+            return await body(
+                (run, progress) =>
                 {
                     reporter?.Dispose();
                     reporter = new ProgressReporter(call.Sink, call.Services.Time, run, progress);
-                }, token);
-                // While the stores are reserved, no run removes a version.
-                foreach (var run in ended.Where(run => call.Has("read") && run.State is RunState.Succeeded or RunState.Partial))
-                    versions.AddRange(await ReadVersionsAsync(call, job, run.Destination, token));
-                return ended;
-            }, cancellation);
+                }
+            );
         }
-        finally { reporter?.Dispose(); }
+        finally
+        {
+            reporter?.Dispose();
+        }
+    }
+
+    private static async Task<ExitCode> ShowAsync(
+        CommandCall call,
+        IReadOnlyList<RunRecord> runs,
+        Func<RunRecord, string> writerOf,
+        CancellationToken cancellation
+    )
+    {
         var findings = new List<(string Job, Finding Finding, DateTimeOffset Since)>();
         foreach (var run in runs)
         {
-            var seen = (await SeenAsync(call, job, run, cancellation)).ToList();
-            seen.AddRange(versions.Where(one => one.Store == run.Destination).Select(one => (job.Name, one, run.Started)));
-            findings.AddRange(seen);
             RunLog.Write(call.Services.Log, run);
             await call.RowAsync(Rows.Of(run), RowJson.Default.RunRow, cancellation);
-            if (run.State != RunState.Failed) await call.Sink.OutputAsync(await SummaryAsync(call, job, run, [.. seen.Select(f => f.Finding)], cancellation), cancellation);
+            if (run.State == RunState.Failed)
+                continue;
+            var seen = await new CheckFindings(call.Services.State).OpenAsync(
+                writerOf(run),
+                run.Destination,
+                cancellation
+            );
+            findings.AddRange(seen);
+            var summary = await SummaryAsync(
+                call.Services,
+                writerOf(run),
+                run,
+                seen.Select(open => open.Finding),
+                cancellation
+            );
+            await call.Sink.OutputAsync(summary, cancellation);
         }
-        foreach (var (name, finding, since) in findings) await call.RowAsync(FindingRows.Of(name, finding, since), RowJson.Default.FindingRow, cancellation);
-        var differs = findings.Any(f => f.Finding.Severity > Severity.Info);
+        foreach (var (name, finding, since) in findings)
+            await call.RowAsync(FindingRows.Of(name, finding, since), RowJson.Default.FindingRow, cancellation);
+        var differs = findings.Any(open => open.Finding.Severity > Severity.Info);
         return runs.Select(Rows.Exit).Aggregate(differs ? ExitCode.Failed : ExitCode.Done, RunHandler.Worse);
     }
 
-    // Returns a finding for each kept version that a restore could not bring back.
-    private static async Task<List<Finding>> ReadVersionsAsync(
-        CommandCall call, JobConfig job, string destination, CancellationToken cancellation)
+    private static async Task<string> SummaryAsync(
+        Services services,
+        string writer,
+        RunRecord run,
+        IEnumerable<Finding> findings,
+        CancellationToken cancellation
+    )
     {
-        var (services, findings) = (call.Services, new List<Finding>());
-        var writer = services.Requests.WriterOf(job, destination);
-        if (!writer.KindInfo.KeepsVersions) return findings;
-        await using var store = await services.Stores.OpenAsync(destination, null, writable: false, cancellation);
-        var hashes = new RecordedHashes(services.State, store);
-        await foreach (var version in services.State.Versions.OfStoreAsync(store.Facts.Uuid, cancellation))
+        await using var destination = await services.Stores.OpenAsync(
+            run.Destination,
+            null,
+            writable: false,
+            cancellation
+        );
+        var baselines = services.State.Baselines;
+        var pair = await baselines.OpenPairAsync(writer, destination.Facts.Uuid, cancellation);
+        using var ours = new RootHasher(TreeSide.Source, destination.Facts.Fidelity);
+        using var theirs = new RootHasher(TreeSide.Destination, destination.Facts.Fidelity);
+        await foreach (var row in baselines.ReadAsync(pair, Scope.All, cancellation))
         {
-            // What was never in place, such as a copy that was replaced because it was damaged, is not restored.
-            if (version.Was is not { IsFile: true } || version.Span.From == version.Span.Until) continue;
-            try { await hashes.CheckAsync(version, cancellation); }
-            catch (StoreException e) when (e.Fault != StoreFault.Unavailable)
-            {
-                var message = $"the version that run {version.Run} kept cannot be restored: {e.Cause}";
-                var advice = e.Advice ?? "'holdfast versions' shows other copies";
-                findings.Add(new Finding("version", Severity.Error, version.Path, message, advice) { Store = destination });
-            }
+            ours.Add(row);
+            theirs.Add(row);
         }
-        return findings;
-    }
-
-    // A run that failed has no findings.
-    private static async Task<IReadOnlyList<(string Job, Finding Finding, DateTimeOffset Since)>> SeenAsync(CommandCall call, JobConfig job, RunRecord run, CancellationToken cancellation) =>
-        run.State == RunState.Failed ? [] : await new CheckFindings(call.Services.State).OpenAsync(call.Services.Requests.WriterOf(job, run.Destination).Name, run.Destination, cancellation);
-
-    private static async Task<string> SummaryAsync(CommandCall call, JobConfig job, RunRecord run, IReadOnlyList<Finding> findings, CancellationToken cancellation)
-    {
-        await using var destination = await call.Services.Stores.OpenAsync(run.Destination, null, writable: false, cancellation);
-        var writer = call.Services.Requests.WriterOf(job, run.Destination);
-        var baselines = call.Services.State.Baselines;
-        var pair = await baselines.OpenPairAsync(writer.Name, destination.Facts.Uuid, cancellation);
-        var fidelity = destination.Facts.Fidelity;
-        var ours = await RootHash.OfAsync(baselines.ReadAsync(pair, Scope.All, cancellation), TreeSide.Source, fidelity, null, cancellation);
-        var theirs = await RootHash.OfAsync(baselines.ReadAsync(pair, Scope.All, cancellation), TreeSide.Destination, fidelity, null, cancellation);
-        return VerifySummary.Of(run.Source!, run.Destination, ours, theirs, run, findings).Text;
+        return VerifySummary.Of(run.Source!, run.Destination, ours.Finish(), theirs.Finish(), run, [.. findings]).Text;
     }
 }

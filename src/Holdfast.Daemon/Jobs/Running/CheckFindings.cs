@@ -9,6 +9,12 @@ namespace Holdfast.Daemon.Jobs.Running;
 /// </summary>
 public sealed class CheckFindings(IStateDb state)
 {
+    /// <summary>Code of the finding about a damaged or missing version.</summary>
+    public const string Version = "version";
+
+    /// <summary>Code of the finding about damage that the check has repaired.</summary>
+    public const string Repaired = "repaired";
+
     private const string Prefix = "verify:";
     private const int Maximum = 5000;
 
@@ -40,16 +46,16 @@ public sealed class CheckFindings(IStateDb state)
         ArgumentNullException.ThrowIfNull(ended);
         var open = await OpenAsync(ended.Job, ended.Destination, cancellation);
         if (open.Count == 0) return;
-        var left = open.Select(one => one.Finding).Where(IsOfContent).ToList();
+        var left = open.Select(one => one.Finding).Where(finding => IsOfContent(finding) || finding.Code == Repaired).ToList();
         if (left.Count > 0)
         {
             var written = new HashSet<TreePath>();
             await foreach (var outcome in state.Runs.OutcomesAsync(ended.Id, cancellation))
                 if (outcome is { Kind: OutcomeKind.Done, Operation.Kind: OperationKind.Create or OperationKind.Replace }) written.Add(outcome.Operation.Path);
-            left.RemoveAll(finding => written.Contains(finding.Path));
+            left.RemoveAll(finding => finding.Code == "content" && written.Contains(finding.Path));
         }
         await state.Findings.ReplaceAsync(KeyOf(ended.Job), ended.Destination, scope, left, ended.Ended ?? ended.Started, cancellation);
     }
 
-    private static bool IsOfContent(Finding finding) => finding.Code == "content";
+    private static bool IsOfContent(Finding finding) => finding.Code is "content" or Version;
 }

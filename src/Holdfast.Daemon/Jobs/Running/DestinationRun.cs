@@ -51,7 +51,10 @@ internal sealed class DestinationRun(RunParts parts, RunOrder order)
 
     /// <summary>Makes the run.</summary>
     /// <returns>How it ended. Errors of stores are recorded in it.</returns>
-    public async Task<RunRecord> RunAsync(CancellationToken cancellation)
+    public Task<RunRecord> RunAsync(CancellationToken cancellation) =>
+        parts.Turns?.RunAsync(order.Destination, () => RunNowAsync(cancellation), cancellation) ?? RunNowAsync(cancellation);
+
+    private async Task<RunRecord> RunNowAsync(CancellationToken cancellation)
     {
         var run = new RunRecord
         {
@@ -107,7 +110,27 @@ internal sealed class DestinationRun(RunParts parts, RunOrder order)
     {
         if (_job is { Part: null, Parts: > 1 } && !order.IsPlanOnly) return new DividedRun(parts, order).RunAsync(run, cancellation);
         if (_job.MovesFiles) return ArchiveAsync(run, cancellation);
-        return parts.Runners.GetValueOrDefault(_job.Kind) is { } special ? special(_job, run, cancellation) : CompareAsync(run, cancellation);
+        if (_job is { Kind: JobKind.Verify or JobKind.RestoreDrill, Store: not null, Part: null } && !order.IsPlanOnly)
+            return CheckStoreAsync(run, cancellation);
+        return MakeOwnAsync(run, cancellation);
+    }
+
+    private Task<RunRecord> MakeOwnAsync(RunRecord run, CancellationToken cancellation) =>
+        parts.Runners.GetValueOrDefault(_job.Kind) is { } special ? special(_job, run, cancellation) : CompareAsync(run, cancellation);
+
+    // A store can have what a job of this machine copied, copies of other nodes' data, or both.
+    private async Task<RunRecord> CheckStoreAsync(RunRecord run, CancellationToken cancellation)
+    {
+        var ended = parts.CheckCopies is null ? null : await parts.CheckCopies(_job, OwnAsync, order.Destination, cancellation);
+        return ended ?? await MakeOwnAsync(run, cancellation);
+
+        async Task<RunRecord> OwnAsync()
+        {
+            if (parts.Requests.FindWriter(_job, order.Destination) is { } writer && parts.Archiving.HasSource(writer))
+                return await MakeOwnAsync(run, cancellation);
+            await parts.State.Runs.BeginAsync(run, cancellation);
+            return run with { State = RunState.Succeeded };
+        }
     }
 
     // First the data of this machine, then its copies of other nodes' data.
@@ -145,6 +168,12 @@ internal sealed class DestinationRun(RunParts parts, RunOrder order)
             Question = order.IsPlanOnly || _job.IsReadOnly ? null : await Questions.FindLatestAsync(parts.State, run.Job, stores.Destination.Facts, cancellation),
             Noted = [.. clock, .. await WholeFileRenewal.FindAsync(_job, stores.Destination, run.Started, cancellation)],
         };
+        if (_job.KindInfo.ChecksAnotherJob && parts.CheckKept is { } checkKept)
+        {
+            var writer = parts.Requests.WriterOf(_job, run.Destination);
+            var check = new CheckedRun(request, writer, parts.Stores, parts.Requests.OtherDestinations(writer, run.Destination));
+            request = request with { CheckKept = (pair, findings, token) => checkKept(check, pair, findings, token) };
+        }
         using var shown = parts.Live.Begin(run, request.Progress);
         order.Begun?.Invoke(run, request.Progress);
         var ended = await parts.Failures.EndedAsync(await parts.Engine.RunAsync(request, cancellation), cancellation);

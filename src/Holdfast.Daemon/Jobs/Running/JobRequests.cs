@@ -121,8 +121,16 @@ public sealed class JobRequests(HoldfastConfig config, IAccounts accounts, TimeP
     public JobConfig WriterOf(JobConfig verify, string destination)
     {
         ArgumentNullException.ThrowIfNull(verify);
-        var writer = config.Jobs.FirstOrDefault(j => j.WritesDestinations && (verify.From is null || j.From == verify.From) && j.To.Contains(destination))
+        var writer = FindWriter(verify, destination)
             ?? throw new JobException($"job '{verify.Name}': no other job copies {(verify.From is { } from ? $"from {from} " : "")}to {destination}, so there are no records to compare with");
         return verify.Part is { } part ? writer.OfPart(part.Number) : writer;
     }
+
+    /// <summary>The other stores to which jobs copy the source of a job.</summary>
+    internal IReadOnlyList<string> OtherDestinations(JobConfig writer, string destination) =>
+        [.. config.Jobs.Where(job => job.WritesDestinations && job.From == writer.From).SelectMany(job => job.To).Except([destination])];
+
+    /// <summary>The configured job that copied the files which a verify job checks; null if there is none.</summary>
+    internal JobConfig? FindWriter(JobConfig verify, string destination) =>
+        config.Jobs.FirstOrDefault(j => j.WritesDestinations && (verify.From is null || j.From == verify.From) && j.To.Contains(destination));
 }

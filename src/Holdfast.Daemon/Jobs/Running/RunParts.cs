@@ -39,6 +39,15 @@ internal sealed record RunParts
     /// <summary>Archives copies of other nodes' data; null where there are none.</summary>
     public required ArchiveCopies? ArchiveCopies { get; init; }
 
+    /// <summary>Verifies copies of other nodes' data; null where there are none.</summary>
+    public required CheckCopies? CheckCopies { get; init; }
+
+    /// <summary>Checks versions and catalogs, and repairs them; null to check current files only.</summary>
+    public required CheckKept? CheckKept { get; init; }
+
+    /// <summary>Orders the runs of each destination; null where the scheduler does.</summary>
+    public required StoreTurns? Turns { get; init; }
+
     /// <summary>Creates what makes room in the destination of a job.</summary>
     public required Func<JobConfig, IStore, IRoomMaker> RoomMakers { get; init; }
 

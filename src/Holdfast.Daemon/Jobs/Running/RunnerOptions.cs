@@ -9,6 +9,15 @@ namespace Holdfast.Daemon.Jobs.Running;
 /// <summary>Runs a kind of job that has no planner.</summary>
 public delegate Task<RunRecord> SpecialRun(JobConfig job, RunRecord run, CancellationToken cancellation);
 
+/// <summary>Adds the checks of other nodes' copies in a store to a run of a verify job.</summary>
+/// <param name="job">The verify job.</param>
+/// <param name="own">Makes the run itself.</param>
+/// <param name="store">Name of the store.</param>
+/// <param name="cancellation">Cancels the checks.</param>
+/// <returns>The run; null if the store has no such copies, and nothing was done.</returns>
+internal delegate Task<RunRecord?> CheckCopies(
+    JobConfig job, Func<Task<RunRecord>> own, string store, CancellationToken cancellation);
+
 /// <summary>Optional parts of a <see cref="JobRunner"/>.</summary>
 public sealed record RunnerOptions
 {
@@ -29,6 +38,15 @@ public sealed record RunnerOptions
 
     /// <summary>Archives copies of other nodes' data; null where there are none.</summary>
     internal ArchiveCopies? ArchiveCopies { get; init; }
+
+    /// <summary>Verifies copies of other nodes' data; null where there are none.</summary>
+    internal CheckCopies? CheckCopies { get; init; }
+
+    /// <summary>Checks versions and catalogs, and repairs them; null to check current files only.</summary>
+    internal CheckKept? CheckKept { get; init; }
+
+    /// <summary>Orders the runs of each destination; null where the scheduler does.</summary>
+    internal StoreTurns? Turns { get; init; }
 
     /// <summary>Makes room in a destination, beyond what may be removed there anyway; null for nobody.</summary>
     internal MakeRoom? MakeRoom { get; init; }

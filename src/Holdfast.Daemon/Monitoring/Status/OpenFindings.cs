@@ -23,11 +23,14 @@ internal static class OpenFindings
     {
         _ when MachineFindings.Contains(one.Job) => true,
         OpenChannels.Job => config.Notifications.Find(one.Finding.Store ?? "") is not null,
+        // The job that asks for copies of other nodes' data is configured on a coordinator only.
+        _ when CheckFindings.WriterOf(one.Job) is not null && one.Finding.Store?.Split('/') is [var store, _, ..] =>
+            config.FindStore(store) is not null,
         _ => config.FindJob(CheckFindings.WriterOf(one.Job) ?? one.Job) is not null,
     };
 
     // What the job says of a name says more than that a check saw it differ. Of content alone only a check can know.
     private static bool IsTold(string job, Finding finding, HashSet<(string Job, string? Store, TreePath Path, bool Matters)> own) =>
-        finding.Code != "content" && CheckFindings.WriterOf(job) is { } writer
+        finding.Code is not ("content" or CheckFindings.Version) && CheckFindings.WriterOf(job) is { } writer
         && (own.Contains((writer, finding.Store, finding.Path, true)) || (finding.Severity == Severity.Info && own.Contains((writer, finding.Store, finding.Path, false))));
 }

@@ -1,0 +1,211 @@
+using System.Collections.Concurrent;
+using Holdfast.Daemon.Jobs.Running;
+using Holdfast.Engine.Abstractions;
+using Holdfast.Engine.Model;
+using Holdfast.Engine.Running;
+
+namespace Holdfast.Daemon.Restoring;
+
+/// <summary>A place in a store that does not have its recorded content.</summary>
+/// <param name="Finding">What is wrong.</param>
+/// <param name="Hash">The content; null if its hash is not recorded.</param>
+/// <param name="Copy">The record of a file in the store; null for a version.</param>
+/// <param name="Version">The record of a version; null for a file in the store.</param>
+internal sealed record Damage(Finding Finding, ContentHash? Hash, BaselineEntry? Copy, TrashedVersion? Version)
+{
+    /// <summary>Its path in the store, or in the trash.</summary>
+    public TreePath Place => Version?.Place ?? Copy!.Path;
+}
+
+/// <summary>
+/// The second half of a check, after the current files: checks versions and the catalog, names the snapshots that
+/// damage affects, and repairs what no later run can copy again.
+/// </summary>
+internal sealed class KeptCheck(IStateDb state, CheckedRun check, SyncPair pair, TimeProvider time)
+{
+    private const int MaxDamages = 10_000;
+    private readonly IStore _store = check.Request.Destination;
+    private readonly RecordedHashes _hashes = new(state, check.Request.Destination);
+
+    /// <summary>Returns the findings of a check with those about everything else that the store keeps.</summary>
+    /// <param name="findings">The findings about current files.</param>
+    /// <param name="cancellation">Cancels the call.</param>
+    public async Task<IReadOnlyList<Finding>> RunAsync(IReadOnlyList<Finding> findings, CancellationToken cancellation)
+    {
+        var (result, damages) = (new List<Finding>(), new List<Damage>());
+        foreach (var finding in findings)
+        {
+            if (await FindDamageAsync(finding, cancellation) is { } damage)
+                damages.Add(damage);
+            else
+                result.Add(finding);
+        }
+        damages.AddRange(await CheckVersionsAsync(cancellation));
+        var catalog = await new CatalogKeeper(state, time).FindDamageAsync(
+            pair,
+            _store,
+            check.ReadsContent,
+            cancellation
+        );
+        if (damages.Count == 0 && catalog is null)
+            return findings;
+
+        var needs = await ContentNeeds.ReadAsync(state, pair, damages, cancellation);
+        await using var repair = new ContentRepair(state, check, pair, damages, time);
+        var told = new List<Finding>();
+        foreach (var damage in damages)
+        {
+            var finding = await needs.NameSnapshotsAsync(damage, cancellation);
+            told.Add(
+                await IsLeftToRunAsync(damage, cancellation)
+                    ? finding
+                    : await repair.RepairAsync(damage, finding, cancellation)
+            );
+        }
+        // A path has one finding of each code.
+        result.AddRange(told.GroupBy(finding => (finding.Code, finding.Path)).Select(same => same.Aggregate(Join)));
+        if (await repair.WriteCatalogAsync(catalog, cancellation) is { } written)
+            result.Add(written);
+        return result;
+    }
+
+    /// <summary>Whether a version is one that restores return. A damaged copy that was replaced is not.</summary>
+    public static bool IsRestored(TrashedVersion version) => version.Was is { IsFile: true } && !version.WasDamaged;
+
+    private static Finding Join(Finding first, Finding next) =>
+        first with
+        {
+            Message = $"{first.Message}. Also {next.Message}",
+        };
+
+    private async ValueTask<Damage?> FindDamageAsync(Finding finding, CancellationToken cancellation)
+    {
+        if (finding is not { Severity: Severity.Error, Code: "content" or "differs" })
+            return null;
+        if (await state.Baselines.FindFileAsync(pair, finding.Path, cancellation) is not { Hash: { } hash } row)
+            return null;
+        // Different content can also be that of the source alone.
+        var isIntact = finding.Code == "content" && !row.IsDamaged && await HasAsync(_store, row, cancellation);
+        return isIntact ? null : new Damage(finding, hash, row, null);
+    }
+
+    // The next run copies what the source still has. Users of a mirror may change its files.
+    private async ValueTask<bool> IsLeftToRunAsync(Damage damage, CancellationToken cancellation)
+    {
+        if (damage.Copy is not { } row)
+            return false;
+        if (!check.Writer.KindInfo.KeepsVersions)
+            return true;
+        var source = check.Request.Source!;
+        if (damage.Finding.Code == "content")
+            return await HasAsync(source, row, cancellation);
+        try
+        {
+            return await source.StatAsync(row.Path, cancellation) is { IsFile: true } file
+                && file.Mtime == row.Source.Mtime;
+        }
+        catch (StoreException e) when (e.Fault != StoreFault.Unavailable)
+        {
+            return false;
+        }
+    }
+
+    private static async ValueTask<bool> HasAsync(IStore store, BaselineEntry row, CancellationToken cancellation)
+    {
+        try
+        {
+            await using var content = await ContentRepair.OpenFileAsync(store, row, cancellation);
+            await CheckedReader.ReadToEndAsync(content, cancellation);
+            return true;
+        }
+        catch (StoreException e) when (e.Fault != StoreFault.Unavailable)
+        {
+            return false;
+        }
+    }
+
+    private async Task<IEnumerable<Damage>> CheckVersionsAsync(CancellationToken cancellation)
+    {
+        if (_store.GetCapability<IVersionReader>() is not { } reader)
+            return [];
+        var found = new ConcurrentBag<Damage>();
+        var parallel = new ParallelOptions
+        {
+            MaxDegreeOfParallelism =
+                _store.GetCapability<IRemoteStore>()?.Parallel ?? Math.Clamp(Environment.ProcessorCount, 2, 8),
+            CancellationToken = cancellation,
+        };
+        var versions = state
+            .Versions.OfStoreAsync(_store.Facts.Uuid, cancellation)
+            .Where(version => IsRestored(version) && IsOfPart(version));
+        await Parallel.ForEachAsync(
+            versions,
+            parallel,
+            async (version, token) =>
+            {
+                if (
+                    await FindProblemAsync(reader, version, token) is { } problem
+                    && found.Count < MaxDamages
+                    && await IsRecordedAsync(version, token)
+                )
+                    found.Add(await DescribeAsync(_hashes, version, problem, token));
+            }
+        );
+        return found.OrderBy(damage => damage.Version!.Span.Until);
+    }
+
+    /// <summary>Describes a version that cannot be read.</summary>
+    public static async ValueTask<Damage> DescribeAsync(
+        RecordedHashes hashes,
+        TrashedVersion version,
+        string problem,
+        CancellationToken cancellation
+    )
+    {
+        var message = $"the version that run {version.Run} kept cannot be restored: {problem}";
+        var finding = new Finding(
+            CheckFindings.Version,
+            Severity.Error,
+            version.Path,
+            message,
+            "'holdfast versions' shows other copies"
+        );
+        return new Damage(finding, await hashes.FindAsync(version, cancellation), null, version);
+    }
+
+    private bool IsOfPart(TrashedVersion version) =>
+        _store.Facts.Division is null || check.Request.Filters.DecideFromRoot(version.Path, false).Included;
+
+    // Making room for another store can remove a version meanwhile.
+    private ValueTask<bool> IsRecordedAsync(TrashedVersion version, CancellationToken cancellation) =>
+        state
+            .Versions.OfStoreAsync(_store.Facts.Uuid, Scope.Of([new ScopeItem(version.Path, false)]), cancellation)
+            .AnyAsync(other => other.Place == version.Place, cancellation);
+
+    private async ValueTask<string?> FindProblemAsync(
+        IVersionReader reader,
+        TrashedVersion version,
+        CancellationToken cancellation
+    )
+    {
+        var isRead = check.Reads(version.Path, version.Place);
+        try
+        {
+            check.Request.Progress.Current = version.Path;
+            if (isRead && await _hashes.CheckAsync(version, cancellation) is not null)
+                return null;
+            await using var content = await reader.OpenKeptAsync(version.Place, cancellation);
+            var (found, recorded) = (content.Entry.Size, version.Was!.Size);
+            return found == recorded || content.Entry.IsSizeUnknown
+                ? null
+                : $"it has {found} bytes instead of {recorded}";
+        }
+        catch (StoreException e) when (e.Fault != StoreFault.Unavailable)
+        {
+            // An object in cold storage exists, although it cannot be opened.
+            return e.Fault == StoreFault.NotFound ? "it is missing"
+                : isRead || e.Fault != StoreFault.Denied ? e.Cause
+                : null;
+        }
+    }
+}

@@ -1,0 +1,168 @@
+using Holdfast.Contracts;
+
+namespace Holdfast.Tests.Cli;
+
+/// <summary>Checks cover everything that a store keeps, and repair it from any intact place.</summary>
+[Trait("row", "N3")]
+public sealed class KeptCheckTests : IDisposable
+{
+    private const string Keep = "keep: { last: 5, days: 10, deleted: 30d }";
+    private const string FirstDay = "2026-11-01T18:00:00Z";
+
+    private const string Checks = """
+          check: { kind: verify, store: one, read: 100% }
+          drill: { kind: restore-drill, store: one }
+        """;
+
+    private readonly BackupFixture _stage = new(Keep);
+
+    public KeptCheckTests() => _stage.Configure(Keep, jobs: Checks);
+
+    public void Dispose() => _stage.Dispose();
+
+    [Theory]
+    [InlineData(true, "verify", "backup")]
+    [InlineData(false, "verify", "backup", "--read")]
+    [InlineData(false, "run", "check")]
+    [InlineData(false, "run", "drill")]
+    public async Task A_version_without_an_intact_copy_is_named_with_its_snapshots(
+        bool isMissing,
+        params string[] command
+    )
+    {
+        await SaveAsync();
+        foreach (var store in new[] { "one", "two" })
+            Damage(VersionIn(store), isMissing);
+
+        await _stage.RunAsync(null, command);
+        await _stage.DayAsync();
+
+        var findings = await _stage.RunAsync(null, "findings", "--json");
+        Assert.Contains("; it is part of snapshots 1 to 2", findings, StringComparison.Ordinal);
+        await _stage.RunAsync(ExitCode.Failed, "verify", "backup", "--read");
+    }
+
+    [Theory]
+    [InlineData("two:d/a", "")]
+    [InlineData("two:d/a", "encrypt: { key: \"file:key\" }")]
+    [InlineData("one:twin", "")]
+    public async Task A_missing_version_is_repaired_and_found_without_the_state(string from, string store)
+    {
+        await _stage.RunAsync(ExitCode.Done, "key", "create", _stage.Place("key"));
+        _stage.Configure(Keep, store);
+        if (from == "one:twin")
+            _stage.Write("data/twin", "the first content");
+        await SaveAsync();
+        Damage(
+            Directory.GetFiles(_stage.Place("one/.holdfast/trash"), "*", SearchOption.AllDirectories).Single(),
+            isMissing: true
+        );
+
+        var told = await _stage.RunAsync(ExitCode.Failed, "verify");
+
+        Assert.Contains($"repaired from {from}", told, StringComparison.Ordinal);
+        await _stage.RunAsync(ExitCode.Done, "verify", "--read");
+        await RestoreFromOneAloneAsync();
+        Assert.Equal("the first content", _stage.Read("back/d/a"));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task The_copy_of_a_file_that_the_source_has_lost_is_repaired_from_another_destination(bool isMissing)
+    {
+        _stage.Write("data/d/a", "the first content");
+        _stage.Write("data/stays", "stays");
+        await _stage.DayAsync();
+        Directory.Delete(_stage.Place("data/d"), true);
+        await _stage.DayAsync();
+        Damage(_stage.Place("one/d/a"), isMissing);
+
+        var told = await _stage.RunAsync(ExitCode.Failed, "verify", "--read");
+
+        Assert.Contains("snapshot 1; repaired from two:d/a", told, StringComparison.Ordinal);
+        await _stage.DayAsync();
+        await _stage.RunAsync(ExitCode.Done, "verify", "--read");
+        await RestoreFromOneAloneAsync();
+        Assert.Equal("the first content", _stage.Read("back/d/a"));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_damaged_catalog_is_written_again(bool isMissing)
+    {
+        await SaveAsync();
+        Damage(Directory.GetFiles(_stage.Place("one/.holdfast/catalog")).Max()!, isMissing);
+
+        var told = await _stage.RunAsync(ExitCode.Failed, "verify", "--read");
+
+        Assert.Contains("repaired from the state", told, StringComparison.Ordinal);
+        await _stage.RunAsync(ExitCode.Done, "verify", "--read");
+        await RestoreFromOneAloneAsync();
+        Assert.Equal("the first content", _stage.Read("back/d/a"));
+    }
+
+    [Theory]
+    [InlineData("verify", "--read")]
+    [InlineData("verify", "keep", "--read")]
+    [InlineData("run", "check")]
+    [InlineData("run", "drill")]
+    public async Task The_copy_of_another_node_is_checked_without_its_tree(params string[] command)
+    {
+        Directory.CreateDirectory(_stage.Place("one/spot.1/models"));
+        _stage.Write("data/best", "weights");
+        _stage.Write(
+            "holdfast.yaml",
+            """
+            stores: { data: { kind: local, path: data }, held: { kind: local, path: one/spot.1/models } }
+            jobs: { keep: { kind: backup, from: data, to: held } }
+            """
+        );
+        await _stage.RunAsync(ExitCode.Done, "run");
+        _stage.Write("holdfast.yaml", $"stores: {{ one: {{ kind: local, path: one }} }}\njobs:\n{Checks}");
+        _stage.Write(
+            "state/cluster/copies.json",
+            """
+            {"version": 1, "copies": [
+              {"node": "1", "share": "models", "store": "one", "directory": "spot.1/models", "rule": "keep"}]}
+            """
+        );
+        await _stage.RunAsync(ExitCode.Done, command);
+        Damage(_stage.Place("one/spot.1/models/best"), isMissing: false);
+
+        await _stage.RunAsync(ExitCode.Failed, command);
+
+        Assert.Contains("one/spot.1/models:best", await _stage.RunAsync(null, "findings"), StringComparison.Ordinal);
+    }
+
+    private static void Damage(string file, bool isMissing)
+    {
+        var (time, bytes) = (File.GetLastWriteTimeUtc(file), File.ReadAllBytes(file));
+        bytes[bytes.Length / 2] ^= 1;
+        File.WriteAllBytes(file, bytes);
+        File.SetLastWriteTimeUtc(file, time);
+        if (isMissing)
+            File.Delete(file);
+    }
+
+    // The first content of d/a is in two snapshots.
+    private async Task SaveAsync()
+    {
+        foreach (var (file, content) in new[] { ("d/a", "the first content"), ("b", "other"), ("d/a", "the second") })
+        {
+            _stage.Write($"data/{file}", content);
+            await _stage.DayAsync();
+        }
+    }
+
+    private string VersionIn(string store) =>
+        Directory.GetFiles(_stage.Place(store, ".holdfast/trash"), "a", SearchOption.AllDirectories).Single();
+
+    private async Task RestoreFromOneAloneAsync()
+    {
+        foreach (var lost in new[] { "state", "two" })
+            Directory.Delete(_stage.Place(lost), true);
+        await _stage.RunAsync(ExitCode.Done, "restore", "one:d", "--at", FirstDay, "--to", "./back");
+    }
+}
