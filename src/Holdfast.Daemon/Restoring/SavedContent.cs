@@ -53,6 +53,7 @@ internal sealed class SavedContent(IStore store, IStateDb state)
     /// <summary>Compares a file that is read with the row of its path.</summary>
     public IContentReader Checked(IContentReader content, BaselineEntry row, bool isChanged)
     {
+        isChanged &= !row.IsCutShort(content.Entry);
         if (row.Hash is { } hash)
             return new CheckedReader(content, hash, () => Differs(row.Path, isChanged));
         if (isChanged)

@@ -67,6 +67,9 @@ public class StoreException : IOException
     /// <summary>Whether the directory of the store cannot be opened until somebody acts: its name is wrong, or its disk is not mounted or does not respond.</summary>
     public bool IsMissing { get; init; }
 
+    /// <summary>Whether a file was read, but could not be decrypted.</summary>
+    public bool IsDamage { get; init; }
+
     /// <summary>Whether no new entry can be created in the same directory either.</summary>
     public bool IsOfDirectory { get; init; }
 }

@@ -44,7 +44,7 @@ public static class WriterGuard
 
     private static string Cause(WriterRecord? last, bool isThisMachine)
     {
-        if (last is null) return "its writer record cannot be read, or was written by a newer Holdfast";
+        if (last is null) return "its writer record cannot be read: .holdfast/writers/last.json is damaged, or was written by a newer Holdfast";
         var run = $"run {last.Run} from {string.Join(", ", last.Sources.Take(3))}";
         return isThisMachine ? $"another installation on this machine also writes to it, or this state is an old copy: {run} is unknown here" : $"another machine, {last.Installation.Host}, also writes to it ({run})";
     }

@@ -176,6 +176,13 @@ public sealed record BaselineEntry
         return Size == found.Size && Destination.Mtime == found.Mtime && (Destination.Inode == found.Inode || Destination.Inode == 0 || found.Inode == 0);
     }
 
+    /// <summary>Whether a copy has lost its end. An edit would have set its time, and left some content.</summary>
+    public bool IsCutShort(Entry copy)
+    {
+        ArgumentNullException.ThrowIfNull(copy);
+        return copy.IsFile && copy.Size < Size && (copy.Size == 0 || copy.Mtime == Destination.Mtime);
+    }
+
     /// <summary>Whether this is a directory.</summary>
     public bool IsDirectory => Kind == EntryKind.Directory;
 }

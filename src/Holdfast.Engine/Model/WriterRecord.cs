@@ -1,3 +1,7 @@
+using System.Security.Cryptography;
+using System.Text;
+using System.Text.Json;
+
 namespace Holdfast.Engine.Model;
 
 /// <summary>Who changed a store last: what each run that changes one leaves there, so that two machines never write to one place unnoticed.</summary>
@@ -27,6 +31,7 @@ public sealed record WriterRecord
     public byte[] Write() => JsonRecord.Write(Version, json =>
     {
         json.WriteString("run", Run);
+        json.WriteString("checksum", Checksum);
         json.WriteString("started", Started);
         json.WriteString("machine", Installation.Machine);
         json.WriteString("host", Installation.Host);
@@ -39,7 +44,23 @@ public sealed record WriterRecord
     }, indented: true);
 
     /// <summary>Reads a record; null when it is not valid, or of a newer version.</summary>
-    public static WriterRecord? Read(ReadOnlyMemory<byte> text) => JsonRecord.Read(text, record => record.GetProperty("version").GetInt32() > Version ? null : new WriterRecord
+    public static WriterRecord? Read(ReadOnlyMemory<byte> text) => JsonRecord.Read(text, record =>
+    {
+        var read = IsNewer(record) ? null : Read(record);
+        return record.TryGetProperty("checksum", out var sum) && !sum.ValueEquals(read?.Checksum) ? null : read;
+    });
+
+    /// <summary>Whether a text is no record of any version.</summary>
+    public static bool IsDamaged(ReadOnlyMemory<byte> text) =>
+        Read(text) is null && JsonRecord.Read(text, record => IsNewer(record) ? "newer" : null) is null;
+
+    // Of what decides whose store it is.
+    private string Checksum => Convert.ToHexStringLower(
+        SHA256.HashData(Encoding.UTF8.GetBytes($"{Run} {Installation.Machine} {string.Join(' ', Sources)}")), 0, 8);
+
+    private static bool IsNewer(JsonElement record) => record.GetProperty("version").GetInt32() > Version;
+
+    private static WriterRecord Read(JsonElement record) => new()
     {
         Run = record.GetProperty("run").GetString()!,
         Started = record.GetProperty("started").GetDateTimeOffset(),
@@ -47,7 +68,7 @@ public sealed record WriterRecord
         Sources = [.. record.GetProperty("sources").EnumerateArray().Select(source => source.GetString()!)],
         Number = record.TryGetProperty("number", out var number) ? number.GetInt64() : 0,
         Cluster = record.TryGetProperty("cluster", out var cluster) ? cluster.GetString()! : "",
-    });
+    };
 }
 
 /// <summary>What the state knows of who changed a store last.</summary>

@@ -100,12 +100,12 @@ internal sealed class ChangeInspector(RunRequest request, Fidelity common, TimeP
             : (change with { IsSourceRead = true, SourceState = SideState.Content }, bytes);
     }
 
-    // An edit sets the time and leaves some content. Users of a mirror may also have deleted the last lines of a file.
+    // Only in a backup is any beginning of the source damage: users of a mirror may have deleted the last lines of a file.
     private async ValueTask<bool> IsCutShortAsync(Change change, CancellationToken cancellation)
     {
         if (change is not { Source.IsFile: true, Destination: { IsFile: true } copy, Baseline: { } row }) return false;
         if (row.Kind != EntryKind.File || copy.Size >= row.Size) return false;
-        if (copy.Size == 0 || copy.Mtime == row.Destination.Mtime) return true;
+        if (row.IsCutShort(copy)) return true;
         if (!request.KeepsVersions) return false;
         await using var source = await _source!.OpenReadAsync(change.Source, cancellation);
         var start = new PrefixReader(source, copy.Size);

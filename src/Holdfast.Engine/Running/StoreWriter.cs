@@ -9,7 +9,7 @@ namespace Holdfast.Engine.Running;
 /// Allows one writer per store, or for each of its parts. The record of the last writer is read once the store is locked, and written before a run changes
 /// anything. The state has the id of the run by then, so it recognizes the record even if the run is interrupted.
 /// </summary>
-public sealed class StoreWriter(IStateDb state, RunRequest request)
+public sealed class StoreWriter(IStateDb state, RunRequest request, TimeProvider time)
 {
     private const string Folder = "writers";
     private const string FileName = "last.json";
@@ -44,7 +44,14 @@ public sealed class StoreWriter(IStateDb state, RunRequest request)
     {
         ArgumentNullException.ThrowIfNull(store);
         if (store.GetCapability<ISystemFileStore>() is not { } files) return (false, null);
-        return await files.ReadSystemFileAsync(Folder, file, cancellation) is { } text ? (true, WriterRecord.Read(text)) : (false, null);
+        return await ReadTextAsync(files, file, cancellation) is { } text ? (true, WriterRecord.Read(text)) : (false, null);
+    }
+
+    // A record that cannot be decrypted is as good as an empty one.
+    private static async ValueTask<ReadOnlyMemory<byte>?> ReadTextAsync(ISystemFileStore files, string file, CancellationToken cancellation)
+    {
+        try { return await files.ReadSystemFileAsync(Folder, file, cancellation); }
+        catch (StoreException e) when (e.IsDamage) { return ReadOnlyMemory<byte>.Empty; }
     }
 
     /// <summary>Whether another installation writes to a store.</summary>
@@ -64,7 +71,8 @@ public sealed class StoreWriter(IStateDb state, RunRequest request)
         if (request.Claim is { } claim) return await CheckPartAsync(claim, cancellation);
         var (isThere, last) = await ReadAsync(request.Destination, cancellation);
         var known = await state.Stores.FindWriterAsync(_store, last?.Run, cancellation);
-        if (isThere && WriterGuard.Check(_store, last, known, request.Installation!, Source) is { } refusal) return refusal;
+        var isRebuilt = isThere && last is null && known.Store && await IsOursAndDamagedAsync(cancellation);
+        if (isThere && !isRebuilt && WriterGuard.Check(_store, last, known, request.Installation!, Source) is { } refusal) return refusal;
         _takesOver = known.TakesOver || known.IsResumed;
         // Sources of another installation are not recorded as ours: they would be trusted if this state were lost.
         if (last is not null && (known.Run || !known.TakesOver)) _sources = last.Sources;
@@ -81,6 +89,11 @@ public sealed class StoreWriter(IStateDb state, RunRequest request)
         if (request.Claim is not { } claim || Files is null) return;
         if ((await ReadAsync(request.Destination, _file, cancellation)).Record is { } last && last.Number > claim.Number) throw TakenOver(last);
     }
+
+    // Another installation would have left a catalog, or a segment, that this state does not know.
+    private async ValueTask<bool> IsOursAndDamagedAsync(CancellationToken cancellation) =>
+        await ReadTextAsync(Files!, FileName, cancellation) is { } text && WriterRecord.IsDamaged(text)
+        && !await new CatalogKeeper(state, time).HasNewsAsync(request.Destination, cancellation);
 
     // The record is written also when there is nothing to change: whoever had the part before cannot continue then.
     private async ValueTask<Refusal?> CheckPartAsync(PartClaim claim, CancellationToken cancellation)

@@ -20,7 +20,7 @@ internal sealed class TransferLog(IStateDb state, RunRequest request, TimeProvid
     private volatile bool _isOpen;
 
     /// <summary>Records who writes to the destination.</summary>
-    public StoreWriter Writer { get; } = new(state, request);
+    public StoreWriter Writer { get; } = new(state, request, time);
 
     /// <summary>Whether the run is changing its destination, and the next one would notice if it were interrupted.</summary>
     public bool IsOpen => _isOpen;

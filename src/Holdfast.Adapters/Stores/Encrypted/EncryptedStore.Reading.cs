@@ -42,7 +42,8 @@ internal sealed partial class EncryptedStore : IReadbackStore, IVersionStore
 
     private async ValueTask<IContentReader> OpenAsync(TreePath path, IContentReader content)
     {
-        if (_entries.Open(content.Entry, path).IsFile) return new DecryptingReader(_inner.Facts.Name, content, _keys, there => _entries.Open(there, path));
+        if (_entries.Open(content.Entry, path).IsFile && !EntryCipher.IsEmptied(content.Entry))
+            return new DecryptingReader(_inner.Facts.Name, content, _keys, there => _entries.Open(there, path));
         await content.DisposeAsync();
         throw Fail(path, StoreFault.Other, "nothing that is encrypted has its size: it is truncated, or was never encrypted");
     }

@@ -20,7 +20,7 @@ internal sealed partial class EncryptedStore : ISystemFileStore
             using var from = new MemoryStream(there.ToArray(), writable: false);
             await EncryptedStream.OpenAsync(from, plain, _keys, cancellation);
         }
-        catch (EncryptionException e) { throw new StoreException(_inner.Facts.Name, SystemFiles.Shown(folder, name), StoreFault.Other, e.Message, e); }
+        catch (EncryptionException e) { throw new StoreException(_inner.Facts.Name, SystemFiles.Shown(folder, name), StoreFault.Other, e.Message, e) { IsDamage = true }; }
         return plain.ToArray();
     }
 

@@ -11,7 +11,8 @@ internal sealed partial class EncryptedStore : IStagingStore
     {
         CheckName(request.Wanted.Path);
         await using var content = Encrypt(request);
-        return Opened(await Do(request.Wanted.Path, () => _inner.WriteAsync(Closed(request, content), cancellation)), request.Wanted.Path, content?.Hash);
+        var closed = await CloseAsync(request, content, cancellation);
+        return Opened(await Do(request.Wanted.Path, () => _inner.WriteAsync(closed, cancellation)), request.Wanted.Path, content?.Hash);
     }
 
     /// <inheritdoc/>
@@ -19,7 +20,8 @@ internal sealed partial class EncryptedStore : IStagingStore
     {
         CheckName(request.Wanted.Path);
         await using var content = Encrypt(request);
-        return new EncryptedStage(this, request, await Do(request.Wanted.Path, () => Inside<IStagingStore>().StageAsync(Closed(request, content), cancellation)), content?.Hash);
+        var closed = await CloseAsync(request, content, cancellation);
+        return new EncryptedStage(this, request, await Do(request.Wanted.Path, () => Inside<IStagingStore>().StageAsync(closed, cancellation)), content?.Hash);
     }
 
     /// <inheritdoc/>
@@ -27,13 +29,14 @@ internal sealed partial class EncryptedStore : IStagingStore
 
     private EncryptingReader? Encrypt(WriteRequest request) => request.Wanted.IsFile ? new EncryptingReader(request.Content, request.Wanted, _keys[0], _options.RandomBytes) : null;
 
-    private WriteRequest Closed(WriteRequest request, EncryptingReader? content) => new()
+    private async ValueTask<WriteRequest> CloseAsync(WriteRequest request, EncryptingReader? content, CancellationToken cancellation)
     {
-        Wanted = _entries.Close(request.Wanted),
-        Content = content,
-        Replaces = request.Replaces is { } old ? _entries.Close(old) : null,
-        TrashRun = request.TrashRun,
-    };
+        var replaces = request.Replaces is { } old ? _entries.Close(old) : null;
+        if (request.Replaces is { IsFile: true, Size: 0 } empty
+            && await Do(empty.Path, () => _inner.StatAsync(replaces!.Path, cancellation)) is { } there && EntryCipher.IsEmptied(there))
+            replaces = replaces! with { Size = 0 };
+        return new() { Wanted = _entries.Close(request.Wanted), Content = content, Replaces = replaces, TrashRun = request.TrashRun };
+    }
 
     private Written Opened(Written there, TreePath path, ContentHash? hash) => new(_entries.Open(there.Entry, path), hash, there.TrashPath);
 

@@ -24,6 +24,8 @@ internal sealed class EntryCipher(PathCipher paths)
     public Entry Open(Entry there, TreePath path)
     {
         var opened = there with { Path = path, Allocated = -1, Headers = "", Xattrs = null };
+        // An empty file is a copy that lost its content. It cannot be read, but replacing it destroys nothing.
+        if (IsEmptied(there)) return opened;
         if (there.IsFile) return !there.IsSizeUnknown && EncryptionFormat.PlainSize(there.Size) is { } size ? opened with { Size = size } : Strange(opened);
         if (there.Kind == EntryKind.Symlink) return paths.OpenTarget(there.Target) is { } target ? opened with { Target = target } : Strange(opened);
         return opened;
@@ -35,6 +37,9 @@ internal sealed class EntryCipher(PathCipher paths)
         if (paths.Open(there.Path) is { } path) return Open(there, path);
         return paths.Open(there.Path.Parent) is { } above ? Strange(there with { Path = above.Child([.. there.Path.Name, .. " (not encrypted with this key)"u8]) }) : null;
     }
+
+    /// <summary>Whether an encrypted entry lacks even its header.</summary>
+    public static bool IsEmptied(Entry there) => there is { IsFile: true, Size: 0, IsSizeUnknown: false };
 
     private static Entry Strange(Entry entry) => entry with { Kind = EntryKind.Special, IsSizeUnknown = false, Target = default, Unlisted = null };
 }
