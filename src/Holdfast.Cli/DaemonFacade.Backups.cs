@@ -1,3 +1,4 @@
+using System.Security.Cryptography;
 using Holdfast.Cli.Host;
 using Holdfast.Contracts;
 using Holdfast.Contracts.Control;
@@ -44,7 +45,7 @@ internal sealed partial class DaemonFacade
                 null,
                 Log.Silent,
                 context.Time,
-                new Random()
+                new Random(RandomNumberGenerator.GetInt32(int.MaxValue))
             );
             var options = new Dictionary<string, string>(request.Options)
             {

@@ -16,6 +16,8 @@ internal sealed class Catalogs(Gate writer, Gate reader) : ICatalogs, IDisposabl
     private const int MaxDrops = 1_000_000;
     private const int BeingWritten = 0, Complete = 1, Replaced = 2;
 
+    private static readonly string[] TablesOfLegs = ["baseline", "states", "snapshots", "catalogs"];
+
     // Used by the writer alone, inside its turn.
     private readonly OperationRows _rows = new();
     private readonly CatalogLines _lines = new(writer);
@@ -94,7 +96,7 @@ internal sealed class Catalogs(Gate writer, Gate reader) : ICatalogs, IDisposabl
         writer.ChangeAsync(
             connection =>
             {
-                foreach (var table in new[] { "baseline", "states", "snapshots", "catalogs" })
+                foreach (var table in TablesOfLegs)
                     connection.Prepare($"DELETE FROM {table} WHERE leg IN (SELECT id FROM legs WHERE destination_uuid = ?1)").Bind(1, storeUuid).Run();
                 connection.Prepare("UPDATE legs SET entries = 0, files = 0, bytes = 0 WHERE destination_uuid = ?1").Bind(1, storeUuid).Run();
                 connection.Prepare("UPDATE operations SET trash = NULL WHERE trash IS NOT NULL AND run IN (SELECT number FROM runs WHERE destination_uuid = ?1)").Bind(1, storeUuid).Run();

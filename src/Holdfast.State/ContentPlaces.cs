@@ -44,7 +44,7 @@ internal sealed class ContentPlaces(Connection connection, string storeUuid)
             for (kept.Bind(1, name).Bind(2, storeUuid); kept.Step(); )
             {
                 if (Versions.Read(connection, kept) is var version && Has(version, row))
-                    versions.Add(new ContentPlace(version.Place, null));
+                    versions.Add(new ContentPlace(version.Place, null) { Name = version.Path });
             }
         }
         return [.. files.DistinctBy(place => place.Path), .. versions];
@@ -91,9 +91,10 @@ internal sealed class ContentPlaces(Connection connection, string storeUuid)
 
     // Without a hash, a version is known by the size and time of the copy.
     private static bool Has(TrashedVersion version, BaselineEntry row) =>
-        version.Hash is { } hash && row.Hash?.Kind == hash.Kind
-            ? hash.Equals(row.Hash)
-            : version.Was is { IsFile: true } was && was.Size == row.Size && was.Mtime == row.Destination.Mtime;
+        row.Kind == EntryKind.Symlink
+            ? version.Was is { Kind: EntryKind.Symlink } link && link.Target.Span.SequenceEqual(row.Target.Span)
+        : version.Hash is { } hash && row.Hash?.Kind == hash.Kind ? hash.Equals(row.Hash)
+        : version.Was is { IsFile: true } was && was.Size == row.Size && was.Mtime == row.Destination.Mtime;
 
     private List<byte[]> Names(string query, byte[] first, string? hash)
     {

@@ -41,7 +41,7 @@ internal sealed class CopyFinder(HoldfastConfig config, IStateDb state)
                     continue;
                 }
                 var content = at is null ? await ContentAsync(pair, path, cancellation) : 0;
-                if (content is { } copied) standing.Add(new Copy(destination, await LastCompleteAsync(job.Name, destination, path, at, cancellation), copied));
+                if (content is { } copied) standing.Add(new Copy(destination, at is { } time ? await RunAtAsync(pair, time, cancellation) : await LastCompleteAsync(job.Name, destination, path, cancellation), copied));
                 else if (await UntilAsync(pair.DestinationUuid, path, cancellation) is { } until) trashed.Add((destination, until));
             }
         }
@@ -73,13 +73,18 @@ internal sealed class CopyFinder(HoldfastConfig config, IStateDb state)
     private static bool IsAsNew(Copy copy, Copy newest) =>
         copy == newest || (copy.Content == newest.Content && copy.Run is { } run && newest.Run!.Started <= (run.Ended ?? run.Started) + SameRound);
 
+    /// <summary>The run that made the snapshot of a time; null if that lacks files or their contents.</summary>
+    private async ValueTask<RunRecord?> RunAtAsync(SyncPair pair, DateTimeOffset at, CancellationToken cancellation) =>
+        await state.Snapshots.FindAsync(pair, at, cancellation) is { IsSubstitute: false, Snapshot: { IsComplete: true, IsExpired: false, IsDoubtful: false } snapshot }
+            ? await state.Runs.FindAsync(snapshot.Run, cancellation)
+            : null;
+
     /// <summary>The last run that copied all of a path.</summary>
-    private async ValueTask<RunRecord?> LastCompleteAsync(string job, string destination, TreePath path, DateTimeOffset? at, CancellationToken cancellation)
+    private async ValueTask<RunRecord?> LastCompleteAsync(string job, string destination, TreePath path, CancellationToken cancellation)
     {
         var query = new RunQuery(job, null, null, RunsAtATime) { Destination = destination, WithoutPlans = true, Ended = true };
         await foreach (var run in state.Views.AllRunsAsync(query, cancellation))
         {
-            if (at is not null && run.Started > at) continue;
             if (run.State == RunState.Succeeded || !await HasFailedAsync(run, path, cancellation)) return run;
         }
         return null;

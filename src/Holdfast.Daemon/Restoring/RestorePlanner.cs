@@ -9,6 +9,8 @@ namespace Holdfast.Daemon.Restoring;
 /// <summary>Finds out what a restore does, without touching anything.</summary>
 internal sealed class RestorePlanner(IStateDb state)
 {
+    private const int HistoryDepth = 50;
+
     /// <summary>The run that is to be undone.</summary>
     /// <exception cref="RestoreException">There is none, or it changed nothing.</exception>
     public async ValueTask<RunRecord> FindRunAsync(string id, CancellationToken cancellation)
@@ -36,8 +38,12 @@ internal sealed class RestorePlanner(IStateDb state)
             foreach (var step in await undo.BringBackAsync(request.Path, place, kept with { Path = request.Path }, null, "kept in the trash", _ => ValueTask.FromResult(false), cancellation, isOfWhole: true)) yield return step;
             yield break;
         }
-        await SavedTree.OpenAsync(state, store.Facts, request.Moment, cancellation);
-        var versions = await new KeptVersions(state, run => run.IsTo(store.Facts)).FindAsync(request.Path, request.At, cancellation);
+        if (request.Moment is { } moment)
+        {
+            await foreach (var step in PlanSnapshotAsync(request, store, await SavedTree.OpenAsync(state, store.Facts, moment, cancellation), undo, cancellation)) yield return step;
+            yield break;
+        }
+        var versions = await new KeptVersions(state, run => run.IsTo(store.Facts)).FindAsync(request.Path, cancellation);
         if (versions.Count == 0) throw new RestoreException(await NothingAsync(request, cancellation));
         foreach (var (path, version) in versions.OrderBy(pair => CanonicalOrder.Key(pair.Key, false), Comparer<byte[]>.Create(static (x, y) => x.AsSpan().SequenceCompareTo(y))))
         {
@@ -53,6 +59,36 @@ internal sealed class RestorePlanner(IStateDb state)
         if (!undone.IsTo(store) || undone.Source is null || JobKinds.Find(undone.Kind) is not { Effect: JobEffect.CopiesFiles }) return [];
         return await state.Baselines.FindPairAsync(undone.Job, store.Uuid, cancellation) is { } pair ? [pair] : [];
     }
+
+    // In the store itself, a file of a snapshot comes back by moving its version out of the trash.
+    private async IAsyncEnumerable<RestoreStep> PlanSnapshotAsync(
+        RestoreRequest request, IStore store, SavedTree tree, UndoPlanner undo, [EnumeratorCancellation] CancellationToken cancellation)
+    {
+        var hasSteps = false;
+        await foreach (var saved in tree.ReadAsync(Scope.Of([new ScopeItem(request.Path, true)]), cancellation).Where(saved => !saved.Row.IsDirectory))
+        {
+            var (row, now) = (saved.Row, await store.StatAsync(saved.Row.Path, cancellation));
+            var places = await state.Snapshots.FindPlacesAsync(saved.Part.Copy.Pair, row, cancellation);
+            if (now is not null && places.Select(place => place.Copy).Append(row).Any(copy => copy?.Path == row.Path && SavedContent.LooksLike(now, copy))) continue;
+            hasSteps = true;
+            var was = row.WithUnknownAcl(row.AsSeen(row.Destination));
+            var reason = $"in snapshot {saved.Part.Found!.Snapshot.Number}";
+            if (places.FirstOrDefault(place => place.Copy is null && place.Name == row.Path) is not { } version)
+            {
+                var why = places.Count == 0 ? "its version of that time is no longer kept" : $"it was renamed to {places[0].Name}; --to restores it under this name";
+                yield return new RestoreStep(new Operation { Kind = OperationKind.Create, Path = row.Path, Source = was, Reason = reason }, $"{row.Path}: {why}");
+                continue;
+            }
+            var left = now is null ? null : await LeftAsync(saved.Part.Copy.Pair, now, store.Facts, cancellation);
+            foreach (var step in await undo.BringBackAsync(row.Path, version.Path, was, left, reason, async beside => await tree.FindAsync(beside, cancellation) is not null, cancellation)) yield return step;
+        }
+        if (!hasSteps) throw new RestoreException(await NothingAsync(request, cancellation));
+    }
+
+    // What the last run or restore left under the name of a file.
+    private async ValueTask<Entry?> LeftAsync(SyncPair pair, Entry file, StoreFacts store, CancellationToken cancellation) =>
+        await state.Baselines.FindFileAsync(pair, file.Path, cancellation) is { } row && row.IsCopy(file) ? file
+        : (await state.Runs.HistoryAsync(file.Path, HistoryDepth, cancellation)).Where(one => one.Run.IsTo(store)).Select(one => one.Outcome.Written).FirstOrDefault(left => left is not null);
 
     private async ValueTask<string> NothingAsync(RestoreRequest request, CancellationToken cancellation)
     {

@@ -44,4 +44,8 @@ public sealed record SavedState(BaselineEntry Row, long Since, long Until)
 /// <summary>A file of a store that has a recorded content.</summary>
 /// <param name="Path">Its path in the store, or in the trash.</param>
 /// <param name="Copy">The record of a file in the store; null for a version in the trash.</param>
-public sealed record ContentPlace(TreePath Path, BaselineEntry? Copy);
+public sealed record ContentPlace(TreePath Path, BaselineEntry? Copy)
+{
+    /// <summary>The path that the file has, or had before it became a version.</summary>
+    public TreePath Name { get; init; } = Path;
+}

@@ -12,16 +12,16 @@ internal sealed class MountedDisk : IDisposable
     private bool _isMounted;
 
     /// <summary>Formats and mounts a disk; the test is skipped if this machine cannot.</summary>
-    /// <param name="kind"><c>exfat</c> or <c>ntfs</c>.</param>
+    /// <param name="kind"><c>exfat</c>, <c>ntfs</c> or <c>btrfs</c>.</param>
     public MountedDisk(string kind)
     {
         Assert.SkipUnless(Posix.IsRoot, "needs root, to mount file systems");
         Assert.SkipUnless(File.Exists("/dev/fuse") && File.Exists("/dev/loop-control"), "there is no FUSE or no loop device here");
-        _mount = kind == "exfat" ? "mount.exfat-fuse" : "ntfs-3g";
+        _mount = kind switch { "exfat" => "mount.exfat-fuse", "ntfs" => "ntfs-3g", _ => "mount" };
         Assert.SkipUnless(Shell.Try("PATH=$PATH:/usr/sbin:/sbin; command -v \"$1\" && command -v \"$2\"", _mount, $"mkfs.{kind}").Code == 0, $"{_mount} or mkfs.{kind} is not installed");
         Path = _directory.Make("disk");
         var image = System.IO.Path.Combine(_directory.Path, "image");
-        var format = kind == "exfat" ? "mkfs.exfat" : "mkfs.ntfs -F -Q -q";
+        var format = kind == "ntfs" ? "mkfs.ntfs -F -Q -q" : $"mkfs.{kind}";
         _device = Shell.Run($"PATH=$PATH:/usr/sbin:/sbin; truncate -s 300M \"$1\"; {format} \"$1\" >/dev/null 2>&1; losetup --find --show \"$1\"", image).Trim();
         Mount();
     }

@@ -45,6 +45,31 @@ public sealed class CatalogTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task Forgotten_and_pinned_snapshots_stay_so_after_the_state_was_lost()
+    {
+        foreach (var content in new[] { "1", "22", "333", "4444" })
+        {
+            await _lab.PutAsync("f", content);
+            await _lab.RunAsync();
+        }
+        var pair = (await _lab.State.Baselines.FindPairAsync("backup", _lab.Destination.Facts.Uuid, Cancellation))!;
+        var second = (await _lab.State.Snapshots.FindAsync(pair, "2", Cancellation))!.Time;
+        await _lab.State.Snapshots.PinAsync(pair, 1, isPinned: true, Cancellation);
+        await _lab.State.Snapshots.ForgetAsync(pair, [1, 2, 3, 4], Cancellation);
+        await _lab.RunAsync();
+
+        await _lab.LoseStateAsync();
+        await _lab.RunAsync();
+
+        pair = (await _lab.State.Baselines.FindPairAsync("backup", _lab.Destination.Facts.Uuid, Cancellation))!;
+        var snapshots = await _lab.State.Snapshots.ListAsync(pair, long.MaxValue, 10, Cancellation);
+        Assert.Equal([(4, false), (1, true)], snapshots.Select(one => (one.Number, one.IsPinned)));
+        var states = _lab.State.Snapshots.ReadAllAsync(pair, Scope.Of([new ScopeItem(TreePath.From("f"), false)]), Cancellation);
+        Assert.Equal([1, 4], await states.Select(one => one.Row.Size).ToListAsync(Cancellation));
+        Assert.Equal(new FoundSnapshot(snapshots[1], IsSubstitute: true), await _lab.State.Snapshots.FindAsync(pair, second, Cancellation));
+    }
+
+    [Fact]
     public async Task A_rename_counts_from_the_second_in_which_its_run_began()
     {
         await _lab.PutAsync("old", "stays");

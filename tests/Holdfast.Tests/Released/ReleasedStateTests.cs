@@ -9,7 +9,7 @@ using Holdfast.Tests.Architecture;
 
 namespace Holdfast.Tests.Released;
 
-/// <summary>What earlier programs left behind opens whole: <c>state-6.tar.gz</c> is what <c>make.sh</c> makes with the program of schema 6.</summary>
+/// <summary>What earlier programs left behind opens whole: <c>state-N.tar.gz</c> is what <c>make.sh</c> makes with the program of schema N.</summary>
 public sealed class ReleasedStateTests : IDisposable
 {
     private readonly TempDirectory _directory = new();
@@ -62,10 +62,38 @@ public sealed class ReleasedStateTests : IDisposable
         }
     }
 
-    private async Task UnpackAsync()
+    [Theory]
+    [InlineData(6, "backup", false)]
+    [InlineData(14, "backup", false)]
+    [InlineData(14, "encrypted", true)]
+    [InlineData(16, "encrypted", false)]
+    [InlineData(16, "backup", true)]
+    public async Task Snapshots_are_reconstructed_and_stay_so_in_the_new_catalog(int schema, string store, bool isStateLost)
+    {
+        await UnpackAsync(schema);
+        if (isStateLost) Directory.Delete(Place("state"), recursive: true);
+        await CheckAsync("converted");
+        await RunAsync("stores", "take-over", "backup");
+        await RunAsync("stores", "take-over", "encrypted");
+        await RunAsync("run", "backup");
+        Directory.Delete(Place("state"), recursive: true);
+        await CheckAsync("read");
+
+        async Task CheckAsync(string place)
+        {
+            var snapshots = Rows(await RunAsync("snapshots", store, "--json")).Reverse().Take(3);
+            Assert.Equal(["reconstructed 7", "reconstructed 7", "reconstructed 6"], snapshots.Select(row => $"{row.GetProperty("state")} {row.GetProperty("files")}"));
+            await RunAsync("restore", $"{store}:.", "--at", "1", "--to", $"./{place}");
+            Assert.Equal(["link", "lost.txt", "old-name.txt", "report.txt", "results"], Directory.GetFileSystemEntries(Place(place)).Select(Path.GetFileName).Order(StringComparer.Ordinal));
+            Assert.Equal("first\n", File.ReadAllText(Place(place, "report.txt")));
+            Assert.Equal(UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.GroupRead, File.GetUnixFileMode(Place(place, "report.txt")));
+        }
+    }
+
+    private async Task UnpackAsync(int schema = 6)
     {
         Assert.SkipUnless(Posix.IsRoot, "only root gives files back their owners");
-        var archive = Path.Combine(SourceModel.Root, "tests", "Holdfast.Tests", "Released", "state-6.tar.gz");
+        var archive = Path.Combine(SourceModel.Root, "tests", "Holdfast.Tests", "Released", $"state-{schema}.tar.gz");
         using var tar = Process.Start("tar", ["-xpzf", archive, "--numeric-owner", "-C", _directory.Path]);
         await tar.WaitForExitAsync(TestContext.Current.CancellationToken);
         Assert.Equal(0, tar.ExitCode);

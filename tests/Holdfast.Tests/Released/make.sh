@@ -1,6 +1,6 @@
 #!/bin/bash
-# Makes state-6.tar.gz: what the program of commit 6cf8a79 (schema 6 of the state) leaves behind after four days.
-# As root, with libfaketime: make.sh PROGRAM state-6.tar.gz
+# Makes state-N.tar.gz: what a released program leaves behind after four days. N is the schema of its state: 6 for commit
+# 6cf8a79, 14 for 6ac945e4, 16 for ff51b8c6. As root, with libfaketime: make.sh PROGRAM state-N.tar.gz
 set -eu
 program=$(realpath "$1") archive=$(realpath "$2")
 faketime=$(ls /usr/lib/*/faketime/libfaketimeMT.so.1)

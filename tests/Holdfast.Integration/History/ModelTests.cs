@@ -1,0 +1,80 @@
+using System.Globalization;
+using Holdfast.Integration.Cli;
+using Holdfast.Integration.Disks;
+using Holdfast.Integration.Faults;
+using Holdfast.Integration.Hostile;
+using Holdfast.Integration.S3;
+using Holdfast.Integration.Sftp;
+using Holdfast.TestKit;
+
+namespace Holdfast.Integration.History;
+
+/// <summary>
+/// Runs the model test of <c>tests/model</c> against each kind of destination. In the long lane, each gets
+/// HOLDFAST_MODEL_SECONDS of new seeds.
+/// </summary>
+[Trait("lane", "slow")]
+[Trait("row", "L13")]
+public sealed class ModelTests(NewCeph bucket) : IClassFixture<NewCeph>, IDisposable
+{
+    private readonly TempDirectory _directory = new();
+
+    public void Dispose() => _directory.Dispose();
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Snapshots_on_a_disk_are_restored_as_they_were(bool isEncrypted) =>
+        Check($"kind: local, path: {_directory.Path}/NAME{(isEncrypted ? Encryption() : "")}", _directory.Path);
+
+    [Theory]
+    [InlineData("exfat")]
+    [InlineData("btrfs")]
+    public void Snapshots_on_other_file_systems_are_restored_as_they_were(string kind)
+    {
+        using var disk = new MountedDisk(kind);
+        Check($"kind: local, path: {disk.Path}/NAME", disk.Path);
+    }
+
+    [Fact]
+    public async Task Snapshots_on_an_SSH_server_are_restored_as_they_were()
+    {
+        await using var server = new SshServer();
+        await server.StartAsync();
+        Check($"kind: sftp, host: direct, path: {server.Root}/NAME, ssh-config: {server.ConfigFile}", server.Root);
+    }
+
+    [Fact]
+    public async Task Snapshots_in_a_bucket_are_restored_as_they_were()
+    {
+        await using var empty = await new S3Place(bucket).OpenAsync();
+        Check(
+            $"kind: s3, endpoint: \"{bucket.Endpoint}\", bucket: {S3Place.Bucket}, prefix: NAME, path-style: true, "
+                + $"access-key: {S3Place.AccessKey}, secret-key: {S3Place.SecretKey}",
+            null
+        );
+    }
+
+    private static void Check(string store, string? files)
+    {
+        Assert.SkipUnless(Posix.IsRoot, "needs root, to set owners and make devices");
+        var seconds = Lanes.IsLong ? Environment.GetEnvironmentVariable("HOLDFAST_MODEL_SECONDS") ?? "600" : "0";
+        var seed = FaultCases.Seed(Lanes.IsLong).ToString(CultureInfo.InvariantCulture);
+        string[] damaged = files is null ? [] : ["--files", $"{files}/NAME"];
+        var script = Path.Combine(AppContext.BaseDirectory, "model", "history.py");
+
+        var (code, output) = Shell.Try(
+            "python3 -B \"$@\"",
+            [script, CliFixture.Executable, store, "--seed", seed, "--seconds", seconds, .. damaged]
+        );
+
+        Assert.True(code == 0, output);
+    }
+
+    private string Encryption()
+    {
+        var key = Path.Combine(_directory.Path, "key");
+        Shell.Run("\"$1\" key create \"$2\"", CliFixture.Executable, key);
+        return $", encrypt: {{ key: \"file:{key}\" }}";
+    }
+}

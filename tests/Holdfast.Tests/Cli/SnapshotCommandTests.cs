@@ -1,0 +1,267 @@
+using System.IO.Compression;
+using System.Text;
+using System.Text.Json;
+using Holdfast.Contracts;
+
+namespace Holdfast.Tests.Cli;
+
+/// <summary>What comes back is what a run saved, with the state and without it.</summary>
+[Trait("row", "L13")]
+public sealed class SnapshotCommandTests : IDisposable
+{
+    private readonly BackupFixture _stage = new("keep: { days: 300 }");
+
+    public void Dispose() => _stage.Dispose();
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_file_that_was_gone_for_a_while_is_not_in_the_snapshots_of_that_time(bool isStateLost)
+    {
+        _stage.Write("data/site", "conf");
+        _stage.Write("data/d/flag", "on");
+        await _stage.DayAsync();
+        Directory.Delete(_stage.Place("data/d"), recursive: true);
+        await _stage.DayAsync();
+        _stage.Write("data/d/flag", "on");
+        await _stage.DayAsync();
+        if (isStateLost)
+            LoseState();
+
+        await _stage.RunAsync(ExitCode.Done, "restore", "one:.", "--at", "36h", "--to", "./then");
+
+        Assert.Equal(["site"], Directory.GetFileSystemEntries(_stage.Place("then")).Select(Path.GetFileName));
+        Assert.Equal(["3 exact 2 +1 ~0 -0", "2 exact 1 +0 ~0 -1", "1 exact 2 +2 ~0 -0"], await SnapshotsAsync("one"));
+    }
+
+    [Fact]
+    public async Task A_run_without_changes_makes_no_snapshot()
+    {
+        _stage.Write("data/a", "1");
+        await _stage.DayAsync();
+        await _stage.DayAsync();
+
+        Assert.Equal(["1 exact 1 +1 ~0 -0"], await SnapshotsAsync("one"));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_snapshot_expires_with_one_of_its_contents_also_under_a_later_name(bool isStateLost)
+    {
+        _stage.Configure("keep: { last: 1 }");
+        _stage.Write("data/draft", "first");
+        await _stage.DayAsync();
+        File.Move(_stage.Place("data/draft"), _stage.Place("data/final"));
+        await _stage.DayAsync();
+        foreach (var content in new[] { "second", "the third" })
+        {
+            _stage.Write("data/final", content);
+            await _stage.DayAsync();
+        }
+        await _stage.DayAsync();
+        if (isStateLost)
+            LoseState();
+
+        var exact = (await SnapshotsAsync("one")).Where(line => line.Contains("exact", StringComparison.Ordinal));
+
+        Assert.Equal(["4", "3"], exact.Select(line => line.Split(' ')[0]));
+    }
+
+    [Fact]
+    public async Task A_content_is_found_after_renames_and_a_later_change()
+    {
+        _stage.Write("data/draft", "first");
+        await _stage.DayAsync();
+        foreach (var (from, to) in new[] { ("draft", "review"), ("review", "final") })
+        {
+            File.Move(_stage.Place("data", from), _stage.Place("data", to));
+            await _stage.DayAsync();
+        }
+        _stage.Write("data/final", "second");
+        await _stage.DayAsync();
+        LoseState();
+
+        await _stage.RunAsync(ExitCode.Done, "restore", "one:.", "--at", "1", "--to", "./then");
+
+        Assert.Equal(["draft=first"], _stage.Tree("then"));
+    }
+
+    [Fact]
+    public async Task The_difference_of_two_snapshots_names_each_kind_of_change()
+    {
+        foreach (var name in new[] { "same", "edited", "moved", "lost" })
+            _stage.Write($"data/{name}", name);
+        await _stage.DayAsync();
+        _stage.Write("data/edited", "other words");
+        _stage.Write("data/d/new", "new");
+        File.Move(_stage.Place("data/moved"), _stage.Place("data/d/moved"));
+        File.Delete(_stage.Place("data/lost"));
+        await _stage.DayAsync();
+
+        var rows = BackupFixture.Rows(await _stage.RunAsync(ExitCode.Done, "diff", "one:.", "--from", "1", "--json"));
+
+        Assert.Equal(
+            ["added d", "renamed d/moved moved", "added d/new", "changed edited", "removed lost"],
+            rows.Select(row => $"{row.GetProperty("change")} {row.GetProperty("path")}{Former(row)}")
+        );
+
+        static string Former(JsonElement row) => row.TryGetProperty("from", out var from) ? $" {from}" : "";
+    }
+
+    [Fact]
+    public async Task An_exact_restore_moves_planted_files_to_the_trash_and_leaves_what_the_job_excludes()
+    {
+        _stage.Write("data/www/index", "good");
+        await _stage.DayAsync();
+        _stage.Write("data/www/index", "defaced");
+        _stage.Write("data/www/hidden/shell", "planted");
+        _stage.Write("data/www/cache.tmp", "never saved");
+        _stage.Write("data/other", "not asked for");
+        await _stage.DayAsync();
+
+        var counted = await _stage.RunAsync(ExitCode.Done, "restore", "data:www", "--at", "36h", "--force");
+        Assert.Contains("does not have 1 file", counted, StringComparison.Ordinal);
+        await _stage.RunAsync(ExitCode.Done, "restore", "data:www", "--at", "36h", "--exact");
+
+        Assert.Equal(["other=not asked for", "www/cache.tmp=never saved", "www/index=good"], _stage.Tree("data"));
+        Assert.False(Directory.Exists(_stage.Place("data/www/hidden")));
+        Assert.Single(Directory.GetFiles(_stage.Place("data/.holdfast/trash"), "shell", SearchOption.AllDirectories));
+    }
+
+    [Fact]
+    public async Task A_plain_restore_says_that_it_brings_back_deleted_files()
+    {
+        _stage.Write("data/kept", "1");
+        _stage.Write("data/former", "2");
+        await _stage.DayAsync();
+        File.Delete(_stage.Place("data/former"));
+        await _stage.DayAsync();
+
+        var output = await _stage.RunAsync(ExitCode.Done, "restore", "one:.", "--to", "./back");
+
+        Assert.Contains(
+            "1 file had been deleted in the source before; for the last snapshot alone, add: --at last",
+            output,
+            StringComparison.Ordinal
+        );
+        Assert.DoesNotContain("kept", output, StringComparison.Ordinal);
+        Assert.Contains(
+            "kept",
+            await _stage.RunAsync(ExitCode.Done, "restore", "one:.", "--to", "./again", "-v"),
+            StringComparison.Ordinal
+        );
+    }
+
+    [Fact]
+    public async Task Files_that_a_source_has_lost_are_restored_elsewhere_from_its_copy()
+    {
+        _stage.Write("data/thesis", "years");
+        _stage.Write("data/notes", "days");
+        await _stage.DayAsync();
+        File.Delete(_stage.Place("data/thesis"));
+
+        await _stage.RunAsync(ExitCode.Done, "restore", "data:.", "--to", "./back");
+
+        Assert.Equal(["notes=days", "thesis=years"], _stage.Tree("back"));
+    }
+
+    [Fact]
+    public async Task An_encrypted_backup_is_restored_with_nothing_but_its_place_and_its_key()
+    {
+        await _stage.RunAsync(ExitCode.Done, "key", "create", _stage.Place("key"));
+        _stage.Configure("", "encrypt: { key: \"file:key\" }");
+        _stage.Write("data/d/kept", "1");
+        _stage.Write("data/d/former", "2");
+        await _stage.DayAsync();
+        File.Delete(_stage.Place("data/d/former"));
+        await _stage.DayAsync();
+        LoseState();
+        File.Delete(_stage.Place("holdfast.yaml"));
+        string[] backup = ["--backup", "one", "--key", "key"];
+
+        await _stage.RunAsync(ExitCode.Done, ["restore", .. backup, "--to", "./last"]);
+        await _stage.RunAsync(ExitCode.Done, ["restore", .. backup, "d", "--at", "1", "--to", "./first"]);
+
+        Assert.Equal(["d/kept=1"], _stage.Tree("last"));
+        Assert.Equal(["d/former=2", "d/kept=1"], _stage.Tree("first"));
+        Assert.Equal(2, (await SnapshotsAsync(backup)).Length);
+        Assert.Contains(
+            "former",
+            await _stage.RunAsync(ExitCode.Done, ["ls", .. backup, "d", "--at", "1"]),
+            StringComparison.Ordinal
+        );
+        Assert.False(Directory.Exists(_stage.Place("state")));
+    }
+
+    [Theory]
+    [InlineData("\"mode\":\"0600\"", "\"mode\":\"0777\"", "checksum")]
+    [InlineData("{\"end\":", null, "truncated")]
+    [InlineData("{\"format\":", null, "nothing of it can be read")]
+    public async Task A_damaged_catalog_is_named_and_no_restore_from_it_succeeds(
+        string text,
+        string? other,
+        string cause
+    )
+    {
+        _stage.Write("data/key", "secret");
+        File.SetUnixFileMode(_stage.Place("data/key"), UnixFileMode.UserRead | UnixFileMode.UserWrite);
+        await _stage.DayAsync();
+        LoseState();
+        var file = Directory.GetFiles(_stage.Place("one/.holdfast/catalog")).Single();
+        Rewrite(
+            file,
+            lines =>
+                other is null
+                    ? lines[..lines.IndexOf(text, StringComparison.Ordinal)]
+                    : lines.Replace(text, other, StringComparison.Ordinal)
+        );
+
+        var output = await _stage.RunAsync(ExitCode.Failed, "restore", "one:.", "--from", "one", "--to", "./back");
+
+        Assert.Contains(Path.GetFileName(file), output, StringComparison.Ordinal);
+        Assert.Contains(cause, output, StringComparison.Ordinal);
+        Assert.Equal(["key=secret"], _stage.Tree("back"));
+    }
+
+    [Fact]
+    public async Task A_number_that_two_destinations_have_is_refused_with_the_runs_to_choose_from()
+    {
+        _stage.Write("data/a", "1");
+        await _stage.DayAsync();
+
+        var output = await _stage.RunAsync(ExitCode.Usage, "restore", "data:a", "--at", "1", "--to", "./back");
+
+        var run = BackupFixture
+            .Rows(await _stage.RunAsync(ExitCode.Done, "snapshots", "two", "--json"))[0]
+            .GetProperty("run")
+            .GetString()!;
+        Assert.Contains($"{run} (backup to two)", output, StringComparison.Ordinal);
+        Assert.Contains(
+            "two →",
+            await _stage.RunAsync(ExitCode.Done, "restore", "data:a", "--at", run, "--to", "./back"),
+            StringComparison.Ordinal
+        );
+    }
+
+    private static void Rewrite(string file, Func<string, string> change)
+    {
+        string lines;
+        using (var reader = new StreamReader(new GZipStream(File.OpenRead(file), CompressionMode.Decompress)))
+            lines = reader.ReadToEnd();
+        using var writer = new GZipStream(File.Create(file), CompressionLevel.Fastest);
+        writer.Write(Encoding.UTF8.GetBytes(change(lines)));
+    }
+
+    private void LoseState() => Directory.Delete(_stage.Place("state"), recursive: true);
+
+    private async Task<string[]> SnapshotsAsync(params string[] store) =>
+        [
+            .. BackupFixture
+                .Rows(await _stage.RunAsync(ExitCode.Done, ["snapshots", .. store, "--json"]))
+                .Select(row =>
+                    $"{row.GetProperty("number")} {row.GetProperty("state")} {row.GetProperty("files")} "
+                    + $"+{row.GetProperty("added")} ~{row.GetProperty("changed")} -{row.GetProperty("removed")}"
+                ),
+        ];
+}
