@@ -9,8 +9,11 @@ namespace Holdfast.Adapters.Stores.Compressed;
 /// </summary>
 internal static class CompressedFormat
 {
-    /// <summary>Length of the header: an empty gzip member with the field, before the member with the content.</summary>
-    public const int HeaderSize = 35;
+    /// <summary>Length of the gzip header with the field.</summary>
+    public const int HeaderSize = 25;
+
+    /// <summary>Length of a gzip header without fields.</summary>
+    public const int PlainHeaderSize = 10;
 
     private const int Version = 1;
     private const int LongestName = 255;
@@ -19,8 +22,8 @@ internal static class CompressedFormat
     // ID, deflate, a field follows; no time, no flags, unknown system; 13 bytes of fields; field "HF" of 9 bytes.
     private static ReadOnlySpan<byte> Begin => [0x1f, 0x8b, 8, 4, 0, 0, 0, 0, 0, 255, 13, 0, (byte)'H', (byte)'F', 9, 0];
 
-    // An empty block, and checksum and size of nothing.
-    private static ReadOnlySpan<byte> End => [3, 0, 0, 0, 0, 0, 0, 0, 0, 0];
+    /// <summary>What follows the header of an empty file: an empty block, its checksum and its size.</summary>
+    public static ReadOnlySpan<byte> NoContent => [3, 0, 0, 0, 0, 0, 0, 0, 0, 0];
 
     /// <summary>The end of the names of compressed files.</summary>
     public static ReadOnlySpan<byte> Suffix => ".archived.gz"u8;
@@ -45,7 +48,6 @@ internal static class CompressedFormat
         Begin.CopyTo(header);
         header[SizeOffset - 1] = Version;
         BinaryPrimitives.WriteInt64LittleEndian(header.AsSpan(SizeOffset), size);
-        End.CopyTo(header.AsSpan(SizeOffset + sizeof(long)));
         return header;
     }
 

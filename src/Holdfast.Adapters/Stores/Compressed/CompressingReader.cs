@@ -28,7 +28,8 @@ internal sealed class CompressingReader : IContentReader
         (_store, _content, _size) = (store, content, content?.Entry.Size ?? 0);
         _hasher = new ContentHasher(content is null ? HashKind.Sha256 : ContentHasher.KindFor(content.Entry));
         _gzip = new GZipStream(_made, CompressionLevel.Optimal, leaveOpen: true);
-        _made.Write(CompressedFormat.Header(_size));
+        // GZipStream writes a header without fields. It is overwritten by the longer one.
+        _made.Write(new byte[CompressedFormat.HeaderSize - CompressedFormat.PlainHeaderSize]);
         Entry = entry with { Size = CompressedFormat.MaxSize(_size), Allocated = -1, IsSizeUnknown = true };
     }
 
@@ -46,11 +47,19 @@ internal sealed class CompressingReader : IContentReader
     public static async ValueTask<CompressingReader> OpenAsync(string store, IContentReader? content, Entry entry, CancellationToken cancellation)
     {
         var reader = new CompressingReader(store, content, entry);
-        if (reader._size > SmallUpTo) return reader;
+        var (made, isSmall) = (reader._made, reader._size <= SmallUpTo);
         try
         {
-            while (!reader._hasEnded) await reader.FillAsync(cancellation);
-            reader.Entry = reader.Entry with { Size = reader._made.Length, IsSizeUnknown = false };
+            while (!reader._hasEnded && (isSmall || made.Length < CompressedFormat.HeaderSize))
+                await reader.FillAsync(cancellation);
+            // GZipStream writes nothing for an empty file.
+            if (reader._size == 0)
+            {
+                made.SetLength(made.Position = CompressedFormat.HeaderSize);
+                made.Write(CompressedFormat.NoContent);
+            }
+            CompressedFormat.Header(reader._size).CopyTo(made.GetBuffer(), 0);
+            if (isSmall) reader.Entry = reader.Entry with { Size = made.Length, IsSizeUnknown = false };
             return reader;
         }
         catch

@@ -57,6 +57,38 @@ public sealed class CompressedMemoryTests : CompressedContract
         Assert.Equal(text, await plain.ReadToEndAsync(Cancellation));
     }
 
+    [Theory]
+    [InlineData(0)]
+    [InlineData(3000)]
+    [InlineData(5 << 20)]
+    public async Task The_first_gzip_member_has_the_whole_content(int size)
+    {
+        var text = new string('x', size);
+        await Write("f", text);
+        await using var inside = new MemoryStore("test", _disk);
+        var file = await inside.StatAsync(P("f.archived.gz"), Cancellation);
+        await using var content = await inside.OpenReadAsync(file!, Cancellation);
+        using var stored = new MemoryStream();
+        await new ContentStream(content).CopyToAsync(stored, Cancellation);
+
+        stored.Position = CompressedFormat.HeaderSize;
+        using var member = new StreamReader(new DeflateStream(stored, CompressionMode.Decompress), Encoding.UTF8);
+        Assert.Equal(text, await member.ReadToEndAsync(Cancellation));
+        Assert.Equal(text, await Read("f"));
+    }
+
+    [Fact]
+    public async Task A_file_with_its_content_in_a_second_member_is_read()
+    {
+        await Write("f", "other");
+        using var second = new MemoryStream();
+        await using (var gzip = new GZipStream(second, CompressionLevel.Optimal, leaveOpen: true)) gzip.Write("words"u8);
+        byte[] earlier = [.. CompressedFormat.Header(5), .. CompressedFormat.NoContent, .. second.ToArray()];
+        _disk.EditInPlace(P("f.archived.gz"), earlier);
+
+        Assert.Equal("words", await Read("f"));
+    }
+
     [Fact]
     public async Task Files_that_others_stored_uncompressed_are_shown_and_read_as_they_are()
     {
