@@ -27,6 +27,10 @@ internal sealed class MetadataSetter(ISystemCalls calls, Fidelity fidelity)
         {
             SystemCallException.Check(calls.FChownAt(held.Number, [], metadata.Uid, metadata.Gid, At.EmptyPath), "fchownat", path);
         }
+        else if (parts.HasFlag(MetadataParts.Group))
+        {
+            SystemCallException.Check(calls.FChownAt(held.Number, [], -1, metadata.Gid, At.EmptyPath), "fchownat", path);
+        }
         if (parts.HasFlag(MetadataParts.Xattrs) && fidelity.Xattrs && kind != EntryKind.Symlink && metadata.Xattrs is { } xattrs)
         {
             kept = new XattrAccess(calls).Replace(held, xattrs, path);

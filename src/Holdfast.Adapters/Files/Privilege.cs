@@ -16,18 +16,19 @@ internal static class Privilege
     /// <summary>Whether modes and times of other people's files can be set (CAP_FOWNER).</summary>
     public static bool MayActAsOwner(ISystemCalls calls) => Has(calls, ActAsOwner);
 
-    private static bool Has(ISystemCalls calls, int capability)
-    {
-        var status = Encoding.ASCII.GetString(ProcFile.Read(calls, "/proc/self/status"u8));
-        foreach (var line in status.Split('\n'))
-        {
-            if (line.StartsWith("CapEff:", StringComparison.Ordinal))
-            {
-                return (ulong.Parse(line.AsSpan(7).Trim(), NumberStyles.HexNumber, CultureInfo.InvariantCulture) & (1UL << capability)) != 0;
-            }
-        }
-        return calls.GetEuid() == 0;
-    }
+    /// <summary>The groups of this process, to which it can give its own files.</summary>
+    public static HashSet<int> Groups(ISystemCalls calls) =>
+        [.. Status(calls, "Gid:").TakeLast(1).Concat(Status(calls, "Groups:"))
+            .Select(number => (int)uint.Parse(number, CultureInfo.InvariantCulture))];
+
+    private static bool Has(ISystemCalls calls, int capability) => Status(calls, "CapEff:") is [var effective]
+        ? (ulong.Parse(effective, NumberStyles.HexNumber, CultureInfo.InvariantCulture) & (1UL << capability)) != 0
+        : calls.GetEuid() == 0;
+
+    private static string[] Status(ISystemCalls calls, string field) =>
+        Encoding.ASCII.GetString(ProcFile.Read(calls, "/proc/self/status"u8)).Split('\n')
+            .FirstOrDefault(line => line.StartsWith(field, StringComparison.Ordinal))?[field.Length..]
+            .Split([' ', '\t'], StringSplitOptions.RemoveEmptyEntries) ?? [];
 }
 
 /// <summary>Reads the kernel's own files.</summary>

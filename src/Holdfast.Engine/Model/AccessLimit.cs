@@ -16,6 +16,20 @@ public static class AccessLimit
     /// <summary>The copy without the access that its original does not give.</summary>
     public static Entry Within(Entry copy, Entry original) => Limit(copy, original, bits => bits);
 
+    /// <summary>The entry with the access that it may give if it belongs to any other group.</summary>
+    public static Entry ForOtherGroup(Entry entry)
+    {
+        ArgumentNullException.ThrowIfNull(entry);
+        if (entry.Xattrs is { HasAcl: true })
+        {
+            return Within(entry with { Gid = -1 }, entry) with { Gid = entry.Gid };
+        }
+
+        var both = entry.Mode & (entry.Mode >> 3) & All;
+        var mode = (entry.Mode & ~Modes.O77) | (both << 3) | both;
+        return mode == entry.Mode ? entry : entry with { Mode = mode };
+    }
+
     /// <summary>Whether a directory may let somebody enter whom another one keeps out.</summary>
     public static bool IsMoreOpen(Entry directory, Entry other)
     {

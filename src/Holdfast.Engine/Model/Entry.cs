@@ -127,6 +127,14 @@ public sealed record Entry
         ? this with { Mode = own.LimitMode(Mode), Xattrs = own.WithoutAcl() }
         : this;
 
+    /// <summary>What is written to a store as a new entry: with no more access than this one gives.</summary>
+    public Entry ForStore(Fidelity store)
+    {
+        ArgumentNullException.ThrowIfNull(store);
+        // Directories get their ACLs when they are finished.
+        return store.LimitForGroup(ForStore(store.KeepsAcls() && !IsDirectory));
+    }
+
     /// <summary>Whether this is a directory.</summary>
     public bool IsDirectory => Kind == EntryKind.Directory;
 

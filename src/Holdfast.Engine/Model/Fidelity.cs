@@ -9,6 +9,9 @@ public sealed record Fidelity
     /// <summary>Owner and group can be set to anything.</summary>
     public bool Owner { get; init; }
 
+    /// <summary>The groups that entries can be given; null for all, and where groups decide nothing.</summary>
+    public IReadOnlySet<int>? Groups { get; init; }
+
     /// <summary>Permission bits are kept.</summary>
     public bool Mode { get; init; }
 
@@ -43,6 +46,23 @@ public sealed record Fidelity
         return MetadataOwner is { } uid && entry.Uid != uid;
     }
 
+    /// <summary>Whether a copy needs the group of its original, and can be given it although it cannot get the owner.</summary>
+    public bool SetsGroupOf(Entry original)
+    {
+        ArgumentNullException.ThrowIfNull(original);
+        return Groups?.Contains(original.Gid) == true && AccessLimit.ForOtherGroup(original).Mode != original.Mode;
+    }
+
+    /// <summary>An entry with the access that its copy may give: less, if the copy belongs to another group.</summary>
+    /// <param name="original">The entry.</param>
+    /// <param name="copy">Its copy; null for a new one.</param>
+    public Entry LimitForGroup(Entry original, Entry? copy = null)
+    {
+        ArgumentNullException.ThrowIfNull(original);
+        var hasGroup = Groups is null || copy?.Gid == original.Gid || Groups.Contains(original.Gid);
+        return hasGroup ? original : AccessLimit.ForOtherGroup(original);
+    }
+
     /// <summary>What both of two stores can keep, the second being the one that is changed.</summary>
     public static Fidelity Common(Fidelity left, Fidelity right)
     {
@@ -51,6 +71,7 @@ public sealed record Fidelity
         return new Fidelity
         {
             Owner = left.Owner && right.Owner,
+            Groups = right.Groups,
             Mode = left.Mode && right.Mode,
             Symlinks = left.Symlinks && right.Symlinks,
             HardLinks = left.HardLinks && right.HardLinks,

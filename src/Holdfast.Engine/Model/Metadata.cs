@@ -24,6 +24,9 @@ public enum MetadataParts
 
     /// <summary>The ACLs in <see cref="Metadata.Xattrs"/>; others are removed. Set together with the mode.</summary>
     Acl = 16,
+
+    /// <summary>The group alone, which must be one of <see cref="Fidelity.Groups"/>. Not part of plans.</summary>
+    Group = 32,
 }
 
 /// <summary>Metadata to be set on an entry: the values of the <see cref="Parts"/> named, the others are left alone.</summary>

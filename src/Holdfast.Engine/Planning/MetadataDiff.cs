@@ -54,8 +54,9 @@ internal static class MetadataDiff
         if (source.Xattrs is null && change.Baseline is { HasAcl: true }) return false;
         // A restore from a copy without the ACL finds the original, whose group bits are a mask.
         if (source.LacksAcl && destination.Xattrs is { HasAcl: true }) return false;
-        var mode = source.Xattrs?.ModeOfCopy(source.Mode, common.KeepsAcls()) ?? source.Mode;
-        return (source.IsDirectory ? mode : mode & ~Entry.SetIds) != destination.Mode;
+        var wanted = AsCopied(change, common);
+        if (wanted.Gid != destination.Gid && common.SetsGroupOf(wanted)) return true;
+        return (source.IsDirectory ? wanted.Mode : wanted.Mode & ~Entry.SetIds) != destination.Mode;
     }
 
     /// <summary>
@@ -65,6 +66,9 @@ internal static class MetadataDiff
     public static bool CopiesAcl(Change change, Fidelity common) =>
         common.KeepsAcls() && (change.ReplacesAcl || change.Source!.Xattrs is { HasAcl: true }
             || (change.Source.Xattrs is not null && change.Baseline is { HasAcl: true }));
+
+    private static Entry AsCopied(Change change, Fidelity common) =>
+        common.LimitForGroup(change.Source!.ForStore(common.KeepsAcls()), change.Destination);
 
     // A time outside of what the destination's file system knows was set to the nearest that it does.
     private static bool IsKeptTime(Change change) =>
@@ -77,7 +81,7 @@ internal static class MetadataDiff
         if (common.Owner && (source.Uid != destination.Uid || source.Gid != destination.Gid)) parts |= MetadataParts.Owner;
         if (ModeDiffers(change, common)) parts |= MetadataParts.Mode;
         if (!CopiesAcl(change, common)) return parts;
-        var isSame = destination.Xattrs?.HasSameAcl(source.Xattrs ?? Xattrs.None) != false;
+        var isSame = destination.Xattrs?.HasSameAcl(common.LimitForGroup(source, destination).Xattrs ?? Xattrs.None) != false;
         return isSame && !parts.HasFlag(MetadataParts.Mode) ? parts : parts | MetadataParts.Acl | MetadataParts.Mode;
     }
 

@@ -166,7 +166,7 @@ internal sealed class StaleCopies(IStateDb state, RunRequest request, SyncPair p
             return null;
         }
 
-        // Not every destination keeps owners.
+        // Not every destination keeps owners. A copy of another group has a mode that is safe for any group.
         var closed = copy with
         {
             Gid = row.Source.Gid,

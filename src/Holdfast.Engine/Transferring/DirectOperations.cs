@@ -58,10 +58,27 @@ internal static class DirectOperations
         TransferJob job, Operation operation, Entry expected, Metadata metadata, CancellationToken cancellation) =>
         metadata.Parts == MetadataParts.None || job.Destination.GetCapability<IMetadataStore>() is not { } store
             ? expected
-            : await store.SetMetadataAsync(expected, ForDestination(job, operation, metadata), job.Acl, cancellation);
+            : await store.SetMetadataAsync(expected, ForDestination(job, operation, expected, metadata), job.Acl, cancellation);
+
+    // The mode of a source is only set together with its group, or limited.
+    private static Metadata ForDestination(TransferJob job, Operation operation, Entry copy, Metadata metadata)
+    {
+        metadata = WithAcl(job, operation, metadata);
+        var store = job.Destination.Facts.Fidelity;
+        if (store.Groups is null || operation.Source is null || copy.Gid == metadata.Gid
+            || copy.Kind == EntryKind.Symlink || !metadata.Parts.HasFlag(MetadataParts.Mode))
+        {
+            return metadata;
+        }
+        var original = copy with { Gid = metadata.Gid, Mode = metadata.Mode, Xattrs = metadata.Xattrs };
+        original = original.ForStore(store.KeepsAcls());
+        if (store.SetsGroupOf(original)) return metadata with { Parts = metadata.Parts | MetadataParts.Group };
+        var limited = store.LimitForGroup(original);
+        return metadata with { Mode = limited.Mode, Xattrs = limited.Xattrs };
+    }
 
     // The mode of a source with an ACL is only set together with that ACL, or limited.
-    private static Metadata ForDestination(TransferJob job, Operation operation, Metadata metadata)
+    private static Metadata WithAcl(TransferJob job, Operation operation, Metadata metadata)
     {
         if (metadata.Xattrs is not { } attributes || !metadata.Parts.HasFlag(MetadataParts.Mode)) return metadata;
         if (!attributes.HasAcl && operation.Baseline is not { HasAcl: true }) return metadata;
@@ -96,7 +113,7 @@ internal static class DirectOperations
     {
         if (job.Destination.GetCapability<IDirectoryStore>() is not { } store) return new Outcome(operation, OutcomeKind.Done) { SourceRead = operation.Source };
         Entry made;
-        try { made = await store.MakeDirectoryAsync(operation.Source!.ForStore(keepsAcls: false), cancellation); }
+        try { made = await store.MakeDirectoryAsync(operation.Source!.ForStore(job.Destination.Facts.Fidelity), cancellation); }
         catch (PreconditionFailedException) when (job.HasOthers && DirectoryParts.IsShared(operation.Path))
         {
             // Another machine, which does another part, needed it at the same moment.
@@ -120,7 +137,7 @@ internal static class DirectOperations
         var isChanged = source.Xattrs?.Digest().Span.SequenceEqual((row?.XattrDigest ?? default).Span) == false;
         if (!isChanged) parts &= ~MetadataParts.Xattrs;
         var metadata = Metadata.Of(source, parts);
-        if (Differs(moved, ForDestination(job, operation, metadata)))
+        if (Differs(moved, ForDestination(job, operation, moved, metadata)))
         {
             // Undoing the run needs the ACL that is replaced.
             if (job.Destination.Facts.Fidelity.KeepsAcls() && job.Destination.GetCapability<IMetadataStore>() is { } store)
@@ -210,7 +227,7 @@ internal static class DirectOperations
     }
 
     private static bool Differs(Entry entry, Metadata wanted) =>
-        wanted.Parts.HasFlag(MetadataParts.Xattrs)
+        (wanted.Parts & (MetadataParts.Xattrs | MetadataParts.Group)) != 0
         || (wanted.Parts.HasFlag(MetadataParts.Owner) && (entry.Uid != wanted.Uid || entry.Gid != wanted.Gid))
         || (wanted.Parts.HasFlag(MetadataParts.Mode) && entry.Mode != wanted.Mode)
         || (wanted.Parts.HasFlag(MetadataParts.Mtime) && entry.Mtime != wanted.Mtime);

@@ -118,7 +118,7 @@ internal sealed class FileTransfer(TransferJob job)
     {
         var request = new WriteRequest
         {
-            Wanted = source.ForStore(job.Destination.Facts.Fidelity.KeepsAcls()),
+            Wanted = source.ForStore(job.Destination.Facts.Fidelity),
             Content = content is null ? null : new CountingReader(content, job.Progress),
             Replaces = operation.Kind == OperationKind.Replace ? operation.Destination : null,
             IsReplacedDamaged = operation.Baseline is { IsDamaged: true },

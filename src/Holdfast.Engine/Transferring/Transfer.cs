@@ -128,7 +128,7 @@ public sealed class Transfer(TransferJob job)
             else if ((_closed.Refuse(operation) ?? _full.Refuse(operation)) is { } refused) await committer.AddAsync(refused);
             else if (operation.Kind is OperationKind.Create or OperationKind.Replace) await StageAsync(operation, committer, cancellation);
             else if (operation.Kind == OperationKind.MakeDirectory && _directories is not null && !(job.HasOthers && DirectoryParts.IsShared(operation.Path)))
-                await committer.AddAsync(new NewDirectory(operation, await _directories.StageDirectoryAsync(operation.Source!.ForStore(keepsAcls: false), cancellation)));
+                await committer.AddAsync(new NewDirectory(operation, await _directories.StageDirectoryAsync(operation.Source!.ForStore(job.Destination.Facts.Fidelity), cancellation)));
             else if (operation.Kind == OperationKind.Check) await AddAsync(await ContentCheck.ApplyAsync(job, operation, cancellation), committer, cancellation);
             else await AddAsync(await DirectOperations.ApplyAsync(job, operation, cancellation), committer, cancellation);
         }

@@ -67,9 +67,13 @@ internal static class FileSystemIdentity
         if (attribute is not (-Errno.ENODATA or -Errno.EOPNOTSUPP or -Errno.EPERM or -Errno.EACCES)) SystemCallException.Check(attribute, "fgetxattr", TreePath.Root);
         // NFS 3 has ACLs, but no other extended attributes.
         if (attribute == -Errno.EOPNOTSUPP && traits.KeepsModes) attribute = root.Calls.FGetXattr(root.Number, "system.posix_acl_access"u8, []);
+        var setsOwners = traits.KeepsOwners && Privilege.MayChangeOwner(root.Calls);
         return new Fidelity
         {
-            Owner = traits.KeepsOwners && Privilege.MayChangeOwner(root.Calls),
+            Owner = setsOwners,
+            // A server that maps this user to another one refuses the groups of this process too.
+            Groups = setsOwners || !traits.KeepsModes ? null
+                : traits.KeepsOwners && traits.NewOwner is null ? Privilege.Groups(root.Calls) : [],
             Mode = traits.KeepsModes,
             Symlinks = true,
             HardLinks = traits.HasHardLinks && traits.HasStableNumbers,

@@ -68,7 +68,7 @@ internal sealed class Stager(LocalTree tree, Publisher publisher)
         var missing = PartsToSet(request.Wanted, made, made.Mode);
         // The mode was set with the ACL, or limited on purpose.
         if (hasAcl) missing &= ~MetadataParts.Mode;
-        if ((missing & (MetadataParts.Owner | MetadataParts.Mode)) != 0)
+        if ((missing & (MetadataParts.Owner | MetadataParts.Group | MetadataParts.Mode)) != 0)
         {
             _masked |= request.Wanted.Mode & ~made.Mode;
             _setter.Set(file, EntryKind.File, Metadata.Of(request.Wanted, missing), path);
@@ -96,6 +96,7 @@ internal sealed class Stager(LocalTree tree, Publisher publisher)
     {
         var parts = MetadataParts.Mtime;
         if (tree.Fidelity.Owner && (now.Uid != wanted.Uid || now.Gid != wanted.Gid)) parts |= MetadataParts.Owner | MetadataParts.Mode;
+        if (now.Gid != wanted.Gid && tree.Fidelity.SetsGroupOf(wanted)) parts |= MetadataParts.Group;
         if (tree.Fidelity.Mode && mode != (wanted.Mode & MetadataSetter.FileModes)) parts |= MetadataParts.Mode;
         if (wanted.Xattrs?.WithoutAcl() is { Values.IsEmpty: false }) parts |= MetadataParts.Xattrs;
         return parts;

@@ -111,7 +111,8 @@ internal static class SftpEntries
         var owner = metadata.Parts.HasFlag(MetadataParts.Owner) && (metadata.Uid >= 0 || metadata.Gid >= 0);
         return new SftpAttributes
         {
-            Owner = owner ? ((uint)(metadata.Uid >= 0 ? metadata.Uid : now.Uid), (uint)(metadata.Gid >= 0 ? metadata.Gid : now.Gid)) : null,
+            Owner = owner ? ((uint)(metadata.Uid >= 0 ? metadata.Uid : now.Uid), (uint)(metadata.Gid >= 0 ? metadata.Gid : now.Gid))
+                : metadata.Parts.HasFlag(MetadataParts.Group) ? ((uint)now.Uid, (uint)metadata.Gid) : null,
             Mode = metadata.Parts.HasFlag(MetadataParts.Mode) && now.Kind != EntryKind.Symlink ? (uint)Masked(now.Kind, metadata.Mode) : null,
             Times = metadata.Parts.HasFlag(MetadataParts.Mtime) ? Times(metadata.Mtime) : null,
         };

@@ -26,6 +26,9 @@ internal sealed class SftpMetadata
     /// <summary>Whether attributes of files and directories can only be set by a request that follows links.</summary>
     public bool FollowsLinks { get; private set; }
 
+    /// <summary>The group that new files get; null if the server does not tell.</summary>
+    public uint? NewGroup { get; private set; }
+
     /// <summary>What the server keeps of some attributes.</summary>
     public SftpAttributes Kept(SftpAttributes attributes) =>
         attributes with { Mode = KeepsModes ? attributes.Mode : null, Times = KeepsTimes ? attributes.Times : null };
@@ -45,7 +48,11 @@ internal sealed class SftpMetadata
         using var ending = session.End(handle, place, First, syncs: false);
         var (byName, removal) = (TryAsync(session, place, Second, isKnown, cancellation), RemoveAsync(session, place, cancellation));
         var isOpenSet = false;
-        try { isOpenSet = Has(await ending.WaitAsync(cancellation), First); }
+        try
+        {
+            var made = await ending.WaitAsync(cancellation);
+            (isOpenSet, NewGroup) = (Has(made, First), made.Owner?.Gid);
+        }
         catch (SftpStatusException) { /* refused */ }
         var isSet = await byName;
         await removal;

@@ -148,11 +148,14 @@ internal sealed partial class SftpStore
         var room = await session.RoomAsync(places.Root, cancellation);
         var id = $"sftp-{options.Server}-{room?.Id ?? 0:x}";
         var uuid = marker?.ToString() ?? (options.Writable ? options.NewId().ToString("D") : $"{StoreFacts.UnmarkedPrefix}{id}{TreePath.Show(places.Root)}");
-        var isSuperuser = options.Writable && await PrepareAsync(session, places, options, cancellation) is { Owner.Uid: 0 };
+        var account = options.Writable ? (await PrepareAsync(session, places, options, cancellation)).Owner : null;
+        var isSuperuser = account is { Uid: 0 };
         var metadata = session.Metadata;
         var fidelity = new Fidelity
         {
             Owner = isSuperuser && metadata.KeepsModes,
+            Groups = !options.Writable || isSuperuser ? null
+                : metadata.NewGroup is { } group ? new HashSet<int> { (int)group } : [],
             Mode = metadata.KeepsModes,
             // Where the time of a link cannot be set, every link would look changed.
             Symlinks = session.Knows(Extensions.LSetStat),
