@@ -30,11 +30,7 @@ public sealed class SyncEngine(IStateDb state, TimeProvider time)
             var plan = new RunPlan(state, request, pair, time);
 
             // scan, diff and plan; a plan that no guard can refuse is applied on the way
-            var recorder = new RunRecorder(state, run, pair, request.KeepsVersions, time)
-            {
-                Recorded = log.Recorded,
-                ListsOnlyProblems = request.IsReadOnly,
-            };
+            var recorder = RecorderOf(request, run, pair, log);
             var late = new LateFiles(state, request, pair, log, time);
             await plan.ChooseAsync(cancellation);
             request.Progress.Phase = plan.Streams ? "transfer" : "scan";
@@ -92,9 +88,17 @@ public sealed class SyncEngine(IStateDb state, TimeProvider time)
             if (request.Source is not null) await plan.FinishDirectoriesAsync(cancellation);
             var approved = await HeldPlan.FindAsync(state, request, plan, [], cancellation);
             await approved.FitAsync(request.MayEmptyRecent, cancellation);
-            return await ApplyAsync(request, run, pair, new RunRecorder(state, run, pair, request.KeepsVersions, time) { Recorded = log.Recorded }, log, null, approved, null, note, cancellation);
+            return await ApplyAsync(request, run, pair, RecorderOf(request, run, pair, log), log, null, approved, null, note, cancellation);
         }, cancellation);
     }
+
+    private RunRecorder RecorderOf(RunRequest request, RunRecord run, SyncPair? pair, TransferLog log) =>
+        new(state, run, pair, request.KeepsVersions, time)
+        {
+            Recorded = log.Recorded,
+            ListsOnlyProblems = request.IsReadOnly,
+            Accounts = request.IsReadOnly ? null : AccountRecorder.For(state.Baselines, pair, request.Source, request.Scope.IsAll),
+        };
 
     private async Task<RunRecord> ApplyAsync(
         RunRequest request, RunRecord run, SyncPair? pair, RunRecorder recorder, TransferLog log, RunPlan? plan, HeldPlan? held, LateFiles? late, Action<RunRecord> note, CancellationToken cancellation)
@@ -251,6 +255,7 @@ public sealed class SyncEngine(IStateDb state, TimeProvider time)
         Record = async (commit, token) =>
         {
             await log.Writer.ConfirmAsync(token);
+            if (request.Applied is { } applied) await applied(commit.Outcomes, token);
             await recorder.RecordAsync(commit.Outcomes, commit.RecordedThrough, commit.Batch, commit.Announced, token);
             if (pair is not null && commit.Outcomes.Where(IsConflict).Select(outcome => Conflict.Of(outcome.Operation)).OfType<Conflict>().ToArray() is { Length: > 0 } conflicts)
                 await state.Baselines.AddConflictsAsync(pair, conflicts, token);

@@ -78,6 +78,7 @@ internal sealed class BaselineWriter(Connection connection, long leg, StateTrack
             _added -= _delete.Bind(1, leg).Bind(2, key).Run();
             return;
         }
+        if (entry.Hash is null && change.LinkedTo is { } first) entry = WithHashOf(first, entry);
         var isIndexed = change.IsGoneOnly || entry is { GoneAt: > 0 } or { Links: > 1 };
         if (isIndexed) FoldRow(connection, leg, key);
         if (entry.GoneAt > 0) _goneAnew.Bind(1, leg).Bind(2, key).Bind(3, entry.GoneAt).Run();
@@ -93,6 +94,13 @@ internal sealed class BaselineWriter(Connection connection, long leg, StateTrack
         if (change.HasOtherNames) BaselineRows.BindOtherNames(_updateOtherNames, leg, key, entry).Run();
         if (entry.Hash is { Parts: { } parts } hash) _parts.Bind(1, hash.Value.Span).Bind(2, parts.Size).Bind(3, parts.Values.Span).Run();
     }
+
+    // A link is made without reading its content.
+    private BaselineEntry WithHashOf(TreePath first, BaselineEntry link) =>
+        StateRows.Current(connection, leg, Values.Key(first, false))?.Row is { IsDamaged: false, IsUnverified: false } row
+        && row.IsCopy(link.AsSeen(link.Destination))
+            ? link with { Hash = row.Hash, VerifiedAt = row.VerifiedAt }
+            : link;
 
     private void Put(ReadOnlySpan<byte> key, BaselineEntry entry, long since, bool isIndexed)
     {

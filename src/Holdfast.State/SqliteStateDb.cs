@@ -14,8 +14,9 @@ public sealed class SqliteStateDb : IStateDb
     private readonly Runs _runs;
     private readonly Catalogs _catalogs;
 
-    private SqliteStateDb(Connection writer, Connection reader)
+    private SqliteStateDb(string path, Connection writer, Connection reader)
     {
+        Location = Path.GetDirectoryName(Path.GetFullPath(path))!;
         (_writer, _reader) = (new Gate(writer), new Gate(reader));
         _runs = new Runs(_writer, _reader);
         Baselines = new Baselines(_writer, _reader);
@@ -38,6 +39,9 @@ public sealed class SqliteStateDb : IStateDb
     /// <summary>The SQLite that is in use.</summary>
     /// <exception cref="StateException">It is missing or too old; the message says what to install.</exception>
     public static SqliteVersion Version => Library.Use();
+
+    /// <inheritdoc/>
+    public string Location { get; }
 
     /// <inheritdoc/>
     public IBaselines Baselines { get; }
@@ -108,7 +112,7 @@ public sealed class SqliteStateDb : IStateDb
         if (version == 0) throw NoState(path);
         if (version == Migration.All[^1].Version) return Join(() => Connection.Open(path, readOnly: true), static _ => { }, path);
         var (first, second) = MigratedCopy.Open(reader, path, migrator);
-        return new SqliteStateDb(first, second);
+        return new SqliteStateDb(path, first, second);
     }
 
     /// <summary>Looks the whole database over.</summary>
@@ -190,7 +194,7 @@ public sealed class SqliteStateDb : IStateDb
         try
         {
             prepare(first);
-            return new SqliteStateDb(first, Connection.Open(path, readOnly: true));
+            return new SqliteStateDb(path, first, Connection.Open(path, readOnly: true));
         }
         catch
         {

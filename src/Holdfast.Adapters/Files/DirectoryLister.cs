@@ -61,7 +61,7 @@ internal sealed class DirectoryLister(WalkSettings settings)
             var result = Look(directory, name, out var stat, out var target);
             if (result == -Errno.ENOENT) continue;
             if (result < 0) AddUnexamined(directory, path.Child(name), -result, found);
-            else if (packs && stat.Type != FileType.Directory && stat.Links == 1)
+            else if (packs && stat.Type is FileType.Regular or FileType.Symlink && stat.Links == 1)
             {
                 if (PassesFilters(path, name)) _packer.Add(stat, name, target);
             }

@@ -159,13 +159,13 @@ internal static class EntryRecord
     // Most entries have none, which takes no bytes.
     private static byte[] Encode(Xattrs attributes)
     {
-        if (attributes is { Uncopied: UncopiedAttributes.None, Values.IsEmpty: true }) return [];
+        if (attributes.IsEmpty) return [];
         using var bytes = new MemoryStream();
         using var writer = new BinaryWriter(bytes);
-        writer.Write((byte)attributes.Uncopied);
+        writer.Write((byte)((int)attributes.Uncopied | (int)attributes.Flags));
         // Nodes of earlier versions copy no ACL, and warn if the copy's group gets more than this.
         writer.Write(attributes.AccessList is null ? -1 : (attributes.LimitMode(Modes.O777) >> 3) & 7);
-        foreach (var (name, value) in attributes.Values)
+        foreach (var (name, value) in attributes.All)
         {
             writer.Write(name);
             writer.Write(value.Length);
@@ -190,7 +190,7 @@ internal static class EntryRecord
                 if (length < 0 || length > bytes.Length - reader.BaseStream.Position) throw new InvalidDataException("an extended attribute has an invalid length");
                 values[name] = ImmutableArray.Create(reader.ReadBytes(length));
             }
-            return new Xattrs(values.ToImmutable(), uncopied.HasFlag(UncopiedAttributes.AccessList))
+            return Xattrs.Of(values, uncopied.HasFlag(UncopiedAttributes.AccessList), (FileFlags)uncopied & FileFlags.All) with
             {
                 HasCapabilities = uncopied.HasFlag(UncopiedAttributes.Capabilities),
             };

@@ -38,9 +38,17 @@ internal static class EntryStat
             Links = (int)stat.Links,
             IsImmutable = IsImmutable(stat),
             IsMountPoint = isMountPoint,
-            Target = target,
+            Target = SpecialOf(stat) is { } special ? special.ToTarget() : target,
         };
     }
+
+    private static SpecialFile? SpecialOf(in StatX stat) => stat.Type switch
+    {
+        FileType.Fifo => SpecialFile.Fifo,
+        FileType.CharacterDevice => new SpecialFile('c', stat.SpecialMajor, stat.SpecialMinor),
+        FileType.BlockDevice => new SpecialFile('b', stat.SpecialMajor, stat.SpecialMinor),
+        _ => null,
+    };
 
     /// <summary><see cref="Entry.Size"/> of an object.</summary>
     public static long SizeOf(in StatX stat) => stat.Type == FileType.Regular ? (long)stat.Size : 0;
@@ -62,6 +70,13 @@ internal static class EntryStat
 
     /// <summary>An entry with its attributes.</summary>
     public static Entry WithXattrs(Entry entry, Xattrs xattrs) => entry with { Xattrs = xattrs };
+
+    /// <summary>An entry with its attributes, and the flags that statx returned.</summary>
+    public static Entry WithXattrs(Entry entry, Xattrs xattrs, in StatX stat) =>
+        WithXattrs(entry, FlagsOf(stat) is not FileFlags.None and var flags ? xattrs with { Flags = flags } : xattrs);
+
+    /// <summary>The flags of an object.</summary>
+    public static FileFlags FlagsOf(in StatX stat) => (FileFlags)(stat.Attributes & (ulong)FileFlags.All);
 
     /// <summary>Whether another file system is mounted on the object, or a subvolume begins at it.</summary>
     public static bool IsMountPoint(in StatX stat, ulong parentDevice) =>

@@ -6,6 +6,12 @@ internal static class FileSystemRequests
     /// <summary>FICLONE: shares all blocks of another file.</summary>
     public const uint Clone = 0x4004_9409;
 
+    /// <summary>FS_IOC_GETFLAGS: the flags that <c>lsattr</c> shows.</summary>
+    public const uint GetFlags = 0x8008_6601;
+
+    /// <summary>FS_IOC_SETFLAGS: replaces them.</summary>
+    public const uint SetFlags = 0x4008_6602;
+
     /// <summary>FS_IOC_GETFSUUID: the UUID of the file system.</summary>
     public const uint Uuid = 0x8011_1500;
 

@@ -36,6 +36,15 @@ internal abstract class ForwardingCalls(ISystemCalls inner, bool hasHooks = true
     public virtual int MkdirAt(int directory, ReadOnlySpan<byte> path, int mode) =>
         Begin() ?? Check(inner.MkdirAt(directory, path, mode)) ?? MkdirAt(directory, path, mode);
 
+    public virtual int MknodAt(int directory, ReadOnlySpan<byte> path, int mode, uint major, uint minor) =>
+        Begin() ?? Check(inner.MknodAt(directory, path, mode, major, minor)) ?? MknodAt(directory, path, mode, major, minor);
+
+    public virtual int AddFlags(int descriptor, int flags) =>
+        Begin() ?? Check(inner.AddFlags(descriptor, flags)) ?? AddFlags(descriptor, flags);
+
+    public virtual int ExcludeWriters(int descriptor) =>
+        Begin() ?? Check(inner.ExcludeWriters(descriptor)) ?? ExcludeWriters(descriptor);
+
     public virtual int SymlinkAt(ReadOnlySpan<byte> target, int directory, ReadOnlySpan<byte> path) =>
         Begin() ?? Check(inner.SymlinkAt(target, directory, path)) ?? SymlinkAt(target, directory, path);
 

@@ -23,6 +23,15 @@ internal partial interface ISystemCalls
     /// <summary>mkdirat(2).</summary>
     int MkdirAt(int directory, ReadOnlySpan<byte> path, int mode);
 
+    /// <summary>mknodat(2); the mode contains the type.</summary>
+    int MknodAt(int directory, ReadOnlySpan<byte> path, int mode, uint major, uint minor);
+
+    /// <summary>Adds flags of <c>chattr</c> to those of an open file or directory: ioctl(FS_IOC_SETFLAGS).</summary>
+    int AddFlags(int descriptor, int flags);
+
+    /// <summary>Makes others wait who open a file for writing, until it is closed; EAGAIN if somebody has it open so.</summary>
+    int ExcludeWriters(int descriptor);
+
     /// <summary>symlinkat(2).</summary>
     int SymlinkAt(ReadOnlySpan<byte> target, int directory, ReadOnlySpan<byte> path);
 

@@ -93,7 +93,10 @@ internal static class StatXFlags
 internal static class FileType
 {
     public const int Mask = 0xf000;
+    public const int Fifo = 0x1000;
+    public const int CharacterDevice = 0x2000;
     public const int Directory = 0x4000;
+    public const int BlockDevice = 0x6000;
     public const int Regular = 0x8000;
     public const int Symlink = 0xa000;
 }

@@ -54,11 +54,18 @@ internal sealed unsafe partial class LinuxSystemCalls
 
     public int TestOthers(int descriptor) => TestLease(descriptor, RecordLock.Write);
 
-    private static int TestLease(int descriptor, short lease)
+    public int ExcludeWriters(int descriptor) => TakeLease(descriptor, RecordLock.ReadLease);
+
+    private static int TakeLease(int descriptor, short lease)
     {
         // Whoever opens the file at this very moment makes the kernel send a signal. The usual one, SIGIO, ends the process.
         var result = Result(Native.fcntl(descriptor, RecordLock.SetSignal, (RecordLock*)RecordLock.IgnoredSignal));
-        if (result >= 0) result = Result(Native.fcntl(descriptor, RecordLock.SetLease, (RecordLock*)lease));
+        return result < 0 ? result : Result(Native.fcntl(descriptor, RecordLock.SetLease, (RecordLock*)lease));
+    }
+
+    private static int TestLease(int descriptor, short lease)
+    {
+        var result = TakeLease(descriptor, lease);
         if (result == -Errno.EAGAIN) return 1;
         return result < 0 ? result : Result(Native.fcntl(descriptor, RecordLock.SetLease, (RecordLock*)RecordLock.None));
     }

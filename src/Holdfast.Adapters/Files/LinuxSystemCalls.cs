@@ -52,6 +52,17 @@ internal sealed unsafe partial class LinuxSystemCalls : ISystemCalls
         fixed (byte* name = Terminate(path, scratch)) return Result(Native.mkdirat(directory, name, (uint)mode));
     }
 
+    // The C library exports it only since glibc 2.33.
+    [SkipLocalsInit]
+    public int MknodAt(int directory, ReadOnlySpan<byte> path, int mode, uint major, uint minor)
+    {
+        Span<byte> scratch = stackalloc byte[Inline];
+        var number = RuntimeInformation.ProcessArchitecture == Architecture.Arm64 ? 33 : 259;
+        var device = (minor & 0xff) | (major << 8) | ((minor & ~0xffu) << 12);
+        fixed (byte* name = Terminate(path, scratch))
+            return (int)Result(Native.Syscall(number, directory, (nint)name, mode, (nint)device));
+    }
+
     [SkipLocalsInit]
     public int SymlinkAt(ReadOnlySpan<byte> target, int directory, ReadOnlySpan<byte> path)
     {
@@ -126,6 +137,14 @@ internal sealed unsafe partial class LinuxSystemCalls : ISystemCalls
     public int Inquire(int descriptor, uint request, Span<byte> answer)
     {
         fixed (byte* pointer = answer) return Result(Native.ioctl(descriptor, request, (nint)pointer));
+    }
+
+    public int AddFlags(int descriptor, int flags)
+    {
+        var all = 0L;
+        var result = Result(Native.ioctl(descriptor, FileSystemRequests.GetFlags, (nint)(&all)));
+        all |= (uint)flags;
+        return result < 0 ? result : Result(Native.ioctl(descriptor, FileSystemRequests.SetFlags, (nint)(&all)));
     }
 
     public int Flock(int descriptor, int operation) => Result(Native.flock(descriptor, operation));

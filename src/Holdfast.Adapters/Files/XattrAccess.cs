@@ -4,14 +4,13 @@ using Holdfast.Engine.Model;
 
 namespace Holdfast.Adapters.Files;
 
-/// <summary>Reads and sets the extended attributes in <c>user.</c> and the ACLs of an object that a descriptor holds.</summary>
+/// <summary>Reads and sets the extended attributes and the ACLs of an object that a descriptor holds.</summary>
 internal sealed class XattrAccess(ISystemCalls calls)
 {
     private const string Carried = "user.";
-    private const string Capability = "security.capability";
     private const int Maximum = 1 << 20;
 
-    /// <summary>The attributes that are carried, and the ACLs.</summary>
+    /// <summary>The attributes and the ACLs.</summary>
     /// <exception cref="SystemCallException">They cannot be read.</exception>
     public Xattrs Read(Descriptor held, TreePath path)
     {
@@ -22,14 +21,16 @@ internal sealed class XattrAccess(ISystemCalls calls)
         if (names.Count == 0) return Xattrs.None;
         foreach (var name in names)
         {
-            var isCarried = name.StartsWith(Carried, StringComparison.Ordinal) || Acl.IsName(name);
-            if (!isCarried || Value(file, name, path) is not { } value) continue;
+            if (IsDerived(name) || Value(file, name, path) is not { } value) continue;
             if (name != Acl.Access || value.Length > Acl.MinimalLength) values[name] = value;
         }
-        var hasCapabilities = names.Contains(Capability);
-        if (values.Count == 0 && !hasCapabilities) return Xattrs.None;
-        return new Xattrs(values.ToImmutable(), values.Keys.Any(Acl.IsName)) { HasCapabilities = hasCapabilities };
+        return Xattrs.Of(values);
     }
+
+    // File systems make these from other metadata, or sign them for one inode.
+    private static bool IsDerived(string name) =>
+        (name.StartsWith("system.", StringComparison.Ordinal) && !Acl.IsName(name))
+        || name.StartsWith("trusted.SGI_ACL_", StringComparison.Ordinal) || name == "security.evm";
 
     /// <summary>
     /// Whether a name in an open directory surely has no attributes that are carried and no ACL. One call, but by name: what is found is to be verified

@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using Holdfast.Adapters.Captures;
-using Holdfast.Adapters.Programs;
 using Holdfast.Engine;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
@@ -52,7 +51,7 @@ internal sealed class RestoreElsewhere(IStateDb state, IStateDb record, Func<str
     /// <summary>Code of the finding about a program that was restored without its set-id bits.</summary>
     public const string SetIds = "set-id";
 
-    /// <summary>Code of the finding about something that was restored without its access control list or capabilities.</summary>
+    /// <summary>Code of the finding about something that was restored without some of its metadata.</summary>
     public const string Attributes = "attributes";
 
     /// <summary>Code of the finding about headers of objects, which files do not have.</summary>
@@ -75,7 +74,8 @@ internal sealed class RestoreElsewhere(IStateDb state, IStateDb record, Func<str
         var changed = new ConcurrentQueue<TreePath>();
         var getsAbove = request.KeepsPath || (request.Path.IsRoot && request.IsNewPlace);
         var saved = await SnapshotStore.OpenAsync(from, state, request, request.TakesChanged ? changed.Enqueue : null, cancellation);
-        var past = new RestoredView(saved, request) { IncludesTop = request.Path.IsRoot, Target = getsAbove ? null : await TopAsync(to, cancellation) };
+        var owners = await OwnerMap.OpenAsync(saved.Tree, request, to, cancellation);
+        var past = new RestoredView(saved, request) { Owners = owners, IncludesTop = request.Path.IsRoot, Target = getsAbove ? null : await TopAsync(to, cancellation) };
         if (!await HasAnyAsync(past, cancellation) && !(request is { Path.IsRoot: true, At: not null, Only: null })) throw Nothing(request);
         var top = past.Outside(request.Path);
         var extra = new ExtraEntries(request, top, saved.Tree);
@@ -91,6 +91,7 @@ internal sealed class RestoreElsewhere(IStateDb state, IStateDb record, Func<str
             Left =
             [
                 .. result.Left,
+                .. owners?.Findings(request.Path) ?? [],
                 .. past.HasLimited ? [Limited(request, to.Facts)] : Array.Empty<Finding>(),
                 .. inexact.Select(one => OfOtherTime(past.Outside(one.Key), one.Value, request.At!.Value)),
                 .. changed.Distinct().Take(MaxLeft).Select(path => ChangedSince(past.Outside(path), from.Facts.Name, request.IsServerVersion)),
@@ -158,6 +159,7 @@ internal sealed class RestoreElsewhere(IStateDb state, IStateDb record, Func<str
         var common = Fidelity.Common(past.Facts.Fidelity, to.Facts.Fidelity);
         var isOwnTop = request.KeepsPath && (request.Force || await IsEmptyAsync(to, cancellation));
         var takesTop = request.Path.IsRoot && (request.IsNewPlace || isOwnTop);
+        var metadata = new RestoredMetadata(state, past, to, request);
         var asked = new RunRequest
         {
             Run = run,
@@ -165,7 +167,7 @@ internal sealed class RestoreElsewhere(IStateDb state, IStateDb record, Func<str
             Destination = to,
             Before = before,
             Planner = new CopyBackPlanner(new MirrorPlanner(
-                new MirrorRules { IsCopy = !request.IsExact, Extraneous = ExtraneousRule.Delete, Conflict = request.Force ? ConflictRule.Overwrite : ConflictRule.Keep, Check = check }, common), await RefusedAsync(past, to, scope, cancellation), request, takesTop, await UnfinishedAsync(to, cancellation), common, to.Facts, planned) { Extra = extra },
+                new MirrorRules { IsCopy = !request.IsExact, CreatesSpecialFiles = true, Extraneous = ExtraneousRule.Delete, Conflict = request.Force ? ConflictRule.Overwrite : ConflictRule.Keep, Check = check }, common), await RefusedAsync(past, to, scope, cancellation), request, takesTop, await UnfinishedAsync(to, cancellation), common, metadata, planned) { Extra = extra },
             // Whoever brings something back over what stands there has said so.
             Guards = new GuardRules { MaxOverwrite = MassLimit.None, MaxDelete = MassLimit.None, AllowsEmptySource = true },
             Scope = scope,
@@ -173,6 +175,7 @@ internal sealed class RestoreElsewhere(IStateDb state, IStateDb record, Func<str
             MayStream = !request.Force && past is RestoredView,
             HasBaseline = false,
             PlanOnly = planOnly,
+            Applied = metadata.SetAsync,
         };
         begun?.Invoke(run, asked.Progress);
         var ended = await new SyncEngine(record, time).RunAsync(asked, cancellation);
@@ -180,6 +183,8 @@ internal sealed class RestoreElsewhere(IStateDb state, IStateDb record, Func<str
         var left = (await record.Findings.OpenAsync(Restorer.Kind, MaxLeft, cancellation)).Select(open => open.Finding).Where(finding => finding.Severity > Severity.Info).ToList();
         // What it met is told now; it is nothing that stays open until somebody looks.
         await record.Findings.ReplaceAsync(Restorer.Kind, to.Facts.Name, Scope.All, [], time.GetUtcNow(), cancellation);
+        if (ended.State is RunState.Succeeded or RunState.Partial)
+            left.AddRange(await metadata.FinishAsync(isComplete: ended.Tally.Failed == 0, cancellation));
         // For a copy, files of others in the way are normal. A restore was asked for just these.
         if (ended.State == RunState.Succeeded
             && left.Find(finding => finding.Code is Finding.Conflict or StaleLog) is { } first)
@@ -248,7 +253,7 @@ internal sealed class RestoreElsewhere(IStateDb state, IStateDb record, Func<str
     /// Restores what is missing. What is there stays as it is, with its owner and mode, unless the user forces it. Other files there are no concern of a restore, and files that
     /// must not be restored are reported and left out.
     /// </summary>
-    private sealed class CopyBackPlanner(MirrorPlanner planner, Dictionary<TreePath, string> refused, RestoreRequest request, bool takesTop, Unfinished unfinished, Fidelity common, StoreFacts to, List<Finding> findings) : IPlanner
+    private sealed class CopyBackPlanner(MirrorPlanner planner, Dictionary<TreePath, string> refused, RestoreRequest request, bool takesTop, Unfinished unfinished, Fidelity common, RestoredMetadata metadata, List<Finding> findings) : IPlanner
     {
         // Files and links that are there and could have the name of a directory that is restored, which comes later in the canonical order.
         private readonly List<Entry> _inTheWay = [];
@@ -291,7 +296,7 @@ internal sealed class RestoreElsewhere(IStateDb state, IStateDb record, Func<str
 
         public void Finish(IPlanSink sink) => planner.Finish(Wrap(sink));
 
-        private Refusing Wrap(IPlanSink sink) => new(sink, refused, request.Force, common, to, findings);
+        private Refusing Wrap(IPlanSink sink) => new(sink, refused, request.Force, common, metadata, findings);
 
         /// <summary>Whether a directory that is there keeps its owner, mode and time.</summary>
         private bool Stays(Change change, IPlanSink sink)
@@ -309,7 +314,7 @@ internal sealed class RestoreElsewhere(IStateDb state, IStateDb record, Func<str
     }
 
     // By the operation's own name: a planner may decide about a name only when it sees the next.
-    private sealed class Refusing(IPlanSink sink, Dictionary<TreePath, string> refused, bool isForced, Fidelity common, StoreFacts to, List<Finding> findings) : IPlanSink
+    private sealed class Refusing(IPlanSink sink, Dictionary<TreePath, string> refused, bool isForced, Fidelity common, RestoredMetadata metadata, List<Finding> findings) : IPlanSink
     {
         public void Add(Operation operation)
         {
@@ -318,8 +323,8 @@ internal sealed class RestoreElsewhere(IStateDb state, IStateDb record, Func<str
                 Report(new Finding(StaleLog, Severity.Warning, operation.Path, why));
                 return;
             }
-            ReportSetIds(operation);
-            ReportAttributes(operation);
+            if (metadata.Plan(operation, Report) is not { } allowed) return;
+            operation = allowed;
             if (operation.Kind is OperationKind.Create or OperationKind.MakeDirectory) operation = operation with { Reason = "missing" };
             if (isForced || operation is not { Kind: OperationKind.Adopt or OperationKind.SetMetadata, Source: { IsDirectory: false } source, Destination: { } there }) sink.Add(operation);
             else
@@ -339,41 +344,15 @@ internal sealed class RestoreElsewhere(IStateDb state, IStateDb record, Func<str
         /// <summary>Reports that something keeps another owner or mode than the copy has.</summary>
         public void ReportMetadata(Entry copy, Entry there)
         {
+            metadata.Compare(copy, there, Report);
             var kept = new List<string>(2);
             if (common.Owner && (copy.Uid, copy.Gid) != (there.Uid, there.Gid)) kept.Add($"owner {there.Uid}:{there.Gid} instead of {copy.Uid}:{copy.Gid}");
             // The group bits of the original are a mask, which a copy without its ACL does not have.
             var isComparable = copy.Kind != EntryKind.Symlink && !(copy.LacksAcl && there.Xattrs is { HasAcl: true });
             if (common.KeepsAcls() && copy.Xattrs is { HasAcl: true } wanted && there.Xattrs?.HasSameAcl(wanted) == false)
                 kept.Add("other access than the access control list of the copy gives");
-            if (common.Mode && isComparable && Comparable(copy.ForStore(common.KeepsAcls())) != Comparable(there)) kept.Add($"mode {Convert.ToString(there.Mode, 8)} instead of {Convert.ToString(copy.Mode, 8)}");
+            if (common.Mode && isComparable && Comparable(common.LimitForGroup(copy.ForStore(common.KeepsAcls()), there)) != Comparable(there)) kept.Add($"mode {Convert.ToString(there.Mode, 8)} instead of {Convert.ToString(copy.Mode, 8)}");
             if (kept.Count > 0) Report(new Finding(Finding.Conflict, Severity.Warning, there.Path, $"it keeps {string.Join(" and ", kept)}"));
-        }
-
-        /// <summary>
-        /// Names a program that had set-id bits. They are never set by a restore: whoever can write to the copy or the records could make a program that runs as root.
-        /// </summary>
-        private void ReportSetIds(Operation operation)
-        {
-            if (!common.Mode || operation.Source is not { IsFile: true } source) return;
-            var had = source.Mode & Entry.SetIds;
-            var isThere = operation.Kind is OperationKind.Adopt or OperationKind.SetMetadata && operation.Destination is { } there && (there.Mode & had) == had;
-            if (had == 0 || isThere) return;
-            var mode = Convert.ToString(source.Mode, 8);
-            Report(new Finding(SetIds, Severity.Warning, operation.Path, $"its mode was {mode}; Holdfast does not set setuid and setgid bits",
-                to.Kind == "local" ? $"if you trust the file, run: chmod {mode} {ShellWord.Of($"{to.Location.TrimEnd('/')}/{operation.Path}")}" : null));
-        }
-
-        // What stands there already keeps what it has.
-        private void ReportAttributes(Operation operation)
-        {
-            if (operation.Kind is not (OperationKind.Create or OperationKind.Replace or OperationKind.MakeDirectory) || operation.Source is not { Uncopied: not UncopiedAttributes.None } source) return;
-            if (source.LacksAcl || (source.Xattrs is { HasAcl: true } && !common.KeepsAcls()))
-            {
-                var cause = $"it had an access control list, which {(source.LacksAcl ? "this copy does not have" : $"{to.Name} cannot store")}";
-                Report(new Finding(Attributes, Severity.Warning, operation.Path, $"{cause}; its mode gives nobody more access", "set it again with setfacl"));
-            }
-            if (source.Uncopied.HasFlag(UncopiedAttributes.Capabilities))
-                Report(new Finding(Attributes, Severity.Warning, operation.Path, "it had capabilities, which Holdfast does not set", "if you trust the file, set them again with setcap"));
         }
 
         // Set-id bits of files are not copied.

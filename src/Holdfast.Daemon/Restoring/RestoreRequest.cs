@@ -39,6 +39,9 @@ public sealed record RestoreRequest
     /// <summary>Whether what somebody changed since makes way too. It goes to the trash, as everything does that makes way.</summary>
     public bool Force { get; init; }
 
+    /// <summary>Whether owners and groups keep their recorded numbers, whatever names those have here.</summary>
+    public bool NumericOwners { get; init; }
+
     /// <summary>Whether it is restored under its own path, to where it was, rather than as a name of its own at another place.</summary>
     public bool KeepsPath { get; init; }
 

@@ -41,6 +41,12 @@ internal sealed class RestoredView(SnapshotStore past, RestoreRequest request)
             },
         };
 
+    /// <summary>Translates owners and groups; null to keep their numbers.</summary>
+    public OwnerMap? Owners { get; init; }
+
+    /// <summary>Whether the copies have the attributes that earlier versions did not record.</summary>
+    public bool CopiesKeepAttributes => past.Store.Facts.Fidelity.Xattrs;
+
     /// <summary>Whether the top directory of the store is listed too, for its owner and mode.</summary>
     public bool IncludesTop { get; init; }
 
@@ -106,7 +112,7 @@ internal sealed class RestoredView(SnapshotStore past, RestoreRequest request)
     }
 
     public async ValueTask<Entry?> StatAsync(TreePath path, CancellationToken cancellation) =>
-        await past.StatAsync(Inside(path), cancellation) is { } entry ? entry with { Path = path } : null;
+        await past.StatAsync(Inside(path), cancellation) is { } entry ? WithOwners(entry) with { Path = path } : null;
 
     /// <summary>Opens a content. Reading it ends with an exception if it is not the recorded one.</summary>
     public async ValueTask<IContentReader> OpenReadAsync(Entry expected, CancellationToken cancellation)
@@ -182,7 +188,7 @@ internal sealed class RestoredView(SnapshotStore past, RestoreRequest request)
     private async ValueTask<Entry?> ShowAsync(Entry entry, ListRequest listing, CancellationToken cancellation)
     {
         if (entry.Path.IsRoot)
-            return entry;
+            return WithOwners(entry);
         var path = Outside(entry.Path);
         var isChosen =
             _chosen is null
@@ -199,9 +205,11 @@ internal sealed class RestoredView(SnapshotStore past, RestoreRequest request)
             _missing.Remove(path);
             Deleted += past.WasDeleted(entry.Path) ? 1 : 0;
         }
-        var shown = _base.IsRoot ? entry : entry with { Path = path };
+        var shown = _base.IsRoot ? WithOwners(entry) : WithOwners(entry) with { Path = path };
         return Target is { } target && path.Depth == 1 ? await ProtectAsync(shown, target, cancellation) : shown;
     }
+
+    private Entry WithOwners(Entry entry) => Owners?.Apply(entry) ?? entry;
 
     private async ValueTask<Entry> ProtectAsync(Entry entry, Entry target, CancellationToken cancellation)
     {
@@ -223,10 +231,7 @@ internal sealed class RestoredView(SnapshotStore past, RestoreRequest request)
         foreach (var path in request.Path.Parent.AndAbove().Append(TreePath.Root))
         {
             if (await past.StatAsync(path, cancellation) is { IsDirectory: true } directory)
-                yield return directory with
-                {
-                    Xattrs = await past.ReadXattrsAsync(path, cancellation),
-                };
+                yield return WithOwners(directory with { Xattrs = await past.ReadXattrsAsync(path, cancellation) });
         }
     }
 
@@ -237,7 +242,7 @@ internal sealed class RestoredView(SnapshotStore past, RestoreRequest request)
             listed with
             {
                 Size = content.Entry.Size,
-                Allocated = content.Entry.Allocated,
+                Allocated = listed.IsSparse ? listed.Allocated : content.Entry.Allocated,
                 IsSizeUnknown = content.Entry.IsSizeUnknown,
             };
 

@@ -265,7 +265,19 @@ internal sealed class SnapshotStore : IAsyncDisposable
         {
             var copy = Unrecorded(row.AsSeen(row.Destination));
             var mode = _store.Facts.Fidelity.Mode || row.Source.Mode == 0 ? copy.Mode : entry.Mode;
-            entry = entry with { Uid = copy.Uid, Gid = copy.Gid, Mode = mode };
+            // The mode of the source belongs to its group and its access control list, which the copy may lack.
+            var isLimited = row.HasAcl || (mode != entry.Mode && mode == AccessLimit.ForOtherGroup(entry).Mode);
+            entry = isLimited
+                ? entry with
+                {
+                    Uid = copy.Uid,
+                }
+                : entry with
+                {
+                    Uid = copy.Uid,
+                    Gid = copy.Gid,
+                    Mode = mode,
+                };
         }
         // Numbers of inodes are unique only in one file system, and the names of one can be recorded at different times.
         return row.Links > 1 ? entry with { Inode = LinkGroup(row, entry) } : entry;

@@ -5,6 +5,9 @@ namespace Holdfast.Engine.Abstractions;
 /// <summary>The state of Holdfast: baselines, runs, findings, known stores and events. Only one process at a time writes to it.</summary>
 public interface IStateDb : IAsyncDisposable
 {
+    /// <summary>The path of the state directory.</summary>
+    string Location { get; }
+
     /// <summary>The last common state of sources and destinations.</summary>
     IBaselines Baselines { get; }
 
@@ -167,6 +170,9 @@ public readonly record struct BaselineChange(TreePath Path, bool IsDirectory, Ba
 {
     /// <summary>Whether the destination's file has other names, whose rows get the same metadata.</summary>
     public bool HasOtherNames { get; init; }
+
+    /// <summary>Of a new hard link: another name of its file, whose hash it gets.</summary>
+    public TreePath? LinkedTo { get; init; }
 
     /// <summary>Whether only <see cref="BaselineEntry.GoneAt"/> is changed. The rest of the row may have been updated since it was read.</summary>
     public bool IsGoneOnly { get; init; }

@@ -68,7 +68,10 @@ public sealed class Differ(DiffOptions options)
 
         var isSourceUnknown = s is null ? LostAndFound.Holds(path) || IsMissing(path, isGone: isDirectory) : IsMissing(path, isGone: false);
         var sourceState = isSourceUnknown ? SideState.Unknown : State(b, s, _sourceGap is not null, isSource: true);
-        var destinationState = State(b, d, _destinationGap is not null, isSource: false);
+        // FIFOs and devices are recorded without a copy.
+        var destinationState = b is { Kind: EntryKind.Special }
+            ? d is null ? SideState.Same : State(null, d, false, isSource: false)
+            : State(b, d, _destinationGap is not null, isSource: false);
 
         // Below a directory that could not be listed, absence proves nothing.
         if (_sourceGap is null && IsGap(s)) _sourceGap = path;
@@ -77,7 +80,7 @@ public sealed class Differ(DiffOptions options)
         var settled = sourceState == SideState.Same && destinationState == SideState.Same
             && options.IsUnchecked?.Invoke(b!) != true;
         // What was gone and is back as it was is no longer gone.
-        if (settled && b is not { GoneAt: > 0 } && s is not { IsDirectory: true } && !options.IncludesSettled) return null;
+        if (settled && b is not { GoneAt: > 0 } && s is not { Kind: EntryKind.Directory or EntryKind.Special } && !options.IncludesSettled) return null;
         return new Change
         {
             Path = path,
@@ -116,7 +119,7 @@ public sealed class Differ(DiffOptions options)
         {
             // Where there is no status time, the number stands for the content itself.
             EntryKind.File => entry.Size != b.Size || entry.Mtime != stamp.Mtime || (entry.Ctime == 0 && stamp.Ctime == 0 && entry.Inode != stamp.Inode),
-            EntryKind.Symlink => !entry.Target.Span.SequenceEqual(b.Target.Span),
+            EntryKind.Symlink or EntryKind.Special => !entry.Target.Span.SequenceEqual(b.Target.Span),
             _ => false,
         };
         if (content) return SideState.Content;

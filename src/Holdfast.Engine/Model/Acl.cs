@@ -66,17 +66,25 @@ public static class Acl
     }
 
     /// <summary>The access list that is equal to a mode.</summary>
-    public static byte[] Minimal(int mode)
+    public static byte[] Minimal(int mode) =>
+        Encode([
+            new(AccessSubject.Owner, (AccessKinds)((mode >> 6) & 7), -1),
+            new(AccessSubject.OwningGroup, (AccessKinds)((mode >> 3) & 7), -1),
+            new(AccessSubject.Others, (AccessKinds)(mode & 7), -1),
+        ]);
+
+    /// <summary>The attribute with some entries, in the order that Linux requires.</summary>
+    public static byte[] Encode(IEnumerable<AccessListEntry> entries)
     {
-        var value = new byte[MinimalLength];
+        var sorted = entries.OrderBy(entry => entry.Subject).ThenBy(entry => (uint)entry.Id).ToArray();
+        var value = new byte[VersionBytes + (sorted.Length * EntryBytes)];
         BinaryPrimitives.WriteInt32LittleEndian(value, Version);
-        ReadOnlySpan<AccessSubject> subjects = [AccessSubject.Owner, AccessSubject.OwningGroup, AccessSubject.Others];
-        for (var i = 0; i < subjects.Length; i++)
+        for (var i = 0; i < sorted.Length; i++)
         {
             var entry = value.AsSpan(VersionBytes + (i * EntryBytes));
-            BinaryPrimitives.WriteUInt16LittleEndian(entry, (ushort)subjects[i]);
-            BinaryPrimitives.WriteUInt16LittleEndian(entry[2..], (ushort)((mode >> (6 - (3 * i))) & 7));
-            BinaryPrimitives.WriteInt32LittleEndian(entry[4..], -1);
+            BinaryPrimitives.WriteUInt16LittleEndian(entry, (ushort)sorted[i].Subject);
+            BinaryPrimitives.WriteUInt16LittleEndian(entry[2..], (ushort)sorted[i].Allowed);
+            BinaryPrimitives.WriteInt32LittleEndian(entry[4..], sorted[i].Id);
         }
         return value;
     }

@@ -53,6 +53,26 @@ public sealed record BaselineEntry
     /// <summary>See <see cref="UncopiedAttributes.AclChecked"/>.</summary>
     public bool IsAclChecked => (Uncopied & UncopiedAttributes.AclChecked) != 0;
 
+    /// <summary>See <see cref="UncopiedAttributes.ExtraChecked"/>.</summary>
+    public bool IsExtraChecked => (Uncopied & UncopiedAttributes.ExtraChecked) != 0;
+
+    /// <summary>See <see cref="UncopiedAttributes.Unverified"/>.</summary>
+    public bool IsUnverified => (Uncopied & UncopiedAttributes.Unverified) != 0;
+
+    /// <summary>Whether it has set-id bits, capabilities or flags that only root can set, or is a device.</summary>
+    public bool HasPrivileges =>
+        (Kind == EntryKind.File && (Source.Mode & Entry.SetIds) != 0)
+        || Extra?.Xattrs is { HasCapabilities: true } or { Flags: not (FileFlags.None or FileFlags.NoDump) }
+        || (Kind == EntryKind.Special && SpecialFile.Of(AsSeen(Source)) is { IsDevice: true });
+
+    /// <summary>The row as it is taken from a catalog that others can have written. The next run compares it with the source.</summary>
+    public BaselineEntry AsUnverified() => !HasPrivileges ? this : this with
+    {
+        Uncopied = (Uncopied | UncopiedAttributes.Unverified) & ~UncopiedAttributes.ExtraChecked,
+        IsRacy = Kind == EntryKind.File,
+        VerifiedAt = Math.Min(VerifiedAt, 0),
+    };
+
     /// <summary>How the source looked. If it had an ACL, the mode is limited by <see cref="Xattrs.LimitMode"/>.</summary>
     public required Stamp Source { get; init; }
 
@@ -96,7 +116,11 @@ public sealed record BaselineEntry
     public Stamp SourceFor(Entry listed)
     {
         ArgumentNullException.ThrowIfNull(listed);
-        return HasAcl && Source.Ctime == listed.Ctime ? Source with { Mode = listed.Mode } : Source;
+        if (!HasAcl || Source.Ctime != listed.Ctime) return Source;
+        if (listed.Ctime != 0) return Source with { Mode = listed.Mode };
+        // Without a status time, only the mode shows a change.
+        var mode = Extra?.Xattrs.AccessList is { } list ? Acl.ModeWith(Source.Mode, list) : Source.Mode;
+        return Source with { Mode = IsAclChecked ? mode : mode | (listed.Mode & Modes.O77) };
     }
 
     /// <summary>
@@ -120,13 +144,16 @@ public sealed record BaselineEntry
     /// <summary>The entry as the source had it. Its attributes are null if only a copy can tell them.</summary>
     public Entry AsSaved()
     {
-        var attributes = Extra?.Xattrs ?? (XattrDigest.IsEmpty && IsAclChecked && !HasAcl ? Xattrs.None : null);
+        var attributes = Extra is { Xattrs.IsEmpty: false } ? Extra.Xattrs
+            : XattrDigest.IsEmpty && IsAclChecked && !HasAcl ? Xattrs.None : null;
         var entry = AsSeen(Source) with
         {
             Mtime = IsUnfinished ? Destination.Mtime : Source.Mtime,
             Links = Links,
             Xattrs = attributes,
-            Uncopied = Uncopied & ~UncopiedAttributes.AclChecked,
+            Allocated = Extra?.Allocated ?? -1,
+            Uncopied = Uncopied & ~UncopiedAttributes.OfRecord,
+            Saved = this,
         };
         return attributes?.AccessList is { } list ? entry with { Mode = Acl.ModeWith(entry.Mode, list) } : WithSafeMode(entry);
     }
@@ -146,7 +173,7 @@ public sealed record BaselineEntry
             copy = copy with { Xattrs = Xattrs.None };
         copy = WithSafeMode(WithOwner(copy));
         var setIds = IsDirectory ? 0 : Source.Mode & Entry.SetIds;
-        var uncopied = Uncopied & ~UncopiedAttributes.AclChecked;
+        var uncopied = Uncopied & ~UncopiedAttributes.OfRecord;
         if (Kind != copy.Kind || (setIds == 0 && uncopied == UncopiedAttributes.None)) return copy;
         var isRecorded = IsDirectory || (copy.IsFile && copy.Size == Size && copy.Mtime == Destination.Mtime);
         return isRecorded ? copy with { Mode = copy.Mode | setIds, Uncopied = uncopied } : copy;

@@ -1,7 +1,22 @@
 namespace Holdfast.Engine.Model;
 
 /// <summary>One line of a catalog: a fact that a store tells of itself. Later lines replace earlier ones about the same.</summary>
-public abstract record CatalogLine;
+public abstract record CatalogLine
+{
+    /// <summary>The line as it is taken from a catalog that others can have written.</summary>
+    public CatalogLine AsUnverified() => this switch
+    {
+        CatalogEntry entry => entry with { Row = entry.Row.AsUnverified() },
+        CatalogState ended => new CatalogState(ended.State with { Row = ended.State.Row.AsUnverified() }),
+        CatalogOutcome { Outcome.Operation: { Baseline: { } row } operation } done =>
+            done with { Outcome = done.Outcome with { Operation = operation with { Baseline = Unchecked(row) } } },
+        _ => this,
+    };
+
+    // States can be reconstructed from an operation, also with privileges that its row does not show.
+    private static BaselineEntry Unchecked(BaselineEntry row) =>
+        (row with { Uncopied = row.Uncopied & ~UncopiedAttributes.ExtraChecked }).AsUnverified();
+}
 
 /// <summary>A run that changed the store.</summary>
 /// <param name="Number">Its place among all runs of the state that recorded it.</param>

@@ -12,7 +12,7 @@ public enum EntryKind : byte
     /// <summary>A symbolic link; never followed.</summary>
     Symlink = 3,
 
-    /// <summary>FIFO, socket or device: listed so that it is known, never opened, never carried.</summary>
+    /// <summary>FIFO, socket or device: never opened, never copied. See <see cref="SpecialFile"/>.</summary>
     Special = 4,
 }
 
@@ -21,6 +21,9 @@ public sealed record Entry
 {
     /// <summary>The setuid and setgid bits of a mode (06000).</summary>
     public const int SetIds = Modes.O6000;
+
+    /// <summary>The smallest hole in a file.</summary>
+    public const int HoleSize = 4096;
 
     /// <summary>Where it stands in its store.</summary>
     public required TreePath Path { get; init; }
@@ -39,6 +42,9 @@ public sealed record Entry
 
     /// <summary>Bytes of content without the holes of a sparse file, as far as they are known.</summary>
     public long Data => Allocated >= 0 && Allocated < Size ? Allocated : Size;
+
+    /// <summary>Whether it is a file with holes, or one that its file system has compressed.</summary>
+    public bool IsSparse => Allocated >= 0 && Size - Allocated >= HoleSize;
 
     /// <summary>Modification time, nanoseconds since 1970-01-01 UTC.</summary>
     public long Mtime { get; init; }
@@ -64,7 +70,7 @@ public sealed record Entry
     /// <summary>Number of names the object has; 1 where the store does not know.</summary>
     public int Links { get; init; } = 1;
 
-    /// <summary>Where a symbolic link points: bytes, as written in the link.</summary>
+    /// <summary>Where a symbolic link points: bytes, as written in the link. Also describes a <see cref="SpecialFile"/>.</summary>
     public ReadOnlyMemory<byte> Target { get; init; }
 
     /// <summary>
@@ -78,6 +84,9 @@ public sealed record Entry
 
     /// <summary>Of a copy: what the source had and the copy does not keep, as far as it is recorded.</summary>
     public UncopiedAttributes Uncopied { get; init; }
+
+    /// <summary>The record that it was made from; null for an entry of a store.</summary>
+    public BaselineEntry? Saved { get; init; }
 
     /// <summary>Of a copy: whether its source is recorded to have had an ACL, which the copy is not known to have.</summary>
     public bool LacksAcl => Uncopied.HasFlag(UncopiedAttributes.AccessList) && Xattrs is not { ContainsAcl: true };

@@ -118,6 +118,9 @@ public sealed record MirrorRules
     /// <summary>A backup whose files are removed from the source later: only files are copied, and those that are left out need no finding.</summary>
     public bool IsArchive { get; init; }
 
+    /// <summary>A restore: FIFOs and devices are created. Jobs only record them.</summary>
+    public bool CreatesSpecialFiles { get; init; }
+
     /// <summary>Which files are copied, of those that no other limit leaves out; null for all.</summary>
     public Func<TreePath, bool>? Selects { get; init; }
 

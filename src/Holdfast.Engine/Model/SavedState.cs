@@ -20,7 +20,7 @@ public sealed record SavedState(BaselineEntry Row, long Since, long Until)
             && LinkGroup(left) == LinkGroup(right)
             && left.Headers == right.Headers
             && left.XattrDigest.Span.SequenceEqual(right.XattrDigest.Span)
-            && ((left.Uncopied ^ right.Uncopied) & ~UncopiedAttributes.AclChecked) == 0
+            && ((left.Uncopied ^ right.Uncopied) & ~UncopiedAttributes.OfRecord) == 0
             && Equals(left.Extra, right.Extra);
     }
 

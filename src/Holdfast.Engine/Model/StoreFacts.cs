@@ -50,6 +50,9 @@ public sealed record StoreFacts(string Name, string Kind, string Uuid, string Fi
     /// <summary>Whether files may be stored compressed, under other names.</summary>
     public bool HasCompressed { get; init; }
 
+    /// <summary>Whether its catalogs are authenticated, or only root of this machine can write them.</summary>
+    public bool HasTrustedCatalogs { get; init; }
+
     /// <summary>The job that writes the store in parts; null for a store that is written as a whole.</summary>
     public StoreDivision? Division { get; init; }
 

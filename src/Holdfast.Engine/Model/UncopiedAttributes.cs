@@ -18,4 +18,16 @@ public enum UncopiedAttributes
     /// group's access.
     /// </summary>
     AclChecked = 4,
+
+    /// <summary>In records: <see cref="BaselineEntry.Extra"/> is complete. Earlier versions did not record it.</summary>
+    ExtraChecked = 8,
+
+    /// <summary>
+    /// In records: it grants privileges, comes from a catalog that others can have written, and was not compared with
+    /// the source since.
+    /// </summary>
+    Unverified = 16,
+
+    /// <summary>What describes a record, not its entry.</summary>
+    OfRecord = AclChecked | ExtraChecked | Unverified,
 }

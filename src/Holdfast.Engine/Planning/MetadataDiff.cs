@@ -59,6 +59,10 @@ internal static class MetadataDiff
         return (source.IsDirectory ? wanted.Mode : wanted.Mode & ~Entry.SetIds) != destination.Mode;
     }
 
+    /// <summary>Whether the copy gives access to another group than its source does.</summary>
+    public static bool IsOpenToOtherGroup(Change change, Fidelity common) =>
+        common.Groups is not null && change.Source!.Gid != change.Destination!.Gid && ModeDiffers(change, common);
+
     /// <summary>
     /// Whether the copy gets the ACLs of its source, or none if that has none. Otherwise an ACL of the copy is somebody
     /// else's, and stays.

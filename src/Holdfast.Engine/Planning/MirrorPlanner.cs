@@ -23,8 +23,11 @@ public sealed class MirrorPlanner(MirrorRules rules, Fidelity common) : IPlanner
         if (_kinds.IsBlocked(change.Path)) return;
         // Below a missing mount, what is found in its place says nothing about the files that were there.
         var isKnown = change.SourceState != SideState.Unknown;
-        if (isKnown && change.Source is { Kind: EntryKind.Special }) change = LeaveOut(change, PlannerFindings.Special, sink);
+        var isSpecial = change.Source is { Kind: EntryKind.Special }
+            && !(rules.CreatesSpecialFiles && SpecialFile.Of(change.Source) is not null);
+        if (isKnown && isSpecial) change = PlanSpecial(change, sink);
         else if (isKnown && change.Source is { Kind: EntryKind.Symlink } && !common.Symlinks) change = LeaveOut(change, PlannerFindings.NoLinks, sink);
+        if (isKnown && change.Baseline is { Kind: EntryKind.Special }) change = WithoutSpecialRecord(change, sink);
         if (_kinds.Replacing is { } taken && change.Path.IsBelow(taken.Path)) PlanMakingWay(change, sink);
         else if (change.IsDirectory && _kinds.Meet(change) is { } other) PlanKindChange(other, change, sink);
         else if (change.SourceState == SideState.Unknown || change.DestinationState == SideState.Unknown)
@@ -51,6 +54,45 @@ public sealed class MirrorPlanner(MirrorRules rules, Fidelity common) : IPlanner
         else if (_limits.Includes(change.Source)) PlanFile(change, sink);
         else if (!HasCompleteCopy(change, change.Source)) _limits.Report(change, sink);
     }
+
+    /// <summary>Records a FIFO or device, which gets no copy.</summary>
+    /// <returns>What remains to be decided about the name in the destination.</returns>
+    private Change PlanSpecial(Change change, IPlanSink sink)
+    {
+        // A path has one record, and that of a copy that stays is needed.
+        var hasCopy = change is { Baseline.Kind: not EntryKind.Special, Destination: not null };
+        var mayRemove = (rules.IsBackup || (!rules.IsCopy && rules.Extraneous == ExtraneousRule.Delete)) && MayTake(change);
+        if (SpecialFile.Of(change.Source) is null || rules.IsArchive || !_limits.Includes(change.Source!)
+            || change.DestinationState == SideState.Unknown || (hasCopy && !mayRemove))
+        {
+            return LeaveOut(change, PlannerFindings.Special, sink);
+        }
+        if (!rules.IsBackup) PlannerFindings.Special(change, sink);
+        if (hasCopy) MakeWay(change with { Source = null }, sink);
+        if (change.SourceState != SideState.Same || change.Source!.Xattrs is { HasAcl: true })
+        {
+            var row = change.Baseline is { Kind: EntryKind.Special } known ? known : null;
+            sink.Add(Step(OperationKind.Adopt, change with { Destination = null, Baseline = row }, "recorded without a copy"));
+        }
+        return Unrecorded(change with { Source = null, Destination = hasCopy ? null : change.Destination });
+    }
+
+    // What takes the place of a FIFO or device is new.
+    private Change WithoutSpecialRecord(Change change, IPlanSink sink)
+    {
+        // Records are forgotten last, which would also hit the one that a replacement gets.
+        if (change.Source is null || !_limits.Includes(change.Source))
+            sink.Add(Step(OperationKind.Forget, change with { Source = null, Destination = null }, "gone from the source"));
+        return Unrecorded(change);
+    }
+
+    private static Change Unrecorded(Change change) => change with
+    {
+        Baseline = null,
+        SourceState = change.Source is null ? SideState.Absent : SideState.Added,
+        DestinationState = change.DestinationState == SideState.Unknown ? SideState.Unknown
+            : change.Destination is null ? SideState.Absent : SideState.Added,
+    };
 
     // To the destination a name is gone whose file made way for something that is not carried.
     private static Change LeaveOut(Change change, Action<Change, IPlanSink> report, IPlanSink sink)
@@ -153,7 +195,7 @@ public sealed class MirrorPlanner(MirrorRules rules, Fidelity common) : IPlanner
     {
         var (source, destination) = (change.Source!, change.Destination!);
         var sameKind = source.Kind == destination.Kind;
-        var sameLink = sameKind && source.Kind == EntryKind.Symlink && source.Target.Span.SequenceEqual(destination.Target.Span);
+        var sameLink = sameKind && !source.IsFile && source.Target.Span.SequenceEqual(destination.Target.Span);
         var sameSize = sameKind && source.IsFile && source.Size == destination.Size;
         var sameTime = sameSize && common.SameMtime(source.Mtime, destination.Mtime);
         // A backup never leaves new content unsaved: what stands there becomes a version, whoever put it there.
@@ -325,7 +367,9 @@ public sealed class MirrorPlanner(MirrorRules rules, Fidelity common) : IPlanner
     {
         if (kind != OperationKind.Adopt) _directories.Touch(change.Path);
         var parts = MetadataDiff.All(common);
-        if (compare) parts = Settable(change, MetadataDiff.CopiesAcl(change, common) ? parts | MetadataParts.Acl : parts, sink);
+        // An immutable file that is as it should be needs no finding.
+        if (compare && change.Destination!.IsImmutable && MetadataDiff.OfFile(change, common) == MetadataParts.None) parts = MetadataParts.None;
+        else if (compare) parts = Settable(change, MetadataDiff.CopiesAcl(change, common) ? parts | MetadataParts.Acl : parts, sink);
         sink.Add(Step(kind, change, reason) with { CompareContent = compare, IsUnpaired = unpaired, Metadata = Metadata.Of(change.Source!, parts) });
     }
 

@@ -26,6 +26,7 @@ public sealed class VerifyPlanner(int slices, int slice, IReadOnlySet<TreePath> 
         _hasSourceFiles |= change.Source is { IsFile: true } || change.SourceState == SideState.Unknown;
         _lostFiles |= change is { SourceState: SideState.Removed, Baseline: { Kind: EntryKind.File } row } && !IsKept(change, row);
         if (change.DestinationState == SideState.Unknown || change is { Baseline: null, Destination.Kind: EntryKind.Special }) return;
+        if (change.Baseline is { Kind: EntryKind.Special }) return;
         // The job leaves it out: that it is missing is as it should be.
         if (change is { Baseline: null, Destination: null, Source: { } source } && !_limits.Includes(source)) return;
         if (HasGrown(change))

@@ -12,6 +12,22 @@ public static class BaselineUpdates
     // One call can write for minutes under the time of its beginning, and a page mapped into memory changes unnoticed until it was written to disk (after 30 s by default).
     private const long Writing = 120_000_000_000;
 
+    private const UncopiedAttributes Checked = UncopiedAttributes.AclChecked | UncopiedAttributes.ExtraChecked;
+
+    /// <summary>The row of an unchanged entry with the attributes that were read from it.</summary>
+    public static BaselineEntry WithAttributes(BaselineEntry row, Entry source)
+    {
+        ArgumentNullException.ThrowIfNull(row);
+        ArgumentNullException.ThrowIfNull(source);
+        return row with
+        {
+            XattrDigest = source.Xattrs!.Digest(),
+            Extra = ExtraMetadata.Of(source.Xattrs, source, row.Extra),
+            Uncopied = UncopiedOf(source, source.Xattrs, row)
+                | (source.IsFile ? row.Uncopied & UncopiedAttributes.Unverified : UncopiedAttributes.None),
+        };
+    }
+
     /// <summary>The changes of the baseline that follow from an outcome; of one that did not succeed only that a directory is still to be finished.</summary>
     /// <param name="outcome">The outcome.</param>
     /// <param name="now">When it was looked at, nanoseconds since 1970-01-01 UTC.</param>
@@ -54,7 +70,11 @@ public static class BaselineUpdates
                     operation.Path, kept.IsDirectory, kept with { Source = closed, Destination = Stamp.Of(copy) });
                 break;
             default:
-                if (operation.Source is not null && outcome.Written is not null) yield return new BaselineChange(operation.Path, operation.Source.IsDirectory, outcome.IsDue ? Row(outcome, now, began).Unfinished() : Row(outcome, now, began)) { HasOtherNames = outcome.Written is { IsFile: true, Links: > 1 } };
+                if (operation.Source is not null && outcome.Written is not null) yield return new BaselineChange(operation.Path, operation.Source.IsDirectory, outcome.IsDue ? Row(outcome, now, began).Unfinished() : Row(outcome, now, began))
+                {
+                    HasOtherNames = outcome.Written is { IsFile: true, Links: > 1 },
+                    LinkedTo = operation.Kind == OperationKind.Link ? operation.From : null,
+                };
                 break;
         }
     }
@@ -73,8 +93,8 @@ public static class BaselineUpdates
             Target = source.Target,
             Headers = source.Headers,
             XattrDigest = attributes?.Digest() ?? operation.Baseline?.XattrDigest ?? default,
-            Extra = attributes is null ? operation.Baseline?.Extra : ExtraMetadata.Of(attributes),
-            Uncopied = UncopiedOf(source, attributes, operation.Baseline),
+            Extra = ExtraMetadata.Of(attributes, source, operation.Baseline?.Extra),
+            Uncopied = UncopiedOf(source, attributes, operation.Baseline) | DoubtOf(outcome),
             Source = Stamp.Of(source) with { Mode = attributes?.LimitMode(source.Mode) ?? operation.Baseline?.WithSafeMode(source).Mode ?? source.Mode },
             Destination = Stamp.Of(outcome.Written!),
             Btime = source.Btime,
@@ -87,10 +107,15 @@ public static class BaselineUpdates
 
     private static UncopiedAttributes UncopiedOf(Entry source, Xattrs? attributes, BaselineEntry? known)
     {
-        if (attributes is not null) return attributes.Uncopied | (attributes.IsAclUnknown ? 0 : UncopiedAttributes.AclChecked);
+        if (attributes is not null) return attributes.Uncopied | (attributes.IsAclUnknown ? 0 : Checked);
         if (known is null) return UncopiedAttributes.None;
-        return known.Source.Ctime == source.Ctime ? known.Uncopied : known.Uncopied & ~UncopiedAttributes.AclChecked;
+        return known.Source.Ctime == source.Ctime ? known.Uncopied : known.Uncopied & ~Checked;
     }
+
+    // A hash from a doubtful catalog proves nothing until the source was read.
+    private static UncopiedAttributes DoubtOf(Outcome outcome) =>
+        outcome is { Hash: null, Operation.Baseline: { Kind: EntryKind.File, IsUnverified: true, VerifiedAt: <= 0 } }
+            ? UncopiedAttributes.Unverified : UncopiedAttributes.None;
 
     private static bool MayChangeUnnoticed(Entry source, long now, long began)
     {

@@ -1,4 +1,6 @@
 using System.Buffers;
+using System.Collections.Immutable;
+using System.Globalization;
 using System.Text.Json;
 using Holdfast.Engine.Model;
 using static Holdfast.Engine.Recording.JsonFields;
@@ -33,8 +35,18 @@ public static class ExtraJson
     internal static void Write(Utf8JsonWriter writer, ExtraMetadata extra)
     {
         writer.WriteStartObject();
-        if (!extra.Xattrs.Values.IsEmpty)
+        if (!extra.Xattrs.IsEmpty)
             XattrsJson.Write(writer, Attributes, extra.Xattrs);
+        if (extra.Allocated is { } allocated)
+            writer.WriteNumber(JsonNames.Allocated, allocated);
+        if (extra.Names is { } names)
+        {
+            writer.WriteStartObject("names"u8);
+            writer.WriteString("location"u8, names.Location);
+            WriteNames(writer, "users"u8, names.Names.Where(one => !one.Key.IsGroup));
+            WriteNames(writer, "groups"u8, names.Names.Where(one => one.Key.IsGroup));
+            writer.WriteEndObject();
+        }
         writer.WriteEndObject();
     }
 
@@ -46,9 +58,50 @@ public static class ExtraJson
         {
             if (reader.ValueTextEquals("xattrs"u8))
                 extra = extra with { Xattrs = XattrsJson.Read(ref reader) ?? Xattrs.None };
+            else if (reader.ValueTextEquals("allocated"u8))
+                extra = extra with { Allocated = ReadInt64(ref reader) };
+            else if (reader.ValueTextEquals("names"u8))
+                extra = extra with { Names = ReadNames(ref reader) };
             else
                 throw Unknown(ref reader);
         }
         return extra;
+    }
+
+    private static void WriteNames(
+        Utf8JsonWriter writer,
+        ReadOnlySpan<byte> kind,
+        IEnumerable<KeyValuePair<AccountId, string>> names
+    )
+    {
+        writer.WriteStartObject(kind);
+        foreach (var (account, name) in names.OrderBy(one => one.Key.Id))
+            writer.WriteString(account.Id.ToString(CultureInfo.InvariantCulture), name);
+        writer.WriteEndObject();
+    }
+
+    private static AccountNames ReadNames(ref Utf8JsonReader reader)
+    {
+        var (location, names) = ("", ImmutableDictionary.CreateBuilder<AccountId, string>());
+        ReadStart(ref reader);
+        while (ReadProperty(ref reader))
+        {
+            if (reader.ValueTextEquals("location"u8))
+            {
+                location = ReadString(ref reader);
+                continue;
+            }
+            var isGroup = reader.ValueTextEquals("groups"u8);
+            if (!isGroup && !reader.ValueTextEquals("users"u8))
+                throw Unknown(ref reader);
+            ReadStart(ref reader);
+            while (ReadProperty(ref reader))
+            {
+                if (!int.TryParse(reader.GetString(), CultureInfo.InvariantCulture, out var id))
+                    throw Unknown(ref reader);
+                names[new AccountId(isGroup, id)] = ReadString(ref reader);
+            }
+        }
+        return new AccountNames(location, names.ToImmutable());
     }
 }

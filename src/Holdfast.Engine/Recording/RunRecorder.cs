@@ -66,6 +66,9 @@ public sealed class RunRecorder(IStateDb state, RunRecord run, SyncPair? pair, b
     /// <summary>Called with what was recorded and announced; optional.</summary>
     public Func<IReadOnlyList<Outcome>, IReadOnlyList<BaselineChange>, Announcement, CancellationToken, ValueTask>? Recorded { get; init; }
 
+    /// <summary>Records the names of owners and groups; optional.</summary>
+    public AccountRecorder? Accounts { get; init; }
+
     /// <summary>Records outcomes whose effects are durable, and announces what comes next.</summary>
     /// <param name="outcomes">The outcomes.</param>
     /// <param name="recordedThrough">Number of the last batch all of whose outcomes are recorded with this; -1 for none.</param>
@@ -83,6 +86,7 @@ public sealed class RunRecorder(IStateDb state, RunRecord run, SyncPair? pair, b
             Count(outcome);
         }
         var next = pair is null ? [] : announced.SelectMany(outcome => BaselineUpdates.Of(outcome, now, _began)).Select(change => change.Entry).OfType<BaselineEntry>().ToArray();
+        if (Accounts is not null) await Accounts.AddAsync(changes, next, cancellation);
         var announcement = new Announcement(recordedThrough, batch, next);
         var listed = ListsOnlyProblems ? [.. outcomes.Where(outcome => outcome.Kind != OutcomeKind.Done)] : outcomes;
         await state.Runs.CommitAsync(run.Id, pair, listed, changes, announcement, cancellation);

@@ -5,17 +5,10 @@ using System.Text.Json;
 
 namespace Holdfast.Engine.Recording;
 
-/// <summary>Extended attributes as a JSON object: <c>{"has_acl":true,"values":{"user.name":"base64"}}</c>; null for "not looked at".</summary>
+/// <summary>Extended attributes as a JSON object: <c>{"has_acl":true,"flags":16,"values":{"user.name":"base64"}}</c>; null for "not looked at".</summary>
 internal static class XattrsJson
 {
-    public static bool Same(Xattrs? left, Xattrs? right)
-    {
-        if (ReferenceEquals(left, right)) return true;
-        if (left is null || right is null || left.HasAcl != right.HasAcl || left.Values.Count != right.Values.Count) return false;
-        foreach (var (name, value) in left.Values)
-            if (!right.Values.TryGetValue(name, out var other) || !value.AsSpan().SequenceEqual(other.AsSpan())) return false;
-        return true;
-    }
+    public static bool Same(Xattrs? left, Xattrs? right) => left?.IsSame(right) ?? right is null;
 
     public static void Write(Utf8JsonWriter writer, JsonEncodedText name, Xattrs? xattrs)
     {
@@ -26,10 +19,11 @@ internal static class XattrsJson
         }
         writer.WriteStartObject(name);
         if (xattrs.HasAcl) writer.WriteBoolean(JsonNames.HasAcl, true);
-        if (!xattrs.Values.IsEmpty)
+        if (xattrs.Flags != FileFlags.None) writer.WriteNumber("flags"u8, (int)xattrs.Flags);
+        if (!xattrs.Values.IsEmpty || !xattrs.Withheld.IsEmpty)
         {
             writer.WriteStartObject(JsonNames.Values);
-            foreach (var (key, value) in xattrs.Values) writer.WriteBase64String(key, value.AsSpan());
+            foreach (var (key, value) in xattrs.All) writer.WriteBase64String(key, value.AsSpan());
             writer.WriteEndObject();
         }
         writer.WriteEndObject();
@@ -40,14 +34,15 @@ internal static class XattrsJson
         reader.Read();
         if (reader.TokenType == JsonTokenType.Null) return null;
         JsonFields.ReadStart(ref reader);
-        var (values, acl) = (Xattrs.None.Values, false);
+        var (values, acl, flags) = (Xattrs.None.Values, false, FileFlags.None);
         while (JsonFields.ReadProperty(ref reader))
         {
             if (reader.ValueTextEquals("has_acl"u8)) acl = JsonFields.ReadBoolean(ref reader);
+            else if (reader.ValueTextEquals("flags"u8)) flags = (FileFlags)JsonFields.ReadInt32(ref reader) & FileFlags.All;
             else if (reader.ValueTextEquals("values"u8)) values = ReadValues(ref reader);
             else throw JsonFields.Unknown(ref reader);
         }
-        return values.IsEmpty && !acl ? Xattrs.None : new Xattrs(values, acl);
+        return values.IsEmpty && !acl && flags == FileFlags.None ? Xattrs.None : Xattrs.Of(values, acl, flags);
     }
 
     private static ImmutableSortedDictionary<string, ImmutableArray<byte>> ReadValues(ref Utf8JsonReader reader)

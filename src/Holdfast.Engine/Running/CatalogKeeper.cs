@@ -220,7 +220,7 @@ public sealed class CatalogKeeper(IStateDb state, TimeProvider time, string fold
         var lines = new List<CatalogLine>(ChunkSize);
         while (reader.Next() is { } line)
         {
-            lines.Add(line);
+            lines.Add(store.Facts.HasTrustedCatalogs ? line : line.AsUnverified());
             if (lines.Count < ChunkSize) continue;
             await state.Catalogs.TakeAsync(pair, store.Facts.Name, lines, cancellation);
             lines.Clear();

@@ -25,10 +25,11 @@ internal sealed class ChangeInspector(RunRequest request, Fidelity common, TimeP
     // directories closed, and its records have always said whether the source had an ACL.
     private readonly bool _readsAclsEarly = request.Source is { } from && (!IsRemote(from) || !common.Xattrs);
 
-    /// <summary>Whether the source of a record must be examined for ACLs although it has not changed.</summary>
+    /// <summary>Whether the source of a record must be examined for attributes although it has not changed.</summary>
     public bool IsUnchecked(BaselineEntry row) =>
-        !row.IsAclChecked && _attributes is not null && row.Kind != EntryKind.Symlink && !request.IsReadOnly
-        && (_readsAclsEarly || row.HasAcl);
+        !row.IsExtraChecked && _attributes is not null && !request.IsReadOnly
+        && (_readsAclsEarly || !row.KnowsOwner || !row.XattrDigest.IsEmpty || row.HasPrivileges
+            || (row.Uncopied & ~UncopiedAttributes.OfRecord) != 0);
 
     /// <summary>Whether content must be read to decide on a change. Remote stores have version numbers, or are compared during the transfer.</summary>
     public bool Reads(Change change) => !request.IsReadOnly && (ReadsSource(change) || ReadsDestination(change));
@@ -133,9 +134,9 @@ internal sealed class ChangeInspector(RunRequest request, Fidelity common, TimeP
         var source = AsListed(listed, await _attributes.ReadXattrsAsync(listed, cancellation));
         var hasAcl = source.Xattrs is { HasAcl: true };
         var readsCopy = common.Xattrs && (change.DestinationState != SideState.Same || hasAcl || change.Baseline is { HasAcl: true });
-        if (readsCopy && change.Destination is { } copy && request.Destination.GetCapability<IMetadataStore>() is { } other)
+        if (readsCopy && change.Destination is { IsUnexamined: false } copy && request.Destination.GetCapability<IMetadataStore>() is { } other)
             change = change with { Destination = AsListed(copy, await other.ReadXattrsAsync(copy, cancellation)) };
-        if (hasAcl && change is { SourceState: SideState.Same, Baseline: { IsAclChecked: false } row })
+        if (hasAcl && change is { SourceState: SideState.Same, Baseline: { IsExtraChecked: false } row })
         {
             // The record is made anew. The old one stays in the history, where restores must know that its mode is unsafe.
             change = change with { Baseline = row with { Uncopied = row.Uncopied | UncopiedAttributes.AccessList } };
@@ -146,7 +147,11 @@ internal sealed class ChangeInspector(RunRequest request, Fidelity common, TimeP
 
     private bool NeedsXattrs(Change change, Entry source)
     {
-        if (source.Kind == EntryKind.Symlink && !common.Xattrs) return false;
+        if (source.Kind == EntryKind.Special)
+        {
+            return SpecialFile.Of(source) is not null && !request.IsReadOnly && change.SourceState != SideState.Unknown
+                && (change.SourceState != SideState.Same || IsUnchecked(change.Baseline!));
+        }
         if (change.SourceState is SideState.Suspect or SideState.Metadata) return true;
         if (change is { SourceState: SideState.Added, Destination: not null }) return true;
         if (change.SourceState is not (SideState.Added or SideState.Same) || source.Unlisted is not null) return false;

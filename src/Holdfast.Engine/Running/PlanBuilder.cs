@@ -4,6 +4,7 @@ using Holdfast.Engine.Diffing;
 using Holdfast.Engine.Guarding;
 using Holdfast.Engine.Model;
 using Holdfast.Engine.Planning;
+using Holdfast.Engine.Recording;
 using Holdfast.Engine.Scanning;
 
 namespace Holdfast.Engine.Running;
@@ -30,6 +31,7 @@ internal sealed class PlanBuilder : IPlanSink
     private readonly bool _keepsHardLinks;
     private readonly LinkedNames _linkedNames;
     private readonly MountRecorder? _mounts;
+    private readonly AccountRecorder? _accounts;
     private readonly SourceFileSystems _fileSystems;
     private readonly SourceNames? _sourceNames;
     private readonly List<Operation> _operations = [];
@@ -58,6 +60,7 @@ internal sealed class PlanBuilder : IPlanSink
         _missingMounts = [.. missing.Select(mount => mount.Path)];
         _common = request.CommonFidelity;
         _keepsHardLinks = request.KeepsHardLinks;
+        _accounts = AccountRecorder.For(state.Baselines, pair, request.Source, isFull: false);
         _linkedNames = new LinkedNames(state, request);
         if (request is { Pairs: true, Scope.IsAll: true, Source.Facts.IsPart: false }) _sourceNames = new SourceNames();
         if (pair is not null && request is { PlanOnly: false, IsReadOnly: false } && request.Source?.GetCapability<IMountStore>() is { } mounts)
@@ -196,12 +199,14 @@ internal sealed class PlanBuilder : IPlanSink
             && seen.Baseline is { GoneAt: 0 } known && _inspector.IsUnchecked(known))
         {
             // Nothing is to be done, so no operation records it.
-            known = known with { Uncopied = known.Uncopied | UncopiedAttributes.AclChecked };
-            _checked.Add(new BaselineChange(seen.Path, seen.IsDirectory, known));
-            if (!seen.IsDirectory && !_request.IncludesSettled) return;
+            _checked.Add(new BaselineChange(seen.Path, seen.IsDirectory, BaselineUpdates.WithAttributes(known, seen.Source)));
+            // Earlier versions left copies of another group open.
+            var isOpen = seen.Destination is not null && MetadataDiff.IsOpenToOtherGroup(seen, _common);
+            if (!seen.IsDirectory && !_request.IncludesSettled && !isOpen && seen.Source.Kind != EntryKind.Special) return;
         }
-        // Only the status time shows a changed ACL, so it is not recorded before the copy has the change.
-        if (!hasAcl && seen is { IsSourceRead: true, SourceState: not SideState.Content, Source: { } source, Baseline: { } row })
+        // Only the status time shows changed attributes and links, so it is not recorded before they are.
+        if (!hasAcl && seen is { IsSourceRead: true, SourceState: not SideState.Content, Source: { } source, Baseline: { } row }
+            && source.Links == row.Links && source.Xattrs?.IsSame(row.Extra?.Xattrs ?? Xattrs.None) != false)
         {
             _unchanged.Add(new BaselineChange(seen.Path, false, row with { Source = row.Source with { Inode = source.Inode, Ctime = source.Ctime }, Btime = source.Btime }));
             _unchangedBytes += inspection.BytesRead;
@@ -257,7 +262,10 @@ internal sealed class PlanBuilder : IPlanSink
     private async ValueTask RecordCheckedAsync(CancellationToken cancellation)
     {
         if (_pair is not null && _checked.Count > 0 && !_request.PlanOnly)
+        {
+            if (_accounts is not null) await _accounts.AddAsync(_checked, [], cancellation);
             await _state.Runs.CommitAsync(_request.Run.Id, _pair, [], _checked, cancellation);
+        }
         _checked.Clear();
     }
 

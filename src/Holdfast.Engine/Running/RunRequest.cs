@@ -122,6 +122,9 @@ public sealed record RunRequest
     /// <summary>Continues a check after the current files; takes the findings so far and returns all. Optional.</summary>
     public Func<SyncPair, IReadOnlyList<Finding>, CancellationToken, Task<IReadOnlyList<Finding>>>? CheckKept { get; init; }
 
+    /// <summary>Called with the outcomes of each batch, before they are recorded; null for nobody.</summary>
+    public Func<IReadOnlyList<Outcome>, CancellationToken, ValueTask>? Applied { get; init; }
+
     /// <summary>Progress, updated during the run.</summary>
     public RunProgress Progress { get; init; } = new();
 }

@@ -216,7 +216,7 @@ internal static class DirectOperations
 
     private static async ValueTask<Outcome> AdoptAsync(TransferJob job, Operation operation, CancellationToken cancellation)
     {
-        if (!operation.CompareContent) return new Outcome(operation, OutcomeKind.Done, Written: operation.Destination) { SourceRead = operation.Source };
+        if (!operation.CompareContent) return new Outcome(operation, OutcomeKind.Done, Written: operation.Destination ?? operation.Source) { SourceRead = operation.Source };
         var kind = ContentHasher.KindFor(operation.Source!);
         var (ours, read) = await ContentComparer.FindHashAsync(job.Source!, operation.Source!, kind, job.Progress, cancellation);
         var (theirs, there) = await ContentComparer.HashAsync(job.Destination, operation.Destination!, ours?.Kind ?? kind, job.Progress, cancellation);

@@ -29,7 +29,7 @@ internal sealed class FileTransfer(TransferJob job)
     public async ValueTask<(StagedOperation? Staged, Outcome? Outcome)> StageAsync(Operation operation, IStagedDirectory? directory, CancellationToken cancellation)
     {
         var source = operation.Source!;
-        if (source.Kind == EntryKind.Symlink) return (await StageLinkAsync(operation, source, directory, cancellation), null);
+        if (!source.IsFile) return (await StageLinkAsync(operation, source, directory, cancellation), null);
         var known = HashToMeet(operation);
         var (same, compared) = operation.CompareContent && known is null ? await CompareAsync(operation, cancellation) : default;
         if (same is not null) return (null, same);
@@ -111,7 +111,7 @@ internal sealed class FileTransfer(TransferJob job)
     private async ValueTask<StagedOperation> StageLinkAsync(Operation operation, Entry source, IStagedDirectory? directory, CancellationToken cancellation)
     {
         var entry = job.Source!.GetCapability<IMetadataStore>() is { } attributes && job.Source!.Facts.Fidelity.Xattrs ? await attributes.ReadXattrsAsync(source, cancellation) : source;
-        return new StagedOperation(operation, await StageAsync(operation, entry, null, directory, cancellation), source);
+        return new StagedOperation(operation, await StageAsync(operation, entry, null, directory, cancellation), source with { Xattrs = entry.Xattrs });
     }
 
     private ValueTask<IStagedWrite> StageAsync(Operation operation, Entry source, IContentReader? content, IStagedDirectory? directory, CancellationToken cancellation)

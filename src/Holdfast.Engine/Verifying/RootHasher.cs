@@ -53,6 +53,8 @@ public sealed class RootHasher : IDisposable
         if (_lastKey is { } last && last.AsSpan().SequenceCompareTo(key) >= 0)
             throw new InvalidDataException($"the baseline came out of order: {row.Path} after {CanonicalOrder.FromKey(last).Path}");
         _lastKey = key;
+        // FIFOs and devices have no copy.
+        if (row.Kind == EntryKind.Special) return;
         if (row.Path.IsRoot)
         {
             _open.Push(Open(row));

@@ -31,6 +31,8 @@ internal sealed class FailingState(IStateDb inner, int from) : IStateDb, IRuns
 
     public ICatalogs Catalogs => inner.Catalogs;
 
+    public string Location => inner.Location;
+
     public IAccountsDb Access => inner.Access;
 
     public IAlerts Alerts => inner.Alerts;

@@ -10,6 +10,7 @@ public enum Ability : long
     None = 0,
 
     // Interfaces that GetCapability returns. Each has the name of its interface without the "I".
+    AccountStore = 1L << 38,
     ArchivingStore = 1L << 0,
     CapacityStore = 1L << 1,
     DirectoryDeletingStore = 1L << 2,
@@ -26,6 +27,7 @@ public enum Ability : long
     MetadataStore = 1L << 13,
     MountStore = 1L << 14,
     MovingStore = 1L << 15,
+    PrivilegeStore = 1L << 39,
     ProbingStore = 1L << 16,
     ReadableTrashStore = 1L << 17,
     ReadbackStore = 1L << 18,

@@ -40,6 +40,8 @@ public static class StoreAbilities
         | ProbingStore
         | UnusedFileStore
         | InterruptedStore
+        | AccountStore
+        | PrivilegeStore
         | DividedStore
         | Mode
         | Symlinks

@@ -1,9 +1,10 @@
 using Holdfast.Contracts;
 using Holdfast.Engine.Model;
+using Holdfast.TestKit;
 
 namespace Holdfast.Tests.Cli;
 
-/// <summary>Set-id bits of programs are not restored. The restore names what had them.</summary>
+/// <summary>Set-id bits are not restored from records that others can write. The restore names what had them.</summary>
 [Trait("row", "L13")]
 public sealed class PartialRestoreTests : IDisposable
 {
@@ -50,5 +51,8 @@ public sealed class PartialRestoreTests : IDisposable
     {
         _stage.Write("data/bin/tool", content);
         File.SetUnixFileMode(Program, (UnixFileMode)Tool);
+        // Root would set the bits, if the state were its own.
+        var state = Directory.CreateDirectory(_stage.Place("state")).FullName;
+        if (Posix.IsRoot) Posix.Chown(Posix.Join(state, []), 1000, 1000);
     }
 }

@@ -24,7 +24,10 @@ public sealed class OtherGroupTests
         await using var lab = new EngineFixture();
         await using var server = await OpenAsOrdinaryUserAsync();
         var own = Assert.Single(server.Facts.Fidelity.Groups!);
-        await lab.BuildAsync(lab.Source, $"d/ mode=750 owner=5:77\nd/f mode={mode} owner=5:77 = x\nours mode=640 owner=5:{own} = y");
+        await lab.BuildAsync(
+            lab.Source,
+            $"d/ mode=750 owner=5:77\nd/f mode={mode} owner=5:77 = x\nours mode=640 owner=5:{own} = y"
+        );
 
         await RunAsync(lab, server);
 

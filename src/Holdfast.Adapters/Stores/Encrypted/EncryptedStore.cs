@@ -43,6 +43,7 @@ internal sealed partial class EncryptedStore : IStore, IEncryptedStore, ILocking
             if (_facts is { } known && ReferenceEquals(known.Item1, there)) return known.Item2;
             // An encrypted name has only one spelling, even if the store ignores case.
             var own = there with { Fidelity = there.Fidelity with { Xattrs = false, Headers = false, CaseSensitive = there.Fidelity.CaseSensitive || _paths.IsOn } };
+            own = own with { HasTrustedCatalogs = true };
             _facts = Tuple.Create(there, own);
             return own;
         }

@@ -49,7 +49,7 @@ internal sealed class LocalContentReader : IPartReader
     {
         if (!expected.IsFile) throw tree.Refused(expected.Path, "only regular files can be read");
         using var held = Hold(tree, expected.Path);
-        var entry = EntryStat.Of(tree.Calls, held.Number, expected.Path, out _);
+        var entry = EntryStat.Of(tree.Calls, held.Number, expected.Path, out var stat);
         // Opening a device or a FIFO has side effects, so the type is checked first.
         if (!entry.IsFile) throw tree.Changed(expected.Path, EntryIdentity.Difference(expected, entry));
         var file = tree.DescriptorReopener.Read(held, expected.Path);
@@ -59,7 +59,7 @@ internal sealed class LocalContentReader : IPartReader
             else
             {
                 // Attributes are copied with the content, but are not part of listings.
-                if (tree.Fidelity.Xattrs) entry = EntryStat.WithXattrs(entry, AttributesOf(tree, file, expected.Path));
+                if (tree.Fidelity.Xattrs) entry = EntryStat.WithXattrs(entry, AttributesOf(tree, file, expected.Path), stat);
                 if (entry.Size >= BigFrom) _ = tree.Calls.FAdvise(file.Number, 0, 0, FileAdvice.Sequential);
                 // Asked before anything is read. Of older files this is known without asking.
                 if (entry.Size >= FileTimes.LongWriteFrom && OpenWriters.Age(tree, entry) < AskedUpTo && OpenWriters.AreExcluded(tree, file, entry)) entry = entry with { HasNoWriters = true };

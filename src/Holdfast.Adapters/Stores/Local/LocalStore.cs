@@ -94,6 +94,7 @@ public sealed partial class LocalStore
                 MarkerProblem = problem,
                 HasOnlyFiles = marked is null && HasOnlyFiles(root),
                 HasCompressed = marked?.HasCompressed == true,
+                HasTrustedCatalogs = marked is not null && IsOwnedByRoot(tree),
                 Division = marked?.Division,
                 Label = FileSystemIdentity.Label(root),
                 Lineage = FileSystemIdentity.Lineage(root),
@@ -211,6 +212,11 @@ public sealed partial class LocalStore
             return null;
         }
     }
+
+    private static bool IsOwnedByRoot(LocalTree tree) =>
+        tree.Traits is { KeepsModes: true, KeepsOwners: true, NewOwner: null }
+        && EntryStat.Of(tree.Calls, tree.Own.TryOpen()!.Number, TreePath.Root, out _) is { Uid: 0 } own
+        && (own.Mode & Modes.O22) == 0;
 
     private static bool HasOnlyFiles(TreeRoot root)
     {

@@ -36,6 +36,9 @@ public sealed record LocalStoreOptions
     /// <summary>Name of the part that is changed, while other processes change others; null for all of the store.</summary>
     public string? Part { get; init; }
 
+    /// <summary>The users and groups of this machine.</summary>
+    public IAccounts Accounts { get; init; } = new SystemAccounts();
+
     /// <summary>The clock.</summary>
     public TimeProvider Time { get; init; } = TimeProvider.System;
 

@@ -32,16 +32,16 @@ internal sealed class MetadataKeeper(LocalTree tree)
     /// <summary>Returns the entry with its extended attributes.</summary>
     public Entry ReadXattrs(Entry expected)
     {
-        using var held = Hold(expected, out _, out var found);
-        return found.Kind is EntryKind.File or EntryKind.Directory
-            ? EntryStat.WithXattrs(found, _xattrs.Read(held, expected.Path)) : EntryStat.WithXattrs(found, Xattrs.None);
+        using var held = Hold(expected, out var stat, out var found);
+        return EntryStat.WithXattrs(found, _xattrs.Read(held, expected.Path), stat);
     }
 
     // This run has read the attributes, and the file has not changed since: a new ACL would update the status time.
     private bool IsKnownWithoutAcl(Entry expected, Entry found) =>
         expected is { Xattrs.HasAcl: false } && expected.Ctime == found.Ctime && found.Ctime < tree.Moment;
 
-    private Descriptor Hold(Entry expected, out StatX stat, out Entry found)
+    /// <summary>Holds an entry if it is still the expected one.</summary>
+    public Descriptor Hold(Entry expected, out StatX stat, out Entry found)
     {
         var held = tree.Root.Hold(expected.Path);
         try

@@ -33,6 +33,7 @@ internal sealed class Stager(LocalTree tree, Publisher publisher)
             {
                 EntryKind.File => await StageFileAsync(request, temporary, cancellation),
                 EntryKind.Symlink => (null, StageLink(wanted, temporary)),
+                _ when SpecialFile.Of(wanted) is { } special => (null, StageSpecial(wanted, special, temporary)),
                 _ => throw tree.Refused(wanted.Path, "only files and symbolic links are written"),
             };
             return new StagedFile(tree, publisher, request, hash, temporary, made, directory);
@@ -57,7 +58,7 @@ internal sealed class Stager(LocalTree tree, Publisher publisher)
         if (IsTooLong(path)) throw new SystemCallException("openat2", path, Errno.ENAMETOOLONG);
         using var spare = TryTakeSpare(request, temporary);
         using var file = spare ?? Create(temporary, request.Wanted.Mode, path);
-        var hash = request.Content is { } content ? await CopyAsync(content, file, spare is not null, request.Replaces, path, cancellation) : ContentHash.Empty;
+        var hash = request.Content is { } content ? await CopyAsync(request, content, file, spare is not null, cancellation) : ContentHash.Empty;
         var born = spare is null ? _birth ??= EntryStat.Of(tree.Calls, file.Number, path, out _) : EntryStat.Of(tree.Calls, file.Number, path, out _);
         // Each change of metadata costs an entry in the journal of the file system, so only those parts are set that differ from the first new file.
         var parts = PartsToSet(request.Wanted, born, spare is null ? request.Wanted.Mode & ~_masked : born.Mode);
@@ -102,15 +103,18 @@ internal sealed class Stager(LocalTree tree, Publisher publisher)
         return parts;
     }
 
-    private async ValueTask<ContentHash> CopyAsync(IContentReader content, Descriptor file, bool isSpare, Entry? replaces, TreePath path, CancellationToken cancellation)
+    private async ValueTask<ContentHash> CopyAsync(WriteRequest request, IContentReader content, Descriptor file, bool isSpare, CancellationToken cancellation)
     {
+        var (replaces, path) = (request.Replaces, request.Wanted.Path);
+        // Servers, archives and some disks keep the holes of the original as zeros.
+        var findsHoles = request.Wanted.IsSparse && content.Origin is not LocalContentReader { Entry.IsSparse: true };
         var kind = ContentHasher.KindFor(content.Entry);
         var hashing = content.Entry.Size > SmallBuffer && content.Origin is IHashingReader other && other.HashKind == kind ? other : null;
         using var hasher = hashing is null ? new ContentHasher(kind) : null;
         var buffer = ArrayPool<byte>.Shared.Rent(content.Entry.Size > SmallBuffer ? BigBuffer : SmallBuffer);
         try
         {
-            var isShared = !isSpare && content.Origin is LocalContentReader local && local.TryShareWith(file);
+            var isShared = !isSpare && !findsHoles && content.Origin is LocalContentReader local && local.TryShareWith(file);
             using var blocks = isShared ? null
                 : isSpare ? ReusedBlocks.Of(tree, file, buffer.Length)
                 : ReusedBlocks.TryMake(tree, file, replaces, content.Entry.Size, buffer.Length);
@@ -122,15 +126,21 @@ internal sealed class Stager(LocalTree tree, Publisher publisher)
                 {
                     var data = buffer.AsSpan(0, block.Length);
                     hasher?.Append(data);
-                    if (blocks is not null) blocks.Write(data, offset, path);
-                    else if (!isShared) ContentWriter.WriteAll(tree.Calls, file.Number, data, offset, path);
+                    for (var done = 0; done < data.Length;)
+                    {
+                        var (length, isHole) = findsHoles ? NextRun(data[done..], offset + done) : (data.Length, false);
+                        if (isHole) blocks?.WriteHole(offset + done, length, path);
+                        else if (blocks is not null) blocks.Write(data.Slice(done, length), offset + done, path);
+                        else if (!isShared) ContentWriter.WriteAll(tree.Calls, file.Number, data.Slice(done, length), offset + done, path);
+                        done += length;
+                    }
                 }
                 else
                 {
                     hasher?.AppendHole(block.Hole);
                     blocks?.WriteHole(offset, block.Hole, path);
                 }
-                endsInHole = block.Length == 0;
+                endsInHole = block.Length == 0 || findsHoles;
                 offset += block.Length + block.Hole;
                 cancellation.ThrowIfCancellationRequested();
             }
@@ -144,17 +154,46 @@ internal sealed class Stager(LocalTree tree, Publisher publisher)
         }
     }
 
+    // The first blocks of some data, as far as they are all zeros or all not.
+    private static (int Length, bool IsHole) NextRun(ReadOnlySpan<byte> data, long offset)
+    {
+        var length = (int)Math.Min(data.Length, Entry.HoleSize - (offset % Entry.HoleSize));
+        var isHole = !data[..length].ContainsAnyExcept((byte)0);
+        while (length < data.Length)
+        {
+            var next = data.Slice(length, Math.Min(Entry.HoleSize, data.Length - length));
+            if (next.ContainsAnyExcept((byte)0) == isHole) break;
+            length += next.Length;
+        }
+        return (length, isHole);
+    }
+
     private Entry StageLink(Entry wanted, byte[] temporary)
     {
-        var directory = tree.Own.Workspace.Number;
-        SystemCallException.Check(tree.Calls.SymlinkAt(wanted.Target.Span, directory, temporary), "symlinkat", wanted.Path);
-        var number = tree.Calls.OpenAt2(directory, temporary, new OpenHow
+        var made = tree.Calls.SymlinkAt(wanted.Target.Span, tree.Own.Workspace.Number, temporary);
+        SystemCallException.Check(made, "symlinkat", wanted.Path);
+        return SetMetadata(wanted, temporary, MetadataParts.Owner | MetadataParts.Mtime);
+    }
+
+    private Entry StageSpecial(Entry wanted, SpecialFile special, byte[] temporary)
+    {
+        var type = special.Type switch { 'c' => FileType.CharacterDevice, 'b' => FileType.BlockDevice, _ => FileType.Fifo };
+        var made = tree.Calls.MknodAt(tree.Own.Workspace.Number, temporary, type, special.Major, special.Minor);
+        SystemCallException.Check(made, "mknodat", wanted.Path);
+        var parts = MetadataParts.Owner | MetadataParts.Mode | MetadataParts.Mtime;
+        if (tree.Fidelity.SetsGroupOf(wanted)) parts |= MetadataParts.Group;
+        return SetMetadata(wanted, temporary, wanted.Xattrs is { ContainsAcl: true } ? parts | MetadataParts.Acl : parts);
+    }
+
+    private Entry SetMetadata(Entry wanted, byte[] temporary, MetadataParts parts)
+    {
+        var number = tree.Calls.OpenAt2(tree.Own.Workspace.Number, temporary, new OpenHow
         {
             Flags = OpenFlags.Path | OpenFlags.NoFollow | OpenFlags.CloseOnExec,
             Resolve = ResolveFlags.Beneath,
         });
         using var held = new Descriptor(tree.Calls, SystemCallException.Check(number, "openat2", wanted.Path));
-        _setter.Set(held, EntryKind.Symlink, Metadata.Of(wanted, MetadataParts.Owner | MetadataParts.Mtime), wanted.Path);
+        _setter.Set(held, wanted.Kind, Metadata.Of(wanted, parts), wanted.Path);
         return EntryStat.Of(tree.Calls, number, wanted.Path, out _);
     }
 

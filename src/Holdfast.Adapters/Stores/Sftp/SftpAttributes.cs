@@ -88,7 +88,7 @@ internal static class SftpEntries
             Mode = (int)(attributes.Mode ?? 0) & DirectoryModes,
             Uid = (int)(attributes.Owner?.Uid ?? 0),
             Gid = (int)(attributes.Owner?.Gid ?? 0),
-            Target = target,
+            Target = (attributes.Mode & FileType.Mask) == FileType.Fifo ? SpecialFile.Fifo.ToTarget() : target,
         };
     }
 

@@ -85,7 +85,7 @@ internal static class RestoreHandler
 
     private static RestoreRequest Request(CommandCall call)
     {
-        var empty = new RestoreRequest { Force = call.Has("force") || call.Has("exact"), IsExact = call.Has("exact"), Retrieval = Retrieval(call) };
+        var empty = new RestoreRequest { Force = call.Has("force") || call.Has("exact"), IsExact = call.Has("exact"), NumericOwners = call.Has("numeric-owners"), Retrieval = Retrieval(call) };
         if (call.Option("run") is { } run) return empty with { Run = run };
         var where = call.Path();
         return empty with { Store = where.Store, Path = where.Path };

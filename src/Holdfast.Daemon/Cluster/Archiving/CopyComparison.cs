@@ -67,7 +67,8 @@ internal sealed class CopyComparison(IStateDb state, HeldCopy held, IStore copy,
     // Both come in canonical order.
     private async IAsyncEnumerable<(Entry? Entry, BaselineEntry? Row)> ListAsync(SyncPair pair, [EnumeratorCancellation] CancellationToken cancellation)
     {
-        await using var rows = state.Baselines.ReadAsync(pair, Scope.All, cancellation).GetAsyncEnumerator(cancellation);
+        await using var rows = state.Baselines.ReadAsync(pair, Scope.All, cancellation)
+            .Where(row => row.Kind != EntryKind.Special).GetAsyncEnumerator(cancellation);
         var hasRow = await rows.MoveNextAsync();
         await foreach (var entry in copy.ListAsync(new ListRequest(Scope.All, FilterSet.Empty), cancellation))
         {

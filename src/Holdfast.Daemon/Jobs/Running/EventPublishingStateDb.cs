@@ -28,6 +28,8 @@ internal sealed class EventPublishingStateDb(IStateDb inner, EventLog events) : 
 
     public ICatalogs Catalogs => inner.Catalogs;
 
+    public string Location => inner.Location;
+
     public IAccountsDb Access => inner.Access;
 
     public IAlerts Alerts => inner.Alerts;

@@ -7,6 +7,9 @@ ALTER TABLE baseline_updates ADD COLUMN since INTEGER NOT NULL DEFAULT 1;
 ALTER TABLE catalogs ADD COLUMN through_snapshot INTEGER NOT NULL DEFAULT 0;
 ALTER TABLE catalog_segments ADD COLUMN since_snapshot INTEGER NOT NULL DEFAULT 0;
 
+-- The next run looks at each file, to record its extra metadata.
+DELETE FROM settled_files;
+
 -- The next run writes each catalog anew, in version 2.
 UPDATE catalogs SET through_run = 0;
 

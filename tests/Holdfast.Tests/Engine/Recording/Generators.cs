@@ -42,7 +42,9 @@ internal static class Generators
         from names in Gen.ArrayOf(Texts)
         from value in Bytes
         from acl in Bools
-        select new Xattrs(ImmutableSortedDictionary.CreateRange(StringComparer.Ordinal, names.Distinct().Select(name => KeyValuePair.Create(name, value.ToImmutableArray()))), acl);
+        from flags in Gen.Elements(Enum.GetValues<FileFlags>())
+        select Xattrs.Of(
+            names.Select((name, i) => KeyValuePair.Create(i % 2 == 0 ? $"user.{name}" : name, value.ToImmutableArray())), acl, flags);
 
     public static Gen<Entry> Entries =>
         from path in Paths

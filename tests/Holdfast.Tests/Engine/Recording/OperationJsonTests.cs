@@ -117,7 +117,7 @@ public sealed class OperationJsonTests
 
     private static string Portrait(Metadata? one) => one is null ? "-" : string.Create(CultureInfo.InvariantCulture, $"{one.Parts} {one.Uid} {one.Gid} {one.Mode} {one.Mtime} {Portrait(one.Xattrs)}");
 
-    private static string Portrait(Xattrs? one) => one is null ? "-" : $"{one.HasAcl} {string.Join(',', one.Values.Select(pair => $"{pair.Key}={Hex(pair.Value.AsSpan())}"))}";
+    private static string Portrait(Xattrs? one) => one is null ? "-" : $"{one.HasAcl} {one.Flags} {string.Join(',', one.All.Select(pair => $"{pair.Key}={Hex(pair.Value.AsSpan())}"))}";
 
     private static string Hex(ReadOnlySpan<byte> bytes) => Convert.ToHexString(bytes);
 }

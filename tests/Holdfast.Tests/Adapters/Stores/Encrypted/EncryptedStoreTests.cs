@@ -20,7 +20,7 @@ public abstract class SealedContract : StoreContract
     public const Ability Lost =
         Ability.DirectoryStagingStore | Ability.DividedStore | Ability.MountStore | Ability.ReadableTrashStore
         | Ability.UnusedFileStore | Ability.VersionReducingStore | Ability.WatchingStore | Ability.Headers
-        | Ability.Xattrs;
+        | Ability.Xattrs | Ability.AccountStore | Ability.PrivilegeStore;
 
     /// <summary>What the store's marker says.</summary>
     protected static StoreEncryption ClientEncryption { get; } = new(Samples.Key.Id, true);

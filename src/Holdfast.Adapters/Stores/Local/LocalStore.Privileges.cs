@@ -1,0 +1,30 @@
+using Holdfast.Engine.Abstractions;
+using Holdfast.Engine.Model;
+
+namespace Holdfast.Adapters.Stores.Local;
+
+/// <content>Names of accounts, and the metadata that only restores set.</content>
+public sealed partial class LocalStore : IPrivilegeStore, IAccountStore
+{
+    /// <inheritdoc/>
+    public ValueTask<IReadOnlyList<Omission>> SetPrivilegesAsync(
+        Entry expected,
+        Entry wanted,
+        ContentHash? hash,
+        bool removesOthers,
+        CancellationToken cancellation
+    ) =>
+        Change<IReadOnlyList<Omission>>(
+            expected.Path,
+            () => new PrivilegeSetter(_tree, _metadata).Set(expected, wanted, hash, removesOthers),
+            cancellation
+        );
+
+    /// <inheritdoc/>
+    public string? NameOf(int id, bool isGroup) =>
+        isGroup ? _options.Accounts.GroupName(id) : _options.Accounts.UserName(id);
+
+    /// <inheritdoc/>
+    public int? IdOf(string name, bool isGroup) =>
+        isGroup ? _options.Accounts.GroupId(name) : _options.Accounts.UserId(name);
+}

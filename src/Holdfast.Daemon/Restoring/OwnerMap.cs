@@ -1,0 +1,194 @@
+using System.Collections.Concurrent;
+using Holdfast.Engine.Abstractions;
+using Holdfast.Engine.Model;
+
+namespace Holdfast.Daemon.Restoring;
+
+/// <summary>Gives restored entries the numbers that the names of their users and groups have on this machine.</summary>
+internal sealed class OwnerMap
+{
+    /// <summary>Code of the finding about a user or group that has another number here, or is unknown.</summary>
+    public const string Code = "owner";
+
+    private const string PasswordFile = "etc/passwd";
+
+    // Numbers below these belong to the accounts of containers.
+    private static readonly string[] ContainerDirectories =
+    [
+        "/var/lib/containerd/",
+        "/var/lib/containers/",
+        "/var/lib/docker/",
+        "/var/lib/incus/",
+        "/var/lib/kubelet/",
+        "/var/lib/lxc/",
+        "/var/lib/lxd/",
+        "/var/lib/machines/",
+        "/var/lib/rancher/",
+        "/var/snap/docker/",
+        "/var/snap/lxd/",
+        "/.local/share/containers/",
+        "/.local/share/docker/",
+        "/.local/share/lxc/",
+    ];
+
+    private readonly AccountNames _recorded;
+    private readonly IAccountStore _accounts;
+    private readonly Dictionary<AccountId, int?> _here;
+    private readonly HashSet<TreePath> _systems = [];
+    private readonly ConcurrentDictionary<AccountId, bool> _used = new();
+
+    private OwnerMap(AccountNames recorded, IAccountStore accounts, Dictionary<AccountId, int?> here) =>
+        (_recorded, _accounts, _here) = (recorded, accounts, here);
+
+    /// <summary>Compares the recorded names with those of the target; null if all numbers stay.</summary>
+    /// <exception cref="RestoreException">The accounts of this machine cannot be looked up.</exception>
+    public static async ValueTask<OwnerMap?> OpenAsync(
+        SavedTree tree,
+        RestoreRequest request,
+        IStore to,
+        CancellationToken cancellation
+    )
+    {
+        if (request.NumericOwners || !to.Facts.Fidelity.Mode || to.GetCapability<IAccountStore>() is not { } accounts)
+            return null;
+        if ((await tree.FindAsync(TreePath.Root, cancellation))?.Row.Extra?.Names is not { } recorded)
+            return null;
+        var here = recorded
+            .Names.Select(one => (one.Key, Id: Ask(() => accounts.IdOf(one.Value, one.Key.IsGroup))))
+            .Where(one => one.Id != one.Key.Id)
+            .ToDictionary();
+        if (here.Count == 0)
+            return null;
+        var map = new OwnerMap(recorded, accounts, here);
+        return await map.FindSystemsAsync(tree, request, to, cancellation) ? null : map;
+    }
+
+    /// <summary>The entry with the numbers of this machine.</summary>
+    public Entry Apply(Entry entry)
+    {
+        if (entry.Saved is null || !AccountNames.In(entry.Uid, entry.Gid, entry.Xattrs).Any(_here.ContainsKey))
+            return entry;
+        if (KeepsNumbers(entry.Path))
+            return entry;
+        var attributes = entry.Xattrs;
+        foreach (var (name, list) in (attributes ?? Xattrs.None).Values.Where(one => Acl.IsName(one.Key)))
+            attributes = attributes! with { Values = attributes.Values.SetItem(name, [.. Apply(list.AsSpan())]) };
+        return entry with { Uid = Number(false, entry.Uid), Gid = Number(true, entry.Gid), Xattrs = attributes };
+    }
+
+    /// <summary>Tells of each user and group of the restored entries that has another number here, or none.</summary>
+    public IEnumerable<Finding> Findings(TreePath path) =>
+        _used.Keys.OrderBy(account => (account.IsGroup, account.Id)).Select(account => Describe(account, path));
+
+    private static T Ask<T>(Func<T> lookUp)
+    {
+        try
+        {
+            return lookUp();
+        }
+        catch (IOException e)
+        {
+            throw new RestoreException($"{e.Message}; try again, or keep the recorded numbers with --numeric-owners");
+        }
+    }
+
+    private Finding Describe(AccountId account, TreePath path)
+    {
+        var (kind, id) = (account.IsGroup ? "group" : "user", (uint)account.Id);
+        var who = $"{kind} {_recorded.Names[account]}";
+        if (_here[account] is { } number)
+        {
+            var message = $"{who} had the number {id}, and is restored as {(uint)number}";
+            return new Finding(Code, Severity.Info, path, message, "--numeric-owners keeps the numbers");
+        }
+
+        var unknown = $"{who} does not exist here, and is restored as {id}";
+        var advice = $"create the {kind} and restore again with --force";
+        return Ask(() => _accounts.NameOf(account.Id, account.IsGroup)) is { } other
+            ? new Finding(Code, Severity.Warning, path, $"{unknown}, which is {kind} {other}", advice)
+            : new Finding(Code, Severity.Info, path, unknown, advice);
+    }
+
+    // Two accounts can have one number here. It then gets only what both had.
+    private byte[] Apply(ReadOnlySpan<byte> list) =>
+        Acl.Encode(
+            FilePermissions
+                .ParseAccessList(list)
+                .Select(entry =>
+                    entry.Subject is AccessSubject.User or AccessSubject.Group
+                        ? entry with
+                        {
+                            Id = Number(entry.Subject == AccessSubject.Group, entry.Id),
+                        }
+                        : entry
+                )
+                .GroupBy(entry => (entry.Subject, entry.Id))
+                .Select(same => same.Aggregate((left, right) => left with { Allowed = left.Allowed & right.Allowed }))
+        );
+
+    private int Number(bool isGroup, int id)
+    {
+        var account = new AccountId(isGroup, id);
+        if (!_here.TryGetValue(account, out var here))
+            return id;
+        _used[account] = true;
+        return here ?? id;
+    }
+
+    private string Absolute(TreePath path) => $"{_recorded.Location.TrimEnd('/')}/{path}";
+
+    private bool KeepsNumbers(TreePath path)
+    {
+        var absolute = Absolute(path);
+        return _systems.Contains(TreePath.Root)
+            || path.AndAbove().Any(_systems.Contains)
+            || ContainerDirectories.Any(directory => absolute.Contains(directory, StringComparison.Ordinal));
+    }
+
+    /// <summary>Finds the directories in and above what is restored that have accounts of their own.</summary>
+    /// <returns>Whether the accounts of the machine itself are restored too.</returns>
+    private async ValueTask<bool> FindSystemsAsync(
+        SavedTree tree,
+        RestoreRequest request,
+        IStore to,
+        CancellationToken cancellation
+    )
+    {
+        var above = request.Path.AndAbove().Append(TreePath.Root).Select(path => path.Child("etc"u8).Child("passwd"u8));
+        var scope = Scope.Of([new ScopeItem(request.Path, true), .. above.Select(path => new ScopeItem(path, false))]);
+        await foreach (var path in tree.ReadAsync(scope, cancellation).Select(saved => saved.Row.Path))
+        {
+            if (!path.Name.SequenceEqual("passwd"u8))
+                continue;
+            if (Absolute(path) == $"/{PasswordFile}")
+            {
+                if (await IsRestoredAsync(path, request, to, cancellation))
+                    return true;
+            }
+            else if (path.Parent.Name.SequenceEqual("etc"u8))
+            {
+                _systems.Add(path.Parent.Parent);
+            }
+        }
+
+        return false;
+    }
+
+    private static async ValueTask<bool> IsRestoredAsync(
+        TreePath path,
+        RestoreRequest request,
+        IStore to,
+        CancellationToken cancellation
+    )
+    {
+        if (path != request.Path && !path.IsBelow(request.Path))
+            return false;
+        var top = request.KeepsPath ? TreePath.Root : request.Path.Parent;
+        var name = top.IsRoot ? path : TreePath.Trusted(path.Bytes[(top.Bytes.Length + 1)..].ToArray());
+        if (request.Chosen is { } chosen && !name.AndAbove().Any(chosen.Contains))
+            return false;
+        // The file of the running system stays, unless it is overwritten.
+        var isOfThisMachine = $"{to.Facts.Location.TrimEnd('/')}/{name}" == $"/{PasswordFile}";
+        return !isOfThisMachine || request.Force || await to.StatAsync(name, cancellation) is null;
+    }
+}

@@ -1,0 +1,340 @@
+using System.Collections.Concurrent;
+using Holdfast.Adapters.Files;
+using Holdfast.Adapters.Programs;
+using Holdfast.Engine.Abstractions;
+using Holdfast.Engine.Model;
+
+namespace Holdfast.Daemon.Restoring;
+
+/// <summary>
+/// Decides which recorded metadata a restore sets, and names the rest. What copies never get is set after an entry
+/// was written.
+/// </summary>
+/// <param name="state">The records of the store that is read.</param>
+/// <param name="past">What is restored.</param>
+/// <param name="to">The store that it is restored to.</param>
+/// <param name="request">What is asked for.</param>
+internal sealed class RestoredMetadata(IStateDb state, IStore past, IStore to, RestoreRequest request)
+{
+    private const int MaxOmitted = 1000;
+    private const FileFlags PrivilegedFlags = FileFlags.Immutable | FileFlags.AppendOnly;
+    private readonly IPrivilegeStore? _setter = to.GetCapability<IPrivilegeStore>();
+    private readonly Fidelity _target = to.Facts.Fidelity;
+    private readonly Lazy<bool> _isStateOfRoot = new(() =>
+        PermissionReader.Read(state.Location, most: 1, levels: 0)[0].Permissions is { Owner: 0 } own
+        && (own.Mode & Modes.O22) == 0
+    );
+    private readonly ConcurrentQueue<Outcome> _last = new();
+    private readonly ConcurrentQueue<Finding> _omitted = new();
+    private volatile bool _hasSet;
+    private bool _hasOtherOwners;
+
+    /// <summary>Takes from an operation what must not or cannot be set, and reports it.</summary>
+    /// <returns>Null if nothing is left of it.</returns>
+    public Operation? Plan(Operation operation, Action<Finding> report)
+    {
+        if (operation.Source is not { } source || operation.Kind == OperationKind.MakeDirectory || !IsOurs(operation))
+            return operation;
+        var wanted = AsRecorded(source);
+        if (SpecialFile.Of(source) is { } special && operation.Kind is OperationKind.Create or OperationKind.Replace)
+        {
+            if ((special.IsDevice || _setter is null ? Doubt(source) : null) is { } cause)
+            {
+                var command = $"mknod -m {Convert.ToString(source.Mode, 8)} {Place(source)} {special}";
+                var message = $"the {(special == SpecialFile.Fifo ? "FIFO" : "device")} is not created: {cause}";
+                report(
+                    new Finding(RestoreElsewhere.Attributes, Severity.Warning, source.Path, message, Advice(command))
+                );
+                return null;
+            }
+        }
+
+        ReportUnkept(operation, wanted, report);
+        if (wanted.Uncopied.HasFlag(UncopiedAttributes.Capabilities) && wanted.Xattrs?.HasCapabilities != true)
+        {
+            if (operation.Destination?.Xattrs?.HasCapabilities != true || IsWritten(operation))
+                report(
+                    Describe(wanted, new Omission(WithheldPart.Attribute, "they are not recorded", Xattrs.Capability))
+                );
+        }
+
+        wanted = Allowed(operation, wanted, report);
+        return ReferenceEquals(wanted, source) ? operation : operation with { Source = wanted };
+    }
+
+    /// <summary>Reports what an entry lacks that is there already, and stays as it is.</summary>
+    public void Compare(Entry source, Entry there, Action<Finding> report)
+    {
+        if (_target.Mode && (SetIdsOf(source) & ~there.Mode) != 0)
+            report(Describe(source, new Omission(WithheldPart.SetIds, "the file was there already")));
+        if (Missing(AsRecorded(source), there) is { Count: > 0 } missing)
+            report(
+                new Finding(Finding.Conflict, Severity.Warning, source.Path, $"it lacks {string.Join(", ", missing)}")
+            );
+    }
+
+    /// <summary>Sets what copies never get, on the entries of a batch that was restored.</summary>
+    public async ValueTask SetAsync(IReadOnlyList<Outcome> outcomes, CancellationToken cancellation)
+    {
+        foreach (var outcome in _setter is null ? [] : outcomes)
+        {
+            if (
+                outcome
+                is not { Kind: OutcomeKind.Done, Operation: { Source: { } wanted } operation, Written: not null }
+            )
+                continue;
+            if (
+                !(HasWithheld(wanted) || HasOthers(operation))
+                || operation.Kind == OperationKind.MakeDirectory
+                || !IsOurs(operation)
+            )
+                continue;
+            if (wanted.Xattrs is { Flags: not FileFlags.None } || (wanted.Links > 1 && HasPrivileges(wanted)))
+                _last.Enqueue(outcome);
+            else
+                await SetAsync(outcome, wanted, cancellation);
+        }
+    }
+
+    /// <summary>Sets the rest after the run: an entry with flags cannot get further names or entries.</summary>
+    /// <param name="isComplete">Whether no other copy has to supply files.</param>
+    /// <param name="cancellation">Cancels the call.</param>
+    /// <returns>What could not be set.</returns>
+    public async ValueTask<IReadOnlyCollection<Finding>> FinishAsync(bool isComplete, CancellationToken cancellation)
+    {
+        // Earlier versions recorded the hash of a file only for the name under which they copied it.
+        foreach (var outcome in _last.OrderBy(outcome => outcome.Hash is null))
+        {
+            var wanted = outcome.Operation.Source!;
+            if (
+                !isComplete
+                && wanted is { IsDirectory: true, Xattrs: { } own }
+                && own.Flags.HasFlag(FileFlags.Immutable)
+            )
+            {
+                Note(Describe(wanted, new Omission(WithheldPart.Flags, "files are missing in it")));
+                wanted = wanted with { Xattrs = own with { Flags = FileFlags.None } };
+            }
+
+            await SetAsync(outcome, wanted, cancellation);
+        }
+
+        if (_hasSet && to.GetCapability<IStagingStore>() is { } staging)
+            await staging.FlushAsync(cancellation);
+        return _omitted;
+    }
+
+    private async ValueTask SetAsync(Outcome outcome, Entry wanted, CancellationToken cancellation)
+    {
+        _hasSet = true;
+        try
+        {
+            var hasOthers = HasOthers(outcome.Operation);
+            // Stored plans do not keep the record of an entry.
+            var saved = wanted.Saved;
+            if (saved is null && (hasOthers || HasPrivileges(wanted)))
+                saved = (await past.StatAsync(wanted.Path, cancellation))?.Saved;
+            // An entry keeps what it has if its record may be incomplete.
+            var removes = hasOthers && saved is { IsExtraChecked: true };
+            foreach (
+                var omitted in await _setter!.SetPrivilegesAsync(
+                    outcome.Written!,
+                    wanted,
+                    saved?.Hash,
+                    removes,
+                    cancellation
+                )
+            )
+                Note(Describe(wanted, omitted));
+        }
+        catch (StoreException e) when (e.Fault != StoreFault.Unavailable)
+        {
+            var message = $"its attributes, set-id bits or flags are not set: {e.Cause}";
+            Note(new Finding(RestoreElsewhere.Attributes, Severity.Warning, wanted.Path, message));
+        }
+    }
+
+    private void Note(Finding finding)
+    {
+        if (_omitted.Count < MaxOmitted)
+            _omitted.Enqueue(finding);
+    }
+
+    private static int SetIdsOf(Entry entry) => entry.IsFile ? entry.Mode & Entry.SetIds : 0;
+
+    private static bool HasPrivileges(Entry entry) => SetIdsOf(entry) != 0 || entry.Xattrs is { HasCapabilities: true };
+
+    private static bool HasWithheld(Entry entry) =>
+        SetIdsOf(entry) != 0 || entry.Xattrs is { Withheld.IsEmpty: false } or { Flags: not FileFlags.None };
+
+    // Whether what is overwritten has attributes that the original did not have.
+    private bool HasOthers(Operation operation) =>
+        request.Force
+        && operation.Destination?.Xattrs is { } there
+        && there.Withheld.Keys.Except((operation.Source!.Xattrs ?? Xattrs.None).Withheld.Keys).Any();
+
+    private static bool IsWritten(Operation operation) =>
+        operation
+            is { Kind: OperationKind.Create or OperationKind.Replace or OperationKind.Link, CompareContent: false }
+                or { Destination: null };
+
+    // What stands there already keeps what it has, unless the restore is forced.
+    private bool IsOurs(Operation operation) => request.Force || IsWritten(operation) || operation.Source!.IsDirectory;
+
+    // Attributes that were read from a copy say nothing about those that copies never get.
+    private static Entry AsRecorded(Entry entry)
+    {
+        var recorded = entry.Saved?.Extra?.Xattrs ?? Xattrs.None;
+        if (entry.Xattrs is not { } own || (own.Withheld == recorded.Withheld && own.Flags == recorded.Flags))
+            return entry;
+        return entry with
+        {
+            Xattrs = new Xattrs(own.Values, own.HasAcl) { Withheld = recorded.Withheld, Flags = recorded.Flags },
+            Uncopied = entry.Uncopied | (own.Uncopied & UncopiedAttributes.Capabilities),
+        };
+    }
+
+    /// <summary>Why an entry gets no privileges; null if it may get them.</summary>
+    private string? Doubt(Entry entry)
+    {
+        if (_setter is null)
+            return $"{to.Facts.Name} cannot store that";
+        if (!_target.Owner)
+            return "that needs root";
+        if (entry.Saved is not { } row)
+            return "it is not as a job recorded it";
+        // An earlier version may have taken its records from any catalog.
+        if (row.IsUnverified || !(row.IsExtraChecked || past.Facts.HasTrustedCatalogs))
+            return $"others than root can have written the catalog in {past.Facts.Name}";
+        return _isStateOfRoot.Value ? null : $"others than root can write to {state.Location}";
+    }
+
+    private Entry Allowed(Operation operation, Entry wanted, Action<Finding> report)
+    {
+        var own = wanted.Xattrs ?? Xattrs.None;
+        var isPrivileged = HasPrivileges(wanted) || (own.Flags & PrivilegedFlags) != FileFlags.None;
+        if (!HasWithheld(wanted) || (_setter is not null && !isPrivileged) || Doubt(wanted) is not { } cause)
+            return wanted;
+        var there = IsWritten(operation) ? null : operation.Destination;
+        // A forced restore sets the mode anew, which clears these bits.
+        if (SetIdsOf(wanted) != 0 && _target.Mode)
+            report(Describe(wanted, new Omission(WithheldPart.SetIds, cause)));
+        var refused = own.Withheld.Keys.Where(name => _setter is null || name == Xattrs.Capability).ToList();
+        var kept = there?.Xattrs ?? Xattrs.None;
+        foreach (var name in refused.Where(name => !kept.Withheld.ContainsKey(name)))
+            report(Describe(wanted, new Omission(WithheldPart.Attribute, cause, name)));
+        var flags = _setter is null ? own.Flags : own.Flags & PrivilegedFlags;
+        if ((flags & ~kept.Flags) != FileFlags.None)
+            report(Describe(wanted, new Omission(WithheldPart.Flags, cause)));
+        var withheld = own
+            .Withheld.RemoveRange(refused)
+            .SetItems(kept.Withheld.Where(one => refused.Contains(one.Key)));
+        return wanted with
+        {
+            Mode = wanted.Mode & ~SetIdsOf(wanted),
+            Xattrs = wanted.Xattrs is null
+                ? null
+                : new Xattrs(own.Values, own.HasAcl) { Withheld = withheld, Flags = own.Flags & ~flags },
+        };
+    }
+
+    // What copies get, but the target cannot keep.
+    private void ReportUnkept(Operation operation, Entry source, Action<Finding> report)
+    {
+        if (!IsWritten(operation))
+            return;
+        if (source.LacksAcl || (source.Xattrs is { HasAcl: true } && !_target.KeepsAcls()))
+        {
+            var which = source.LacksAcl ? "this copy does not have" : $"{to.Facts.Name} cannot store";
+            Report(
+                $"it had an access control list, which {which}; its mode gives nobody more access",
+                "set it again with setfacl"
+            );
+        }
+
+        if (!_target.Xattrs && source.Xattrs?.WithoutAcl().Values is { IsEmpty: false } values)
+            Report($"it had extended attributes, which {to.Facts.Name} cannot store: {string.Join(", ", values.Keys)}");
+        else if (
+            source is { Xattrs: null, Saved: { XattrDigest.IsEmpty: false, HasAcl: false } }
+            && past is RestoredView { CopiesKeepAttributes: false }
+        )
+            Report("it had extended attributes, which this copy does not have");
+
+        if (
+            _target.Mode
+            && source.Kind != EntryKind.Symlink
+            && _target.LimitForGroup(source).Mode is var mode
+            && mode != source.Mode
+        )
+        {
+            var (limited, recorded) = (Convert.ToString(mode, 8), Convert.ToString(source.Mode, 8));
+            Report(
+                $"it cannot get group {(uint)source.Gid}, so its mode is {limited} instead of {recorded}",
+                "restore it as root"
+            );
+        }
+
+        var losesOwner =
+            _target is { Mode: true, Owner: false } && _setter is not null && source.Uid != Ownership.CurrentUser;
+        if (losesOwner && source.Saved is { KnowsOwner: true } && !_hasOtherOwners)
+        {
+            _hasOtherOwners = true;
+            Report(
+                $"it belonged to user {(uint)source.Uid}; this and other entries of other users now belong to you",
+                "restore them as root"
+            );
+        }
+
+        void Report(string message, string? advice = null) =>
+            report(new Finding(RestoreElsewhere.Attributes, Severity.Warning, source.Path, message, advice));
+    }
+
+    private static List<string> Missing(Entry wanted, Entry there)
+    {
+        var missing = new List<string>();
+        if (wanted.Xattrs is not { } own || there.Xattrs is not { } kept)
+            return missing;
+        var names = own.WithoutAcl().All.Select(one => one.Key).Except(kept.All.Select(one => one.Key));
+        missing.AddRange(names.Select(name => $"the attribute {name}"));
+        if ((own.Flags & ~kept.Flags) != FileFlags.None)
+            missing.Add($"the flags {Letters(own.Flags)}");
+        return missing;
+    }
+
+    private Finding Describe(Entry wanted, Omission omitted)
+    {
+        var (mode, flags) = (Convert.ToString(wanted.Mode, 8), Letters(wanted.Xattrs?.Flags ?? FileFlags.None));
+        var (what, advice) = omitted switch
+        {
+            { Part: WithheldPart.SetIds } => (
+                $"its mode was {mode}, but setuid and setgid bits are not set",
+                Advice($"chmod {mode} {Place(wanted)}")
+            ),
+            { Part: WithheldPart.Flags } => (
+                $"it had the flags {flags}, which are not set",
+                Advice($"chattr {flags} {Place(wanted)}")
+            ),
+            { Name: Xattrs.Capability } => (
+                "it had capabilities, which are not set",
+                SettingAdvice(wanted, Xattrs.Capability)
+            ),
+            _ => ($"it had the attribute {omitted.Name}, which is not set", SettingAdvice(wanted, omitted.Name!)),
+        };
+        var code = omitted.Part == WithheldPart.SetIds ? RestoreElsewhere.SetIds : RestoreElsewhere.Attributes;
+        return new Finding(code, Severity.Warning, wanted.Path, $"{what}: {omitted.Cause}", advice);
+    }
+
+    private string? SettingAdvice(Entry wanted, string name) =>
+        wanted.Xattrs is { } own && own.Withheld.TryGetValue(name, out var value)
+            ? Advice(
+                $"setfattr -h -n {ShellWord.Of(name)} -v 0s{Convert.ToBase64String(value.AsSpan())} {Place(wanted)}"
+            )
+            : "if you trust the file, set them again with setcap";
+
+    private static string Letters(FileFlags flags) =>
+        $"+{(flags.HasFlag(FileFlags.Immutable) ? "i" : "")}{(flags.HasFlag(FileFlags.AppendOnly) ? "a" : "")}{(flags.HasFlag(FileFlags.NoDump) ? "d" : "")}";
+
+    private string? Advice(string command) => _setter is null ? null : $"if you trust the file, run: {command}";
+
+    private string Place(Entry entry) => ShellWord.Of($"{to.Facts.Location.TrimEnd('/')}/{entry.Path}");
+}

@@ -1,0 +1,41 @@
+using System.Collections.Immutable;
+
+namespace Holdfast.Engine.Model;
+
+/// <summary>A user or a group.</summary>
+/// <param name="IsGroup">Whether it is a group.</param>
+/// <param name="Id">Its number.</param>
+public readonly record struct AccountId(bool IsGroup, int Id);
+
+/// <summary>The names that users and groups had on the machine of a source.</summary>
+/// <param name="Location">The path of the source on that machine.</param>
+/// <param name="Names">The names. Numbers without one are left out.</param>
+public sealed record AccountNames(string Location, ImmutableDictionary<AccountId, string> Names)
+{
+    /// <summary>The owner and group of an entry, and the accounts in its access control lists.</summary>
+    public static IEnumerable<AccountId> In(int uid, int gid, Xattrs? attributes)
+    {
+        yield return new AccountId(false, uid);
+        yield return new AccountId(true, gid);
+        if (attributes is not { ContainsAcl: true })
+            yield break;
+        foreach (var list in attributes.Values.Where(one => Acl.IsName(one.Key)))
+        {
+            foreach (var entry in FilePermissions.ParseAccessList(list.Value.AsSpan()))
+            {
+                if (entry.Subject is AccessSubject.User or AccessSubject.Group)
+                    yield return new AccountId(entry.Subject == AccessSubject.Group, entry.Id);
+            }
+        }
+    }
+
+    /// <inheritdoc/>
+    public bool Equals(AccountNames? other) =>
+        other is not null
+        && Location == other.Location
+        && Names.Count == other.Names.Count
+        && Names.All(other.Names.Contains);
+
+    /// <inheritdoc/>
+    public override int GetHashCode() => Names.Count;
+}

@@ -1,0 +1,237 @@
+using Holdfast.Adapters.Stores.Local;
+using Holdfast.Daemon.Restoring;
+using Holdfast.Engine.Abstractions;
+using Holdfast.Engine.Model;
+using Holdfast.TestKit;
+
+namespace Holdfast.Tests.Daemon.Restoring;
+
+/// <summary>All metadata comes back through the record, whatever the store keeps.</summary>
+[Trait("row", "L13")]
+public sealed class MetadataRestoreTests
+{
+    private const string Ordinary = """
+        mkdir d; echo x > d/f; ln d/f twin; ln -s d/f link; mkfifo -m 640 d/fifo
+        setfacl -m u:1001:rw,g::- d/f d/fifo; setfacl -m u:1002:rwx,d:g:1003:rx d; setfattr -n user.a -v 1 d/f d
+        echo head > image; truncate -s 1M image; echo middle >> image; truncate -s 2M image
+        """;
+
+    private const string Privileged = """
+        echo 1 > sudo; chmod 4755 sudo; ln sudo sudoedit; echo 2 > wall; chown 5:6 wall; chmod 2755 wall
+        echo 3 > ping; setfattr -n security.capability -v 0sAQAAAgAgAAAAAAAAAAAAAAAAAAA= ping
+        mkdir layer; ln -s sudo link; setfattr -h -n trusted.overlay.opaque -v y layer link
+        mknod null c 1 3; mknod disk b 259 300; mknod layer/deleted c 0 0
+        mkdir fixed; echo 4 > fixed/a; ln fixed/a fixed/b; echo 5 > log; chattr +i fixed/a fixed; chattr +a log
+        """;
+
+    private const string Flags = "lsattr -d fixed fixed/a log";
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Attributes_lists_links_holes_and_FIFOs_come_back_from_a_store_that_keeps_none(bool isStateLost)
+    {
+        await using var lab = new MetadataFixture();
+        lab.Shell("data", Ordinary);
+        await lab.BackUpAsync();
+        if (isStateLost)
+            await lab.LoseStateAsync();
+
+        Assert.Empty(await lab.RestoreAsync("back"));
+
+        Assert.Equal("", lab.Differences("back"));
+        Assert.Equal(lab.Shell("data", "sync image; du -k image"), lab.Shell("back", "du -k image"));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Root_restores_privileges_from_the_state_or_from_its_own_catalog(bool isStateLost)
+    {
+        Assert.SkipUnless(Posix.IsRoot, "only root sets privileges");
+        await using var lab = new MetadataFixture(isLocal: isStateLost);
+        lab.Shell("data", Privileged);
+        await lab.BackUpAsync();
+        if (isStateLost)
+        {
+            Assert.Equal(
+                "",
+                lab.Shell("backup", "find . -perm /6000 -o -type c; getfattr -Rhm 'trusted|capability' .")
+            );
+            await lab.LoseStateAsync();
+        }
+
+        Assert.Empty(await lab.RestoreAsync("back"));
+
+        Assert.Equal("", lab.Differences("back"));
+        Assert.Equal(lab.Shell("data", Flags), lab.Shell("back", Flags));
+        Assert.Empty(await lab.RestoreAsync("back"));
+    }
+
+    [Fact]
+    public async Task Privileges_from_a_catalog_that_others_can_write_are_named_until_a_run_confirms_them()
+    {
+        Assert.SkipUnless(Posix.IsRoot, "only root sets privileges");
+        await using var lab = new MetadataFixture();
+        lab.Shell("data", Privileged);
+        await lab.BackUpAsync();
+        await lab.LoseStateAsync();
+
+        var named = (await lab.RestoreAsync("back")).Select(one => one.Split(':')[1]).Order(StringComparer.Ordinal);
+
+        Assert.Equal(["disk", "fixed", "fixed/a", "fixed/b", "log", "null", "ping", "sudo", "sudoedit", "wall"], named);
+        Assert.Equal(
+            "./layer/deleted",
+            lab.Shell("back", "find . -perm /6000 -o -type b -o -type c; getfattr -Rhm capability .")
+        );
+        await lab.BackUpAsync();
+        Assert.Empty(await lab.RestoreAsync("later"));
+        Assert.Equal("", lab.Differences("later"));
+    }
+
+    [Theory]
+    [InlineData("chown 1000 state", "set-id:sudo")]
+    [InlineData("echo 6 > backup/sudo", "changed-copy:sudo")]
+    public async Task A_program_gets_no_setuid_bit_if_others_can_have_changed_it_or_its_record(
+        string change,
+        string finding
+    )
+    {
+        Assert.SkipUnless(Posix.IsRoot, "only root sets privileges");
+        await using var lab = new MetadataFixture(isLocal: true);
+        lab.Shell("data", "echo 1 > sudo; chmod 4755 sudo");
+        await lab.BackUpAsync();
+        lab.Shell(".", change);
+
+        Assert.Equal([finding], await lab.RestoreAsync("back", new RestoreRequest { TakesChanged = true }));
+
+        Assert.Equal("755", lab.Shell("back", "stat -c %a sudo"));
+    }
+
+    [Fact]
+    public async Task A_store_sets_no_setuid_bit_on_a_file_with_another_content()
+    {
+        await using var lab = new MetadataFixture();
+        lab.Shell("data", "echo 1 > sudo; chmod 755 sudo");
+        await using var store = LocalStore.Open("data", lab.Place("data"), new LocalStoreOptions { Writable = true });
+        var cancellation = TestContext.Current.CancellationToken;
+        var file = (await store.StatAsync(TreePath.From("sudo"), cancellation))!;
+        var wanted = file with { Mode = file.Mode | Entry.SetIds };
+
+        var omitted = await store.SetPrivilegesAsync(file, wanted, ContentHash.Empty, false, cancellation);
+
+        Assert.Equal(WithheldPart.SetIds, Assert.Single(omitted).Part);
+        Assert.Equal("755", lab.Shell("data", "stat -c %a sudo"));
+    }
+
+    [Fact]
+    public async Task A_file_that_is_there_keeps_its_privileges_unless_the_restore_is_forced()
+    {
+        Assert.SkipUnless(Posix.IsRoot, "only root sets privileges");
+        await using var lab = new MetadataFixture();
+        lab.Shell("data", "echo 1 > sudo; chmod 4755 sudo; echo 2 > cat");
+        await lab.BackUpAsync();
+        await lab.RestoreAsync("back");
+        lab.Shell("back", "chmod u-s sudo; setfattr -n security.capability -v 0sAQAAAgAgAAAAAAAAAAAAAAAAAAA= cat");
+
+        Assert.Equal(["set-id:sudo"], await lab.RestoreAsync("back"));
+        Assert.Equal("755", lab.Shell("back", "stat -c %a sudo"));
+
+        Assert.Empty(await lab.RestoreAsync("back", new RestoreRequest { Force = true }));
+        Assert.Equal("", lab.Differences("back"));
+    }
+
+    [Fact]
+    public async Task Each_snapshot_has_the_FIFOs_and_attributes_of_its_time()
+    {
+        await using var lab = new MetadataFixture(isLocal: true);
+        string[] changes =
+        [
+            "echo 1 > x; echo 2 > f",
+            "rm x; mkfifo x; setfattr -n user.a -v 1 f",
+            "chmod 600 x; setfattr -x user.a f",
+            "rm x; echo 3 > x",
+            "rm x; mkfifo x",
+            "rm x",
+        ];
+        var moments = new List<(DateTimeOffset At, string Tree)>();
+        foreach (var change in changes)
+        {
+            lab.Shell("data", change);
+            moments.Add(((await lab.BackUpAsync()).Started, Describe("data")));
+        }
+
+        await lab.LoseStateAsync();
+
+        foreach (var (number, (at, tree)) in moments.Index())
+        {
+            Assert.Empty(await lab.RestoreAsync($"back-{number}", new RestoreRequest { At = at }));
+            Assert.Equal(tree, Describe($"back-{number}"));
+        }
+
+        string Describe(string directory) => lab.Shell(directory, "stat -c '%n %A %s %y' *; getfattr -d f");
+    }
+
+    [Fact]
+    public async Task Records_of_earlier_versions_get_their_metadata_without_a_new_copy()
+    {
+        await using var lab = new MetadataFixture();
+        lab.Shell("data", Ordinary);
+        await lab.RewriteAsync(
+            await lab.BackUpAsync(),
+            row => row with { Extra = null, IsRacy = false, Uncopied = row.Uncopied & ~UncopiedAttributes.ExtraChecked }
+        );
+        Assert.Contains("attributes:d/f", await lab.RestoreAsync("before"));
+
+        Assert.Equal(0, (await lab.BackUpAsync()).Tally.BytesDone);
+
+        Assert.Empty(await lab.RestoreAsync("back"));
+        Assert.Equal("", lab.Differences("back"));
+    }
+
+    [Theory]
+    [InlineData("mail", false, "902:902 user:901")]
+    [InlineData("mail", true, "901:901 user:902")]
+    [InlineData("jail/home/mail", false, "901:901 user:902")]
+    [InlineData("var/lib/docker/volumes/mail", false, "901:901 user:902")]
+    public async Task Owners_are_restored_by_name_except_in_other_systems(string path, bool isNumeric, string expected)
+    {
+        Assert.SkipUnless(Posix.IsRoot, "only root sets owners");
+        await using var lab = new MetadataFixture();
+        lab.Shell("data", "mkdir -p jail/etc jail/home var/lib/docker/volumes; touch jail/etc/passwd");
+        await lab.BackUpAsync();
+        lab.Shell("data", $"echo x > {path}; chown 901:901 {path}; setfacl -m u:902:r {path}");
+        (lab.Accounts[901], lab.Accounts[902]) = ("vmail", "ftp");
+        await lab.BackUpAsync();
+        await lab.LoseStateAsync();
+        (lab.Accounts[901], lab.Accounts[902]) = ("ftp", "vmail");
+
+        Assert.Empty(
+            await lab.RestoreAsync("back", new RestoreRequest { Path = TreePath.From(path), NumericOwners = isNumeric })
+        );
+
+        Assert.Equal(expected, lab.Shell("back", "echo $(stat -c %u:%g mail) $(getfacl -n mail | grep -o 'user:90.')"));
+    }
+
+    [Theory]
+    [InlineData(null, 0)]
+    [InlineData("ftp", 1)]
+    public async Task An_unknown_owner_keeps_its_number_with_a_warning_if_that_is_somebody_else(
+        string? other,
+        int warnings
+    )
+    {
+        Assert.SkipUnless(Posix.IsRoot, "only root sets owners");
+        await using var lab = new MetadataFixture();
+        lab.Shell("data", "echo x > mail; chown 901 mail");
+        lab.Accounts[901] = "vmail";
+        await lab.BackUpAsync();
+        lab.Accounts.Clear();
+        if (other is not null)
+            lab.Accounts[901] = other;
+
+        Assert.Equal(warnings, (await lab.RestoreAsync("back")).Length);
+
+        Assert.Equal("901", lab.Shell("back", "stat -c %u mail"));
+    }
+}
