@@ -43,6 +43,9 @@ public sealed record StoreSettings
     /// <summary>Copies databases of a <c>local</c> or <c>sftp</c> source that are in use; null to read their files as they are.</summary>
     public IDatabaseCapture? Databases { get; init; }
 
+    /// <summary>Whether it is opened to be copied from. Then <c>sftp</c> stores read access control lists.</summary>
+    public bool IsSource { get; init; }
+
     /// <summary>Keeps the connections of <c>sftp</c> stores for their next use; null to close them with the store.</summary>
     public SshConnections? SshConnections { get; init; }
 

@@ -34,7 +34,12 @@ internal sealed class SftpPlace : IDisposable
     public TimeProvider Time { get; init; } = TimeProvider.System;
 
     /// <summary>Opens the store; the test is skipped when the server is not installed.</summary>
-    public async ValueTask<SftpStore> OpenAsync(string holder = "", bool writable = true)
+    public ValueTask<SftpStore> OpenAsync(string holder = "", bool writable = true) => OpenAsync(holder, writable, null);
+
+    /// <summary>Opens the store as the source of a job, with a way to run commands.</summary>
+    public ValueTask<SftpStore> OpenSourceAsync(Func<string, SftpTransport> command) => OpenAsync("", false, command);
+
+    private async ValueTask<SftpStore> OpenAsync(string holder, bool writable, Func<string, SftpTransport>? command)
     {
         Assert.SkipUnless(File.Exists(Server), "OpenSSH's sftp-server is not installed");
         return await SftpStore.OpenAsync("nas", new SftpStoreOptions
@@ -42,6 +47,8 @@ internal sealed class SftpPlace : IDisposable
             Path = Root,
             Host = "here",
             Connect = Connect,
+            Command = command,
+            IsSource = command is not null,
             Holder = holder,
             Writable = writable,
             ClientEncryption = ClientEncryption,

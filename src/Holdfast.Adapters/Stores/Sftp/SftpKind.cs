@@ -28,7 +28,7 @@ internal sealed class SftpKind() : NetworkStoreKind<SftpStoreOptions>("sftp", "a
         Parallel,
         Count("connections", 1, 16, "Maximum number of connections; each is a process here and on the server.", options => options.Connections, (options, count) => options with { Connections = count }),
         Switch("fsync", "Flush each file to disk on the server before renaming it into place.", options => options.Syncs, (options, isFlushed) => options with { Syncs = isFlushed }),
-        Switch("commands", "Allow running commands on the server: `sync -f` to flush many files at once, and python3 or sqlite3 to read databases in use.",
+        Switch("commands", "Allow running commands on the server: `sync -f` to flush many files at once, getfacl to read access control lists, and python3 or sqlite3 to read databases in use.",
             options => options.RunsCommands, (options, isAllowed) => options with { RunsCommands = isAllowed }),
         Bandwidth,
     ];
@@ -36,7 +36,7 @@ internal sealed class SftpKind() : NetworkStoreKind<SftpStoreOptions>("sftp", "a
     /// <inheritdoc/>
     internal override async ValueTask<IStore> OpenAsync(StoreSettings settings, TimeProvider time, CancellationToken cancellation)
     {
-        var options = settings.Options<SftpStoreOptions>(time);
+        var options = settings.Options<SftpStoreOptions>(time) with { IsSource = settings.IsSource };
         return await SftpStore.OpenAsync(settings.Name, options with { Databases = settings.Databases, Account = new SshAccount(settings.SshConnections, options.Server) }, cancellation);
     }
 }

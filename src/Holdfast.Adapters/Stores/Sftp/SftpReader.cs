@@ -24,6 +24,9 @@ internal sealed class SftpReader(SftpService service, byte[] place, TreePath pat
     /// <inheritdoc/>
     public Entry Entry => _entry ?? throw new InvalidOperationException("the file is not open");
 
+    /// <summary>The access control list of the file; null if it is not known.</summary>
+    public Xattrs? Xattrs { get; init; }
+
     /// <summary>Opens it.</summary>
     public async ValueTask OpenAsync(CancellationToken cancellation) => await service.TransferAsync("open", path, 0, async (session, _, token) =>
     {
@@ -74,7 +77,7 @@ internal sealed class SftpReader(SftpService service, byte[] place, TreePath pat
             throw StoreErrors.ChangedWhileRead(service.Store, path);
         }
         (_session, _handle, _next) = (session, handle, _read);
-        _entry ??= entry;
+        _entry ??= entry with { Xattrs = Xattrs };
     }
 
     /// <summary>Returns the next bytes, and requests further pieces.</summary>

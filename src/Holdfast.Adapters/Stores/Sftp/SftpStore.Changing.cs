@@ -42,7 +42,10 @@ internal sealed partial class SftpStore
     }
 
     /// <inheritdoc/>
-    public ValueTask<Entry> ReadXattrsAsync(Entry entry, CancellationToken cancellation) => ValueTask.FromResult(entry with { Xattrs = Xattrs.None });
+    public async ValueTask<Entry> ReadXattrsAsync(Entry entry, CancellationToken cancellation) => entry with
+    {
+        Xattrs = _acls is null || entry.Kind == EntryKind.Symlink ? Xattrs.None : await _acls.ReadAsync(entry.Path, cancellation),
+    };
 
     /// <inheritdoc/>
     public async ValueTask<Entry> MoveAsync(Entry expected, TreePath to, CancellationToken cancellation)

@@ -10,6 +10,7 @@ internal sealed partial class SftpStore
     /// <inheritdoc/>
     public async IAsyncEnumerable<Entry> ListAsync(ListRequest request, [EnumeratorCancellation] CancellationToken cancellation)
     {
+        _acls?.Forget();
         var listing = new SftpListing(_service, _places, request.Filters, _options.Parallel, _databases);
         await using var known = new KnownEntries(request.Known, cancellation);
         foreach (var (top, deep) in await TopsAsync(request, cancellation))
@@ -36,7 +37,8 @@ internal sealed partial class SftpStore
     {
         var path = expected.Path;
         if (path.IsRoot || StoreChecks.IsReserved(path)) throw StoreErrors.NotReadable(_name, path);
-        var reader = new SftpReader(_service, _places.Of(path), path, _bandwidth);
+        var attributes = _acls is null ? null : await _acls.ReadAsync(path, cancellation);
+        var reader = new SftpReader(_service, _places.Of(path), path, _bandwidth) { Xattrs = attributes };
         if (!await _service.CallAsync("look at", path, 0, (session, _, token) => IsInsideAsync(session, path, token), cancellation)) throw StoreErrors.NotFound(_name, path);
         await reader.OpenAsync(cancellation);
         return _databases is null ? reader : await _databases.OpenAsync(reader, cancellation);

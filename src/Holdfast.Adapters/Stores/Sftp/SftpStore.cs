@@ -24,6 +24,7 @@ internal sealed partial class SftpStore
     private readonly Bandwidth _bandwidth;
     private readonly string _instance;
     private readonly SftpDatabases? _databases;
+    private readonly SftpAcls? _acls;
     private RemoteLease? _lock;
     private long _temporaries;
 
@@ -41,6 +42,7 @@ internal sealed partial class SftpStore
         _unsynced = new SftpPendingSync(new ServerFlush(options.Command, places.Temporary, options.Time), EndAsync);
         _bandwidth = new Bandwidth(options.Bandwidth, options.Time);
         _instance = options.NewId().ToString("N")[..12];
+        if (facts.Fidelity.Xattrs) _acls = new SftpAcls(name, places, options);
         if (options is { Writable: false, ClientEncryption: null, Databases: { } capture })
             _databases = new SftpDatabases(name, service, places, new DatabaseSender(options.Command, options.DatabaseLimits, options.Time, options.Account), capture);
     }
@@ -135,6 +137,7 @@ internal sealed partial class SftpStore
     {
         _uploads.Dispose();
         await _unsynced.DisposeAsync();
+        if (_acls is not null) await _acls.DisposeAsync();
         await _service.DisposeAsync();
     }
 
@@ -161,6 +164,7 @@ internal sealed partial class SftpStore
             Symlinks = session.Knows(Extensions.LSetStat),
             MtimeGrain = metadata.KeepsTimes ? SftpEntries.Grain : 0,
             CaseSensitive = true,
+            Xattrs = options is { IsSource: true, Writable: false, ClientEncryption: null, Command: not null },
         };
         return new SftpStore(name, options, service, places,
             new StoreFacts(name, "sftp", uuid, id, fidelity, options.Writable && marker is null, location) { HasChanges = marker?.HasChanges == true, HasCompressed = marker?.HasCompressed == true }, metadata.SetsOpenFiles) { ReportsSpace = room is not null };

@@ -51,6 +51,9 @@ public sealed record SftpStoreOptions : NetworkStoreOptions
     /// <summary>Copies databases in use; null to read their files as they are. Only for read-only stores.</summary>
     internal IDatabaseCapture? Databases { get; init; }
 
+    /// <summary>See <see cref="StoreSettings.IsSource"/>.</summary>
+    internal bool IsSource { get; init; }
+
     /// <summary>Limits of the program that sends databases.</summary>
     internal DatabaseLimits DatabaseLimits { get; init; } = DatabaseLimits.Default;
 

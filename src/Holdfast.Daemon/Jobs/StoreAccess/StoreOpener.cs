@@ -119,7 +119,12 @@ public sealed class StoreOpener(HoldfastConfig config, TimeProvider time, string
         if (Others.TryGetValue(name, out var open)) return await open(cancellation);
         var store = config.FindStore(name) ?? throw new JobException($"there is no store '{name}' in {config.File}");
         Releases.Check(name);
-        var opened = await StoreCatalog.OpenAsync(Adjusted(SettingsOf(store, job, writable) with { Databases = store.Databases == DatabaseRule.Whole ? captures : null }), time, cancellation);
+        var settings = SettingsOf(store, job, writable) with
+        {
+            Databases = store.Databases == DatabaseRule.Whole ? captures : null,
+            IsSource = captures is not null || job?.From == name,
+        };
+        var opened = await StoreCatalog.OpenAsync(Adjusted(settings), time, cancellation);
         return !writable && job?.From == name && job.Bandwidth.Count > 0 ? new ThrottledStore(opened, new BandwidthLimiter([.. job.Bandwidth.Select(BandwidthShape.Read).OfType<BandwidthLimit>()], config.TimeZone, time)) : opened;
     }
 
