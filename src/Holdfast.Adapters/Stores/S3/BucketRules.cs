@@ -32,12 +32,21 @@ internal sealed record BucketLock(bool IsEnabled, string Mode, long Days, string
 
 /// <summary>A lifecycle rule of a bucket.</summary>
 /// <param name="Prefix">What the keys begin with to which it applies; empty for all.</param>
-/// <param name="HasOtherConditions">Whether it applies only to some objects with this prefix, by their tags or size.</param>
+/// <param name="HasTags">Whether it applies only to objects with certain tags.</param>
 /// <param name="DeletesAfter">Days after which it deletes objects; 0 for never.</param>
 /// <param name="DeletesOldAfter">Days after which it deletes versions that were replaced or deleted; 0 for never.</param>
 /// <param name="Classes">Storage classes to which it moves objects.</param>
-internal sealed record LifecycleRule(string Prefix, bool HasOtherConditions, long DeletesAfter, long DeletesOldAfter, IReadOnlyList<string> Classes)
+internal sealed record LifecycleRule(string Prefix, bool HasTags, long DeletesAfter, long DeletesOldAfter, IReadOnlyList<string> Classes)
 {
+    /// <summary>The day from which on it deletes objects, whatever their age; empty for none.</summary>
+    public string DeletesOn { get; init; } = "";
+
+    /// <summary>Whether it applies only to objects of certain sizes.</summary>
+    public bool HasSizes { get; init; }
+
+    /// <summary>Whether it deletes current objects that have no tags.</summary>
+    public bool DeletesCurrent => !HasTags && (DeletesAfter > 0 || DeletesOn.Length > 0);
+
     /// <summary>Reads the enabled rules in an answer.</summary>
     public static IReadOnlyList<LifecycleRule> Read(XElement answer) => [.. answer.All("Rule").Where(rule => rule.ChildText("Status") == "Enabled").Select(Of)];
 
@@ -49,7 +58,11 @@ internal sealed record LifecycleRule(string Prefix, bool HasOtherConditions, lon
         var filter = rule.Child("Filter");
         var conditions = filter?.Child("And") ?? filter;
         var prefix = conditions?.ChildText("Prefix") is { Length: > 0 } own ? own : rule.ChildText("Prefix");
-        return new LifecycleRule(prefix, conditions?.Elements().Any(condition => condition.Name.LocalName != "Prefix") == true, rule.Child("Expiration")?.Number("Days") ?? 0,
-            rule.Child("NoncurrentVersionExpiration")?.Number("NoncurrentDays") ?? 0, [.. rule.All("Transition").Select(transition => transition.ChildText("StorageClass"))]);
+        return new LifecycleRule(prefix, conditions?.Child("Tag")?.ChildText("Key") is { Length: > 0 }, rule.Child("Expiration")?.Number("Days") ?? 0,
+            rule.Child("NoncurrentVersionExpiration")?.Number("NoncurrentDays") ?? 0, [.. rule.All("Transition").Select(transition => transition.ChildText("StorageClass"))])
+        {
+            DeletesOn = rule.Child("Expiration")?.ChildText("Date").Split('T')[0] ?? "",
+            HasSizes = conditions?.Number("ObjectSizeGreaterThan") > 0 || conditions?.Number("ObjectSizeLessThan") > 0,
+        };
     }
 }

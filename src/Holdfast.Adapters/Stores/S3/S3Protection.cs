@@ -25,7 +25,7 @@ internal sealed class S3Protection(S3Service service, ObjectKeys keys, string pr
     {
         var rules = (await service.RulesAsync(cancellation))?.Where(rule => rule.Concerns(keys.Prefix)).ToList();
         var findings = new List<Finding>();
-        if (rules?.Find(rule => rule is { DeletesAfter: > 0, HasOtherConditions: false }) is { } harmful) findings.Add(Deletes(harmful));
+        if (rules?.Find(rule => rule.DeletesCurrent) is { } harmful) findings.Add(Deletes(harmful));
         if (hasVersions == false)
         {
             findings.Add(Open("versioning is off, so whoever has this key can delete or overwrite all files for good", "enable versioning; docs/ransomware.md describes it"));
@@ -73,9 +73,15 @@ internal sealed class S3Protection(S3Service service, ObjectKeys keys, string pr
         return new Finding(Code, Severity.Info, TreePath.Root, $"this key cannot delete old versions: what somebody deletes or overwrites with it can be restored with --at, {until}");
     }
 
-    private static Finding Deletes(LifecycleRule rule) => new("lifecycle", Severity.Warning, TreePath.Root, string.Create(CultureInfo.InvariantCulture,
-        $"a lifecycle rule deletes {(rule.Prefix.Length > 0 ? $"everything below '{rule.Prefix}'" : "all objects")} {rule.DeletesAfter} days after it was written, also files that are still needed"),
-        "let the rule delete only noncurrent versions");
+    private static Finding Deletes(LifecycleRule rule)
+    {
+        var what = rule.Prefix.Length > 0 ? $"everything below '{rule.Prefix}'" : "all objects";
+        if (rule.HasSizes) what += " of certain sizes";
+        var when = rule.DeletesOn.Length > 0 ? $"from {rule.DeletesOn} on"
+            : string.Create(CultureInfo.InvariantCulture, $"{rule.DeletesAfter} days after it was written");
+        var message = $"a lifecycle rule deletes {what} {when}, also files that are still needed";
+        return new("lifecycle", Severity.Warning, TreePath.Root, message, "let the rule delete only noncurrent versions");
+    }
 
     private static Finding Open(string cause, string? advice) => new(Code, Severity.Info, TreePath.Root, cause, advice);
 }

@@ -51,6 +51,9 @@ public sealed class S3ProbeTests
     [InlineData("<Rule><Status>Disabled</Status><Expiration><Days>3</Days></Expiration></Rule>", "permanently", null)]
     [InlineData("<Rule><Status>Enabled</Status><Prefix>other/</Prefix><Expiration><Days>3</Days></Expiration></Rule>", "permanently", null)]
     [InlineData("<Rule><Status>Enabled</Status><Prefix>la</Prefix><Expiration><Days>3</Days></Expiration></Rule>", "permanently", "deletes everything below 'la' 3 days after it was written")]
+    [InlineData("<Rule><Status>Enabled</Status><Expiration><Date>2030-12-01T00:00:00Z</Date></Expiration></Rule>", "permanently", "all objects from 2030-12-01 on")]
+    [InlineData("<Rule><Status>Enabled</Status><Filter><And><Prefix>la</Prefix><ObjectSizeLessThan>9</ObjectSizeLessThan></And></Filter><Expiration><Days>3</Days></Expiration></Rule>", "permanently", "of certain sizes 3 days")]
+    [InlineData("<Rule><Status>Enabled</Status><Filter><Tag><Key>tmp</Key><Value>1</Value></Tag></Filter><Expiration><Days>3</Days></Expiration></Rule>", "permanently", null)]
     public async Task Lifecycle_rules_are_named_that_end_the_protection_or_delete_the_backup(string rule, string protectedFor, string? harm)
     {
         var server = new FakeS3(TimeProvider.System) { KeepsVersions = true, Lifecycle = rule };
