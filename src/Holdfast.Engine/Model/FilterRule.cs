@@ -53,6 +53,9 @@ public sealed class FilterRule
     /// <summary>Whether names it matches take part.</summary>
     public bool IsInclude { get; }
 
+    /// <summary>Whether it excludes the other parts of a job.</summary>
+    internal bool IsOfPart => _parts > 0;
+
     /// <summary>Reads a rule: <c>+ PATTERN</c>, <c>- PATTERN</c>, or a bare pattern, which excludes.</summary>
     /// <exception cref="FormatException">The rule cannot be read; the message says why.</exception>
     public static FilterRule Parse(string text, string origin)

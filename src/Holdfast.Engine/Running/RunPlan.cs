@@ -141,8 +141,8 @@ internal sealed class RunPlan(IStateDb state, RunRequest request, SyncPair? pair
             KeepsVersions = request.KeepsVersions,
             SourceFiles = counts.SourceFiles,
             BaselineFiles = counts.BaselineFiles,
-            IsFull = request.Scope.IsAll,
-            IsEmptied = counts is { SourceFiles: 0, SourceDirectories: 0 } && await IsEmptiedAsync(cancellation),
+            IsFull = request.Scope.IsAll && request.Claim is null,
+            IsEmptied = counts.SourceFiles == 0 && (counts.SourceDirectories == 0 || request.Claim is not null) && await IsEmptiedAsync(cancellation),
             MayBeEmpty = request.MayBeEmpty && counts.SourceFiles == 0 && pending is { Removes: 0, Replaces: 0 },
             RemovedFiles = removed.Files,
             RemovedBefore = removed.Files > 0 && !request.Scope.IsAll ? await state.Runs.RemovedSinceAsync(request.Run.Job, request.Run.Destination, request.Run.Started - Together, cancellation) : 0,
@@ -160,11 +160,14 @@ internal sealed class RunPlan(IStateDb state, RunRequest request, SyncPair? pair
         return request.Question is { First: { WasFull: true, Tally.Entries: > 0 and var before } } ? Math.Min(seen, before) : seen;
     }
 
-    // A run over a few paths looks for others before it takes them for deleted: a file system that is not mounted shows nothing either.
+    // A run over a few paths, or over a part of a job, looks for other files before it takes its own for deleted:
+    // a file system that is not mounted shows nothing either.
     private async ValueTask<bool> IsEmptiedAsync(CancellationToken cancellation)
     {
-        if (request is not { Scope.IsAll: false, Pairs: true, MayBeEmpty: false, Source: { } source } || pair is not { Entries: > 0 } known) return false;
-        await foreach (var entry in source.ListAsync(new ListRequest(Scope.All, request.Filters), cancellation))
+        if (request is { Scope.IsAll: true, Claim: null }) return false;
+        if (request is not { Pairs: true, MayBeEmpty: false, Source: { } source } || pair is not { Entries: > 0 } known) return false;
+        var filters = new FilterSet(request.Filters.Rules.Where(rule => !rule.IsOfPart));
+        await foreach (var entry in source.ListAsync(new ListRequest(Scope.All, filters), cancellation))
         {
             if (!entry.IsDirectory || entry.Unlisted is not null) return false;
         }

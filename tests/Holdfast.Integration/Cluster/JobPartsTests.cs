@@ -25,15 +25,13 @@ public sealed class JobPartsTests(PostgresServer server) : IClassFixture<Postgre
         var registry = isShared ? $", registry: \"{await server.CreateAsync("parts")}\"" : "";
         for (var i = 0; i < 1200; i++) Write(i);
         // Whichever node is the first decides about the number of parts.
-        // With these numbers no part loses all its files with d1, which would need approval.
-        int[] counts = [9, 10, 12, 14];
         var nodes = Enumerable.Range(1, Nodes).Select(number => _scene.Make($"n{number}", $$"""
             cluster: { listen: "127.0.0.1:{{ClusterFixture.FreePort()}}"{{(number <= 2 ? registry : "")}} }
             stores:
               lab: { kind: local, path: {{_data.Path}}/lab }
               safe: { kind: local, path: {{_data.Path}}/safe }
             jobs:
-              nightly: { kind: mirror, extraneous: delete, from: lab, to: safe, parts: {{counts[number - 1]}}, bandwidth: 200K, max-delete: none, max-overwrite: none }
+              nightly: { kind: mirror, extraneous: delete, from: lab, to: safe, parts: {{8 + number}}, bandwidth: 200K, max-delete: none, max-overwrite: none }
             """)).ToArray();
         Directory.CreateDirectory(Path.Combine(_data.Path, "safe"));
         Assert.Equal(0, (await nodes[0].RunAsync("cluster", "init", "--name", "n1")).Code);

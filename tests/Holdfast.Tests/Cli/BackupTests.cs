@@ -85,6 +85,22 @@ public sealed class BackupTests : IDisposable
     }
 
     [Fact]
+    [Trait("row", "N10")]
+    public async Task A_part_that_loses_all_its_files_asks_only_if_the_whole_source_is_empty()
+    {
+        _stage.Configure("parts: 4");
+        for (var i = 0; i < 12; i++) _stage.Write($"data/{i}/sub/f", "content");
+        await _stage.DayAsync();
+
+        for (var i = 1; i < 12; i++) Directory.Delete(_stage.Place("data", $"{i}"), true);
+        await _stage.DayAsync();
+
+        Directory.Delete(_stage.Place("data", "0"), true);
+        var told = await _stage.RunAsync(ExitCode.Refused, "run", "backup");
+        Assert.Contains("the source is empty", told, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Findings_are_acknowledged_together()
     {
         foreach (var name in new[] { "a", "b", "c" })
