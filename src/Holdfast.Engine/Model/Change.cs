@@ -77,6 +77,9 @@ public sealed record Change
     /// <summary>Whether the copy differs from the record only because it has lost its end: that is damage, no edit.</summary>
     public bool IsCopyCutShort { get; init; }
 
+    /// <summary>Whether it is recorded, and the filters exclude it now, so that neither store lists it.</summary>
+    public bool IsExcluded { get; init; }
+
     /// <summary>Whether the source's content was read for this comparison: then its state is no guess by size and date.</summary>
     public bool IsSourceRead { get; init; }
 

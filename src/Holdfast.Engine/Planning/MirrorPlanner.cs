@@ -240,7 +240,10 @@ public sealed class MirrorPlanner(MirrorRules rules, Fidelity common) : IPlanner
         }
         if (change.Destination is null)
         {
-            if (change.Baseline is not null) sink.Add(Step(OperationKind.Forget, change, "gone from both sides, or excluded"));
+            // The copy of an excluded file is still there, although it is not listed.
+            if (rules is { IsBackup: true, IsArchive: false } && change is { IsExcluded: true, Baseline.IsDamaged: false })
+                PlanGone(change, sink);
+            else if (change.Baseline is not null) sink.Add(Step(OperationKind.Forget, change, "gone from both sides, or excluded"));
             return;
         }
         var isOurs = change.Baseline is not null && change.DestinationState is not SideState.Content;
@@ -313,7 +316,9 @@ public sealed class MirrorPlanner(MirrorRules rules, Fidelity common) : IPlanner
     // What a backup lost from the source is noted once; from then on it is retention that decides about it. What is archived is not lost.
     private void PlanGone(Change change, IPlanSink sink)
     {
-        if (!rules.IsArchive && change.Baseline is { GoneAt: 0 }) sink.Add(Step(OperationKind.Vacate, change, "gone from the source; kept until retention removes it"));
+        if (rules.IsArchive || change.Baseline is not { GoneAt: 0 }) return;
+        var cause = change.IsExcluded ? "excluded now" : "gone from the source";
+        sink.Add(Step(OperationKind.Vacate, change, $"{cause}; kept until retention removes it"));
     }
 
     private bool HasCompleteCopy(Change change, Entry source)

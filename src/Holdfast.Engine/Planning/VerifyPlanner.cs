@@ -23,6 +23,9 @@ public sealed class VerifyPlanner(int slices, int slice, IReadOnlySet<TreePath> 
     {
         ArgumentNullException.ThrowIfNull(change);
         ArgumentNullException.ThrowIfNull(sink);
+        // A backup keeps the copy of an excluded file. It is not listed, but can be read.
+        if (change is { IsExcluded: true, Baseline: { GoneAt: > 0 } kept })
+            change = change with { Destination = kept.AsSeen(kept.Destination), DestinationState = SideState.Same };
         _hasSourceFiles |= change.Source is { IsFile: true } || change.SourceState == SideState.Unknown;
         _lostFiles |= change is { SourceState: SideState.Removed, Baseline: { Kind: EntryKind.File } row } && !IsKept(change, row);
         if (change.DestinationState == SideState.Unknown || change is { Baseline: null, Destination.Kind: EntryKind.Special }) return;

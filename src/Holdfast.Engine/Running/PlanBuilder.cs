@@ -211,13 +211,17 @@ internal sealed class PlanBuilder : IPlanSink
             _unchanged.Add(new BaselineChange(seen.Path, false, row with { Source = row.Source with { Inode = source.Inode, Ctime = source.Ctime }, Btime = source.Btime }));
             _unchangedBytes += inspection.BytesRead;
         }
+        if (IsExcluded(seen)) seen = seen with { IsExcluded = true };
         _request.Planner.Take(IsWrittenOff(seen) ? seen with { IsWrittenOff = true } : seen, this);
     }
 
     private bool IsWrittenOff(Change change) =>
         change is { Source: null, Baseline: { } row, DestinationState: SideState.Removed or SideState.Content }
-        && ((row.IsDamaged && _acknowledgedLosses.Contains(change.Path))
-            || !_request.Filters.DecideFromRoot(change.Path, change.IsDirectory).Included);
+        && (change.IsExcluded || (row.IsDamaged && _acknowledgedLosses.Contains(change.Path)));
+
+    private bool IsExcluded(Change change) =>
+        change is { Source: null, DestinationState: SideState.Removed }
+        && !_request.Filters.DecideFromRoot(change.Path, change.IsDirectory).Included;
 
     private async ValueTask<HashSet<TreePath>> FindAcknowledgedLossesAsync(CancellationToken cancellation)
     {
