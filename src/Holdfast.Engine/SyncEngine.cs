@@ -67,7 +67,7 @@ public sealed class SyncEngine(IStateDb state, TimeProvider time)
             }
             run = await ApplyAsync(request, run, pair, recorder, log, plan, parts, late, note, cancellation);
             if (parts is { Refusals.Count: > 0 }) return run.Waiting(parts.Refusals, parts.Digest);
-            return request.KeepsVersions ? await new VersionQuestion(state, request).AskAsync(run, recorder.Replaced, facts.DestinationEntries, cancellation) : run;
+            return request.KeepsVersions ? await new VersionQuestion(state, request).AskAsync(run, recorder.Replaced, facts, cancellation) : run;
         }, cancellation);
     }
 

@@ -181,8 +181,10 @@ internal sealed class Runs(Gate writer, Gate reader) : IRuns, IDisposable
         reader.RunAsync(
             connection =>
             {
+                // A backup keeps what was deleted, and counts that as skipped.
                 var row = connection.Prepare(
-                    "SELECT max(0, coalesce(sum(removes - creates), 0)) FROM runs INDEXED BY runs_started WHERE started >= ?3 AND job = ?1 AND destination = ?2 "
+                    "SELECT max(0, coalesce(sum(removes + iif(kind = 'backup', skipped, 0) - creates), 0)) "
+                    + "FROM runs INDEXED BY runs_started WHERE started >= ?3 AND job = ?1 AND destination = ?2 "
                     + "AND was_full = 0 AND state IN ('succeeded', 'partial') AND approved_digest IS NULL").Bind(1, job).Bind(2, destination).Bind(3, Values.Text(since));
                 row.Step();
                 var removed = row.Int64(0);

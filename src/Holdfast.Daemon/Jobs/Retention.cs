@@ -43,7 +43,8 @@ internal sealed class Retention(HoldfastConfig config, IStateDb state, Func<stri
         var passed = await state.Runs.TimeAsync(now, cancellation);
         var run = new RetentionRun(state, store.Facts, nextId, time);
         if (pair is not null) await RemoveStaleLogsAsync(run, pair, store, trash, cancellation);
-        if (pair is not null && job.Keep.Deleted is { } longest) await RemoveGoneAsync(run, pair, store, trash, passed.Seconds - (long)longest.TotalSeconds, cancellation);
+        if (pair is not null && job.Keep.Deleted is { } longest
+            && (await Questions.FindLatestAsync(state, job.Name, store.Facts, cancellation))?.First.Reasons.HasFlag(RunReasons.MaxDelete) != true) await RemoveGoneAsync(run, pair, store, trash, passed.Seconds - (long)longest.TotalSeconds, cancellation);
         await DropAsync(run, versions, ExpiredAsync(job, pair, store.Facts, versions, passed, cancellation), Expired, cancellation);
         await run.EndAsync(cancellation);
         await state.Stores.SaveTrashAsync(store.Facts.Uuid, KeyOf(job), new KnownTrash(now, 0), cancellation);

@@ -49,6 +49,12 @@ public sealed record PlanFacts
     /// <summary>Bytes of these files.</summary>
     public long RemovedBytes { get; init; }
 
+    /// <summary>Files and links that the source no longer has since the last run, and that stay in the destination.</summary>
+    public long VanishedFiles { get; init; }
+
+    /// <summary>Bytes of these files.</summary>
+    public long VanishedBytes { get; init; }
+
     /// <summary>Bytes of all files of this job in the destination; only known when <see cref="RemovedBytes"/> are more than <see cref="PlanGuard.FewBytes"/>.</summary>
     public long DestinationBytes { get; init; }
 
@@ -114,6 +120,21 @@ public static class PlanGuard
         return Exceeds(rules.MaxOverwrite, replaced, entries) ? new Refusal(RunReasons.MaxOverwrite, Message("overwrite", replaced, entries, rules.MaxOverwrite, "overwrote"), true) : null;
     }
 
+    /// <summary>Judges what vanished from the source of a backup that removes such files after some time.</summary>
+    /// <returns>Why somebody must confirm it; null when nobody has to.</returns>
+    public static Refusal? CheckVanished(PlanFacts plan, GuardRules rules)
+    {
+        ArgumentNullException.ThrowIfNull(plan);
+        ArgumentNullException.ThrowIfNull(rules);
+        var (files, before) = (plan.VanishedFiles, plan.RemovedBefore);
+        // A new dump that takes the place of an old one is no loss.
+        var net = plan with { RemovedBytes = plan.VanishedBytes - plan.NewBytes, Capacity = null };
+        var message = files > 0 && Exceeds(rules.MaxDelete, files + before, plan.DestinationEntries)
+            ? Message("delete", files, plan.DestinationEntries, rules.MaxDelete, "the source lost", before)
+            : TooManyBytes(net, rules, "the source lost");
+        return message is null ? null : new Refusal(RunReasons.MaxDelete, message, true);
+    }
+
     /// <summary>Room for new content, without what must stay free.</summary>
     public static Room RoomOf(Capacity capacity, GuardRules rules)
     {
@@ -150,12 +171,12 @@ public static class PlanGuard
     }
 
     // What was deleted by mistake comes back from the trash, unless it is too large for it.
-    private static string? TooManyBytes(PlanFacts plan, GuardRules rules)
+    private static string? TooManyBytes(PlanFacts plan, GuardRules rules, string what = "would delete")
     {
         if (rules.MaxDelete.IsNone || plan.RemovedBytes <= FewBytes) return null;
         var share = Math.Max(LargeShare, rules.MaxDelete.Percent ?? 0);
         if (plan.RemovedBytes > plan.DestinationBytes * share / 100)
-            return string.Create(CultureInfo.InvariantCulture, $"would delete {HumanFormat.Bytes(plan.RemovedBytes)} of {HumanFormat.Bytes(plan.DestinationBytes)} (limit {share:0.##} %)");
+            return string.Create(CultureInfo.InvariantCulture, $"{what} {HumanFormat.Bytes(plan.RemovedBytes)} of {HumanFormat.Bytes(plan.DestinationBytes)} (limit {share:0.##} %)");
         if (plan.Capacity is not { TotalBytes: > 0 } room || rules.TrashPercent is not { } percent) return null;
         var trash = (long)(room.TotalBytes * percent / 100);
         return plan.RemovedBytes > trash ? $"would delete {HumanFormat.Bytes(plan.RemovedBytes)}, more than the trash may take ({HumanFormat.Bytes(trash)})" : null;

@@ -17,6 +17,12 @@ public sealed class PlanSum
     /// <summary>Files and links that are removed. Directories are only removed once they are empty.</summary>
     public long RemovedFiles => Of(OperationKind.Remove);
 
+    /// <summary>Files and links that the source no longer has, and that stay in the destination.</summary>
+    public long VanishedFiles { get; private set; }
+
+    /// <summary>Their bytes.</summary>
+    public long VanishedBytes { get; private set; }
+
     /// <summary>Files, links and directories that are created. A replaced file keeps its inode in the trash.</summary>
     public long NewFiles => Of(OperationKind.Create) + Of(OperationKind.Replace) + Of(OperationKind.MakeDirectory);
 
@@ -31,6 +37,8 @@ public sealed class PlanSum
         _bytes += operation.Bytes;
         if (operation.Kind is OperationKind.Create or OperationKind.Replace) NewBytes += operation.Source?.Data ?? 0;
         if (operation.Kind == OperationKind.Remove) RemovedBytes += operation.Destination?.Size ?? 0;
+        if (operation is { Kind: OperationKind.Vacate, Baseline: { IsDirectory: false, GoneAt: 0 } row })
+            (VanishedFiles, VanishedBytes) = (VanishedFiles + 1, VanishedBytes + row.Size);
         if (operation is not { Kind: OperationKind.FinishDirectory, Destination: not null }) return;
         // The top of a new copy is there before the first run.
         if (operation.Metadata?.Parts == MetadataParts.Mtime || (operation.Path.IsRoot && operation.Baseline is null)) _directoryTimes++;

@@ -7,7 +7,11 @@ namespace Holdfast.Engine.Running;
 /// <summary>A question that several runs may have asked, one after the other.</summary>
 /// <param name="First">The first run that asked it.</param>
 /// <param name="Latest">The latest one, which has the operations that wait.</param>
-public sealed record Question(RunRecord First, RunRecord Latest);
+public sealed record Question(RunRecord First, RunRecord Latest)
+{
+    /// <summary>Whether the first run saved changes. One that was held back as a whole replaced nothing.</summary>
+    public bool HasSaved => First.Tally.Done > 0 || First.Reasons.HasFlag(RunReasons.Overwritten);
+}
 
 /// <summary>
 /// Questions that need approval. Each complete run repeats the question of the one before until somebody answers it, or its reason is gone. What waits is stored

@@ -130,7 +130,9 @@ internal sealed class RunPlan(IStateDb state, RunRequest request, SyncPair? pair
         var sum = await _stored.CountAsync(cancellation);
         var pending = sum.ToTally();
         var removed = _stored.Removed;
-        var removesMuch = removed.Bytes > PlanGuard.FewBytes;
+        var vanished = _stored.Vanished;
+        var lost = request.ExpiresDeleted ? (Files: removed.Files + vanished.Files, Bytes: removed.Bytes + vanished.Bytes) : removed;
+        var removesMuch = lost.Bytes > PlanGuard.FewBytes;
         var room = sum.NewBytes > 0 || sum.NewFiles > 0 || removesMuch ? request.Destination.GetCapability<ICapacityStore>() : null;
         return new PlanFacts
         {
@@ -143,10 +145,12 @@ internal sealed class RunPlan(IStateDb state, RunRequest request, SyncPair? pair
             BaselineFiles = counts.BaselineFiles,
             IsFull = request.Scope.IsAll && request.Claim is null,
             IsEmptied = counts.SourceFiles == 0 && (counts.SourceDirectories == 0 || request.Claim is not null) && await IsEmptiedAsync(cancellation),
-            MayBeEmpty = request.MayBeEmpty && counts.SourceFiles == 0 && pending is { Removes: 0, Replaces: 0 },
+            MayBeEmpty = request.MayBeEmpty && counts.SourceFiles == 0 && vanished.Files == 0 && pending is { Removes: 0, Replaces: 0 },
             RemovedFiles = removed.Files,
-            RemovedBefore = removed.Files > 0 && !request.Scope.IsAll ? await state.Runs.RemovedSinceAsync(request.Run.Job, request.Run.Destination, request.Run.Started - Together, cancellation) : 0,
+            RemovedBefore = lost.Files > 0 && !request.Scope.IsAll ? await state.Runs.RemovedSinceAsync(request.Run.Job, request.Run.Destination, request.Run.Started - Together, cancellation) : 0,
             RemovedBytes = removed.Bytes,
+            VanishedFiles = vanished.Files,
+            VanishedBytes = vanished.Bytes,
             DestinationBytes = removesMuch && pair is not null ? await state.Baselines.BytesAsync(pair, cancellation) : 0,
             EmptiedTopLevels = _stored.TopLevels.Emptied(),
             Capacity = room is null ? null : await room.CapacityAsync(cancellation),

@@ -101,6 +101,9 @@ public sealed record RunRequest
     /// <summary>Whether the destination keeps versions, so that files deleted from the source are expected there and no finding.</summary>
     public bool KeepsVersions { get; init; }
 
+    /// <summary>Whether files that the source no longer has are removed from such a destination after some time.</summary>
+    public bool ExpiresDeleted { get; init; }
+
     /// <summary>Whether the planner also gets entries that did not change.</summary>
     public bool IncludesSettled { get; init; }
 

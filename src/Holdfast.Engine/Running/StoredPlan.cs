@@ -24,6 +24,10 @@ internal sealed class StoredPlan(IStateDb state, RunRequest request, SyncPair? p
     /// <summary>Files that are removed without having been approved, with their bytes; counted by <see cref="CountAsync"/>.</summary>
     public (long Files, long Bytes) Removed => (_sum.RemovedFiles - _approved.RemovedFiles, _sum.RemovedBytes - _approved.RemovedBytes);
 
+    /// <summary>The same of files that the source no longer has, and that stay in the destination.</summary>
+    public (long Files, long Bytes) Vanished =>
+        (_sum.VanishedFiles - _approved.VanishedFiles, _sum.VanishedBytes - _approved.VanishedBytes);
+
     /// <summary>Adds operations to the plan.</summary>
     public async ValueTask AddAsync(IReadOnlyList<Operation> operations, CancellationToken cancellation)
     {
@@ -142,7 +146,7 @@ internal sealed class StoredPlan(IStateDb state, RunRequest request, SyncPair? p
     private void Count(Operation operation)
     {
         _sum.Add(operation);
-        var removes = operation.Kind is OperationKind.Remove or OperationKind.RemoveDirectory;
+        var removes = operation.Kind is OperationKind.Remove or OperationKind.RemoveDirectory or OperationKind.Vacate;
         if (removes && IsApproved(operation.Path)) _approved.Add(operation);
         else TopLevels.Plans(operation);
     }

@@ -8,7 +8,7 @@ namespace Holdfast.Engine.Running;
 
 /// <summary>
 /// Asks whether a mass change was intended, where a destination keeps versions. Everything is copied at once; what waits for the answer is the removal of the
-/// versions from before the change. The runs after it repeat the question until somebody answers it.
+/// versions from before the change, and of deleted files. The runs after it repeat the question until somebody answers it.
 /// </summary>
 internal sealed class VersionQuestion(IStateDb state, RunRequest request)
 {
@@ -16,33 +16,38 @@ internal sealed class VersionQuestion(IStateDb state, RunRequest request)
     private const RunReasons Results = RunReasons.FreeSpace | RunReasons.ChangedFiles
         | RunReasons.UnlistedDirectories | RunReasons.CatalogError | RunReasons.HookError;
 
-    /// <summary>The result of a run: it needs approval if it replaced too much, or if an earlier question is open.</summary>
+    /// <summary>The result of a run: it needs approval if too much was replaced or lost, or an earlier question is open.</summary>
     /// <param name="run">The run.</param>
     /// <param name="replaced">Files that it replaced.</param>
-    /// <param name="entries">Entries of the job in the destination.</param>
+    /// <param name="facts">Its plan.</param>
     /// <param name="cancellation">Gives up.</param>
-    public async Task<RunRecord> AskAsync(RunRecord run, long replaced, long entries, CancellationToken cancellation)
+    public async Task<RunRecord> AskAsync(RunRecord run, long replaced, PlanFacts facts, CancellationToken cancellation)
     {
-        // A run that was blocked as a whole replaced nothing; what it waited with is done by now.
-        var open = request.Question?.First is { Tally.Done: > 0 } first && !request.Guards.MaxOverwrite.IsNone ? first : null;
+        var open = request.Question is { HasSaved: true, First: var first } && IsGuarded(first) ? first : null;
         var asked = (open?.Reasons ?? RunReasons.None) & ~Results;
-        if (PlanGuard.CheckReplaced(replaced, entries, request.Guards) is { } doubt)
-        {
-            var text = $"{doubt.Text}; everything is saved, and earlier versions are kept until this is approved";
-            return run.Asking(
-                asked | doubt.Reason | RunReasons.Overwritten,
-                open is null ? text : $"{text}; {open.Message}",
-                await DigestAsync(run.Id, open, cancellation));
-        }
-        return open is not null && request.Scope.IsAll ? run.Asking(asked, open.Message ?? "", open.PlanDigest!) : run;
+        var overwritten = PlanGuard.CheckReplaced(replaced, facts.DestinationEntries, request.Guards);
+        var vanished = request.ExpiresDeleted ? PlanGuard.CheckVanished(facts, request.Guards) : null;
+        if (overwritten is null && vanished is null)
+            return open is not null && request.Scope.IsAll ? run.Asking(asked, open.Message ?? "", open.PlanDigest!) : run;
+        var text = RunResults.Join(
+            overwritten is null ? null : $"{overwritten.Text}; everything is saved, and earlier versions are kept until this is approved",
+            vanished is null ? null : $"{vanished.Text}; their copies are kept until this is approved, and then expire by keep.deleted",
+            open?.Message);
+        asked |= RunReasons.Overwritten | (overwritten?.Reason ?? RunReasons.None) | (vanished?.Reason ?? RunReasons.None);
+        return run.Asking(asked, text!, await DigestAsync(run.Id, open, cancellation));
     }
+
+    // A question ends when its guard is switched off.
+    private bool IsGuarded(RunRecord first) =>
+        (first.Reasons.HasFlag(RunReasons.MaxDelete) && !request.Guards.MaxDelete.IsNone)
+        || ((first.Reasons & (RunReasons.MaxDelete | RunReasons.MaxOverwrite)) != RunReasons.MaxDelete && !request.Guards.MaxOverwrite.IsNone);
 
     private async Task<string> DigestAsync(string run, RunRecord? open, CancellationToken cancellation)
     {
         using var digest = new PlanDigest();
         if (open is not null) digest.AddLine(Encoding.ASCII.GetBytes(open.PlanDigest!));
         await foreach (var outcome in state.Runs.OutcomesAsync(run, cancellation))
-            if (outcome is { Operation.Kind: OperationKind.Replace, TrashPath: not null }) digest.Add(HeldPlan.LossOf(outcome.Operation));
+            if (outcome is { Operation.Kind: OperationKind.Replace, TrashPath: not null } or { Operation.Kind: OperationKind.Vacate }) digest.Add(HeldPlan.LossOf(outcome.Operation));
         return digest.Finish();
     }
 }

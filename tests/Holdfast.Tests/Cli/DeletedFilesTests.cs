@@ -29,4 +29,53 @@ public sealed class DeletedFilesTests : IDisposable
         Assert.Empty(Directory.GetFiles(_stage.Place("one"), "token", SearchOption.AllDirectories));
         Assert.False(Directory.Exists(_stage.Place("one", "cache")));
     }
+
+    [Fact]
+    public async Task Many_vanished_files_expire_only_after_approval()
+    {
+        await LoseHomesAsync();
+        var asked = "";
+        for (var day = 0; day < 3; day++)
+        {
+            asked = await _stage.RunAsync(ExitCode.Refused, "run", "backup", "--json");
+            _stage.Time.Advance(TimeSpan.FromDays(3));
+        }
+        Assert.Contains("max-delete: the source lost 60 of ", asked, StringComparison.Ordinal);
+        Assert.Equal(61, _stage.Tree("one").Length);
+
+        await ApproveAsync(asked);
+        await _stage.DayAsync();
+        Assert.Equal(["motd=welcome"], _stage.Tree("one"));
+    }
+
+    [Fact]
+    public async Task An_approved_loss_of_many_files_is_no_approval_of_an_empty_source()
+    {
+        await LoseHomesAsync();
+        await ApproveAsync(await _stage.RunAsync(ExitCode.Refused, "run", "backup", "--json"));
+        File.Delete(_stage.Place("data", "motd"));
+        Assert.Contains("empty-source", await _stage.RunAsync(ExitCode.Refused, "run", "backup"), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Nobody_is_asked_about_vanished_files_that_are_kept_for_ever()
+    {
+        _stage.Configure("keep: { days: 1 }");
+        await LoseHomesAsync();
+        await _stage.DayAsync();
+    }
+
+    private async Task LoseHomesAsync()
+    {
+        for (var i = 0; i < 60; i++) _stage.Write($"data/home/f{i}", $"{i}");
+        _stage.Write("data/motd", "welcome");
+        await _stage.DayAsync();
+        Directory.Delete(_stage.Place("data", "home"), true);
+    }
+
+    private async Task ApproveAsync(string asked)
+    {
+        foreach (var run in BackupFixture.Rows(asked))
+            await _stage.RunAsync(ExitCode.Done, "approve", run.GetProperty("id").GetString()!);
+    }
 }

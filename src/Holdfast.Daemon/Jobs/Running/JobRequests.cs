@@ -96,6 +96,7 @@ public sealed class JobRequests(HoldfastConfig config, IAccounts accounts, TimeP
                 Pairs = true,
                 HasCatalog = true,
                 KeepsVersions = job.KindInfo.KeepsVersions,
+                ExpiresDeleted = job.KindInfo.KeepsVersions && job.Keep.Deleted is not null,
                 EmptiesSource = job.KindInfo.RemovesSource,
                 MayStream = job.Conflict == ConflictRule.Keep,
             };
