@@ -55,6 +55,9 @@ public sealed record PlanFacts
     /// <summary>Bytes of these files.</summary>
     public long VanishedBytes { get; init; }
 
+    /// <summary>The command that restores a backup which this state knows only from its catalog; null for other runs.</summary>
+    public string? FirstRestore { get; init; }
+
     /// <summary>Bytes of all files of this job in the destination; only known when <see cref="RemovedBytes"/> are more than <see cref="PlanGuard.FewBytes"/>.</summary>
     public long DestinationBytes { get; init; }
 
@@ -85,7 +88,8 @@ public static class PlanGuard
         ArgumentNullException.ThrowIfNull(rules);
         var refusals = new List<Refusal>();
         if (plan.IsEmptied && !rules.AllowsEmptySource) refusals.Add(new Refusal(RunReasons.EmptySource, "the source is empty, but had files at the last run; is it mounted?", true) { Doubts = new Doubts { Everything = true } });
-        if (plan is { IsFull: true, SourceFiles: 0, BaselineFiles: > 0, MayBeEmpty: false } && !rules.AllowsEmptySource)
+        if (CheckFirstRun(plan) is { } lacking && !rules.AllowsEmptySource) refusals.Add(lacking);
+        else if (plan is { IsFull: true, SourceFiles: 0, BaselineFiles: > 0, MayBeEmpty: false } && !rules.AllowsEmptySource)
             refusals.Add(new Refusal(RunReasons.EmptySource, $"the source is empty, but had {HumanFormat.Of(plan.BaselineFiles, "file")} at the last run; is it mounted?", true) { Doubts = new Doubts { Everything = true } });
         if (plan.RemovedFiles > 0 && Exceeds(rules.MaxDelete, plan.RemovedFiles + plan.RemovedBefore, plan.DestinationEntries + plan.RemovedBefore))
             refusals.Add(new Refusal(RunReasons.MaxDelete, Message("delete", plan.RemovedFiles, plan.DestinationEntries, rules.MaxDelete, before: plan.RemovedBefore), true) { Doubts = new Doubts { Removals = true } });
@@ -168,6 +172,16 @@ public static class PlanGuard
             refusals.Add(new Refusal(RunReasons.FreeFiles, $"not enough inodes in the destination: {HumanFormat.Of(files, "file")} to create, {HumanFormat.Count(room.FreeFiles)} free", false));
         }
         return refusals;
+    }
+
+    // On a machine that was installed again, the default files of the system would replace the saved ones.
+    private static Refusal? CheckFirstRun(PlanFacts plan)
+    {
+        var found = plan.SourceFiles - plan.Tally.Creates - plan.Tally.Links;
+        if (plan is not { IsFull: true, FirstRestore: { } command } || plan.VanishedFiles <= Math.Max(found, 0)) return null;
+        var message = $"this is the first run to an existing backup, and the source lacks {HumanFormat.Count(plan.VanishedFiles)} "
+            + $"of its {HumanFormat.Of(plan.VanishedFiles + found, "file")}; nothing was changed. To get them back, run: {command}";
+        return new Refusal(RunReasons.EmptySource, message, true) { Doubts = new Doubts { Everything = true } };
     }
 
     // What was deleted by mistake comes back from the trash, unless it is too large for it.

@@ -151,11 +151,16 @@ internal sealed class RunPlan(IStateDb state, RunRequest request, SyncPair? pair
             RemovedBytes = removed.Bytes,
             VanishedFiles = vanished.Files,
             VanishedBytes = vanished.Bytes,
+            FirstRestore = vanished.Files > 0 && await IsFirstToBackupAsync(cancellation)
+                ? $"holdfast restore {request.Source!.Facts.Name}:. --from {request.Destination.Facts.Name}" : null,
             DestinationBytes = removesMuch && pair is not null ? await state.Baselines.BytesAsync(pair, cancellation) : 0,
             EmptiedTopLevels = _stored.TopLevels.Emptied(),
             Capacity = room is null ? null : await room.CapacityAsync(cancellation),
         };
     }
+
+    private async ValueTask<bool> IsFirstToBackupAsync(CancellationToken cancellation) =>
+        request.KeepsVersions && pair is not null && await state.Catalogs.FindAsync(pair, cancellation) is { IsUnconfirmed: true };
 
     // What was added since a question was asked makes the deletions that it is about no smaller.
     private long EntriesOf(long seen)

@@ -65,6 +65,27 @@ public sealed class DeletedFilesTests : IDisposable
         await _stage.DayAsync();
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task The_first_run_of_a_reinstalled_machine_changes_nothing_until_it_is_restored_or_approved(bool restores)
+    {
+        _stage.Configure("");
+        await LoseHomesAsync();
+        Directory.Delete(_stage.Place("state"), true);
+        _stage.Write("data/motd", "the default");
+
+        var asked = await _stage.RunAsync(ExitCode.Refused, "run", "backup", "--json");
+        Assert.Contains("lacks 60 of its 61 files", asked, StringComparison.Ordinal);
+        Assert.Contains("holdfast restore data:. --from one", asked, StringComparison.Ordinal);
+        Assert.Equal("welcome", _stage.Read("one/motd"));
+
+        if (restores) await _stage.RunAsync(null, "restore", "data:.", "--from", "one");
+        else await ApproveAsync(asked);
+        await _stage.DayAsync();
+        Assert.Equal(restores ? 61 : 1, _stage.Tree("data").Length);
+    }
+
     private async Task LoseHomesAsync()
     {
         for (var i = 0; i < 60; i++) _stage.Write($"data/home/f{i}", $"{i}");
