@@ -1,5 +1,6 @@
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
+using Holdfast.Engine.Planning;
 using Holdfast.Engine.Running;
 
 namespace Holdfast.Daemon.Jobs;
@@ -9,6 +10,9 @@ internal sealed class RetentionRun(IStateDb state, StoreFacts store, Func<string
 {
     private RunRecord? _run;
     private long _seq;
+
+    /// <summary>The present moment.</summary>
+    public DateTimeOffset Now => time.GetUtcNow();
 
     /// <summary>The number of the next operation.</summary>
     public long Next() => ++_seq;
@@ -34,11 +38,11 @@ internal sealed class RetentionRun(IStateDb state, StoreFacts store, Func<string
     }
 
     /// <summary>Records deleted versions, and why they were deleted.</summary>
-    public async Task DroppedAsync(IReadOnlyList<TrashedVersion> versions, string reason, CancellationToken cancellation)
+    public async Task DroppedAsync(IReadOnlyList<Verdict> versions, CancellationToken cancellation)
     {
         var run = await BegunAsync(cancellation);
-        var outcomes = versions.Select(version => new Outcome(
-            new Operation { Seq = Next(), Kind = OperationKind.Forget, Path = version.Path, Reason = $"version of run {version.Run}, {reason}" }, OutcomeKind.Done)).ToList();
+        var outcomes = versions.Select(one => new Outcome(
+            new Operation { Seq = Next(), Kind = OperationKind.Forget, Path = one.Version.Path, Reason = ReasonOf(one) }, OutcomeKind.Done)).ToList();
         await state.Runs.CommitAsync(run.Id, null, outcomes, [], cancellation);
         _run = run with { Tally = run.Tally with { Removes = run.Tally.Removes + versions.Count, Done = run.Tally.Done + versions.Count } };
     }
@@ -57,6 +61,13 @@ internal sealed class RetentionRun(IStateDb state, StoreFacts store, Func<string
         };
         await state.Runs.UpdateAsync(ended, cancellation);
     }
+
+    private static string ReasonOf(Verdict one) => $"version of run {one.Version.Run}, " + one.Reason switch
+    {
+        RetentionReason.NoRule => "no longer kept by any rule",
+        RetentionReason.Thinned => "the file has enough other versions of that time",
+        _ => "deleted to make room",
+    };
 
     private async ValueTask<RunRecord> BegunAsync(CancellationToken cancellation)
     {

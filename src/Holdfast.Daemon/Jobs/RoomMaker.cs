@@ -1,5 +1,8 @@
 using Holdfast.Daemon.Configuration;
 using Holdfast.Engine.Abstractions;
+using Holdfast.Engine.Guarding;
+using Holdfast.Engine.Model;
+using Holdfast.Engine.Planning;
 using Holdfast.Engine.Running;
 
 namespace Holdfast.Daemon.Jobs;
@@ -8,7 +11,7 @@ namespace Holdfast.Daemon.Jobs;
 internal delegate ValueTask<IReadOnlyList<Reclaimable>> MakeRoom(IStore store, CancellationToken cancellation);
 
 /// <summary>Offers the trash or the versions of a destination to a run that needs the room.</summary>
-internal sealed class RoomMaker(HoldfastConfig config, IStateDb state, JobConfig job, IStore store, Retention retention, TimeProvider time) : IRoomMaker
+internal sealed class RoomMaker(HoldfastConfig config, IStateDb state, JobConfig job, string run, IStore store, Func<string> nextId, TimeProvider time) : IRoomMaker
 {
     /// <summary>Makes room beyond what may be removed anyway; null for nobody.</summary>
     public MakeRoom? MakeMore { get; init; }
@@ -16,14 +19,76 @@ internal sealed class RoomMaker(HoldfastConfig config, IStateDb state, JobConfig
     /// <inheritdoc/>
     public async ValueTask<IReadOnlyList<Reclaimable>> ListAsync(bool withVersions, CancellationToken cancellation)
     {
-        var own = HasVersions ? await retention.OfferAsync(job, store, withVersions, cancellation)
-            : Cleaner is { } cleaner ? await cleaner.OfferAsync(cancellation) : [];
-        if (MakeMore is null) return own;
-        return [.. own.Concat(await MakeMore(store, cancellation)).DistinctBy(one => (one.Run, one.Version?.Place))];
+        if (Retention.IsArchive(config, store.Facts.Name) || store.GetCapability<ITrashStore>() is null) return [];
+        var plan = await RetentionPlan.ReadAsync(config, state, job, store, time, cancellation);
+        var own = plan.Planner.IsTrash ? await OfferTrashAsync(plan, cancellation) : await OfferVersionsAsync(plan, withVersions, cancellation);
+        var more = MakeMore is null ? [] : await MakeMore(store, cancellation);
+        return [.. own.Concat(more).DistinctBy(one => (one.Run, one.Verdict?.Version.Place))];
     }
 
-    // What a backup promises to keep makes no room, unless somebody asks for that.
-    private bool HasVersions => (Retention.Governs(config, store.Facts.Name) && store.GetCapability<IVersionStore>() is not null) || Retention.IsArchive(config, store.Facts.Name);
+    /// <summary>Measures those of all versions of a store that may go, and returns them with the oldest first.</summary>
+    public static async Task<List<Reclaimable>> OfferAsync(
+        IStore store, IAsyncEnumerable<Verdict> versions, Func<Verdict, bool> mayGo, Reclaim delete, CancellationToken cancellation)
+    {
+        var (offered, staying) = (new List<Reclaimable>(), default(TreePath?));
+        await foreach (var one in versions.WithCancellation(cancellation))
+        {
+            var version = one.Version;
+            if (!mayGo(one) || store.GetCapability<IVersionStore>() is not { } kept)
+            {
+                staying = version.Path;
+                continue;
+            }
+            var bytes = await kept.MeasureOldestAsync(version.Place, cancellation) ?? version.Was?.Size ?? 0;
+            var isNeededByOlder = staying == version.Path && await kept.MeasureKeptAsync(version.Place, cancellation) is { } alone && alone != bytes;
+            var frees = isNeededByOlder ? new Room(0, 0) : new Room(bytes, 1);
+            offered.Add(new Reclaimable(version.Run, frees, delete) { Verdict = one, Chains = ChainsOf([one]) });
+        }
+        return [.. offered.OrderBy(one => one.Verdict!.Version.Span.Steady)];
+    }
 
-    private TrashCleaner? Cleaner => store.GetCapability<ITrashStore>() is { } trash && config.FindStore(store.Facts.Name) is not null ? new TrashCleaner(state, store, trash, time.GetUtcNow(), job.Part) : null;
+    // What has expired comes first. What a backup promises to keep makes room only on request.
+    private async Task<List<Reclaimable>> OfferVersionsAsync(RetentionPlan plan, bool withKept, CancellationToken cancellation)
+    {
+        var all = plan.ListAsync(Scope.All, cancellation);
+        Reclaim drop = async (chosen, token) =>
+        {
+            var record = new RetentionRun(state, store.Facts, nextId, time);
+            await plan.Deleter.DropAsync(chosen.Select(one => one.Verdict!).ToAsyncEnumerable(), record, token);
+            await record.EndAsync(token);
+        };
+        var offered = await OfferAsync(store, all, one => one.IsExpired, drop, cancellation);
+        if (withKept) offered.AddRange(await OfferAsync(store, all, one => one.Reason < RetentionReason.LastState && (one.IsExpired || !one.Version.WasDeleted), drop, cancellation));
+        return offered;
+    }
+
+    // Older runs, then short-lived versions of the last day, then the runs of the last day.
+    private async Task<List<Reclaimable>> OfferTrashAsync(RetentionPlan plan, CancellationToken cancellation)
+    {
+        var runs = plan.Planner.PlanTrash(await plan.Deleter.ListTrashAsync(plan.Now.Clock, cancellation), TimeSpan.MaxValue, long.MaxValue)
+            .ToLookup(one => one.Reason == RetentionReason.Kept, one => one.Run);
+        var recent = runs[true].Select(one => one.Run).ToHashSet();
+        var all = await plan.ListAsync(Scope.All, cancellation).ToListAsync(cancellation);
+        var passing = await OfferAsync(
+            store,
+            all.ToAsyncEnumerable(),
+            one => one.Reason <= RetentionReason.Dispensable && recent.Contains(one.Version.Run),
+            async (chosen, token) => await plan.Deleter.DropAsync(chosen.Select(one => one.Verdict!).ToAsyncEnumerable(), null, token),
+            cancellation);
+        var versions = all.ToLookup(one => one.Version.Run);
+        var counted = passing.Select(one => (one.Run, one.Frees.Bytes))
+            .Concat(all.Where(one => one.IsProtected).Select(one => (one.Version.Run, Bytes: one.Version.Was?.Size ?? 0)))
+            .ToLookup(one => one.Run, one => one.Bytes);
+        Reclaim empty = async (chosen, token) => await plan.Deleter.EmptyAsync([.. chosen.Select(one => one.Run)], token);
+        return [.. runs[false].Select(Offer), .. passing, .. runs[true].Select(Offer)];
+
+        Reclaimable Offer(TrashedRun one)
+        {
+            var frees = new Room(Math.Max(0, one.Bytes - counted[one.Run].Sum()), versions[one.Run].Count() - counted[one.Run].Count());
+            return new Reclaimable(one.Run, frees, empty) { NeedsApproval = recent.Contains(one.Run), Chains = ChainsOf(versions[one.Run]) };
+        }
+    }
+
+    private static TreePath[] ChainsOf(IEnumerable<Verdict> versions) =>
+        [.. versions.Where(one => one.Version.Was?.Size >= VersionSpacing.SmallSize).Select(one => one.Version.Path)];
 }

@@ -1,7 +1,6 @@
 using Holdfast.Daemon.Configuration;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
-using Holdfast.Engine.Running;
 
 namespace Holdfast.Daemon.Jobs;
 
@@ -18,12 +17,7 @@ internal sealed class TrashSweepSchedule(HoldfastConfig config, IStateDb state, 
     public async Task AfterAsync(JobConfig job, RunRecord run, IStore store, CancellationToken cancellation)
     {
         if (config.FindStore(store.Facts.Name) is not { } configured || job.IsReadOnly || store.GetCapability<ITrashStore>() is not { } trash) return;
-        // The trash of a backup contains versions, which only retention deletes.
-        if (Retention.Governs(config, configured.Name) && store.GetCapability<IVersionStore>() is not null) return;
-        // The source no longer has what an archive replaced.
-        if (Retention.IsArchive(config, configured.Name)) return;
-        // While somebody is asked about a mass change, its former state stays.
-        if (job.KindInfo.KeepsVersions && await Questions.FindLatestAsync(state, job.Name, store.Facts, cancellation) is not null) return;
+        if (!Retention.HasTrash(config, store)) return;
         var rules = HoldfastConfig.TrashOf(job, configured);
         var room = store.GetCapability<ICapacityStore>() is { } capacity ? await capacity.CapacityAsync(cancellation) : null;
         var most = room is null ? long.MaxValue : (long)(room.TotalBytes * rules.MaxPercent / 100 / job.Parts);
@@ -35,13 +29,12 @@ internal sealed class TrashSweepSchedule(HoldfastConfig config, IStateDb state, 
             await state.Stores.SaveTrashAsync(store.Facts.Uuid, job.Name, known with { Bytes = known.Bytes + added }, cancellation);
             if (known.Bytes + added <= most) return;
         }
-        // Runs that copy files have checked that the store is ours. The trash of another installation is left to it.
-        if (!job.WritesDestinations && await StoreWriter.IsOthersAsync(state, store, cancellation)) return;
-        // Another job may be storing versions in it as changes, which can take long. The trash is cleaned after the next run.
-        await using var held = store.GetCapability<ILockingStore>() is { } locking ? await locking.TryLockAsync(cancellation) : null;
-        if (held is null && store.GetCapability<ILockingStore>() is not null) return;
-        var left = await new TrashCleaner(state, store, trash, now, job.Part).CleanAsync(rules.Keep, most, cancellation);
-        // What may not be deleted yet would otherwise have the whole trash listed after each run.
-        await state.Stores.SaveTrashAsync(store.Facts.Uuid, job.Name, new KnownTrash(now, left <= most ? left : most / 2), cancellation);
+        var plan = await RetentionPlan.ReadAsync(config, state, job, store, time, cancellation);
+        await plan.Deleter.WithLockAsync(async () =>
+        {
+            var left = await plan.CleanTrashAsync(rules.Keep, most, cancellation);
+            // What may not be deleted yet would otherwise have the whole trash listed after each run.
+            await state.Stores.SaveTrashAsync(store.Facts.Uuid, job.Name, new KnownTrash(now, left <= most ? left : most / 2), cancellation);
+        }, cancellation);
     }
 }

@@ -32,6 +32,17 @@ public sealed record KeepRules
 
     /// <summary>Whether any rule speaks about versions.</summary>
     public bool HasRules => Last is not null || For is not null || Daily is not null || Weekly is not null || Monthly is not null || Yearly is not null;
+
+    /// <summary>Rules that keep each version which these or other rules keep.</summary>
+    public KeepRules Union(KeepRules other) => other is not { HasRules: true } || !HasRules ? new() : new()
+    {
+        Last = new[] { Last, other.Last }.Max(),
+        For = new[] { For, other.For }.Max(),
+        Daily = new[] { Daily, other.Daily }.Max(),
+        Weekly = new[] { Weekly, other.Weekly }.Max(),
+        Monthly = new[] { Monthly, other.Monthly }.Max(),
+        Yearly = new[] { Yearly, other.Yearly }.Max(),
+    };
 }
 
 /// <summary>From when to when a version stood.</summary>

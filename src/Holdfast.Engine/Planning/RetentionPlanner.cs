@@ -1,80 +1,145 @@
+using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
 
 namespace Holdfast.Engine.Planning;
 
 /// <summary>
-/// Says which versions of one file are kept. Pure: the same versions at the same moment give the same answer. What a calendar
-/// rule keeps is what stood when each day, week, month or year ended, so that a restore to any of those moments gives back
-/// exactly what was there.
+/// Decides what expires in a store, and why. A calendar rule keeps what was in place when each day, week, month or year
+/// ended, so that a restore to such a moment gives exactly what was there.
 /// </summary>
-public sealed class RetentionPlanner
+/// <param name="rules">What is kept.</param>
+/// <param name="now">The present moment.</param>
+/// <param name="zone">The time zone of the calendar rules.</param>
+public sealed class RetentionPlanner(KeepRules rules, SteadyTime now, TimeZoneInfo zone)
 {
-    private readonly KeepRules _rules;
-    private readonly SteadyTime _now;
-    private readonly TimeZoneInfo _zone;
+    private const int Hour = 3600;
+    private const long LargeSize = 1 << 20;
     private readonly Dictionary<long, (long Now, long[] Ends)> _views = [];
 
-    /// <summary>Prepares the rules.</summary>
-    /// <param name="rules">What is kept.</param>
-    /// <param name="now">The moment from which is looked back.</param>
-    /// <param name="zone">Whose days they are.</param>
-    public RetentionPlanner(KeepRules rules, SteadyTime now, TimeZoneInfo zone)
+    /// <summary>Whether the versions are in a trash with limits, and not those of a backup.</summary>
+    public bool IsTrash { get; init; }
+
+    /// <summary>Versions from before this <see cref="SteadyTime.Seconds"/> are not thinned.</summary>
+    public long ThinsSince { get; init; }
+
+    /// <summary>Whether <see cref="Plan"/> needs to know what the versions of a file take.</summary>
+    public bool NeedsCosts(IEnumerable<Verdict> versions) =>
+        VersionSpacing.AreTooMany([.. versions.Where(MayThin).Select(StateOf)]);
+
+    /// <summary>Decides about all versions of a file.</summary>
+    /// <param name="versions">The versions with what holds them, the oldest first.</param>
+    /// <param name="exists">Whether the store still has the file.</param>
+    public IReadOnlyList<Verdict> Plan(IReadOnlyList<Verdict> versions, bool exists)
     {
-        ArgumentNullException.ThrowIfNull(rules);
-        ArgumentNullException.ThrowIfNull(zone);
-        (_rules, _now, _zone) = (rules, now, zone);
+        ArgumentNullException.ThrowIfNull(versions);
+        var keeps = Keeps([.. versions.Select(one => one.Version.Span)], exists);
+        var thinnable = versions.Where((one, i) => keeps[i] && MayThin(one)).ToArray();
+        var spaced = VersionSpacing.Thin([.. thinnable.Select(StateOf)], now.Seconds);
+        var thinned = thinnable.Where((_, i) => !spaced[i]).Select(one => one.Version.Place).ToHashSet();
+        return [.. versions.Select((one, i) => one.With(ReasonOf(one.Version, i)))];
+
+        RetentionReason ReasonOf(TrashedVersion version, int i) =>
+            version switch
+            {
+                { Was.IsDirectory: false } when !keeps[i] => RetentionReason.NoRule,
+                _ when thinned.Contains(version.Place) => RetentionReason.Thinned,
+                { Was.IsFile: true, Span: { From: > 0 } span }
+                    when IsTrash && i < versions.Count - 1 && span.Until - span.From is >= 0 and < Hour => RetentionReason.Dispensable,
+                _ when !IsReplacedFile(version) => RetentionReason.LastState,
+                { Was.Size: >= LargeSize } when rules.MayThin && !IsTrash && versions.Count == 1 => RetentionReason.FirstVersion,
+                _ => RetentionReason.Kept,
+            };
     }
 
-    /// <summary>Which versions of a file are kept.</summary>
+    /// <summary>Decides right after a run has replaced a file. The newest version stays: it undoes that change.</summary>
+    /// <param name="versions">The last versions with what holds them, the oldest first.</param>
+    /// <param name="isUnfinished">Whether the file is new, and begins with all of its only version.</param>
+    /// <returns>The version that expires; null for none.</returns>
+    public Verdict? PlanChange(IReadOnlyList<Verdict> versions, bool isUnfinished) =>
+        versions switch
+        {
+            [var only] when isUnfinished && MayThin(only) => only.With(RetentionReason.Unfinished),
+            [.., var one, var next] when MayThin(one) && VersionSpacing.IsBetweenQuickChanges(StateOf(one), StateOf(next)) =>
+                one.With(RetentionReason.Thinned),
+            _ => null,
+        };
+
+    /// <summary>Decides about the trash of runs. That of the last day stays: people need time to notice a mistake.</summary>
+    /// <param name="runs">The runs, the oldest first.</param>
+    /// <param name="keep">How long a run is kept.</param>
+    /// <param name="most">Bytes that the trash may take.</param>
+    public IEnumerable<(TrashedRun Run, RetentionReason Reason)> PlanTrash(IReadOnlyList<TrashedRun> runs, TimeSpan keep, long most)
+    {
+        var left = runs.Sum(run => run.Bytes);
+        foreach (var run in runs)
+        {
+            var age = now.Clock - run.Since;
+            var reason = age > keep ? RetentionReason.TrashLimit
+                : age <= TimeSpan.FromDays(1) ? RetentionReason.Kept
+                : left > most ? RetentionReason.TrashLimit
+                : RetentionReason.Dispensable;
+            left -= run.Bytes;
+            yield return (run, reason);
+        }
+    }
+
+    /// <summary>Whether a version is an earlier content of a file, and not its last one.</summary>
+    public static bool IsReplacedFile(TrashedVersion version) => version is { WasDeleted: false, Was.IsFile: true };
+
+    /// <summary>Which versions of a file the rules keep.</summary>
     /// <param name="versions">All of its versions, the oldest first.</param>
-    /// <param name="stands">Whether something stands under the name now.</param>
-    /// <returns>For each of them whether it is kept.</returns>
+    /// <param name="stands">Whether the store still has the file.</param>
     public IReadOnlyList<bool> Keeps(IReadOnlyList<VersionSpan> versions, bool stands)
     {
         ArgumentNullException.ThrowIfNull(versions);
         var keeps = new bool[versions.Count];
         for (var i = 0; i < keeps.Length; i++)
         {
-            var (version, (now, ends)) = (versions[i], View(versions[i]));
+            var (version, (seconds, ends)) = (versions[i], View(versions[i]));
             var from = version.From <= version.Until ? version.From : Former(versions, i);
-            keeps[i] = !_rules.HasRules
-                || (stands && keeps.Length - i <= _rules.Last)
-                || (_rules.For is { } time && version.Until > now - (long)time.TotalSeconds)
+            keeps[i] = !rules.HasRules
+                || (stands && keeps.Length - i <= rules.Last)
+                || (rules.For is { } time && version.Until > seconds - (long)time.TotalSeconds)
                 || Array.Exists(ends, end => from <= end && end < version.Until);
         }
         return keeps;
     }
 
-    // A version is judged by the clock it was recorded with: by what that would show now, had it gone on evenly. So the days it stood on
-    // stay the same days, and its age is right, whatever the clock showed since.
+    private bool MayThin(Verdict one) =>
+        rules.MayThin && one is { Reason: RetentionReason.None, Version: { Was.IsFile: true, Span: var span } } && span.Steady >= ThinsSince;
+
+    private static FileState StateOf(Verdict one) =>
+        new(one.Version.Span, one.Version.Was?.Size ?? 0, one.Version.Was?.Mtime ?? 0) { WasDeleted = one.Version.WasDeleted, Stored = one.Stored };
+
+    // A version is judged by what the clock that recorded it would show now, had it run evenly. Its days and its age
+    // are then right, whatever the clock showed since.
     private (long Now, long[] Ends) View(in VersionSpan version)
     {
         var ahead = version.Steady - version.Until;
         if (_views.TryGetValue(ahead, out var view)) return view;
-        var now = _now.Seconds - ahead;
-        return _views[ahead] = (now, Ends(DateTimeOffset.FromUnixTimeSeconds(now)));
+        var seconds = now.Seconds - ahead;
+        return _views[ahead] = (seconds, Ends(DateTimeOffset.FromUnixTimeSeconds(seconds)));
     }
 
-    // One that was put there by a clock that was ahead stood since the one before it made way.
+    // A version that was placed while the clock was ahead began when the one before it ended.
     private static long Former(IReadOnlyList<VersionSpan> versions, int i) => i == 0 ? 0 : versions[i - 1].Steady - (versions[i].Steady - versions[i].Until);
 
-    /// <summary>The moments the calendar rules speak of.</summary>
-    private long[] Ends(DateTimeOffset now)
+    private long[] Ends(DateTimeOffset moment)
     {
-        var today = DateOnly.FromDateTime(TimeZoneInfo.ConvertTime(now, _zone).DateTime);
+        var today = DateOnly.FromDateTime(TimeZoneInfo.ConvertTime(moment, zone).DateTime);
         var sinceMonday = ((int)today.DayOfWeek + 6) % 7;
         return
         [
-            .. Enumerable.Range(0, _rules.Daily ?? 0).Select(n => today.AddDays(-n))
-                .Concat(Enumerable.Range(0, _rules.Weekly ?? 0).Select(n => today.AddDays(-sinceMonday - (7 * n))))
-                .Concat(Enumerable.Range(0, _rules.Monthly ?? 0).Select(n => new DateOnly(today.Year, today.Month, 1).AddMonths(-n)))
-                .Concat(Enumerable.Range(0, Math.Min(_rules.Yearly ?? 0, today.Year - 1)).Select(n => new DateOnly(today.Year - n, 1, 1)))
-                .Distinct().Select(day => Midnight(day, _zone) - 1),
+            .. Enumerable.Range(0, rules.Daily ?? 0).Select(n => today.AddDays(-n))
+                .Concat(Enumerable.Range(0, rules.Weekly ?? 0).Select(n => today.AddDays(-sinceMonday - (7 * n))))
+                .Concat(Enumerable.Range(0, rules.Monthly ?? 0).Select(n => new DateOnly(today.Year, today.Month, 1).AddMonths(-n)))
+                .Concat(Enumerable.Range(0, Math.Min(rules.Yearly ?? 0, today.Year - 1)).Select(n => new DateOnly(today.Year - n, 1, 1)))
+                .Distinct().Select(day => Midnight(day) - 1),
         ];
     }
 
     // A day begins an hour later where its first hour is left out.
-    private static long Midnight(DateOnly day, TimeZoneInfo zone)
+    private long Midnight(DateOnly day)
     {
         var midnight = day.ToDateTime(TimeOnly.MinValue);
         while (zone.IsInvalidTime(midnight)) midnight = midnight.AddMinutes(30);

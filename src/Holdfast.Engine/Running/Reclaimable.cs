@@ -1,6 +1,6 @@
-using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Guarding;
 using Holdfast.Engine.Model;
+using Holdfast.Engine.Planning;
 using Holdfast.Formatting;
 
 namespace Holdfast.Engine.Running;
@@ -15,7 +15,7 @@ public delegate ValueTask Reclaim(IReadOnlyList<Reclaimable> chosen, Cancellatio
 public sealed record Reclaimable(string Run, Room Frees, Reclaim Delete)
 {
     /// <summary>The version; null for all the trash of the run.</summary>
-    public TrashedVersion? Version { get; init; }
+    public Verdict? Verdict { get; init; }
 
     /// <summary>Whether it is trash of the last day.</summary>
     public bool NeedsApproval { get; init; }
@@ -58,7 +58,7 @@ public sealed record Reclaimable(string Run, Room Frees, Reclaim Delete)
     /// <summary>For example "2 earlier versions (4 MB)".</summary>
     internal static string Describe(IReadOnlyList<Reclaimable> chosen)
     {
-        var versions = chosen.Count(one => one.Version is not null);
+        var versions = chosen.Count(one => one.Verdict is not null);
         var runs = chosen.Count - versions;
         string?[] parts =
         [

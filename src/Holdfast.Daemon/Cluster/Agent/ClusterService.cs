@@ -107,7 +107,7 @@ internal sealed class ClusterService
         var served = new SetTrees(identity.Id, trees, shares, receivers, Deliveries);
         await using var peers = network = await PeerNetwork.StartAsync(identity, new PeerNetworkOptions { Config = Config.Cluster, Trees = served, Coordinator = coordinator, Log = Log, Time = Time, Random = Random }, cancellation);
         Parts.Connect(identity, network);
-        var room = new VersionRoom(State.Versions, State.Stores, copies, runs, Log);
+        var room = new VersionRoom(State, copies, runs, Log);
         var stores = new StoreReports(Config, Stores, copies, room, Time, hosts);
         var copying = new CopyServices
         {

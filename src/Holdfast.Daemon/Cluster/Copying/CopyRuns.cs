@@ -47,10 +47,14 @@ internal sealed class CopyRuns(HoldfastConfig config, StoreOpener stores, Create
 
     /// <summary>Opens a copy for reading.</summary>
     /// <exception cref="StoreException">Its store is not there.</exception>
-    public ValueTask<IStore> OpenAsync(HeldCopy copy, CancellationToken cancellation)
+    public ValueTask<IStore> OpenAsync(HeldCopy copy, CancellationToken cancellation) => OpenAsync(copy, writable: false, cancellation);
+
+    /// <summary>Opens a copy.</summary>
+    /// <exception cref="StoreException">Its store is not there.</exception>
+    public ValueTask<IStore> OpenAsync(HeldCopy copy, bool writable, CancellationToken cancellation)
     {
         var store = StoreOf(copy);
-        return stores.For(config with { Stores = [store], Jobs = [] }, NoOthers).OpenAsync(store.Name, null, writable: false, cancellation);
+        return stores.For(config with { Stores = [store], Jobs = [] }, NoOthers).OpenAsync(store.Name, null, writable, cancellation);
     }
 
     /// <summary>Creates the directory of a copy, unless it is there.</summary>
@@ -77,17 +81,6 @@ internal sealed class CopyRuns(HoldfastConfig config, StoreOpener stores, Create
             await foreach (var entry in files.ListAsync(new ListRequest(Scope.All, FilterSet.Empty), cancellation)) bytes += entry.IsFile ? entry.Size : 0;
             return bytes;
         }
-    }
-
-    /// <summary>Removes versions of a copy for good.</summary>
-    /// <returns>Bytes that were freed.</returns>
-    /// <exception cref="StoreException">Its store is not there, or in use.</exception>
-    public async Task<long> DropVersionsAsync(HeldCopy copy, IEnumerable<TrashedVersion> versions, CancellationToken cancellation)
-    {
-        var place = StoreOf(copy);
-        await using var store = await stores.For(config with { Stores = [place], Jobs = [] }, NoOthers).OpenAsync(place.Name, null, writable: true, cancellation);
-        await using var held = await LockAsync(store, cancellation);
-        return store.GetCapability<IVersionStore>() is { } kept ? await kept.DropAsync(versions, cancellation) : 0;
     }
 
     /// <summary>Renames a copy before it is deleted, if the store can do that in one step. Readers then never see a part of it.</summary>

@@ -182,7 +182,7 @@ internal sealed class DestinationRun(RunParts parts, RunOrder order)
         if (order.IsPlanOnly) return await parts.Removal.PlanAsync(_job, ended, stores.Destination, selects, cancellation);
         // A failed run without a plan did not pass the checks of its stores: their trash is left alone.
         if (ended.StoreAbsent || (ended.State == RunState.Failed && ended.PlanDigest is null)) return ended;
-        var freed = await parts.Thinning.AfterAsync(_job, ended, stores.Destination, cancellation) + await parts.Reduction.AfterAsync(_job, ended, stores.Destination, cancellation);
+        var freed = await parts.Retention.ThinAsync(_job, ended, stores.Destination, cancellation) + await parts.Reduction.AfterAsync(_job, ended, stores.Destination, cancellation);
         await parts.Trash.AfterAsync(_job, ended with { Trashed = ended.Trashed - freed }, stores.Destination, cancellation);
         await parts.Retention.AfterAsync(_job, stores.Destination, cancellation);
         await parts.Renewal.AfterAsync(_job, stores.Source, stores.Destination, cancellation);
@@ -257,7 +257,7 @@ internal sealed class DestinationRun(RunParts parts, RunOrder order)
         {
             Overlapping = order.IsPlanOnly ? [] : await parts.OverlappingJobs.FindAsync(_job, run.Destination, cancellation),
             Claim = order.Claim,
-            Room = _job.WritesDestinations ? parts.RoomMakers(_job, stores.Destination) : null,
+            Room = _job.WritesDestinations ? parts.RoomMakers(_job, run, stores.Destination) : null,
         };
     }
 

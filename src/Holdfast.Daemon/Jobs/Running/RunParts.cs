@@ -3,6 +3,7 @@ using Holdfast.Daemon.Jobs.Archiving;
 using Holdfast.Daemon.Jobs.StoreAccess;
 using Holdfast.Engine;
 using Holdfast.Engine.Abstractions;
+using Holdfast.Engine.Model;
 using Holdfast.Engine.Running;
 
 namespace Holdfast.Daemon.Jobs.Running;
@@ -21,8 +22,6 @@ internal sealed record RunParts
     public required OverlappingJobs OverlappingJobs { get; init; }
 
     public required CheckFindings Checks { get; init; }
-
-    public required VersionThinning Thinning { get; init; }
 
     public required VersionReduction Reduction { get; init; }
 
@@ -49,7 +48,7 @@ internal sealed record RunParts
     public required StoreTurns? Turns { get; init; }
 
     /// <summary>Creates what makes room in the destination of a job.</summary>
-    public required Func<JobConfig, IStore, IRoomMaker> RoomMakers { get; init; }
+    public required Func<JobConfig, RunRecord, IStore, IRoomMaker> RoomMakers { get; init; }
 
     public required RunFailureHandler Failures { get; init; }
 

@@ -12,6 +12,7 @@ public sealed class RetentionTests : IAsyncDisposable
 {
     private readonly DaemonFixture _lab = new();
     private readonly JobConfig _job = new() { Name = "backup", Kind = JobKind.Backup, From = "lab", To = ["legacy"], Keep = new KeepRules { Last = 1 } };
+    private JobConfig[] _others = [];
 
     public ValueTask DisposeAsync() => _lab.DisposeAsync();
 
@@ -40,10 +41,18 @@ public sealed class RetentionTests : IAsyncDisposable
     public async Task Kept_versions_make_room_on_request_but_not_those_from_before_a_doubtful_change(bool isAsked, string kept)
     {
         foreach (var content in new[] { "first", "second", "third", "encrypted", "encrypted again" }) await SaveAsync(content);
-        var offered = await Retention().OfferAsync(_job, _lab.Destination, isAsked, DaemonFixture.None);
+        var offered = await new RoomMaker(Config, _lab.State, _job, "", _lab.Destination, _lab.NextId, _lab.Time).ListAsync(isAsked, DaemonFixture.None);
         Assert.Equal(["first".Length, "second".Length], offered.Take(2).Select(one => one.Frees.Bytes));
         foreach (var one in offered) await one.Delete([one], DaemonFixture.None);
         Assert.Equal(kept.Split(' ').Select(content => (long)content.Length), await VersionsAsync());
+    }
+
+    [Fact]
+    public async Task The_shorter_rule_of_one_job_deletes_nothing_that_another_job_keeps_in_the_same_store()
+    {
+        _others = [_job with { Name = "other", Keep = new KeepRules { Last = 2 } }];
+        foreach (var content in new[] { "1", "22", "333", "4444" }) await SaveAsync(content);
+        Assert.Equal([2, 3], await KeptAsync());
     }
 
     private async Task<IReadOnlyList<long>> KeptAsync()
@@ -53,7 +62,9 @@ public sealed class RetentionTests : IAsyncDisposable
         return await VersionsAsync();
     }
 
-    private Retention Retention() => new(new LabConfig(_lab).Config with { Jobs = [_job] }, _lab.State, _lab.NextId, _lab.Time);
+    private HoldfastConfig Config => new LabConfig(_lab).Config with { Jobs = [_job, .. _others] };
+
+    private Retention Retention() => new(Config, _lab.State, _lab.NextId, _lab.Time);
 
     private async Task<IReadOnlyList<long>> VersionsAsync()
     {

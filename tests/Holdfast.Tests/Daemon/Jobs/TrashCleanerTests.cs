@@ -1,3 +1,4 @@
+using Holdfast.Daemon.Configuration;
 using Holdfast.Daemon.Jobs;
 
 namespace Holdfast.Tests.Daemon.Jobs;
@@ -17,7 +18,8 @@ public sealed class TrashCleanerTests : IAsyncDisposable
         _lab.Time.Advance(TimeSpan.FromHours(2));
         foreach (var content in new[] { "first state", "second state", "third state", "now" }) await WriteAsync(content);
 
-        await Cleaner.CleanAsync(TimeSpan.FromDays(30), 0, DaemonFixture.None);
+        var plan = await RetentionPlan.ReadAsync(Config, _lab.State, Config.Jobs[0], _lab.Destination, _lab.Time, DaemonFixture.None);
+        await plan.CleanTrashAsync(TimeSpan.FromDays(30), 0, DaemonFixture.None);
 
         var kept = await _lab.State.Versions.OfStoreAsync(_lab.Destination.Facts.Uuid, DaemonFixture.None).Select(version => version.Was!.Size).ToListAsync(DaemonFixture.None);
         Assert.Equal(["draft".Length, "third state".Length], kept);
@@ -32,14 +34,14 @@ public sealed class TrashCleanerTests : IAsyncDisposable
         _lab.Time.Advance(TimeSpan.FromHours(25));
         await WriteAsync("newest");
 
-        var offered = await Cleaner.OfferAsync(DaemonFixture.None);
+        var offered = await new RoomMaker(Config, _lab.State, Config.Jobs[0], "", _lab.Destination, _lab.NextId, _lab.Time).ListAsync(false, DaemonFixture.None);
         Assert.Equal([("old".Length, false), ("newer".Length, true)], offered.Select(one => ((int)one.Frees.Bytes, one.NeedsApproval)));
 
         await offered[0].Delete(offered, DaemonFixture.None);
         Assert.Empty(await _lab.Destination.ListTrashAsync(DaemonFixture.None));
     }
 
-    private TrashCleaner Cleaner => new(_lab.State, _lab.Destination, _lab.Destination, _lab.Time.GetUtcNow());
+    private HoldfastConfig Config => new LabConfig(_lab).Config;
 
     private async Task WriteAsync(string content)
     {

@@ -6,6 +6,7 @@ using Holdfast.Daemon.Jobs.StoreAccess;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Guarding;
 using Holdfast.Engine.Model;
+using Holdfast.Engine.Planning;
 using Holdfast.Engine.Running;
 using Holdfast.State;
 using Holdfast.TestKit;
@@ -122,7 +123,7 @@ public sealed class VersionThinningTests : IAsyncDisposable
         Configure(job => job with { Keep = new KeepRules { Last = 100 } });
         foreach (var last in "1234") await ChangeAsync('d', Large, TimeSpan.FromHours(1), last);
         await using var store = await new StoreOpener(_config, _time).OpenAsync("copy", _config.Jobs[0], writable: true, Cancellation);
-        var offered = await new Retention(_config, _state, _ids.Next, _time).OfferAsync(_config.Jobs[0], store, withKept: true, Cancellation);
+        var offered = await new RoomMaker(_config, _state, _config.Jobs[0], "", store, _ids.Next, _time).ListAsync(withVersions: true, Cancellation);
 
         Assert.InRange(offered.Sum(one => one.Frees.Bytes), Large, Large * 1.1);
         Assert.Equal(3, Reclaimable.Choose(offered, new Room(Large / 2, 0)).Count);
@@ -139,14 +140,16 @@ public sealed class VersionThinningTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Many_versions_of_a_large_file_stay_where_only_changes_are_stored()
+    public void Many_versions_of_a_large_file_stay_where_only_changes_are_stored()
     {
         var now = _time.GetUtcNow().ToUnixTimeSeconds();
         var versions = Enumerable.Range(0, 100).Select(i => new TrashedVersion($"run-{i}", 1, TreePath.From("file"), TreePath.From($"run-{i}/file"),
             new Entry { Path = TreePath.From("file"), Kind = EntryKind.File, Size = 500_000_000 }, new VersionSpan(now + (i * 3600), now + ((i + 1) * 3600)))).ToArray();
         var passed = new SteadyTime(_time.GetUtcNow(), now + (200 * 3600));
-        Assert.Empty(await VersionThinning.FindSurplusAsync(new MeasuredStore(100_000), versions, 0, passed, Cancellation));
-        Assert.Equal(65, (await VersionThinning.FindSurplusAsync(new MeasuredStore(null), versions, 0, passed, Cancellation)).Count());
+        var planner = new RetentionPlanner(KeepRules.Default, passed, TimeZoneInfo.Utc);
+        int Expired(long? stored) => planner.Plan([.. versions.Select(version => new Verdict(version, RetentionReason.None) { Stored = stored })], true).Count(one => one.IsExpired);
+        Assert.Equal(0, Expired(100_000));
+        Assert.Equal(65, Expired(null));
     }
 
     private async Task<string> UuidAsync() => (await _state.Stores.ListAsync(Cancellation)).Single(store => store.Name == "copy").Uuid;
@@ -165,13 +168,4 @@ public sealed class VersionThinningTests : IAsyncDisposable
     }
 
     private string In(string name) => Path.Combine(_place.Path, name);
-
-    private sealed class MeasuredStore(long? bytes) : IVersionStore
-    {
-        public ValueTask<IContentReader> OpenKeptAsync(TreePath trashPath, CancellationToken cancellation) => throw new NotSupportedException();
-
-        public ValueTask DropKeptAsync(TreePath trashPath, CancellationToken cancellation) => throw new NotSupportedException();
-
-        public ValueTask<long?> MeasureKeptAsync(TreePath trashPath, CancellationToken cancellation) => ValueTask.FromResult(bytes);
-    }
 }

@@ -221,7 +221,7 @@ public sealed class CopyDropperTests : IAsyncDisposable
             {
                 Runs = runs,
                 Copies = copies,
-                Room = new VersionRoom(_state.Versions, _state.Stores, copies, runs, log),
+                Room = new VersionRoom(_state, copies, runs, log),
                 Baselines = _state.Baselines,
                 Slots = new CopySlots(1),
                 FirstSlots = new CopySlots(1),

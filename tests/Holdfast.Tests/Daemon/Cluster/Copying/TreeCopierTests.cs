@@ -88,7 +88,7 @@ public sealed class TreeCopierTests : CopyFixture
     {
         Runs = Runs,
         Copies = Copies,
-        Room = new VersionRoom(State.Versions, State.Stores, Copies, Runs, Log.Silent),
+        Room = new VersionRoom(State, Copies, Runs, Log.Silent),
         Baselines = State.Baselines,
         Slots = new CopySlots(1),
         FirstSlots = new CopySlots(1),

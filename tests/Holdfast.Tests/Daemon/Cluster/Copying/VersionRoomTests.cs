@@ -19,7 +19,7 @@ public sealed class VersionRoomTests : CopyFixture
             await ChangeAsync(games, $"g{i}");
             await ChangeAsync(models, $"m{i}");
         }
-        var room = new VersionRoom(State.Versions, State.Stores, Copies, Runs, Log.Silent);
+        var room = new VersionRoom(State, Copies, Runs, Log.Silent);
         Assert.Equal(4 * Size, await room.MeasureAsync("copies", Cancellation));
 
         Assert.Equal(["g0", "g1", "m0", "m1"], Versions());

@@ -1,0 +1,164 @@
+using System.Runtime.CompilerServices;
+using Holdfast.Daemon.Configuration;
+using Holdfast.Daemon.Jobs.StoreAccess;
+using Holdfast.Engine.Abstractions;
+using Holdfast.Engine.Model;
+using Holdfast.Engine.Planning;
+using Holdfast.Engine.Running;
+
+namespace Holdfast.Daemon.Jobs;
+
+/// <summary>
+/// The only place that deletes versions, trash and the copies of deleted files. It checks what holds them whatever the
+/// rules say: open questions, unconfirmed catalogs, and the parts of other nodes. Deleting needs the store's lock.
+/// </summary>
+internal sealed class Deleter(IStateDb state, IStore store, JobConfig job)
+{
+    private const int Chunk = 500;
+    private readonly List<(long Began, RetentionReason Reason)> _questions = [];
+
+    /// <summary>Whether records are from a catalog, and no complete run has compared them with the store.</summary>
+    public bool IsUnconfirmed { get; private set; }
+
+    /// <summary>The records of all jobs that write to the store.</summary>
+    public List<SyncPair> Pairs { get; } = [];
+
+    /// <summary>The records of the job, if the files that its source no longer has may be removed now.</summary>
+    public SyncPair? Own { get; private set; }
+
+    /// <summary>Reads what holds the versions of a store. The first of the jobs that write to it deletes.</summary>
+    public static async Task<Deleter> OpenAsync(IStateDb state, IStore store, IReadOnlyList<JobConfig> jobs, CancellationToken cancellation)
+    {
+        var deleter = new Deleter(state, store, jobs[0]);
+        foreach (var writer in jobs)
+        {
+            if (await state.Baselines.FindPairAsync(writer.Name, store.Facts.Uuid, cancellation) is not { } pair) continue;
+            deleter.Pairs.Add(pair);
+            deleter.IsUnconfirmed |= await state.Catalogs.FindAsync(pair, cancellation) is { IsUnconfirmed: true };
+            var open = await Questions.OpenAsync(state, writer.Name, store.Facts.Name, cancellation);
+            var asked = open.Where(one => one.HasSaved && one.First.IsTo(store.Facts)).Select(one => one.First).ToList();
+            // Other jobs hold back what they ask about, and the answer may need the room of their trash.
+            var reason = writer.KindInfo.KeepsVersions ? RetentionReason.Question : RetentionReason.Kept;
+            deleter._questions.AddRange(asked.Select(run => (run.Started.ToUnixTimeSeconds(), reason)));
+            if (writer == jobs[0] && !deleter.IsUnconfirmed && !asked.Exists(run => run.Reasons.HasFlag(RunReasons.MaxDelete))) deleter.Own = pair;
+        }
+        return deleter;
+    }
+
+    /// <summary>Does something with the store's lock; nothing if the store is in use, or is another installation's.</summary>
+    public async Task WithLockAsync(Func<Task> work, CancellationToken cancellation)
+    {
+        // Runs that copy files have checked that the store is ours.
+        if (!job.WritesDestinations && await StoreWriter.IsOthersAsync(state, store, cancellation)) return;
+        var locking = store.GetCapability<ILockingStore>();
+        await using var held = locking is null ? null : await locking.TryLockAsync(cancellation);
+        if (locking is null || held is not null) await work();
+    }
+
+    /// <summary>Versions with what holds them, by path and the oldest first. Records of other parts may be outdated.</summary>
+    public IAsyncEnumerable<Verdict> ListAsync(Scope scope, CancellationToken cancellation) =>
+        CheckAsync(
+            state.Versions.OfStoreAsync(store.Facts.Uuid, scope, cancellation)
+                .Where(one => job.Part is not { } part || DirectoryParts.Of(one.Path.Bytes, false, part.Count) == part.Number)
+                .Select(version => new Verdict(version, RetentionReason.None)),
+            cancellation);
+
+    /// <summary>Adds to versions what holds them.</summary>
+    public async IAsyncEnumerable<Verdict> CheckAsync(IAsyncEnumerable<Verdict> versions, [EnumeratorCancellation] CancellationToken cancellation)
+    {
+        await foreach (var one in versions.WithCancellation(cancellation))
+        {
+            var span = one.Version.Span;
+            var asked = _questions.Where(question => span.From < question.Began && span.Until >= question.Began);
+            yield return asked.Aggregate(IsUnconfirmed ? one.With(RetentionReason.Unconfirmed) : one, (all, question) => all.With(question.Reason));
+        }
+    }
+
+    /// <summary>The runs in the trash, the oldest first. Directories of users that are not backed up yet are left out.</summary>
+    public async Task<IReadOnlyList<TrashedRun>> ListTrashAsync(DateTimeOffset now, CancellationToken cancellation)
+    {
+        var held = await RemovedDirectories.HeldRunsAsync(store, cancellation);
+        var all = await store.GetCapability<ITrashStore>()!.ListTrashAsync(cancellation);
+        TrashedRun[] runs = [.. all.Where(run => !held.Contains(run.Run) && IsOfPart(run.Run))];
+        var since = await state.Runs.TrashedAsync(runs, now, cancellation);
+        return [.. runs.Select((run, i) => run with { Since = since[i] }).OrderBy(run => run.Since).ThenBy(run => run.Run, StringComparer.Ordinal)];
+    }
+
+    /// <summary>Deletes versions, unless they are protected by now, and records that in a run if there is one.</summary>
+    /// <returns>Bytes that were freed.</returns>
+    public async Task<long> DropAsync(IAsyncEnumerable<Verdict> versions, RetentionRun? run, CancellationToken cancellation)
+    {
+        if (store.GetCapability<IVersionStore>() is not { } kept) return 0;
+        var freed = 0L;
+        await foreach (var chunk in CheckAsync(versions, cancellation).Where(one => !one.IsProtected).Chunk(Chunk))
+        {
+            TrashedVersion[] old = [.. chunk.Select(one => one.Version)];
+            foreach (var version in old)
+            {
+                freed += await kept.MeasureKeptAsync(version.Place, cancellation) ?? version.Was?.Size ?? 0;
+                await kept.DropKeptAsync(version.Place, cancellation);
+            }
+            await state.Versions.ForgetAsync(old, cancellation);
+            if (run is not null) await run.DroppedAsync(chunk, cancellation);
+        }
+        return freed;
+    }
+
+    /// <summary>Deletes the trash of runs, except for protected versions.</summary>
+    public async Task EmptyAsync(IReadOnlyList<string> runs, CancellationToken cancellation)
+    {
+        if (runs.Count == 0) return;
+        var all = ListAsync(Scope.All, cancellation);
+        var partly = await all.Where(one => one.IsProtected).Select(one => one.Version.Run).ToHashSetAsync(null, cancellation);
+        partly.IntersectWith(runs);
+        if (partly.Count > 0) await DropAsync(all.Where(one => partly.Contains(one.Version.Run) && one.Version.Was is { IsDirectory: false }), null, cancellation);
+        string[] whole = [.. runs.Except(partly)];
+        foreach (var run in whole) await store.GetCapability<ITrashStore>()!.EmptyTrashAsync(run, cancellation);
+        await state.Runs.ForgetTrashAsync(whole, cancellation);
+    }
+
+    /// <summary>Moves files that the source no longer has to the trash, where they are versions like others.</summary>
+    public async Task RemoveAsync(IReadOnlyList<BaselineEntry> gone, string reason, RetentionRun run, CancellationToken cancellation)
+    {
+        var (outcomes, changes) = (new List<Outcome>(), new List<BaselineChange>());
+        // Directories after what is in them.
+        foreach (var row in gone.Where(row => !row.IsDirectory).Concat(gone.Where(row => row.IsDirectory).Reverse()))
+        {
+            var kind = row.IsDirectory ? OperationKind.RemoveDirectory : OperationKind.Remove;
+            var operation = new Operation { Seq = run.Next(), Kind = kind, Path = row.Path, Baseline = row, Reason = reason };
+            outcomes.Add(await RemoveAsync(operation with { Destination = row.AsSeen(row.Destination) }, await run.IdAsync(cancellation), cancellation));
+            // What failed is tried again later. What was changed in the destination is no longer ours.
+            var stays = outcomes[^1].Kind is OutcomeKind.Failed or OutcomeKind.Skipped;
+            changes.Add(new BaselineChange(row.Path, row.IsDirectory, stays ? row with { GoneAt = run.Now.ToUnixTimeSeconds() } : null));
+        }
+        await run.CommitAsync(Own!, outcomes, changes, cancellation);
+    }
+
+    private async Task<Outcome> RemoveAsync(Operation operation, string run, CancellationToken cancellation)
+    {
+        var row = operation.Baseline!;
+        try
+        {
+            var there = await store.StatAsync(row.Path, cancellation);
+            if (there?.Kind != row.Kind || (!row.IsDirectory && (there.Size != row.Size || !store.Facts.Fidelity.SameMtime(there.Mtime, row.Destination.Mtime))))
+                return new Outcome(operation, OutcomeKind.Changed, "it was changed since it was backed up");
+            var done = new Outcome(operation with { Destination = there }, OutcomeKind.Done) { Before = there };
+            if (!row.IsDirectory) return done with { TrashPath = await store.GetCapability<ITrashStore>()!.DiscardAsync(there, run, cancellation) };
+            await store.DeleteAsync(there, cancellation);
+            return done;
+        }
+        catch (PreconditionFailedException e)
+        {
+            // A directory has files of others, or some that are kept for longer.
+            return new Outcome(operation, row.IsDirectory ? OutcomeKind.Skipped : OutcomeKind.Changed, e.Message);
+        }
+        catch (StoreException e) when (e.Fault != StoreFault.Unavailable)
+        {
+            return new Outcome(operation, OutcomeKind.Failed, e.Message);
+        }
+    }
+
+    // Ids of runs of parts end with the number of the part. The first part has what is of no part.
+    private bool IsOfPart(string run) =>
+        job.Part is not { } own || own.Number == (run is [_, .., '-', >= '0' and <= '9', >= '0' and <= '9'] ? ((run[^2] - '0') * 10) + run[^1] - '0' : 1);
+}
