@@ -118,7 +118,8 @@ internal sealed class Deleter(IStateDb state, IStore store, JobConfig job)
     }
 
     /// <summary>Moves files that the source no longer has to the trash, where they are versions like others.</summary>
-    public async Task RemoveAsync(IReadOnlyList<BaselineEntry> gone, string reason, RetentionRun run, CancellationToken cancellation)
+    /// <returns>False if the store is too full for that.</returns>
+    public async Task<bool> RemoveAsync(IReadOnlyList<BaselineEntry> gone, string reason, RetentionRun run, CancellationToken cancellation)
     {
         var (outcomes, changes) = (new List<Outcome>(), new List<BaselineChange>());
         // Directories after what is in them.
@@ -129,9 +130,11 @@ internal sealed class Deleter(IStateDb state, IStore store, JobConfig job)
             outcomes.Add(await RemoveAsync(operation with { Destination = row.AsSeen(row.Destination) }, await run.IdAsync(cancellation), cancellation));
             // What failed is tried again later. What was changed in the destination is no longer ours.
             var stays = outcomes[^1].Kind is OutcomeKind.Failed or OutcomeKind.Skipped;
+            if (outcomes[^1].IsLacking) break;
             changes.Add(new BaselineChange(row.Path, row.IsDirectory, stays ? row with { GoneAt = run.Now.ToUnixTimeSeconds() } : null));
         }
         await run.CommitAsync(Own!, outcomes, changes, cancellation);
+        return !outcomes[^1].IsLacking;
     }
 
     private async Task<Outcome> RemoveAsync(Operation operation, string run, CancellationToken cancellation)
@@ -154,7 +157,7 @@ internal sealed class Deleter(IStateDb state, IStore store, JobConfig job)
         }
         catch (StoreException e) when (e.Fault != StoreFault.Unavailable)
         {
-            return new Outcome(operation, OutcomeKind.Failed, e.Message);
+            return new Outcome(operation, OutcomeKind.Failed, e.Message) { IsLacking = e.Fault == StoreFault.Full };
         }
     }
 

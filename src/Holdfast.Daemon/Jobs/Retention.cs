@@ -61,7 +61,8 @@ internal sealed class Retention(HoldfastConfig config, IStateDb state, Func<stri
         {
             var run = new RetentionRun(state, store.Facts, nextId, time);
             if (job.KindInfo.KeepsVersions) await RemoveStaleLogsAsync(plan, run, cancellation);
-            while (await plan.ListGoneAsync(job.Keep.Deleted, 500, cancellation) is { Count: > 0 } gone) await plan.Deleter.RemoveAsync(gone, Gone, run, cancellation);
+            while (await plan.ListGoneAsync(job.Keep.Deleted, 500, cancellation) is { Count: > 0 } gone)
+                if (!await plan.Deleter.RemoveAsync(gone, Gone, run, cancellation)) break;
             await plan.Deleter.DropAsync(plan.ListAsync(Scope.All, cancellation).Where(one => one.IsExpired), plan.Planner.IsTrash ? null : run, cancellation);
             await run.EndAsync(cancellation);
             await state.Stores.SaveTrashAsync(store.Facts.Uuid, key, new KnownTrash(now, 0), cancellation);

@@ -64,6 +64,20 @@ internal sealed record RetentionPlan(IStateDb State, IStore Store, KeepRules Rul
     public async Task<IReadOnlyList<BaselineEntry>> ListGoneAsync(TimeSpan? time, int limit, CancellationToken cancellation) =>
         time is null || Deleter.Own is not { } pair ? [] : await State.Versions.GoneAsync(pair, Now.Seconds - (long)time.Value.TotalSeconds, limit, cancellation);
 
+    /// <summary>Those files among them that would expire at once as versions, and that a run does not work on.</summary>
+    public async Task<List<BaselineEntry>> ListExpiredGoneAsync(TimeSpan? time, string run, CancellationToken cancellation)
+    {
+        var expired = new List<BaselineEntry>();
+        foreach (var row in await ListGoneAsync(time < Rules.For ? Rules.For : time, 100_000, cancellation))
+        {
+            var span = new VersionSpan(row.PlacedAt, row.GoneAt) { Steady = row.GoneAt + Now.Seconds - Now.Clock.ToUnixTimeSeconds() };
+            var version = new TrashedVersion("", 0, row.Path, row.Path, row.AsSeen(row.Destination), span) { Hash = row.Hash };
+            var held = await Deleter.CheckAsync(new[] { new Verdict(version, RetentionReason.None) }.ToAsyncEnumerable(), cancellation).ToListAsync(cancellation);
+            if (Planner.Plan(held, exists: false)[0].IsExpired && !await State.Runs.HasOperationAsync(run, row.Path, cancellation)) expired.Add(row);
+        }
+        return expired;
+    }
+
     /// <summary>Deletes the trash of runs that exceeds its limits, and then short-lived versions if it is still too large.</summary>
     /// <returns>Bytes that are left.</returns>
     public async Task<long> CleanTrashAsync(TimeSpan keep, long most, CancellationToken cancellation)

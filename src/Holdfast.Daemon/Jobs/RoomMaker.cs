@@ -23,7 +23,7 @@ internal sealed class RoomMaker(HoldfastConfig config, IStateDb state, JobConfig
         var plan = await RetentionPlan.ReadAsync(config, state, job, store, time, cancellation);
         var own = plan.Planner.IsTrash ? await OfferTrashAsync(plan, cancellation) : await OfferVersionsAsync(plan, withVersions, cancellation);
         var more = MakeMore is null ? [] : await MakeMore(store, cancellation);
-        return [.. own.Concat(more).DistinctBy(one => (one.Run, one.Verdict?.Version.Place))];
+        return [.. own.Concat(more).DistinctBy(one => (one.Run, one.Verdict?.Version.Place ?? one.Gone?.Path))];
     }
 
     /// <summary>Measures those of all versions of a store that may go, and returns them with the oldest first.</summary>
@@ -51,15 +51,31 @@ internal sealed class RoomMaker(HoldfastConfig config, IStateDb state, JobConfig
     private async Task<List<Reclaimable>> OfferVersionsAsync(RetentionPlan plan, bool withKept, CancellationToken cancellation)
     {
         var all = plan.ListAsync(Scope.All, cancellation);
+        var gone = await plan.ListExpiredGoneAsync(job.Keep.Deleted, run, cancellation);
         Reclaim drop = async (chosen, token) =>
         {
             var record = new RetentionRun(state, store.Facts, nextId, time);
-            await plan.Deleter.DropAsync(chosen.Select(one => one.Verdict!).ToAsyncEnumerable(), record, token);
+            await plan.Deleter.DropAsync(chosen.Select(one => one.Verdict).OfType<Verdict>().ToAsyncEnumerable(), record, token);
+            if (chosen.Where(one => one.Gone is not null).Select(one => one.Gone!).ToList() is { Count: > 0 } rows)
+            {
+                await plan.Deleter.RemoveAsync(rows, Retention.Gone, record, token);
+                var removed = plan.ListAsync(Scope.Of([.. rows.Select(row => new ScopeItem(row.Path, false))]), token);
+                await plan.Deleter.DropAsync(removed.Where(one => one.IsExpired), record, token);
+            }
             await record.EndAsync(token);
         };
-        var offered = await OfferAsync(store, all, one => one.IsExpired, drop, cancellation);
-        if (withKept) offered.AddRange(await OfferAsync(store, all, one => one.Reason < RetentionReason.LastState && (one.IsExpired || !one.Version.WasDeleted), drop, cancellation));
-        return offered;
+        var expired = await OfferAsync(store, all, one => one.IsExpired, drop, cancellation);
+        // A copy in a cluster offers all its versions anyway.
+        var kept = MakeMore is not null ? [] : await OfferAsync(store, all, MayGo, drop, cancellation);
+        return
+        [
+            .. expired,
+            .. gone.Select(row => new Reclaimable("", new Room(row.Links > 1 ? 0 : row.Size, 1), drop) { Gone = row }),
+            .. kept.Select(one => one with { IsForUpdate = !withKept }),
+        ];
+
+        bool MayGo(Verdict one) => !withKept ? one.Reason == RetentionReason.FirstVersion
+            : one.IsExpired || (!one.IsProtected && RetentionPlanner.IsReplacedFile(one.Version));
     }
 
     // Older runs, then short-lived versions of the last day, then the runs of the last day.

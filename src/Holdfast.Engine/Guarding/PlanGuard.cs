@@ -80,6 +80,7 @@ public static class PlanGuard
     // A whole directory is doubted earlier.
     private const double DirectoryShare = 10;
     private const long ManyFiles = 50;
+    private const long OwnFiles = 16;
 
     /// <summary>Returns every reason not to apply the plan; none when it may be applied.</summary>
     public static IReadOnlyList<Refusal> Check(PlanFacts plan, GuardRules rules)
@@ -146,7 +147,7 @@ public static class PlanGuard
         ArgumentNullException.ThrowIfNull(rules);
         if (capacity.TotalBytes <= 0) return new Room(long.MaxValue, long.MaxValue);
         // Overwritten files go to the trash of the same store, which frees no space: all new bytes must fit.
-        return new Room(capacity.FreeBytes - (long)(capacity.TotalBytes * rules.MinFreePercent / 100), capacity.TotalFiles > 0 ? capacity.FreeFiles : long.MaxValue);
+        return new Room(capacity.FreeBytes - (long)(capacity.TotalBytes * rules.MinFreePercent / 100), capacity.TotalFiles > 0 ? FreeFilesOf(capacity) : long.MaxValue);
     }
 
     /// <summary>Returns every reason why new files do not fit into a destination; none when they fit.</summary>
@@ -167,12 +168,15 @@ public static class PlanGuard
             var available = $"{HumanFormat.Bytes(room.FreeBytes)} free, {HumanFormat.Bytes(mustStayFree)} must stay free";
             refusals.Add(new Refusal(RunReasons.FreeSpace, $"not enough space in the destination: {HumanFormat.Bytes(bytes)} to write, {available}", false));
         }
-        if (room.TotalFiles > 0 && files > room.FreeFiles)
+        if (room.TotalFiles > 0 && files > 0 && files > FreeFilesOf(room))
         {
             refusals.Add(new Refusal(RunReasons.FreeFiles, $"not enough inodes in the destination: {HumanFormat.Of(files, "file")} to create, {HumanFormat.Count(room.FreeFiles)} free", false));
         }
         return refusals;
     }
+
+    // The writer record, the catalog and the directories for temporary files need inodes too.
+    private static long FreeFilesOf(Capacity room) => room.FreeFiles - Math.Min(OwnFiles, room.TotalFiles / 10);
 
     // On a machine that was installed again, the default files of the system would replace the saved ones.
     private static Refusal? CheckFirstRun(PlanFacts plan)

@@ -74,15 +74,24 @@ internal sealed class HeldPlan
         if (_request.Destination.GetCapability<ICapacityStore>() is not { } store) return;
         var demand = await DemandAsync(_ => true, cancellation);
         var room = await RoomAsync();
+        if (!demand.FitsIn(room) && !_request.PlanOnly) room = await ReclaimAsync([]);
         if (demand.FitsIn(room)) return;
         var offered = _request.Room is null ? [] : await _request.Room.ListAsync(mayEmptyRecent, cancellation);
         Reclaimable[] allowed = [.. offered.Where(one => mayEmptyRecent || !one.NeedsApproval)];
+        if (allowed.Any(one => one.IsForUpdate))
+        {
+            // Such a version goes only if the update of its file needs that, and then fits.
+            var stuck = await UpdatesAsync(allowed.Where(one => !one.IsForUpdate), fits: false);
+            allowed = [.. allowed.Where(one => !one.IsForUpdate || stuck.Contains(one.Verdict!.Version.Path))];
+            var saved = await UpdatesAsync(allowed, fits: true);
+            allowed = [.. allowed.Where(one => !one.IsForUpdate || saved.Contains(one.Verdict!.Version.Path))];
+        }
         var fitting = await DemandAsync(new RoomBudget(demand, Reclaimable.After(allowed, room)).Takes, cancellation);
         var chosen = Reclaimable.Choose(allowed, fitting.LackIn(room));
         if (chosen.Count > 0)
         {
             Reclaimed = $"{(_request.PlanOnly ? "would delete" : "deleted")} {Reclaimable.Describe(chosen)} to make room";
-            room = _request.PlanOnly ? Reclaimable.After(chosen, room) : await ReclaimAsync();
+            room = _request.PlanOnly ? Reclaimable.After(chosen, room) : await ReclaimAsync(chosen);
             if (demand.FitsIn(room)) return;
         }
         // What this run removes is recent trash afterwards. In a backup it is a version, about which nobody is asked.
@@ -92,14 +101,28 @@ internal sealed class HeldPlan
         var approved = recent is { Bytes: 0, Files: 0 } ? room : Reclaimable.After(left, room.Plus(removed));
         _room = new RoomShare(demand, room, approved, recent.Bytes);
         await CountAsync(cancellation);
+        if (Shortage is not null && _request is { KeepsVersions: true, ExpiresDeleted: false, EmptiesSource: false }
+            && await _state.Baselines.FindPairAsync(_request.BaselineJob, _request.Destination.Facts.Uuid, cancellation) is { } pair
+            && await _state.Baselines.GoneAsync(pair, DateTimeOffset.FromUnixTimeSeconds(1), cancellation) is { } gone)
+        {
+            var kept = $"{HumanFormat.Of(gone.Files, "deleted file")} with {HumanFormat.Bytes(gone.Bytes)}";
+            Shortage = Shortage with { Message = $"{Shortage.Message}; the backup keeps {kept} until keep.deleted is set" };
+        }
 
         async ValueTask<Room> RoomAsync() => PlanGuard.RoomOf(await store.CapacityAsync(cancellation), _request.Guards);
 
-        async ValueTask<Room> ReclaimAsync()
+        async ValueTask<Room> ReclaimAsync(IReadOnlyList<Reclaimable> deleted)
         {
-            foreach (var same in chosen.GroupBy(one => one.Delete)) await same.Key([.. same], cancellation);
+            foreach (var same in deleted.GroupBy(one => one.Delete)) await same.Key([.. same], cancellation);
             await store.ReleaseSpareAsync(cancellation);
             return await RoomAsync();
+        }
+
+        ValueTask<HashSet<TreePath>> UpdatesAsync(IEnumerable<Reclaimable> deleted, bool fits)
+        {
+            var budget = new RoomBudget(demand, Reclaimable.After(deleted, room));
+            return RestAsync(cancellation).Where(operation => budget.Takes(operation) == fits && operation.Kind == OperationKind.Replace)
+                .Select(operation => operation.Path).ToHashSetAsync(null, cancellation);
         }
     }
 

@@ -17,8 +17,14 @@ public sealed record Reclaimable(string Run, Room Frees, Reclaim Delete)
     /// <summary>The version; null for all the trash of the run.</summary>
     public Verdict? Verdict { get; init; }
 
+    /// <summary>The record of a deleted file that is still in its place; null for versions and trash.</summary>
+    public BaselineEntry? Gone { get; init; }
+
     /// <summary>Whether it is trash of the last day.</summary>
     public bool NeedsApproval { get; init; }
+
+    /// <summary>Whether the version only makes room for an update of its own file.</summary>
+    public bool IsForUpdate { get; init; }
 
     /// <summary>Files whose versions may be stored as deltas: it only frees its room after their older versions.</summary>
     public IReadOnlyCollection<TreePath> Chains { get; init; } = [];
@@ -58,7 +64,7 @@ public sealed record Reclaimable(string Run, Room Frees, Reclaim Delete)
     /// <summary>For example "2 earlier versions (4 MB)".</summary>
     internal static string Describe(IReadOnlyList<Reclaimable> chosen)
     {
-        var versions = chosen.Count(one => one.Verdict is not null);
+        var versions = chosen.Count(one => one.Verdict is not null || one.Gone is not null);
         var runs = chosen.Count - versions;
         string?[] parts =
         [

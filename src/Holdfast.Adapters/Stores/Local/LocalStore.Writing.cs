@@ -140,8 +140,13 @@ public sealed partial class LocalStore
         if (taken is null) return null;
         try
         {
-            try { Begin(cancellation); }
-            catch (SystemCallException full) when (full.Error is Errno.ENOSPC or Errno.EDQUOT && RoomReserve.GiveUp(_tree)) { Begin(cancellation); }
+            try { Begin(hasRoom: true, cancellation); }
+            catch (SystemCallException full) when (full.Error is Errno.ENOSPC or Errno.EDQUOT)
+            {
+                // Making room needs the lock, so the directories for temporary files are created when they are used.
+                RoomReserve.GiveUp(_tree);
+                Begin(hasRoom: false, cancellation);
+            }
             if (Marker.Read(_tree.Name, _tree.Calls, _tree.Own.Self.Number, _options.ClientEncryption) is { } marked)
             {
                 Facts = Facts with { Uuid = marked.ToString(), Division = marked.Division };
@@ -173,10 +178,11 @@ public sealed partial class LocalStore
         return true;
     }
 
-    private void Begin(CancellationToken cancellation)
+    private void Begin(bool hasRoom, CancellationToken cancellation)
     {
+        if (hasRoom) _tree.Own.RenewWorkspace();
         StoreLock.Clear(_tree, cancellation);
-        _tree.Moment = _tree.Own.Moment();
+        _tree.Moment = _tree.Own.Moment(hasRoom ? _tree.Own.Workspace : _tree.Own.Temporary);
     }
 
     // A file to be deleted is first moved to where users cannot reach it, so that it can be compared with the expected one.

@@ -178,11 +178,13 @@ internal sealed class OwnDirectory(string store, string location, TreeRoot root,
     }
 
     /// <summary>The current time by the clock of the file system, nanoseconds since 1970. Every later change has this status time or a later one.</summary>
-    public long Moment()
+    public long Moment() => Moment(Workspace);
+
+    /// <summary>The same, read from one of the store's own directories.</summary>
+    public long Moment(Descriptor directory)
     {
-        var workspace = Workspace.Number;
-        SystemCallException.Check(root.Calls.UTimeNsAt(workspace, [], TimeSpec.Omit, TimeSpec.Now, At.EmptyPath), "utimensat", Shown);
-        SystemCallException.Check(root.Calls.StatX(workspace, [], At.EmptyPath, EntryStat.Mask, out var stat), "statx", Shown);
+        SystemCallException.Check(root.Calls.UTimeNsAt(directory.Number, [], TimeSpec.Omit, TimeSpec.Now, At.EmptyPath), "utimensat", Shown);
+        SystemCallException.Check(root.Calls.StatX(directory.Number, [], At.EmptyPath, EntryStat.Mask, out var stat), "statx", Shown);
         // Without status times, nothing is compared with this one.
         return stat.Changed.Total != 0 ? stat.Changed.Total : (options.Time.GetUtcNow() - DateTimeOffset.UnixEpoch).Ticks * 100;
     }

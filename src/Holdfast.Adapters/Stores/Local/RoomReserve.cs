@@ -34,6 +34,5 @@ internal static class RoomReserve
     }
 
     /// <summary>Deletes the reserve.</summary>
-    /// <returns>Whether it existed.</returns>
-    public static bool GiveUp(LocalTree tree) => tree.Calls.UnlinkAt(tree.Own.Self.Number, Name, 0) >= 0;
+    public static void GiveUp(LocalTree tree) => _ = tree.Calls.UnlinkAt(tree.Own.Self.Number, Name, 0);
 }

@@ -33,7 +33,6 @@ internal sealed class StoreLock : IAsyncDisposable
     /// <summary>Cleans up after an interrupted run: completes replacements, deletes temporary files, and moves files without a final name to the trash.</summary>
     public static void Clear(LocalTree tree, CancellationToken cancellation)
     {
-        tree.Own.RenewWorkspace();
         foreach (var name in DirectoryReader.Names(tree.Calls, tree.Own.Temporary, TreePath.From(".holdfast/tmp")))
         {
             if (name.AsSpan().SequenceEqual(tree.Own.Instance)) continue;

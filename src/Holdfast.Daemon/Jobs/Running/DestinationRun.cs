@@ -176,7 +176,7 @@ internal sealed class DestinationRun(RunParts parts, RunOrder order)
         }
         using var shown = parts.Live.Begin(run, request.Progress);
         order.Begun?.Invoke(run, request.Progress);
-        var ended = await parts.Failures.EndedAsync(await parts.Engine.RunAsync(request, cancellation), cancellation);
+        var ended = await parts.Failures.EndedAsync(await RunEngineAsync(request, cancellation), cancellation);
         await SettleChecksAsync(ended, order.Scope, cancellation);
         if (ended.State == RunState.Refused) await Questions.KeepLatestAsync(parts.State, ended, cancellation);
         if (order.IsPlanOnly) return await parts.Removal.PlanAsync(_job, ended, stores.Destination, selects, cancellation);
@@ -187,6 +187,18 @@ internal sealed class DestinationRun(RunParts parts, RunOrder order)
         await parts.Retention.AfterAsync(_job, stores.Destination, cancellation);
         await parts.Renewal.AfterAsync(_job, stores.Source, stores.Destination, cancellation);
         return await RemoveArchivedAsync(ended, selects, clock.Any(finding => finding.Severity == Severity.Warning), cancellation);
+    }
+
+    // A store that is over its quota takes not even the record of its writer. What has expired must go all the same.
+    private async Task<RunRecord> RunEngineAsync(RunRequest request, CancellationToken cancellation)
+    {
+        try { return await parts.Engine.RunAsync(request, cancellation); }
+        catch (StoreException e) when (e.Fault == StoreFault.Full && !order.IsPlanOnly)
+        {
+            await parts.Trash.AfterAsync(_job, request.Run, request.Destination, cancellation);
+            await parts.Retention.AfterAsync(_job, request.Destination, cancellation);
+            throw;
+        }
     }
 
     /// <summary>Removes archived files from the source.</summary>
