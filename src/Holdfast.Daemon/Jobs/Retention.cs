@@ -38,22 +38,27 @@ internal sealed class Retention(HoldfastConfig config, IStateDb state, Func<stri
         await foreach (var outcome in state.Runs.OutcomesAsync(run.Id, cancellation))
         {
             if (outcome is not { Operation: { Kind: OperationKind.Replace, Destination.Size: >= VersionSpacing.SmallSize }, TrashPath: not null, Written: { IsFile: true } file }) continue;
-            plan ??= await RetentionPlan.ReadAsync(config, state, job, store, time, cancellation);
+            plan ??= await RetentionPlan.ReadAsync(config, state, job, store, time, snapshots: 1000, cancellation);
             if (!plan.Rules.MayThin) return 0;
-            var versions = await plan.Deleter.ListAsync(Scope.Of([new ScopeItem(file.Path, false)]), cancellation).ToListAsync(cancellation);
+            var versions = await plan.Deleter.ListAsync(Scope.Of([new ScopeItem(file.Path, false)]), cancellation).TakeLast(4).ToListAsync(cancellation);
             var isUnfinished = versions is [var only] && await IsUnfinishedAsync(plan, file, only.Version, cancellation);
-            if (plan.Planner.PlanChange(versions, isUnfinished) is { } verdict) expired.Add(verdict);
+            if (plan.Planner.PlanChange(await plan.MeasureAsync(versions, cancellation), isUnfinished) is { } verdict) expired.Add(verdict);
         }
         if (expired.Count > 0) await plan!.Deleter.WithLockAsync(async () => freed = await plan.Deleter.DropAsync(expired.ToAsyncEnumerable(), null, cancellation), cancellation);
         return freed;
     }
 
-    /// <summary>Deletes what has expired, at most once an hour. A backup records that as a run of its own.</summary>
-    public async Task AfterAsync(JobConfig job, IStore store, CancellationToken cancellation)
+    /// <summary>Deletes what has expired, once an hour. A backup records that as a run of its own.</summary>
+    /// <param name="job">The job.</param>
+    /// <param name="store">Its destination.</param>
+    /// <param name="added">Bytes of versions that the last run added. Thinning does not wait after many.</param>
+    /// <param name="cancellation">Cancels the call.</param>
+    public async Task AfterAsync(JobConfig job, IStore store, long added, CancellationToken cancellation)
     {
         if (!job.WritesDestinations || store.GetCapability<IVersionStore>() is null || store.GetCapability<ITrashStore>() is null) return;
         var (now, key) = (time.GetUtcNow(), $"{Kind}/{job.Name}");
-        if (await state.Stores.FindTrashAsync(store.Facts.Uuid, key, cancellation) is { SweptAt: var last } && last <= now && now - last < Every) return;
+        var last = (await state.Stores.FindTrashAsync(store.Facts.Uuid, key, cancellation))?.SweptAt;
+        if (last <= now && now - last < Every && !(job.Keep.MayThin && added > 50_000_000)) return;
         var plan = await RetentionPlan.ReadAsync(config, state, job, store, time, cancellation);
         // Nothing would expire, and the hour should not begin before something can.
         if (plan.Deleter.IsUnconfirmed) return;

@@ -13,8 +13,13 @@ internal sealed record RetentionPlan(IStateDb State, IStore Store, KeepRules Rul
     private const string SinceKey = "thinning since";
 
     /// <summary>Reads the rules of a job's destination. If several jobs write to it, each of them keeps what it asks for.</summary>
+    public static Task<RetentionPlan> ReadAsync(
+        HoldfastConfig config, IStateDb state, JobConfig job, IStore store, TimeProvider time, CancellationToken cancellation) =>
+        ReadAsync(config, state, job, store, time, 100_000, cancellation);
+
+    /// <summary>The same, but looks for bursts only in so many of the last snapshots.</summary>
     public static async Task<RetentionPlan> ReadAsync(
-        HoldfastConfig config, IStateDb state, JobConfig job, IStore store, TimeProvider time, CancellationToken cancellation)
+        HoldfastConfig config, IStateDb state, JobConfig job, IStore store, TimeProvider time, int snapshots, CancellationToken cancellation)
     {
         var (name, now) = (store.Facts.Name, await state.Runs.TimeAsync(time.GetUtcNow(), cancellation));
         var others = config.Jobs.Where(other => other.Name != job.Name && other.WritesDestinations && other.To.Contains(name));
@@ -26,7 +31,16 @@ internal sealed record RetentionPlan(IStateDb State, IStore Store, KeepRules Rul
         if (await state.Stores.FindTrashAsync(store.Facts.Uuid, SinceKey, cancellation) is not { } since)
             await state.Stores.SaveTrashAsync(store.Facts.Uuid, SinceKey, since = new KnownTrash(now.Clock, now.Seconds), cancellation);
         var deleter = await Deleter.OpenAsync(state, store, jobs, cancellation);
-        var planner = new RetentionPlanner(rules, now, config.TimeZone) { IsTrash = Retention.HasTrash(config, store), ThinsSince = since.Bytes };
+        var bursts = new List<(long, long)>();
+        foreach (var pair in deleter.Pairs.Where(_ => rules.MayThin))
+            bursts.AddRange(RetentionPlanner.FindBursts(await state.Snapshots.ListAsync(pair, long.MaxValue, snapshots, cancellation), now.Clock));
+        var planner = new RetentionPlanner(rules, now, config.TimeZone)
+        {
+            IsTrash = Retention.HasTrash(config, store),
+            ThinsSince = since.Bytes,
+            StoresDeltas = store.GetCapability<IVersionReducingStore>() is not null,
+            Bursts = bursts,
+        };
         return new RetentionPlan(state, store, rules, now, planner, deleter);
     }
 

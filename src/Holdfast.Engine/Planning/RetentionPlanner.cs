@@ -14,13 +14,32 @@ public sealed class RetentionPlanner(KeepRules rules, SteadyTime now, TimeZoneIn
 {
     private const int Hour = 3600;
     private const long LargeSize = 1 << 20;
-    private readonly Dictionary<long, (long Now, long[] Ends)> _views = [];
+    private const int MaxBursts = 30;
+    private static readonly KeepRules WholeDays = new() { Daily = 30 };
+    private readonly Dictionary<long, (long Now, long[] Ends, long[] Whole)> _views = [];
 
     /// <summary>Whether the versions are in a trash with limits, and not those of a backup.</summary>
     public bool IsTrash { get; init; }
 
     /// <summary>Versions from before this <see cref="SteadyTime.Seconds"/> are not thinned.</summary>
     public long ThinsSince { get; init; }
+
+    /// <summary>Whether the store keeps the versions of large files as deltas, once it has two of them.</summary>
+    public bool StoresDeltas { get; init; }
+
+    /// <summary>The snapshots before bursts of changes, with their last seconds. Thinning leaves them whole.</summary>
+    public IReadOnlyList<(long Number, long End)> Bursts { get; init; } = [];
+
+    /// <summary>Finds the snapshots before bursts; of many, those that lasted longest for their age.</summary>
+    /// <param name="snapshots">The snapshots of a job, the newest first.</param>
+    /// <param name="now">The present moment.</param>
+    public static IEnumerable<(long Number, long End)> FindBursts(IReadOnlyList<Snapshot> snapshots, DateTimeOffset now) =>
+        snapshots.Skip(2).Select((one, i) => (one, Next: snapshots[i + 1].Time, After: snapshots[i]))
+            .Where(at => !at.one.IsExpired && at.After.Number == at.one.Number + 2)
+            .Where(at => VersionSpacing.IsBurst((at.Next - at.one.Time).TotalSeconds, (at.After.Time - at.Next).TotalSeconds))
+            .OrderByDescending(at => (at.Next - at.one.Time).TotalSeconds / Math.Max((now - at.Next).TotalSeconds, 1))
+            .Take(MaxBursts)
+            .Select(at => (at.one.Number, at.Next.ToUnixTimeSeconds() - 1));
 
     /// <summary>Whether <see cref="Plan"/> needs to know what the versions of a file take.</summary>
     public bool NeedsCosts(IEnumerable<Verdict> versions) =>
@@ -52,14 +71,14 @@ public sealed class RetentionPlanner(KeepRules rules, SteadyTime now, TimeZoneIn
     }
 
     /// <summary>Decides right after a run has replaced a file. The newest version stays: it undoes that change.</summary>
-    /// <param name="versions">The last versions with what holds them, the oldest first.</param>
+    /// <param name="versions">The last four versions with what holds them and what they take, the oldest first.</param>
     /// <param name="isUnfinished">Whether the file is new, and begins with all of its only version.</param>
     /// <returns>The version that expires; null for none.</returns>
     public Verdict? PlanChange(IReadOnlyList<Verdict> versions, bool isUnfinished) =>
         versions switch
         {
             [var only] when isUnfinished && MayThin(only) => only.With(RetentionReason.Unfinished),
-            [.., var one, var next] when MayThin(one) && VersionSpacing.IsBetweenQuickChanges(StateOf(one), StateOf(next)) =>
+            [.., var one, var next] when MayThin(one) && VersionSpacing.IsBetweenQuickChanges(StateOf(one) with { Stored = CostOf(versions) }, StateOf(next)) =>
                 one.With(RetentionReason.Thinned),
             _ => null,
         };
@@ -95,7 +114,7 @@ public sealed class RetentionPlanner(KeepRules rules, SteadyTime now, TimeZoneIn
         var keeps = new bool[versions.Count];
         for (var i = 0; i < keeps.Length; i++)
         {
-            var (version, (seconds, ends)) = (versions[i], View(versions[i]));
+            var (version, (seconds, ends, _)) = (versions[i], View(versions[i]));
             var from = version.From <= version.Until ? version.From : Former(versions, i);
             keeps[i] = !rules.HasRules
                 || (stands && keeps.Length - i <= rules.Last)
@@ -106,34 +125,41 @@ public sealed class RetentionPlanner(KeepRules rules, SteadyTime now, TimeZoneIn
     }
 
     private bool MayThin(Verdict one) =>
-        rules.MayThin && one is { Reason: RetentionReason.None, Version: { Was.IsFile: true, Span: var span } } && span.Steady >= ThinsSince;
+        rules.MayThin && one is { Reason: RetentionReason.None, Version: { Was.IsFile: true, Span: var span } } && span.Steady >= ThinsSince
+        && !Array.Exists(View(span).Whole, end => span.From <= end && end < span.Until);
+
+    // A version becomes a delta only after it was kept, so the ones before tell what it will take.
+    private long CostOf(IReadOnlyList<Verdict> versions) =>
+        StoresDeltas && versions.Count < 4 ? 0
+        : versions.SkipLast(1).Select(one => StateOf(one).Taken).Where(bytes => bytes > 0).DefaultIfEmpty().Min();
 
     private static FileState StateOf(Verdict one) =>
         new(one.Version.Span, one.Version.Was?.Size ?? 0, one.Version.Was?.Mtime ?? 0) { WasDeleted = one.Version.WasDeleted, Stored = one.Stored };
 
     // A version is judged by what the clock that recorded it would show now, had it run evenly. Its days and its age
     // are then right, whatever the clock showed since.
-    private (long Now, long[] Ends) View(in VersionSpan version)
+    private (long Now, long[] Ends, long[] Whole) View(in VersionSpan version)
     {
         var ahead = version.Steady - version.Until;
         if (_views.TryGetValue(ahead, out var view)) return view;
         var seconds = now.Seconds - ahead;
-        return _views[ahead] = (seconds, Ends(DateTimeOffset.FromUnixTimeSeconds(seconds)));
+        var hours = Enumerable.Range(0, 25).Select(n => (((seconds / Hour) - n) * Hour) - 1);
+        return _views[ahead] = (seconds, Ends(rules, seconds), [.. hours, .. Ends(WholeDays, seconds), .. Bursts.Select(one => one.End)]);
     }
 
     // A version that was placed while the clock was ahead began when the one before it ended.
     private static long Former(IReadOnlyList<VersionSpan> versions, int i) => i == 0 ? 0 : versions[i - 1].Steady - (versions[i].Steady - versions[i].Until);
 
-    private long[] Ends(DateTimeOffset moment)
+    private long[] Ends(KeepRules keep, long seconds)
     {
-        var today = DateOnly.FromDateTime(TimeZoneInfo.ConvertTime(moment, zone).DateTime);
+        var today = DateOnly.FromDateTime(TimeZoneInfo.ConvertTime(DateTimeOffset.FromUnixTimeSeconds(seconds), zone).DateTime);
         var sinceMonday = ((int)today.DayOfWeek + 6) % 7;
         return
         [
-            .. Enumerable.Range(0, rules.Daily ?? 0).Select(n => today.AddDays(-n))
-                .Concat(Enumerable.Range(0, rules.Weekly ?? 0).Select(n => today.AddDays(-sinceMonday - (7 * n))))
-                .Concat(Enumerable.Range(0, rules.Monthly ?? 0).Select(n => new DateOnly(today.Year, today.Month, 1).AddMonths(-n)))
-                .Concat(Enumerable.Range(0, Math.Min(rules.Yearly ?? 0, today.Year - 1)).Select(n => new DateOnly(today.Year - n, 1, 1)))
+            .. Enumerable.Range(0, keep.Daily ?? 0).Select(n => today.AddDays(-n))
+                .Concat(Enumerable.Range(0, keep.Weekly ?? 0).Select(n => today.AddDays(-sinceMonday - (7 * n))))
+                .Concat(Enumerable.Range(0, keep.Monthly ?? 0).Select(n => new DateOnly(today.Year, today.Month, 1).AddMonths(-n)))
+                .Concat(Enumerable.Range(0, Math.Min(keep.Yearly ?? 0, today.Year - 1)).Select(n => new DateOnly(today.Year - n, 1, 1)))
                 .Distinct().Select(day => Midnight(day) - 1),
         ];
     }

@@ -19,8 +19,8 @@ public readonly record struct FileState(VersionSpan Span, long Size, long Mtime)
 }
 
 /// <summary>
-/// Decides which versions of files that change all the time are kept where the configuration has no rule of its own. A new version is a whole file, so
-/// their distance depends on its size. Pure: the same states give the same answer.
+/// Decides which versions of files that change all the time are kept where the configuration has no rule of its own. Their
+/// distance depends on what a version takes. Pure: the same states give the same answer.
 /// </summary>
 public static class VersionSpacing
 {
@@ -51,11 +51,15 @@ public static class VersionSpacing
     /// <param name="next">The state that replaced it. It was replaced too, and is kept.</param>
     public static bool IsBetweenQuickChanges(FileState version, FileState next)
     {
-        var distance = (long)DistanceOf(version.Size).TotalSeconds;
+        var distance = (long)DistanceOf(Math.Max(version.Taken, SmallSize)).TotalSeconds;
         if (!IsQuicklyFollowed(version, next, distance)) return false;
+        if (IsBurst(version.Span.Until - version.Span.From, next.Span.Until - next.Span.From)) return false;
         // Fixed intervals: whether a version is the last one of its interval can be decided without the versions that were removed.
         return version.Span.Steady / distance == next.Span.Steady / distance;
     }
+
+    /// <summary>Whether a burst begins: after a pause of so many seconds, the second change soon follows the first.</summary>
+    public static bool IsBurst(double pause, double gap) => pause >= MinDistance.TotalSeconds && gap * 10 <= pause;
 
     /// <summary>
     /// Whether a version may be an unfinished copy: it was replaced by a larger one within a minute. Its content decides.

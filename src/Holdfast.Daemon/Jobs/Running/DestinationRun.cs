@@ -184,7 +184,7 @@ internal sealed class DestinationRun(RunParts parts, RunOrder order)
         if (ended.StoreAbsent || (ended.State == RunState.Failed && ended.PlanDigest is null)) return ended;
         var freed = await parts.Retention.ThinAsync(_job, ended, stores.Destination, cancellation) + await parts.Reduction.AfterAsync(_job, ended, stores.Destination, cancellation);
         await parts.Trash.AfterAsync(_job, ended with { Trashed = ended.Trashed - freed }, stores.Destination, cancellation);
-        await parts.Retention.AfterAsync(_job, stores.Destination, cancellation);
+        await parts.Retention.AfterAsync(_job, stores.Destination, (ended.Trashed ?? 0) - freed, cancellation);
         await parts.Renewal.AfterAsync(_job, stores.Source, stores.Destination, cancellation);
         return await RemoveArchivedAsync(ended, selects, clock.Any(finding => finding.Severity == Severity.Warning), cancellation);
     }
@@ -196,7 +196,7 @@ internal sealed class DestinationRun(RunParts parts, RunOrder order)
         catch (StoreException e) when (e.Fault == StoreFault.Full && !order.IsPlanOnly)
         {
             await parts.Trash.AfterAsync(_job, request.Run, request.Destination, cancellation);
-            await parts.Retention.AfterAsync(_job, request.Destination, cancellation);
+            await parts.Retention.AfterAsync(_job, request.Destination, 0, cancellation);
             throw;
         }
     }

@@ -58,7 +58,7 @@ public sealed class RetentionTests : IAsyncDisposable
     private async Task<IReadOnlyList<long>> KeptAsync()
     {
         _lab.Time.Advance(TimeSpan.FromHours(2));
-        await Retention().AfterAsync(_job, _lab.Destination, DaemonFixture.None);
+        await Retention().AfterAsync(_job, _lab.Destination, 0, DaemonFixture.None);
         return await VersionsAsync();
     }
 

@@ -19,8 +19,8 @@ public sealed class VersionThinningTests : IAsyncDisposable
 {
     private const int Size = 100_000;
     private readonly TempDirectory _place = new();
-    // Files have the real time of their creation.
-    private readonly TestTime _time = new(DateTimeOffset.UtcNow);
+    // Files have the real time of their creation, which must not be long before. The last state of an hour stays.
+    private readonly TestTime _time = new(DateTimeOffset.FromUnixTimeSeconds((DateTimeOffset.UtcNow.ToUnixTimeSeconds() / 3600 * 3600) - 3000));
     private readonly SqliteStateDb _state;
     private readonly RunIds _ids;
     private HoldfastConfig _config;
@@ -144,8 +144,8 @@ public sealed class VersionThinningTests : IAsyncDisposable
     {
         var now = _time.GetUtcNow().ToUnixTimeSeconds();
         var versions = Enumerable.Range(0, 100).Select(i => new TrashedVersion($"run-{i}", 1, TreePath.From("file"), TreePath.From($"run-{i}/file"),
-            new Entry { Path = TreePath.From("file"), Kind = EntryKind.File, Size = 500_000_000 }, new VersionSpan(now + (i * 3600), now + ((i + 1) * 3600)))).ToArray();
-        var passed = new SteadyTime(_time.GetUtcNow(), now + (200 * 3600));
+            new Entry { Path = TreePath.From("file"), Kind = EntryKind.File, Size = 500_000_000 }, new VersionSpan(now + (i * 10), now + ((i + 1) * 10)))).ToArray();
+        var passed = new SteadyTime(_time.GetUtcNow(), now + 2000);
         var planner = new RetentionPlanner(KeepRules.Default, passed, TimeZoneInfo.Utc);
         int Expired(long? stored) => planner.Plan([.. versions.Select(version => new Verdict(version, RetentionReason.None) { Stored = stored })], true).Count(one => one.IsExpired);
         Assert.Equal(0, Expired(100_000));
