@@ -25,7 +25,15 @@ internal sealed class ContentPlaces(Connection connection, string storeUuid)
         + "AND key = ?2 AND kind = 1 AND EXISTS (SELECT 1 FROM snapshots s INDEXED BY snapshots_kept "
         + "WHERE s.leg = ?1 AND s.expired = 0 AND s.number >= states.since AND s.number < states.until)";
 
+    private const string Pins = "FROM snapshots s INDEXED BY snapshots_pinned WHERE s.leg = ?1 AND s.pinned = 1";
+
+    private const string Pinned =
+        $"{StateRows.SelectEnded}AND key = ?2 AND kind = 1 AND EXISTS (SELECT 1 {Pins} AND s.number >= states.since AND s.number < states.until)";
+
     private readonly List<long> _legs = ReadLegs(connection, storeUuid);
+
+    // A busy file has hundreds of versions: they are read once, not for each of its states.
+    private readonly Dictionary<TreePath, List<TrashedVersion>> _versions = [];
 
     /// <summary>The places of a content: files in the store first, then versions, the newest first.</summary>
     public List<ContentPlace> Find(BaselineEntry row)
@@ -38,14 +46,7 @@ internal sealed class ContentPlaces(Connection connection, string storeUuid)
                 if (StateRows.Current(connection, leg, name)?.Row is { } copy && SavedState.HasSameContent(row, copy))
                     files.Add(new ContentPlace(copy.Path, copy));
             }
-            var kept = connection.Prepare(
-                Versions.Select + "o.key = ?1 AND r.destination_uuid = ?2 ORDER BY o.rowid DESC"
-            );
-            for (kept.Bind(1, name).Bind(2, storeUuid); kept.Step(); )
-            {
-                if (Versions.Read(connection, kept) is var version && Has(version, row))
-                    versions.Add(new ContentPlace(version.Place, null) { Name = version.Path });
-            }
+            versions.AddRange(VersionsOf(name).Where(one => Has(one, row)).Select(one => new ContentPlace(one.Place, null) { Name = one.Path }));
         }
         return [.. files.DistinctBy(place => place.Path), .. versions];
     }
@@ -68,14 +69,9 @@ internal sealed class ContentPlaces(Connection connection, string storeUuid)
 
     private void Expire(long leg, byte[] name, List<SavedState> states)
     {
-        // A busy file has hundreds of versions: they are read once, not for each of its states.
-        var kept = new List<TrashedVersion>();
-        var row = connection.Prepare(Versions.Select + "o.key = ?1 AND r.destination_uuid = ?2");
-        for (row.Bind(1, name).Bind(2, storeUuid); row.Step(); )
-            kept.Add(Versions.Read(connection, row));
         foreach (var state in states)
         {
-            if (kept.Exists(version => Has(version, state.Row)) || Find(state.Row).Count > 0)
+            if (VersionsOf(name).Exists(version => Has(version, state.Row)) || Find(state.Row).Count > 0)
                 continue;
             connection
                 .Prepare(
@@ -87,6 +83,47 @@ internal sealed class ContentPlaces(Connection connection, string storeUuid)
                 .Bind(3, state.Until)
                 .Run();
         }
+    }
+
+    /// <summary>Those among some versions that pinned snapshots need.</summary>
+    public HashSet<TrashedVersion> FindPinned(IEnumerable<TrashedVersion> versions)
+    {
+        var needed = new HashSet<TrashedVersion>(ReferenceEqualityComparer.Instance);
+        foreach (var leg in _legs)
+        {
+            var last = connection.Prepare($"SELECT max(number) {Pins}").Bind(1, leg).First();
+            foreach (var file in versions.Where(_ => last > 0).GroupBy(version => version.Path))
+            {
+                var rows = new List<BaselineEntry>();
+                foreach (var name in Names(FormerNames, file.Key.Bytes.ToArray(), null))
+                {
+                    for (var row = connection.Prepare(Pinned).Bind(1, leg).Bind(2, name); row.Step(); )
+                        rows.Add(StateRows.Read(row).Row);
+                    // A restore in the store can have moved the current copy to the trash.
+                    if (StateRows.Current(connection, leg, name) is { Row: { Kind: EntryKind.File, GoneAt: 0 } } current && current.Since <= last)
+                        rows.Add(current.Row);
+                }
+                needed.UnionWith(file.Where(version => rows.Exists(row => Has(version, row) && IsFirstPlace(version, row))));
+            }
+        }
+        return needed;
+    }
+
+    // A content that comes back again and again is kept once: as the copy that the state had, or else as the oldest.
+    private bool IsFirstPlace(TrashedVersion version, BaselineEntry row) =>
+        version.Span.From == row.PlacedAt || Find(row) is [.., var oldest] && oldest.Path == version.Place;
+
+    private List<TrashedVersion> VersionsOf(byte[] name)
+    {
+        if (_versions.TryGetValue(TreePath.Trusted(name), out var kept))
+            return kept;
+        if (_versions.Count > 1000)
+            _versions.Clear();
+        _versions[TreePath.Trusted(name)] = kept = [];
+        var row = connection.Prepare(Versions.Select + "o.key = ?1 AND r.destination_uuid = ?2 ORDER BY o.rowid DESC");
+        for (row.Bind(1, name).Bind(2, storeUuid); row.Step(); )
+            kept.Add(Versions.Read(connection, row));
+        return kept;
     }
 
     // Without a hash, a version is known by the size and time of the copy.

@@ -10,7 +10,7 @@ namespace Holdfast.Daemon.Jobs;
 
 /// <summary>
 /// The only place that deletes versions, trash and the copies of deleted files. It checks what holds them whatever the
-/// rules say: open questions, unconfirmed catalogs, and the parts of other nodes. Deleting needs the store's lock.
+/// rules say: pins, open questions, unconfirmed catalogs, and the parts of other nodes. Deleting needs the store's lock.
 /// </summary>
 internal sealed class Deleter(IStateDb state, IStore store, JobConfig job)
 {
@@ -66,11 +66,15 @@ internal sealed class Deleter(IStateDb state, IStore store, JobConfig job)
     /// <summary>Adds to versions what holds them.</summary>
     public async IAsyncEnumerable<Verdict> CheckAsync(IAsyncEnumerable<Verdict> versions, [EnumeratorCancellation] CancellationToken cancellation)
     {
-        await foreach (var one in versions.WithCancellation(cancellation))
+        await foreach (var chunk in versions.Chunk(Chunk).WithCancellation(cancellation))
         {
-            var span = one.Version.Span;
-            var asked = _questions.Where(question => span.From < question.Began && span.Until >= question.Began);
-            yield return asked.Aggregate(IsUnconfirmed ? one.With(RetentionReason.Unconfirmed) : one, (all, question) => all.With(question.Reason));
+            var pinned = await state.Snapshots.FindPinnedAsync(store.Facts.Uuid, [.. chunk.Select(one => one.Version)], cancellation);
+            foreach (var one in chunk)
+            {
+                var span = one.Version.Span;
+                var held = pinned.Contains(one.Version) ? RetentionReason.Pinned : IsUnconfirmed ? RetentionReason.Unconfirmed : RetentionReason.None;
+                yield return _questions.Where(asked => span.From < asked.Began && span.Until >= asked.Began).Aggregate(one.With(held), (all, asked) => all.With(asked.Reason));
+            }
         }
     }
 

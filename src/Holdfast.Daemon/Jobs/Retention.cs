@@ -70,6 +70,13 @@ internal sealed class Retention(HoldfastConfig config, IStateDb state, Func<stri
                 if (!await plan.Deleter.RemoveAsync(gone, Gone, run, cancellation)) break;
             await plan.Deleter.DropAsync(plan.ListAsync(Scope.All, cancellation).Where(one => one.IsExpired), plan.Planner.IsTrash ? null : run, cancellation);
             await run.EndAsync(cancellation);
+            if (plan.Deleter.Own is { } pair)
+            {
+                // A burst is recognized by the two snapshots that follow the pause.
+                var bursts = plan.Planner.Bursts.SelectMany(burst => new[] { burst.Number + 1, burst.Number + 2 });
+                var unneeded = await state.Snapshots.FindUnneededAsync(pair, now.AddDays(-1), cancellation);
+                foreach (var some in unneeded.Except(bursts).Chunk(1000)) await state.Snapshots.ForgetAsync(pair, some, cancellation);
+            }
             await state.Stores.SaveTrashAsync(store.Facts.Uuid, key, new KnownTrash(now, 0), cancellation);
         }, cancellation);
     }

@@ -66,6 +66,12 @@ public interface ISnapshots
     /// <summary>Records whether a snapshot is kept whatever the rules say.</summary>
     ValueTask PinAsync(SyncPair pair, long snapshot, bool isPinned, CancellationToken cancellation);
 
+    /// <summary>Those among some versions of a store that pinned snapshots need.</summary>
+    ValueTask<IReadOnlySet<TrashedVersion>> FindPinnedAsync(string storeUuid, IReadOnlyList<TrashedVersion> versions, CancellationToken cancellation);
+
+    /// <summary>Expired snapshots from before a time, except pinned ones and the last way to each content that is kept.</summary>
+    ValueTask<IReadOnlyList<long>> FindUnneededAsync(SyncPair pair, DateTimeOffset before, CancellationToken cancellation);
+
     /// <summary>Deletes snapshots, and the states that no other one has. The last and pinned snapshots stay.</summary>
     ValueTask ForgetAsync(SyncPair pair, IReadOnlyList<long> snapshots, CancellationToken cancellation);
 }

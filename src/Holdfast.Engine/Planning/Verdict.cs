@@ -37,6 +37,9 @@ public enum RetentionReason
 
     /// <summary>Stays: it is from before a mass change that needs approval.</summary>
     Question,
+
+    /// <summary>Stays: a pinned snapshot needs it.</summary>
+    Pinned,
 }
 
 /// <summary>A version, and why it expires or stays.</summary>

@@ -493,6 +493,7 @@ CREATE INDEX snapshots_time ON snapshots (leg, time_ns);
 CREATE INDEX snapshots_run ON snapshots (leg, run);
 CREATE INDEX snapshots_segment ON snapshots (leg, segment);
 CREATE INDEX snapshots_kept ON snapshots (leg, number) WHERE expired = 0;
+CREATE INDEX snapshots_pinned ON snapshots (leg, number) WHERE pinned = 1;
 CREATE INDEX snapshots_set_back ON snapshots (leg) WHERE set_back = 1;
 
 -- States that have ended: rows of the baseline as they were from snapshot since until before snapshot until.

@@ -1,6 +1,7 @@
 using Holdfast.Daemon.Jobs;
 using Holdfast.Daemon.Configuration;
 using Holdfast.Engine;
+using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
 using Holdfast.Engine.Planning;
 using Holdfast.Engine.Running;
@@ -54,6 +55,38 @@ public sealed class RetentionTests : IAsyncDisposable
         foreach (var content in new[] { "1", "22", "333", "4444" }) await SaveAsync(content);
         Assert.Equal([2, 3], await KeptAsync());
     }
+
+    [Fact]
+    public async Task Expired_snapshots_are_forgotten_after_a_day_unless_one_is_the_only_way_to_a_version()
+    {
+        await _lab.WriteAsync(_lab.Source, "other", "kept as a version");
+        foreach (var content in new[] { "1", "22" }) await SaveAsync(content);
+        await _lab.WriteAsync(_lab.Source, "other", "current");
+        foreach (var content in new[] { "333", "4444", "55555" }) await SaveAsync(content);
+
+        await KeptAsync();
+        Assert.Equal([5, 4, 3, 2, 1], await NumbersAsync());
+        _lab.Time.Advance(TimeSpan.FromDays(1));
+        await KeptAsync();
+        Assert.Equal([5, 4, 2], await NumbersAsync());
+    }
+
+    [Fact]
+    public async Task A_pinned_content_that_comes_back_again_and_again_is_kept_once()
+    {
+        await SaveAsync("1");
+        await _lab.State.Snapshots.PinAsync(await PairAsync(), 1, true, DaemonFixture.None);
+        foreach (var content in new[] { "22", "1", "22", "1", "22", "333" }) await SaveAsync(content);
+
+        Assert.Equal([1, 2], await KeptAsync());
+        var offered = await new RoomMaker(Config, _lab.State, _job, "", _lab.Destination, _lab.NextId, _lab.Time).ListAsync(true, DaemonFixture.None);
+        Assert.Equal(2, Assert.Single(offered).Frees.Bytes);
+    }
+
+    private async Task<SyncPair> PairAsync() => (await _lab.State.Baselines.FindPairAsync("backup", _lab.Destination.Facts.Uuid, DaemonFixture.None))!;
+
+    private async Task<IEnumerable<long>> NumbersAsync() =>
+        (await _lab.State.Snapshots.ListAsync(await PairAsync(), long.MaxValue, 10, DaemonFixture.None)).Select(snapshot => snapshot.Number);
 
     private async Task<IReadOnlyList<long>> KeptAsync()
     {
