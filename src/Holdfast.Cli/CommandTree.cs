@@ -50,6 +50,8 @@ internal static class CommandTree
                 ListCommand.Make(globals),
                 SnapshotCommands.MakeList(globals),
                 SnapshotCommands.MakeDiff(globals),
+                SnapshotCommands.MakePin(globals),
+                SnapshotCommands.MakePurge(globals),
                 PathCommand.Make(globals, CommandNames.Versions, "List the copies and earlier versions of a file in all stores."),
                 PathCommand.Make(globals, CommandNames.Explain, "Show which rules and filters apply to a path, and where its copies are."),
                 RestoreCommand.Make(globals),

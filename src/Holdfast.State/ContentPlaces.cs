@@ -149,7 +149,8 @@ internal sealed class ContentPlaces(Connection connection, string storeUuid)
         return names;
     }
 
-    private static List<long> ReadLegs(Connection connection, string storeUuid)
+    /// <summary>The legs that lead to a store.</summary>
+    public static List<long> ReadLegs(Connection connection, string storeUuid)
     {
         var legs = new List<long>();
         for (

@@ -154,6 +154,9 @@ internal sealed class SnapshotRecord(Gate writer, Gate reader) : ISnapshots
             && !(StateRows.Latest(connection, leg, state.Row.Path.Bytes, state.Until) is { } later && later.Since >= state.Until && SavedState.HasSameContent(later.Row, state.Row)));
     }
 
+    public ValueTask PurgeAsync(string storeUuid, TreePath path, CancellationToken cancellation) =>
+        writer.ChangeAsync(connection => PurgedRows.Delete(connection, storeUuid, path), cancellation);
+
     public ValueTask ForgetAsync(SyncPair pair, IReadOnlyList<long> snapshots, CancellationToken cancellation) =>
         writer.ChangeAsync(
             connection =>

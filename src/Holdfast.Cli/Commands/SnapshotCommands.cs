@@ -6,7 +6,7 @@ using Holdfast.Contracts.Commands;
 
 namespace Holdfast.Cli.Commands;
 
-/// <summary><c>holdfast snapshots STORE</c> and <c>holdfast diff PATH --from TIME</c>.</summary>
+/// <summary>The commands <c>snapshots</c>, <c>diff</c>, <c>pin</c> and <c>purge</c>.</summary>
 internal static class SnapshotCommands
 {
     /// <summary>Makes <c>snapshots</c>.</summary>
@@ -74,6 +74,40 @@ internal static class SnapshotCommands
                 return path.SendAsync(globals, parse, request, new SnapshotView(globals.Screen(parse)), cancellation);
             }
         );
+        return command;
+    }
+
+    /// <summary>Makes <c>pin</c>.</summary>
+    public static Command MakePin(GlobalOptions globals)
+    {
+        var store = new Argument<string>("store") { Description = "Store name." };
+        var snapshot = new Argument<string>("snapshot") { Description = "Number or run ID of the snapshot, or last." };
+        var remove = new Option<bool>("--remove") { Description = "Remove the pin, so that the rules apply again." };
+        var dryRun = GlobalOptions.DryRun();
+        var command = new Command(CommandNames.Pin, "Keep a snapshot whatever the rules say.") { store, snapshot, remove, dryRun };
+        command.SetAction((parse, cancellation) =>
+        {
+            var request = RequestForms.Request(CommandNames.Pin, parse.GetRequiredValue(store))
+                .With("snapshot", parse.GetRequiredValue(snapshot)).With("remove", parse.GetValue(remove)).With("dry-run", parse.GetValue(dryRun));
+            var screen = globals.Screen(parse);
+            return globals.Client(parse, screen).RunAsync(request, new SnapshotView(screen), cancellation);
+        });
+        return command;
+    }
+
+    /// <summary>Makes <c>purge</c>.</summary>
+    public static Command MakePurge(GlobalOptions globals)
+    {
+        var path = new PathArguments();
+        var dryRun = GlobalOptions.DryRun();
+        var command = new Command(CommandNames.Purge, "Plan to remove a path from all snapshots. The plan needs approval.") { dryRun };
+        path.AddTo(command);
+        command.SetAction((parse, cancellation) =>
+        {
+            if (!path.IsGiven(parse)) throw new CommandException(ExitCode.Usage, "purge: a path is required");
+            var request = path.AddTo(RequestForms.Request(CommandNames.Purge), parse, globals.Context);
+            return globals.SendAsync(parse, request.With("dry-run", parse.GetValue(dryRun)), cancellation);
+        });
         return command;
     }
 }

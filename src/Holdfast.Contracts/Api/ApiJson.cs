@@ -48,6 +48,8 @@ namespace Holdfast.Contracts.Api;
 [JsonSerializable(typeof(Listing<EntryRow>))]
 [JsonSerializable(typeof(Listing<SnapshotRow>))]
 [JsonSerializable(typeof(Listing<DifferenceRow>))]
+[JsonSerializable(typeof(SnapshotPin))]
+[JsonSerializable(typeof(FilePurge))]
 [JsonSerializable(typeof(FileExplanation))]
 [JsonSerializable(typeof(FileRestore))]
 [JsonSerializable(typeof(RunRestore))]

@@ -8,6 +8,14 @@ public sealed partial class HoldfastClient
     public Task<Listing<SnapshotRow>> SnapshotsAsync(string store, Page page, CancellationToken cancellation) =>
         GetAsync(Listed("api/v1/snapshots", page, ("store", store)), ApiJson.Default.ListingSnapshotRow, cancellation);
 
+    /// <summary>Keeps a snapshot whatever the rules say, or ends that.</summary>
+    public Task<SnapshotRow> PinAsync(SnapshotPin pin, CancellationToken cancellation) =>
+        PostAsync("api/v1/snapshots/pin", pin, ApiJson.Default.SnapshotPin, ApiJson.Default.SnapshotRow, cancellation);
+
+    /// <summary>Plans to remove a path from all snapshots. Each of the runs needs approval.</summary>
+    public Task<Listing<RunRow>> PurgeAsync(FilePurge purge, CancellationToken cancellation) =>
+        PostAsync("api/v1/files/purge", purge, ApiJson.Default.FilePurge, ApiJson.Default.ListingRunRow, cancellation);
+
     /// <summary>What differs between two snapshots.</summary>
     /// <param name="name">The file or directory.</param>
     /// <param name="from">A time in ISO 8601, or the number or run id of a snapshot.</param>

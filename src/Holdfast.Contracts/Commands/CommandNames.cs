@@ -72,6 +72,18 @@ public static class CommandNames
     /// </summary>
     public const string Diff = "diff";
 
+    /// <summary>
+    /// Keep a snapshot whatever the rules say. Args: the store. Options: <c>snapshot</c>, its number or run id;
+    /// <c>remove</c>, <c>dry-run</c>. Rows: <see cref="SnapshotRow"/>.
+    /// </summary>
+    public const string Pin = "pin";
+
+    /// <summary>
+    /// Plan to remove a path from all snapshots. Args and options: as for <see cref="Explain"/>; <c>dry-run</c>. Rows: as
+    /// for <see cref="Plan"/>.
+    /// </summary>
+    public const string Purge = "purge";
+
     /// <summary>The copies of a path in all stores, then its earlier versions, the newest first. Args and options: as for <see cref="Explain"/>. Rows: <see cref="CopyRow"/>.</summary>
     public const string Versions = "versions";
 

@@ -72,6 +72,11 @@ public interface ISnapshots
     /// <summary>Expired snapshots from before a time, except pinned ones and the last way to each content that is kept.</summary>
     ValueTask<IReadOnlyList<long>> FindUnneededAsync(SyncPair pair, DateTimeOffset before, CancellationToken cancellation);
 
+    /// <summary>
+    /// Deletes all records of a path and of what is below it in a store. Its catalogs are written anew the next time.
+    /// </summary>
+    ValueTask PurgeAsync(string storeUuid, TreePath path, CancellationToken cancellation);
+
     /// <summary>Deletes snapshots, and the states that no other one has. The last and pinned snapshots stay.</summary>
     ValueTask ForgetAsync(SyncPair pair, IReadOnlyList<long> snapshots, CancellationToken cancellation);
 }

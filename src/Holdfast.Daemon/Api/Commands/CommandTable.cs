@@ -48,6 +48,8 @@ internal static class CommandTable
         new(CommandNames.MarkFinding, FindingsHandler.MarkAsync, Role.Operator),
         new(CommandNames.Verify, VerifyHandler.RunAsync, Role.Operator, MakesRuns: true),
         new(CommandNames.Restore, BackupCall.Of(RestoreHandler.RunAsync), Role.Operator, ReadsCopies: true, MakesRuns: true),
+        new(CommandNames.Pin, RecordHandler.PinAsync, Role.Operator),
+        new(CommandNames.Purge, RecordHandler.PurgeAsync, Role.Admin, MakesRuns: true),
         new(CommandNames.Stores, StoresHandler.RunAsync, Role.Operator),
         new(CommandNames.Migrate, MigrateHandler.RunAsync, Role.Operator),
         new(CommandNames.Tracking, TrackingHandler.RunAsync, Role.Operator),

@@ -54,6 +54,6 @@ internal static class PlanHandler
         // A backup has done what it asks about.
         if (waits || question is null) return;
         await foreach (var outcome in state.Runs.OutcomesAsync(question.First.Id, cancellation))
-            if (outcome is { Operation.Kind: OperationKind.Replace, TrashPath: not null }) await call.RowAsync(Rows.Of(run.Id, outcome.Operation, outcome), RowJson.Default.OperationRow, cancellation);
+            if (outcome is { Operation.Kind: OperationKind.Replace, TrashPath: not null } or { Operation.Kind: OperationKind.Vacate }) await call.RowAsync(Rows.Of(run.Id, outcome.Operation, outcome), RowJson.Default.OperationRow, cancellation);
     }
 }

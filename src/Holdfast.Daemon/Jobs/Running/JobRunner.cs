@@ -122,6 +122,11 @@ public sealed class JobRunner
     internal async Task<RunRecord> ApproveAsync(IJobGate? gate, RunRecord run, RunBegun? begun, CancellationToken cancellation)
     {
         ArgumentNullException.ThrowIfNull(run);
+        if (run.Kind == RecordEditor.Purge)
+        {
+            Task<RunRecord> PurgeAsync(CancellationToken token) => new RecordEditor(_parts.State, _parts.Stores, _parts.Time).ApplyPurgeAsync(run, token);
+            return await (gate is null ? PurgeAsync(cancellation) : gate.ReserveAsync([run.Destination], PurgeAsync, cancellation));
+        }
         var job = Find(run.Job);
         if (!HasPlan(run))
         {

@@ -602,6 +602,74 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/api/v1/snapshots": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /** The snapshots in a store, or those of a source in all its destinations, newest first. */
+        get: operations["listSnapshots"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v1/files/diff": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /** What was added, changed, renamed and removed below a path. from and to (default: last) are times, or numbers or run ids of snapshots. */
+        get: operations["diffSnapshots"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v1/snapshots/pin": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /** Keeps all contents of a snapshot whatever the rules say; remove ends that. */
+        post: operations["pinSnapshot"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v1/files/purge": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /** Plans to remove a path from all snapshots: a run for each destination, which needs approval. */
+        post: operations["purgeFile"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/api/v1/uploads": {
         parameters: {
             query?: never;
@@ -1931,6 +1999,18 @@ export interface components {
             decision: string;
             origin?: null | string;
         };
+        DifferenceRow: {
+            type: string;
+            change: string;
+            path: string;
+            path_b64?: null | string;
+            from?: null | string;
+            from_b64?: null | string;
+            kind: string;
+            /** Format: int64 */
+            bytes?: null | number;
+            parts?: null | string[];
+        };
         DirectoryEntry: {
             name: string;
             path: string;
@@ -2049,6 +2129,11 @@ export interface components {
             origin?: null | string;
             history: components["schemas"]["OperationRow"][];
         };
+        FilePurge: {
+            store: string;
+            path?: null | string;
+            path_b64?: null | string;
+        };
         FileRestore: {
             path?: null | string;
             path_b64?: null | string;
@@ -2057,6 +2142,8 @@ export interface components {
             to?: null | string;
             /** Format: date-time */
             at?: null | string;
+            snapshot?: null | string;
+            exact?: boolean;
             with_deleted?: boolean;
             force?: boolean;
             dry_run?: boolean;
@@ -2210,6 +2297,10 @@ export interface components {
             items: components["schemas"]["DayRow"][];
             next?: null | string;
         };
+        ListingOfDifferenceRow: {
+            items: components["schemas"]["DifferenceRow"][];
+            next?: null | string;
+        };
         ListingOfEntryRow: {
             items: components["schemas"]["EntryRow"][];
             next?: null | string;
@@ -2244,6 +2335,10 @@ export interface components {
         };
         ListingOfRunRow: {
             items: components["schemas"]["RunRow"][];
+            next?: null | string;
+        };
+        ListingOfSnapshotRow: {
+            items: components["schemas"]["SnapshotRow"][];
             next?: null | string;
         };
         ListingOfStoreDetail: {
@@ -2534,6 +2629,33 @@ export interface components {
         SkippedFile: {
             path: string;
             reason: string;
+        };
+        SnapshotPin: {
+            store: string;
+            snapshot: string;
+            remove?: boolean;
+        };
+        SnapshotRow: {
+            type: string;
+            /** Format: int64 */
+            number: number;
+            run: string;
+            /** Format: date-time */
+            time: string;
+            job: string;
+            store: string;
+            state: string;
+            pinned: boolean;
+            /** Format: int64 */
+            files: number;
+            /** Format: int64 */
+            bytes: number;
+            /** Format: int64 */
+            added: number;
+            /** Format: int64 */
+            changed: number;
+            /** Format: int64 */
+            removed: number;
         };
         Snooze: {
             /** Format: date-time */
@@ -3994,6 +4116,142 @@ export interface operations {
                 };
                 content: {
                     "application/json": components["schemas"]["RestoreReport"];
+                };
+            };
+            /** @description Error. */
+            default: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    listSnapshots: {
+        parameters: {
+            query: {
+                store: string;
+                after?: string;
+                limit?: number;
+            };
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description OK */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["ListingOfSnapshotRow"];
+                };
+            };
+            /** @description Error. */
+            default: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    diffSnapshots: {
+        parameters: {
+            query: {
+                path?: string;
+                path_b64?: string;
+                store: string;
+                from: string;
+                to?: string;
+                after?: string;
+                limit?: number;
+            };
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description OK */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["ListingOfDifferenceRow"];
+                };
+            };
+            /** @description Error. */
+            default: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    pinSnapshot: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody: {
+            content: {
+                "application/json": components["schemas"]["SnapshotPin"];
+            };
+        };
+        responses: {
+            /** @description OK */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["SnapshotRow"];
+                };
+            };
+            /** @description Error. */
+            default: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    purgeFile: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody: {
+            content: {
+                "application/json": components["schemas"]["FilePurge"];
+            };
+        };
+        responses: {
+            /** @description OK */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["ListingOfRunRow"];
                 };
             };
             /** @description Error. */

@@ -140,6 +140,7 @@ public sealed class ClientTests
             () => c.RunsAsync("j", "failed", page, t), () => c.RunAsync("r", t), () => c.EstimateAsync("r", t), () => c.OperationsAsync("r", "q", "failed", "replace", page, t), () => c.RunLogAsync("r", page, t),
             () => c.ApproveAsync("r", new Approval { Digest = "d" }, t), () => c.RestoreRunAsync("r", new RunRestore(), t),
             () => c.RestoreReportAsync("r", t),
+            () => c.PinAsync(new SnapshotPin { Store = "s", Snapshot = "1" }, t), () => c.PurgeAsync(new FilePurge { Store = "s", Path = "p" }, t),
             () => c.SnapshotsAsync("s", page, t), () => c.DiffAsync(file, "1", "2", page, t),
             () => c.StoresAsync(t), () => c.EnvironmentsAsync(t), () => c.ClusterAsync(t), () => c.AddUploadAsync("/srv/lab/file", t), () => c.StoreAsync("s", t), () => c.TestStoreAsync("s", t), () => c.TakeOverStoreAsync("s", t), () => c.ConnectStoreAsync("s", t), () => c.FinishConnectingAsync("s", new ConnectReturn { Address = "http://localhost/?code=1" }, t),
             () => c.FilesAsync("q", "s", "kept", page, t), () => c.ExplainAsync(file, t), () => c.FileHistoryAsync(file, t), () => c.DirectoryAsync(file, new DirectoryChoice(), page, t), () => c.DownloadAsync(file, null, null, Stream.Null, t), () => c.RunsAsync(new RunChoice { Store = "s" }, page, t), () => c.RestoreFileAsync(new FileRestore { Store = "lab", Path = "a" }, t),

@@ -1,0 +1,119 @@
+using System.IO.Compression;
+using Holdfast.Contracts;
+
+namespace Holdfast.Tests.Cli;
+
+/// <summary>Snapshots that stay whatever the rules say, and paths that go whatever holds them.</summary>
+[Trait("row", "L13")]
+public sealed class PinAndPurgeTests : IDisposable
+{
+    private readonly BackupFixture _stage = new("keep: { days: 1, deleted: 1d }");
+
+    public void Dispose() => _stage.Dispose();
+
+    [Theory]
+    [InlineData("kind: backup, keep: { days: 1, deleted: 1d }", false)]
+    [InlineData("kind: backup, keep: { days: 1, deleted: 1d }", true)]
+    [InlineData("kind: mirror, extraneous: delete, trash: { keep: 1d }", false)]
+    public async Task A_pinned_snapshot_outlives_the_rules_until_the_pin_is_removed(string job, bool losesState)
+    {
+        _stage.Write("holdfast.yaml", $$"""
+            stores: { data: { kind: local, path: data }, one: { kind: local, path: one } }
+            jobs: { backup: { from: data, to: one, {{job}} } }
+            """);
+        foreach (var name in new[] { "changed", "deleted", "renamed" }) _stage.Write($"data/{name}", $"pinned {name}");
+        await _stage.DayAsync();
+        var pinned = _stage.Tree("data");
+        Assert.Contains("exact, pinned", await _stage.RunAsync(ExitCode.Done, "pin", "one", "1"), StringComparison.Ordinal);
+        if (losesState) Directory.Delete(_stage.Place("state"), true);
+
+        File.Delete(_stage.Place("data", "deleted"));
+        File.Move(_stage.Place("data", "renamed"), _stage.Place("data", "moved"));
+        _stage.Write("data/sibling", "unpinned");
+        _stage.Write("data/other", "new");
+        await _stage.DayAsync();
+        foreach (var name in new[] { "changed", "moved", "sibling" }) _stage.Write($"data/{name}", "now");
+        for (var day = 0; day < 3; day++) await _stage.DayAsync();
+
+        Assert.Equal(["pinned changed", "pinned deleted", "pinned renamed"], Versions());
+        await _stage.RunAsync(ExitCode.Done, "restore", "one:.", "--at", "1", "--to", "./back");
+        Assert.Equal(pinned, _stage.Tree("back"));
+
+        await _stage.RunAsync(ExitCode.Done, "pin", "one", "1", "--remove");
+        await _stage.DayAsync();
+        Assert.Empty(Versions());
+    }
+
+    [Fact]
+    public async Task A_purged_directory_is_in_no_snapshot_and_not_in_the_catalog()
+    {
+        _stage.Configure("");
+        _stage.Write("data/public", "for all");
+        foreach (var content in new[] { "secret 1", "secret 2" })
+        {
+            _stage.Write("data/hidden/key", content);
+            await _stage.DayAsync();
+        }
+        await _stage.RunAsync(ExitCode.Done, "pin", "one", "1");
+        Directory.Delete(_stage.Place("data", "hidden"), true);
+        await _stage.DayAsync();
+
+        var plans = await PlanAsync("data:hidden");
+        Assert.Equal(2, plans.Length);
+        Assert.Equal("secret 2", _stage.Read("one/hidden/key"));
+        foreach (var plan in plans) await _stage.RunAsync(ExitCode.Done, "approve", plan);
+
+        Assert.Empty(Versions());
+        Assert.Equal(["public=for all"], _stage.Tree("one"));
+        foreach (var file in Directory.GetFiles(_stage.Place("one", ".holdfast", "catalog")))
+        {
+            using var text = new StreamReader(new GZipStream(File.OpenRead(file), CompressionMode.Decompress));
+            Assert.DoesNotContain("hidden", await text.ReadToEndAsync(TestContext.Current.CancellationToken), StringComparison.Ordinal);
+        }
+        await _stage.RunAsync(ExitCode.Done, "verify", "--read");
+        Directory.Delete(_stage.Place("state"), true);
+        var snapshots = BackupFixture.Rows(await _stage.RunAsync(ExitCode.Done, "snapshots", "one", "--json"));
+        Assert.Equal([("exact", 1), ("exact", 1), ("exact", 1)], snapshots.Select(row => (row.GetProperty("state").GetString(), row.GetProperty("files").GetInt32())));
+        await _stage.RunAsync(ExitCode.Done, "restore", "one:.", "--at", "1", "--to", "./back");
+        Assert.Equal(["public=for all"], _stage.Tree("back"));
+        await _stage.DayAsync();
+    }
+
+    [Fact]
+    public async Task A_snapshot_that_had_a_purged_file_under_another_name_is_no_longer_called_exact()
+    {
+        _stage.Write("data/before", "secret");
+        await _stage.DayAsync();
+        File.Move(_stage.Place("data", "before"), _stage.Place("data", "after"));
+        await _stage.DayAsync();
+
+        await _stage.RunAsync(ExitCode.Done, "approve", Assert.Single(await PlanAsync("one:after")));
+
+        var snapshots = BackupFixture.Rows(await _stage.RunAsync(ExitCode.Done, "snapshots", "one", "--json"));
+        Assert.Equal(["exact", "expired"], snapshots.Select(row => row.GetProperty("state").GetString()));
+    }
+
+    [Fact]
+    public async Task A_purge_deletes_nothing_that_its_plan_did_not_list()
+    {
+        _stage.Write("data/d/old", "old");
+        await _stage.DayAsync();
+        var plan = Assert.Single(await PlanAsync("one:d"));
+        _stage.Write("data/d/new", "new");
+        await _stage.DayAsync();
+
+        Assert.Contains("nothing was deleted", await _stage.RunAsync(ExitCode.Usage, "approve", plan), StringComparison.Ordinal);
+        Assert.Equal(2, _stage.Tree("one").Length);
+        await _stage.RunAsync(ExitCode.Usage, "purge", "one:.");
+        await _stage.RunAsync(ExitCode.Usage, "purge", "one:unknown");
+    }
+
+    private async Task<string[]> PlanAsync(string path) =>
+    [
+        .. BackupFixture.Rows(await _stage.RunAsync(ExitCode.Refused, "purge", path, "--json"))
+            .Where(row => row.GetProperty("type").GetString() == "run").Select(row => row.GetProperty("id").GetString()!),
+    ];
+
+    private string[] Versions() =>
+        [.. Directory.GetFiles(_stage.Place("one", ".holdfast", "trash"), "*", SearchOption.AllDirectories).Select(File.ReadAllText).Order(StringComparer.Ordinal)];
+}
