@@ -1,4 +1,3 @@
-using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
 using Holdfast.State.Sqlite;
 
@@ -28,7 +27,7 @@ internal sealed class ContentPlaces(Connection connection, string storeUuid)
     private const string Pins = "FROM snapshots s INDEXED BY snapshots_pinned WHERE s.leg = ?1 AND s.pinned = 1";
 
     private const string Pinned =
-        $"{StateRows.SelectEnded}AND key = ?2 AND kind = 1 AND EXISTS (SELECT 1 {Pins} AND s.number >= states.since AND s.number < states.until)";
+        $"{StateRows.SelectEnded}AND key = ?2 AND kind <> 2 AND EXISTS (SELECT 1 {Pins} AND s.number >= states.since AND s.number < states.until)";
 
     private readonly List<long> _legs = ReadLegs(connection, storeUuid);
 
@@ -46,7 +45,11 @@ internal sealed class ContentPlaces(Connection connection, string storeUuid)
                 if (StateRows.Current(connection, leg, name)?.Row is { } copy && SavedState.HasSameContent(row, copy))
                     files.Add(new ContentPlace(copy.Path, copy));
             }
-            versions.AddRange(VersionsOf(name).Where(one => Has(one, row)).Select(one => new ContentPlace(one.Place, null) { Name = one.Path }));
+            versions.AddRange(
+                VersionsOf(name)
+                    .Where(one => Has(one, row))
+                    .Select(one => new ContentPlace(one.Place, null) { Name = one.Path })
+            );
         }
         return [.. files.DistinctBy(place => place.Path), .. versions];
     }
@@ -100,10 +103,15 @@ internal sealed class ContentPlaces(Connection connection, string storeUuid)
                     for (var row = connection.Prepare(Pinned).Bind(1, leg).Bind(2, name); row.Step(); )
                         rows.Add(StateRows.Read(row).Row);
                     // A restore in the store can have moved the current copy to the trash.
-                    if (StateRows.Current(connection, leg, name) is { Row: { Kind: EntryKind.File, GoneAt: 0 } } current && current.Since <= last)
+                    if (
+                        StateRows.Current(connection, leg, name) is { Row: { Kind: EntryKind.File, GoneAt: 0 } } current
+                        && current.Since <= last
+                    )
                         rows.Add(current.Row);
                 }
-                needed.UnionWith(file.Where(version => rows.Exists(row => Has(version, row) && IsFirstPlace(version, row))));
+                needed.UnionWith(
+                    file.Where(version => rows.Exists(row => Has(version, row) && IsFirstPlace(version, row)))
+                );
             }
         }
         return needed;

@@ -9,7 +9,8 @@ internal static class PurgedRows
     private const string Within = "leg = ?1 AND key >= ?2 AND key < ?3";
 
     // The purge itself stays in the history, and directories of users who are gone are in no snapshot.
-    private const string OfStore = "run IN (SELECT number FROM runs WHERE destination_uuid = ?1 AND kind NOT IN ('purge', 'orphans'))";
+    private const string OfStore =
+        "run IN (SELECT number FROM runs WHERE destination_uuid = ?1 AND kind NOT IN ('purge', 'orphans'))";
 
     public static void Delete(Connection connection, string storeUuid, TreePath path)
     {
@@ -17,12 +18,19 @@ internal static class PurgedRows
         var former = new List<byte[]>();
         foreach (var (first, end) in ScopeRanges.Of(Scope.Of([new ScopeItem(path, true)])))
         {
-            var moved = connection.Prepare($"SELECT from_path FROM operations WHERE kind = 3 AND outcome <> 0 AND key >= ?2 AND key < ?3 AND {OfStore}");
+            var moved = connection.Prepare(
+                $"SELECT from_path FROM operations WHERE kind = 3 AND outcome <> 0 AND key >= ?2 AND key < ?3 AND {OfStore}"
+            );
             for (moved.Bind(1, storeUuid).Bind(2, first).Bind(3, end!); moved.Step(); )
                 former.Add(moved.Bytes(0).ToArray());
             connection
-                .Prepare($"DELETE FROM operations WHERE {OfStore} AND ((key >= ?2 AND key < ?3) OR (kind = 3 AND from_path >= ?2 AND from_path < ?3))")
-                .Bind(1, storeUuid).Bind(2, first).Bind(3, end!).Run();
+                .Prepare(
+                    $"DELETE FROM operations WHERE {OfStore} AND ((key >= ?2 AND key < ?3) OR (kind = 3 AND from_path >= ?2 AND from_path < ?3))"
+                )
+                .Bind(1, storeUuid)
+                .Bind(2, first)
+                .Bind(3, end!)
+                .Run();
             foreach (var leg in legs)
                 DeleteStates(connection, leg, first, end!);
         }
@@ -53,8 +61,13 @@ internal static class PurgedRows
         for (var i = 0; i < steps.Count; i++)
         {
             (files, bytes) = (files + steps[i].Files, bytes + steps[i].Bytes);
-            var update = connection.Prepare("UPDATE snapshots SET files = files - ?4, bytes = bytes - ?5 WHERE leg = ?1 AND number >= ?2 AND number < ?3");
-            update.Bind(1, leg).Bind(2, steps[i].Number).Bind(3, i + 1 < steps.Count ? steps[i + 1].Number : long.MaxValue);
+            var update = connection.Prepare(
+                "UPDATE snapshots SET files = files - ?4, bytes = bytes - ?5 WHERE leg = ?1 AND number >= ?2 AND number < ?3"
+            );
+            update
+                .Bind(1, leg)
+                .Bind(2, steps[i].Number)
+                .Bind(3, i + 1 < steps.Count ? steps[i + 1].Number : long.MaxValue);
             update.Bind(4, files).Bind(5, bytes).Run();
         }
         foreach (var table in new[] { "states", "baseline" })

@@ -115,10 +115,21 @@ internal sealed class SnapshotRecord(Gate writer, Gate reader) : ISnapshots
             cancellation
         );
 
-    public ValueTask<IReadOnlySet<TrashedVersion>> FindPinnedAsync(string storeUuid, IReadOnlyList<TrashedVersion> versions, CancellationToken cancellation) =>
-        reader.ReadAsync<IReadOnlySet<TrashedVersion>>(connection => new ContentPlaces(connection, storeUuid).FindPinned(versions), cancellation);
+    public ValueTask<IReadOnlySet<TrashedVersion>> FindPinnedAsync(
+        string storeUuid,
+        IReadOnlyList<TrashedVersion> versions,
+        CancellationToken cancellation
+    ) =>
+        reader.ReadAsync<IReadOnlySet<TrashedVersion>>(
+            connection => new ContentPlaces(connection, storeUuid).FindPinned(versions),
+            cancellation
+        );
 
-    public async ValueTask<IReadOnlyList<long>> FindUnneededAsync(SyncPair pair, DateTimeOffset before, CancellationToken cancellation)
+    public async ValueTask<IReadOnlyList<long>> FindUnneededAsync(
+        SyncPair pair,
+        DateTimeOffset before,
+        CancellationToken cancellation
+    )
     {
         var (unneeded, kept) = (new List<long>(), 0L);
         // In short reads: commands and runs go on meanwhile.
@@ -129,10 +140,19 @@ internal sealed class SnapshotRecord(Gate writer, Gate reader) : ISnapshots
         long? ReadPage(Connection connection, long first)
         {
             var places = new ContentPlaces(connection, pair.DestinationUuid);
-            var page = SnapshotRows.All(connection.Prepare(SnapshotRows.Select + "AND number >= ?2 ORDER BY number LIMIT 500").Bind(1, pair.Id).Bind(2, first));
+            var page = SnapshotRows.All(
+                connection
+                    .Prepare(SnapshotRows.Select + "AND number >= ?2 ORDER BY number LIMIT 500")
+                    .Bind(1, pair.Id)
+                    .Bind(2, first)
+            );
             foreach (var (one, next) in page.Zip(page.Skip(1)))
             {
-                if (one is { IsExpired: true, IsPinned: false } && one.Time < before && !IsOnlyWay(connection, places, pair.Id, kept, one.Number, next.Number))
+                if (
+                    one is { IsExpired: true, IsPinned: false }
+                    && one.Time < before
+                    && !IsOnlyWay(connection, places, pair.Id, kept, one.Number, next.Number)
+                )
                     unneeded.Add(one.Number);
                 else
                     kept = one.Number;
@@ -142,16 +162,30 @@ internal sealed class SnapshotRecord(Gate writer, Gate reader) : ISnapshots
     }
 
     // Whether a snapshot between two that stay has a state that they lack, with a content that no later state leads to.
-    private static bool IsOnlyWay(Connection connection, ContentPlaces places, long leg, long before, long number, long next)
+    private static bool IsOnlyWay(
+        Connection connection,
+        ContentPlaces places,
+        long leg,
+        long before,
+        long number,
+        long next
+    )
     {
         var states = new List<SavedState>();
-        var row = connection.Prepare(StateRows.SelectEnded + "AND until > ?2 AND until <= ?3 AND +since > ?4 AND +since <= ?2 AND kind <> 2");
+        var row = connection.Prepare(
+            StateRows.SelectEnded + "AND until > ?2 AND until <= ?3 AND +since > ?4 AND +since <= ?2 AND kind <> 2"
+        );
         for (row.Bind(1, leg).Bind(2, number).Bind(3, next).Bind(4, before); row.Step(); )
             states.Add(StateRows.Read(row));
         return states.Exists(state =>
             places.Find(state.Row) is { Count: > 0 } found
             && !found.Exists(place => place.Copy is { GoneAt: 0 })
-            && !(StateRows.Latest(connection, leg, state.Row.Path.Bytes, state.Until) is { } later && later.Since >= state.Until && SavedState.HasSameContent(later.Row, state.Row)));
+            && !(
+                StateRows.Latest(connection, leg, state.Row.Path.Bytes, state.Until) is { } later
+                && later.Since >= state.Until
+                && SavedState.HasSameContent(later.Row, state.Row)
+            )
+        );
     }
 
     public ValueTask PurgeAsync(string storeUuid, TreePath path, CancellationToken cancellation) =>

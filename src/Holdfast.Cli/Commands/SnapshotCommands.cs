@@ -84,14 +84,25 @@ internal static class SnapshotCommands
         var snapshot = new Argument<string>("snapshot") { Description = "Number or run ID of the snapshot, or last." };
         var remove = new Option<bool>("--remove") { Description = "Remove the pin, so that the rules apply again." };
         var dryRun = GlobalOptions.DryRun();
-        var command = new Command(CommandNames.Pin, "Keep a snapshot whatever the rules say.") { store, snapshot, remove, dryRun };
-        command.SetAction((parse, cancellation) =>
+        var command = new Command(CommandNames.Pin, "Keep a snapshot whatever the rules say.")
         {
-            var request = RequestForms.Request(CommandNames.Pin, parse.GetRequiredValue(store))
-                .With("snapshot", parse.GetRequiredValue(snapshot)).With("remove", parse.GetValue(remove)).With("dry-run", parse.GetValue(dryRun));
-            var screen = globals.Screen(parse);
-            return globals.Client(parse, screen).RunAsync(request, new SnapshotView(screen), cancellation);
-        });
+            store,
+            snapshot,
+            remove,
+            dryRun,
+        };
+        command.SetAction(
+            (parse, cancellation) =>
+            {
+                var request = RequestForms
+                    .Request(CommandNames.Pin, parse.GetRequiredValue(store))
+                    .With("snapshot", parse.GetRequiredValue(snapshot))
+                    .With("remove", parse.GetValue(remove))
+                    .With("dry-run", parse.GetValue(dryRun));
+                var screen = globals.Screen(parse);
+                return globals.Client(parse, screen).RunAsync(request, new SnapshotView(screen), cancellation);
+            }
+        );
         return command;
     }
 
@@ -100,14 +111,23 @@ internal static class SnapshotCommands
     {
         var path = new PathArguments();
         var dryRun = GlobalOptions.DryRun();
-        var command = new Command(CommandNames.Purge, "Plan to remove a path from all snapshots. The plan needs approval.") { dryRun };
-        path.AddTo(command);
-        command.SetAction((parse, cancellation) =>
+        var command = new Command(
+            CommandNames.Purge,
+            "Plan to remove a path from all snapshots. The plan needs approval."
+        )
         {
-            if (!path.IsGiven(parse)) throw new CommandException(ExitCode.Usage, "purge: a path is required");
-            var request = path.AddTo(RequestForms.Request(CommandNames.Purge), parse, globals.Context);
-            return globals.SendAsync(parse, request.With("dry-run", parse.GetValue(dryRun)), cancellation);
-        });
+            dryRun,
+        };
+        path.AddTo(command);
+        command.SetAction(
+            (parse, cancellation) =>
+            {
+                if (!path.IsGiven(parse))
+                    throw new CommandException(ExitCode.Usage, "purge: a path is required");
+                var request = path.AddTo(RequestForms.Request(CommandNames.Purge), parse, globals.Context);
+                return globals.SendAsync(parse, request.With("dry-run", parse.GetValue(dryRun)), cancellation);
+            }
+        );
         return command;
     }
 }

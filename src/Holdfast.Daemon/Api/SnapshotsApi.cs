@@ -50,20 +50,45 @@ internal static class SnapshotsApi
             .WithSummary(
                 "What was added, changed, renamed and removed below a path. from and to (default: last) are times, or numbers or run ids of snapshots."
             );
-        api.MapPost("/snapshots/pin", (SnapshotPin pin, CancellationToken cancellation) => PinAsync(parts, pin, cancellation))
+        api.MapPost(
+                "/snapshots/pin",
+                (SnapshotPin pin, CancellationToken cancellation) => PinAsync(parts, pin, cancellation)
+            )
             .RequireRole(Role.Operator)
             .WithName("pinSnapshot")
             .WithSummary("Keeps all contents of a snapshot whatever the rules say; remove ends that.");
-        api.MapPost("/files/purge", (FilePurge purge, CancellationToken cancellation) => PurgeAsync(parts, purge, cancellation))
+        api.MapPost(
+                "/files/purge",
+                (FilePurge purge, CancellationToken cancellation) => PurgeAsync(parts, purge, cancellation)
+            )
             .RequireRole(Role.Admin)
             .WithName("purgeFile")
-            .WithSummary("Plans to remove a path from all snapshots: a run for each destination, which needs approval.");
+            .WithSummary(
+                "Plans to remove a path from all snapshots: a run for each destination, which needs approval."
+            );
     }
 
-    private static async Task<SnapshotRow> PinAsync(ApiContext parts, SnapshotPin pin, CancellationToken cancellation) =>
-        (await RecordHandler.PinAsync(parts.Services, pin.Store, pin.Snapshot, !pin.Remove, isDry: false, cancellation)).Row;
+    private static async Task<SnapshotRow> PinAsync(
+        ApiContext parts,
+        SnapshotPin pin,
+        CancellationToken cancellation
+    ) =>
+        (
+            await RecordHandler.PinAsync(
+                parts.Services,
+                pin.Store,
+                pin.Snapshot,
+                !pin.Remove,
+                isDry: false,
+                cancellation
+            )
+        ).Row;
 
-    private static async Task<Listing<RunRow>> PurgeAsync(ApiContext parts, FilePurge purge, CancellationToken cancellation)
+    private static async Task<Listing<RunRow>> PurgeAsync(
+        ApiContext parts,
+        FilePurge purge,
+        CancellationToken cancellation
+    )
     {
         var where = FilesApi.Find(parts, purge.Path, purge.PathB64, purge.Store);
         var runs = await RecordHandler.PlanPurgeAsync(parts.Services, where, isDry: false, cancellation);

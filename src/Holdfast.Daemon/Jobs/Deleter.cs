@@ -27,20 +27,33 @@ internal sealed class Deleter(IStateDb state, IStore store, JobConfig job)
     public SyncPair? Own { get; private set; }
 
     /// <summary>Reads what holds the versions of a store. The first of the jobs that write to it deletes.</summary>
-    public static async Task<Deleter> OpenAsync(IStateDb state, IStore store, IReadOnlyList<JobConfig> jobs, CancellationToken cancellation)
+    public static async Task<Deleter> OpenAsync(
+        IStateDb state,
+        IStore store,
+        IReadOnlyList<JobConfig> jobs,
+        CancellationToken cancellation
+    )
     {
         var deleter = new Deleter(state, store, jobs[0]);
         foreach (var writer in jobs)
         {
-            if (await state.Baselines.FindPairAsync(writer.Name, store.Facts.Uuid, cancellation) is not { } pair) continue;
+            if (await state.Baselines.FindPairAsync(writer.Name, store.Facts.Uuid, cancellation) is not { } pair)
+                continue;
             deleter.Pairs.Add(pair);
             deleter.IsUnconfirmed |= await state.Catalogs.FindAsync(pair, cancellation) is { IsUnconfirmed: true };
             var open = await Questions.OpenAsync(state, writer.Name, store.Facts.Name, cancellation);
-            var asked = open.Where(one => one.HasSaved && one.First.IsTo(store.Facts)).Select(one => one.First).ToList();
+            var asked = open.Where(one => one.HasSaved && one.First.IsTo(store.Facts))
+                .Select(one => one.First)
+                .ToList();
             // Other jobs hold back what they ask about, and the answer may need the room of their trash.
             var reason = writer.KindInfo.KeepsVersions ? RetentionReason.Question : RetentionReason.Kept;
             deleter._questions.AddRange(asked.Select(run => (run.Started.ToUnixTimeSeconds(), reason)));
-            if (writer == jobs[0] && !deleter.IsUnconfirmed && !asked.Exists(run => run.Reasons.HasFlag(RunReasons.MaxDelete))) deleter.Own = pair;
+            if (
+                writer == jobs[0]
+                && !deleter.IsUnconfirmed
+                && !asked.Exists(run => run.Reasons.HasFlag(RunReasons.MaxDelete))
+            )
+                deleter.Own = pair;
         }
         return deleter;
     }
@@ -49,31 +62,49 @@ internal sealed class Deleter(IStateDb state, IStore store, JobConfig job)
     public async Task WithLockAsync(Func<Task> work, CancellationToken cancellation)
     {
         // Runs that copy files have checked that the store is ours.
-        if (!job.WritesDestinations && await StoreWriter.IsOthersAsync(state, store, cancellation)) return;
+        if (!job.WritesDestinations && await StoreWriter.IsOthersAsync(state, store, cancellation))
+            return;
         var locking = store.GetCapability<ILockingStore>();
         await using var held = locking is null ? null : await locking.TryLockAsync(cancellation);
-        if (locking is null || held is not null) await work();
+        if (locking is null || held is not null)
+            await work();
     }
 
     /// <summary>Versions with what holds them, by path and the oldest first. Records of other parts may be outdated.</summary>
     public IAsyncEnumerable<Verdict> ListAsync(Scope scope, CancellationToken cancellation) =>
         CheckAsync(
-            state.Versions.OfStoreAsync(store.Facts.Uuid, scope, cancellation)
-                .Where(one => job.Part is not { } part || DirectoryParts.Of(one.Path.Bytes, false, part.Count) == part.Number)
+            state
+                .Versions.OfStoreAsync(store.Facts.Uuid, scope, cancellation)
+                .Where(one =>
+                    job.Part is not { } part || DirectoryParts.Of(one.Path.Bytes, false, part.Count) == part.Number
+                )
                 .Select(version => new Verdict(version, RetentionReason.None)),
-            cancellation);
+            cancellation
+        );
 
     /// <summary>Adds to versions what holds them.</summary>
-    public async IAsyncEnumerable<Verdict> CheckAsync(IAsyncEnumerable<Verdict> versions, [EnumeratorCancellation] CancellationToken cancellation)
+    public async IAsyncEnumerable<Verdict> CheckAsync(
+        IAsyncEnumerable<Verdict> versions,
+        [EnumeratorCancellation] CancellationToken cancellation
+    )
     {
         await foreach (var chunk in versions.Chunk(Chunk).WithCancellation(cancellation))
         {
-            var pinned = await state.Snapshots.FindPinnedAsync(store.Facts.Uuid, [.. chunk.Select(one => one.Version)], cancellation);
+            var pinned = await state.Snapshots.FindPinnedAsync(
+                store.Facts.Uuid,
+                [.. chunk.Select(one => one.Version)],
+                cancellation
+            );
             foreach (var one in chunk)
             {
                 var span = one.Version.Span;
-                var held = pinned.Contains(one.Version) ? RetentionReason.Pinned : IsUnconfirmed ? RetentionReason.Unconfirmed : RetentionReason.None;
-                yield return _questions.Where(asked => span.From < asked.Began && span.Until >= asked.Began).Aggregate(one.With(held), (all, asked) => all.With(asked.Reason));
+                var held =
+                    pinned.Contains(one.Version) ? RetentionReason.Pinned
+                    : IsUnconfirmed ? RetentionReason.Unconfirmed
+                    : RetentionReason.None;
+                yield return _questions
+                    .Where(asked => span.From < asked.Began && span.Until >= asked.Began)
+                    .Aggregate(one.With(held), (all, asked) => all.With(asked.Reason));
             }
         }
     }
@@ -85,14 +116,24 @@ internal sealed class Deleter(IStateDb state, IStore store, JobConfig job)
         var all = await store.GetCapability<ITrashStore>()!.ListTrashAsync(cancellation);
         TrashedRun[] runs = [.. all.Where(run => !held.Contains(run.Run) && IsOfPart(run.Run))];
         var since = await state.Runs.TrashedAsync(runs, now, cancellation);
-        return [.. runs.Select((run, i) => run with { Since = since[i] }).OrderBy(run => run.Since).ThenBy(run => run.Run, StringComparer.Ordinal)];
+        return
+        [
+            .. runs.Select((run, i) => run with { Since = since[i] })
+                .OrderBy(run => run.Since)
+                .ThenBy(run => run.Run, StringComparer.Ordinal),
+        ];
     }
 
     /// <summary>Deletes versions, unless they are protected by now, and records that in a run if there is one.</summary>
     /// <returns>Bytes that were freed.</returns>
-    public async Task<long> DropAsync(IAsyncEnumerable<Verdict> versions, RetentionRun? run, CancellationToken cancellation)
+    public async Task<long> DropAsync(
+        IAsyncEnumerable<Verdict> versions,
+        RetentionRun? run,
+        CancellationToken cancellation
+    )
     {
-        if (store.GetCapability<IVersionStore>() is not { } kept) return 0;
+        if (store.GetCapability<IVersionStore>() is not { } kept)
+            return 0;
         var freed = 0L;
         await foreach (var chunk in CheckAsync(versions, cancellation).Where(one => !one.IsProtected).Chunk(Chunk))
         {
@@ -103,7 +144,8 @@ internal sealed class Deleter(IStateDb state, IStore store, JobConfig job)
                 await kept.DropKeptAsync(version.Place, cancellation);
             }
             await state.Versions.ForgetAsync(old, cancellation);
-            if (run is not null) await run.DroppedAsync(chunk, cancellation);
+            if (run is not null)
+                await run.DroppedAsync(chunk, cancellation);
         }
         return freed;
     }
@@ -111,31 +153,68 @@ internal sealed class Deleter(IStateDb state, IStore store, JobConfig job)
     /// <summary>Deletes the trash of runs, except for protected versions.</summary>
     public async Task EmptyAsync(IReadOnlyList<string> runs, CancellationToken cancellation)
     {
-        if (runs.Count == 0) return;
+        if (runs.Count == 0)
+            return;
         var all = ListAsync(Scope.All, cancellation);
-        var partly = await all.Where(one => one.IsProtected).Select(one => one.Version.Run).ToHashSetAsync(null, cancellation);
+        var partly = await all.Where(one => one.IsProtected)
+            .Select(one => one.Version.Run)
+            .ToHashSetAsync(null, cancellation);
         partly.IntersectWith(runs);
-        if (partly.Count > 0) await DropAsync(all.Where(one => partly.Contains(one.Version.Run) && one.Version.Was is { IsDirectory: false }), null, cancellation);
+        if (partly.Count > 0)
+            await DropAsync(
+                all.Where(one => partly.Contains(one.Version.Run) && one.Version.Was is { IsDirectory: false }),
+                null,
+                cancellation
+            );
         string[] whole = [.. runs.Except(partly)];
-        foreach (var run in whole) await store.GetCapability<ITrashStore>()!.EmptyTrashAsync(run, cancellation);
+        foreach (var run in whole)
+            await store.GetCapability<ITrashStore>()!.EmptyTrashAsync(run, cancellation);
         await state.Runs.ForgetTrashAsync(whole, cancellation);
     }
 
     /// <summary>Moves files that the source no longer has to the trash, where they are versions like others.</summary>
     /// <returns>False if the store is too full for that.</returns>
-    public async Task<bool> RemoveAsync(IReadOnlyList<BaselineEntry> gone, string reason, RetentionRun run, CancellationToken cancellation)
+    public async Task<bool> RemoveAsync(
+        IReadOnlyList<BaselineEntry> gone,
+        string reason,
+        RetentionRun run,
+        CancellationToken cancellation
+    )
     {
         var (outcomes, changes) = (new List<Outcome>(), new List<BaselineChange>());
         // Directories after what is in them.
         foreach (var row in gone.Where(row => !row.IsDirectory).Concat(gone.Where(row => row.IsDirectory).Reverse()))
         {
             var kind = row.IsDirectory ? OperationKind.RemoveDirectory : OperationKind.Remove;
-            var operation = new Operation { Seq = run.Next(), Kind = kind, Path = row.Path, Baseline = row, Reason = reason };
-            outcomes.Add(await RemoveAsync(operation with { Destination = row.AsSeen(row.Destination) }, await run.IdAsync(cancellation), cancellation));
+            var operation = new Operation
+            {
+                Seq = run.Next(),
+                Kind = kind,
+                Path = row.Path,
+                Baseline = row,
+                Reason = reason,
+            };
+            outcomes.Add(
+                await RemoveAsync(
+                    operation with
+                    {
+                        Destination = row.AsSeen(row.Destination),
+                    },
+                    await run.IdAsync(cancellation),
+                    cancellation
+                )
+            );
             // What failed is tried again later. What was changed in the destination is no longer ours.
             var stays = outcomes[^1].Kind is OutcomeKind.Failed or OutcomeKind.Skipped;
-            if (outcomes[^1].IsLacking) break;
-            changes.Add(new BaselineChange(row.Path, row.IsDirectory, stays ? row with { GoneAt = run.Now.ToUnixTimeSeconds() } : null));
+            if (outcomes[^1].IsLacking)
+                break;
+            changes.Add(
+                new BaselineChange(
+                    row.Path,
+                    row.IsDirectory,
+                    stays ? row with { GoneAt = run.Now.ToUnixTimeSeconds() } : null
+                )
+            );
         }
         await run.CommitAsync(Own!, outcomes, changes, cancellation);
         return !outcomes[^1].IsLacking;
@@ -145,19 +224,31 @@ internal sealed class Deleter(IStateDb state, IStore store, JobConfig job)
     public async Task PurgeAsync(TreePath path, CancellationToken cancellation)
     {
         var (scope, uuid) = (Scope.Of([new ScopeItem(path, true)]), store.Facts.Uuid);
-        await foreach (var version in state.Versions.OfStoreAsync(uuid, scope, cancellation).Where(one => one.Was is not { IsDirectory: true }))
+        await foreach (
+            var version in state
+                .Versions.OfStoreAsync(uuid, scope, cancellation)
+                .Where(one => one.Was is not { IsDirectory: true })
+        )
             await store.GetCapability<IVersionStore>()!.DropKeptAsync(version.Place, cancellation);
         foreach (var copy in await state.Versions.CopiesToAsync(uuid, cancellation))
         {
             // Directories after what is in them. One that has files of others stays.
             await foreach (var row in state.Baselines.ReadAsync(copy.Pair, scope, cancellation).Reverse())
             {
-                if (await store.StatAsync(row.Path, cancellation) is not { } there || there.Kind != row.Kind) continue;
-                try { await store.DeleteAsync(there, cancellation); }
-                catch (PreconditionFailedException) when (row.IsDirectory) { continue; }
+                if (await store.StatAsync(row.Path, cancellation) is not { } there || there.Kind != row.Kind)
+                    continue;
+                try
+                {
+                    await store.DeleteAsync(there, cancellation);
+                }
+                catch (PreconditionFailedException) when (row.IsDirectory)
+                {
+                    continue;
+                }
             }
         }
-        if (store.GetCapability<ICapacityStore>() is { } room) await room.ReleaseSpareAsync(cancellation);
+        if (store.GetCapability<ICapacityStore>() is { } room)
+            await room.ReleaseSpareAsync(cancellation);
         // Last, so that a purge that was interrupted can be planned again.
         await state.Snapshots.PurgeAsync(uuid, path, cancellation);
     }
@@ -168,10 +259,20 @@ internal sealed class Deleter(IStateDb state, IStore store, JobConfig job)
         try
         {
             var there = await store.StatAsync(row.Path, cancellation);
-            if (there?.Kind != row.Kind || (!row.IsDirectory && (there.Size != row.Size || !store.Facts.Fidelity.SameMtime(there.Mtime, row.Destination.Mtime))))
+            if (
+                there?.Kind != row.Kind
+                || (
+                    !row.IsDirectory
+                    && (there.Size != row.Size || !store.Facts.Fidelity.SameMtime(there.Mtime, row.Destination.Mtime))
+                )
+            )
                 return new Outcome(operation, OutcomeKind.Changed, "it was changed since it was backed up");
             var done = new Outcome(operation with { Destination = there }, OutcomeKind.Done) { Before = there };
-            if (!row.IsDirectory) return done with { TrashPath = await store.GetCapability<ITrashStore>()!.DiscardAsync(there, run, cancellation) };
+            if (!row.IsDirectory)
+                return done with
+                {
+                    TrashPath = await store.GetCapability<ITrashStore>()!.DiscardAsync(there, run, cancellation),
+                };
             await store.DeleteAsync(there, cancellation);
             return done;
         }
@@ -188,5 +289,7 @@ internal sealed class Deleter(IStateDb state, IStore store, JobConfig job)
 
     // Ids of runs of parts end with the number of the part. The first part has what is of no part.
     private bool IsOfPart(string run) =>
-        job.Part is not { } own || own.Number == (run is [_, .., '-', >= '0' and <= '9', >= '0' and <= '9'] ? ((run[^2] - '0') * 10) + run[^1] - '0' : 1);
+        job.Part is not { } own
+        || own.Number
+            == (run is [_, .., '-', >= '0' and <= '9', >= '0' and <= '9'] ? ((run[^2] - '0') * 10) + run[^1] - '0' : 1);
 }

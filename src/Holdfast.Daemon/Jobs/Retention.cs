@@ -20,31 +20,57 @@ internal sealed class Retention(HoldfastConfig config, IStateDb state, Func<stri
     private static readonly TimeSpan Every = TimeSpan.FromHours(1);
 
     /// <summary>Whether the trash of a store contains versions of a backup.</summary>
-    public static bool Governs(HoldfastConfig config, string store) => config.Jobs.Any(job => job.KindInfo.KeepsVersions && job.To.Contains(store));
+    public static bool Governs(HoldfastConfig config, string store) =>
+        config.Jobs.Any(job => job.KindInfo.KeepsVersions && job.To.Contains(store));
 
     /// <summary>Whether the store has files that were removed from their source, so that all of their versions are kept.</summary>
-    public static bool IsArchive(HoldfastConfig config, string store) => config.Jobs.Any(job => job.KindInfo.RemovesSource && job.To.Contains(store));
+    public static bool IsArchive(HoldfastConfig config, string store) =>
+        config.Jobs.Any(job => job.KindInfo.RemovesSource && job.To.Contains(store));
 
     /// <summary>Whether the limits of a trash apply to a store, and not the rules of a backup.</summary>
     public static bool HasTrash(HoldfastConfig config, IStore store) =>
-        !IsArchive(config, store.Facts.Name) && !(Governs(config, store.Facts.Name) && store.GetCapability<IVersionStore>() is not null);
+        !IsArchive(config, store.Facts.Name)
+        && !(Governs(config, store.Facts.Name) && store.GetCapability<IVersionStore>() is not null);
 
     /// <summary>Deletes unfinished copies and versions that are too close together, after a run that no command started.</summary>
     /// <returns>Bytes that were freed.</returns>
     public async Task<long> ThinAsync(JobConfig job, RunRecord run, IStore store, CancellationToken cancellation)
     {
-        if (!job.WritesDestinations || run.Trigger is RunTrigger.Command or RunTrigger.Plan || run.Tally is { Replaces: 0 } or { Done: > MaxOperations }) return 0;
+        if (
+            !job.WritesDestinations
+            || run.Trigger is RunTrigger.Command or RunTrigger.Plan
+            || run.Tally is { Replaces: 0 } or { Done: > MaxOperations }
+        )
+            return 0;
         var (plan, expired, freed) = (default(RetentionPlan), new List<Verdict>(), 0L);
         await foreach (var outcome in state.Runs.OutcomesAsync(run.Id, cancellation))
         {
-            if (outcome is not { Operation: { Kind: OperationKind.Replace, Destination.Size: >= VersionSpacing.SmallSize }, TrashPath: not null, Written: { IsFile: true } file }) continue;
+            if (
+                outcome
+                is not {
+                    Operation: { Kind: OperationKind.Replace, Destination.Size: >= VersionSpacing.SmallSize },
+                    TrashPath: not null,
+                    Written: { IsFile: true } file
+                }
+            )
+                continue;
             plan ??= await RetentionPlan.ReadAsync(config, state, job, store, time, snapshots: 1000, cancellation);
-            if (!plan.Rules.MayThin) return 0;
-            var versions = await plan.Deleter.ListAsync(Scope.Of([new ScopeItem(file.Path, false)]), cancellation).TakeLast(4).ToListAsync(cancellation);
-            var isUnfinished = versions is [var only] && await IsUnfinishedAsync(plan, file, only.Version, cancellation);
-            if (plan.Planner.PlanChange(await plan.MeasureAsync(versions, cancellation), isUnfinished) is { } verdict) expired.Add(verdict);
+            if (!plan.Rules.MayThin)
+                return 0;
+            var versions = await plan
+                .Deleter.ListAsync(Scope.Of([new ScopeItem(file.Path, false)]), cancellation)
+                .TakeLast(4)
+                .ToListAsync(cancellation);
+            var isUnfinished =
+                versions is [var only] && await IsUnfinishedAsync(plan, file, only.Version, cancellation);
+            if (plan.Planner.PlanChange(await plan.MeasureAsync(versions, cancellation), isUnfinished) is { } verdict)
+                expired.Add(verdict);
         }
-        if (expired.Count > 0) await plan!.Deleter.WithLockAsync(async () => freed = await plan.Deleter.DropAsync(expired.ToAsyncEnumerable(), null, cancellation), cancellation);
+        if (expired.Count > 0)
+            await plan!.Deleter.WithLockAsync(
+                async () => freed = await plan.Deleter.DropAsync(expired.ToAsyncEnumerable(), null, cancellation),
+                cancellation
+            );
         return freed;
     }
 
@@ -55,64 +81,118 @@ internal sealed class Retention(HoldfastConfig config, IStateDb state, Func<stri
     /// <param name="cancellation">Cancels the call.</param>
     public async Task AfterAsync(JobConfig job, IStore store, long added, CancellationToken cancellation)
     {
-        if (!job.WritesDestinations || store.GetCapability<IVersionStore>() is null || store.GetCapability<ITrashStore>() is null) return;
+        if (
+            !job.WritesDestinations
+            || store.GetCapability<IVersionStore>() is null
+            || store.GetCapability<ITrashStore>() is null
+        )
+            return;
         var (now, key) = (time.GetUtcNow(), $"{Kind}/{job.Name}");
         var last = (await state.Stores.FindTrashAsync(store.Facts.Uuid, key, cancellation))?.SweptAt;
-        if (last <= now && now - last < Every && !(job.Keep.MayThin && added > 50_000_000)) return;
+        if (last <= now && now - last < Every && !(job.Keep.MayThin && added > 50_000_000))
+            return;
         var plan = await RetentionPlan.ReadAsync(config, state, job, store, time, cancellation);
         // Nothing would expire, and the hour should not begin before something can.
-        if (plan.Deleter.IsUnconfirmed) return;
-        await plan.Deleter.WithLockAsync(async () =>
-        {
-            var run = new RetentionRun(state, store.Facts, nextId, time);
-            if (job.KindInfo.KeepsVersions) await RemoveStaleLogsAsync(plan, run, cancellation);
-            while (await plan.ListGoneAsync(job.Keep.Deleted, 500, cancellation) is { Count: > 0 } gone)
-                if (!await plan.Deleter.RemoveAsync(gone, Gone, run, cancellation)) break;
-            await plan.Deleter.DropAsync(plan.ListAsync(Scope.All, cancellation).Where(one => one.IsExpired), plan.Planner.IsTrash ? null : run, cancellation);
-            await run.EndAsync(cancellation);
-            if (plan.Deleter.Own is { } pair)
+        if (plan.Deleter.IsUnconfirmed)
+            return;
+        await plan.Deleter.WithLockAsync(
+            async () =>
             {
-                // A burst is recognized by the two snapshots that follow the pause.
-                var bursts = plan.Planner.Bursts.SelectMany(burst => new[] { burst.Number + 1, burst.Number + 2 });
-                var unneeded = await state.Snapshots.FindUnneededAsync(pair, now.AddDays(-1), cancellation);
-                foreach (var some in unneeded.Except(bursts).Chunk(1000)) await state.Snapshots.ForgetAsync(pair, some, cancellation);
-            }
-            await state.Stores.SaveTrashAsync(store.Facts.Uuid, key, new KnownTrash(now, 0), cancellation);
-        }, cancellation);
+                var run = new RetentionRun(state, store.Facts, nextId, time);
+                if (job.KindInfo.KeepsVersions)
+                    await RemoveStaleLogsAsync(plan, run, cancellation);
+                while (await plan.ListGoneAsync(job.Keep.Deleted, 500, cancellation) is { Count: > 0 } gone)
+                    if (!await plan.Deleter.RemoveAsync(gone, Gone, run, cancellation))
+                        break;
+                await plan.Deleter.DropAsync(
+                    plan.ListAsync(Scope.All, cancellation).Where(one => one.IsExpired),
+                    plan.Planner.IsTrash ? null : run,
+                    cancellation
+                );
+                await run.EndAsync(cancellation);
+                if (plan.Deleter.Own is { } pair)
+                {
+                    // A burst is recognized by the two snapshots that follow the pause.
+                    var bursts = plan.Planner.Bursts.SelectMany(burst => new[] { burst.Number + 1, burst.Number + 2 });
+                    var unneeded = await state.Snapshots.FindUnneededAsync(pair, now.AddDays(-1), cancellation);
+                    foreach (var some in unneeded.Except(bursts).Chunk(1000))
+                        await state.Snapshots.ForgetAsync(pair, some, cancellation);
+                }
+                await state.Stores.SaveTrashAsync(store.Facts.Uuid, key, new KnownTrash(now, 0), cancellation);
+            },
+            cancellation
+        );
     }
 
     // SQLite would apply the log of an earlier moment to the current copy of its database.
     private async Task RemoveStaleLogsAsync(RetentionPlan plan, RetentionRun run, CancellationToken cancellation)
     {
-        foreach (var ending in new byte[][] { [.. DatabaseFiles.Log], [.. DatabaseFiles.Journal], [.. DatabaseFiles.Shared] })
+        foreach (
+            var ending in new byte[][] { [.. DatabaseFiles.Log], [.. DatabaseFiles.Journal], [.. DatabaseFiles.Shared] }
+        )
         {
-            foreach (var row in plan.Deleter.Own is { } pair ? await state.Versions.GoneAsync(pair, ending, cancellation) : [])
+            foreach (
+                var row in plan.Deleter.Own is { } pair
+                    ? await state.Versions.GoneAsync(pair, ending, cancellation)
+                    : []
+            )
             {
-                if (DatabaseFiles.OwnerOf(row.Path) is not { } path || await plan.FindAsync(path, cancellation) is not { GoneAt: 0 }) continue;
-                if (await plan.Store.StatAsync(path, cancellation) is not { IsFile: true } file) continue;
-                var start = await FileStart.ReadAsync(plan.Store.OpenReadAsync(file, cancellation), DatabaseFiles.Magic.Length, cancellation);
-                if (start.AsSpan().SequenceEqual(DatabaseFiles.Magic)) await plan.Deleter.RemoveAsync([row], "belongs to an earlier state of the database beside it", run, cancellation);
+                if (
+                    DatabaseFiles.OwnerOf(row.Path) is not { } path
+                    || await plan.FindAsync(path, cancellation) is not { GoneAt: 0 }
+                )
+                    continue;
+                if (await plan.Store.StatAsync(path, cancellation) is not { IsFile: true } file)
+                    continue;
+                var start = await FileStart.ReadAsync(
+                    plan.Store.OpenReadAsync(file, cancellation),
+                    DatabaseFiles.Magic.Length,
+                    cancellation
+                );
+                if (start.AsSpan().SequenceEqual(DatabaseFiles.Magic))
+                    await plan.Deleter.RemoveAsync(
+                        [row],
+                        "belongs to an earlier state of the database beside it",
+                        run,
+                        cancellation
+                    );
             }
         }
     }
 
     // All of the version must be in the file: dumps and images begin alike, and differ further on.
-    private static async Task<bool> IsUnfinishedAsync(RetentionPlan plan, Entry file, TrashedVersion version, CancellationToken cancellation)
+    private static async Task<bool> IsUnfinishedAsync(
+        RetentionPlan plan,
+        Entry file,
+        TrashedVersion version,
+        CancellationToken cancellation
+    )
     {
-        if (version is not { Hash: { } hash, Was: { } was } || await plan.FindAsync(file.Path, cancellation) is not { } row) return false;
+        if (
+            version is not { Hash: { } hash, Was: { } was }
+            || await plan.FindAsync(file.Path, cancellation) is not { } row
+        )
+            return false;
         // Only new files are read: a log would be read again after each change.
-        var isNew = plan.Now.Clock.ToUnixTimeSeconds() - (row.Btime / 1_000_000_000) < VersionSpacing.DistanceOf(row.Size).TotalSeconds;
+        var isNew =
+            plan.Now.Clock.ToUnixTimeSeconds() - (row.Btime / 1_000_000_000)
+            < VersionSpacing.DistanceOf(row.Size).TotalSeconds;
         var current = new FileState(new VersionSpan(row.PlacedAt, 0), row.Size, row.Destination.Mtime);
-        if (!isNew || !VersionSpacing.MayBeUnfinished(new FileState(version.Span, was.Size, was.Mtime), current)) return false;
+        if (!isNew || !VersionSpacing.MayBeUnfinished(new FileState(version.Span, was.Size, was.Mtime), current))
+            return false;
         try
         {
             await using var reader = await plan.Store.OpenReadAsync(file, cancellation);
             using var hasher = new ContentHasher(hash.Kind);
             var buffer = new byte[256 << 10];
-            for (var left = was.Size; left > 0;)
+            for (var left = was.Size; left > 0; )
             {
-                var block = await reader.ReadAsync(buffer.AsMemory(0, (int)Math.Min(left, buffer.Length)), cancellation);
-                if (block.IsEnd) return false;
+                var block = await reader.ReadAsync(
+                    buffer.AsMemory(0, (int)Math.Min(left, buffer.Length)),
+                    cancellation
+                );
+                if (block.IsEnd)
+                    return false;
                 hasher.Append(buffer.AsSpan(0, block.Length));
                 var hole = Math.Min(block.Hole, left - block.Length);
                 hasher.AppendHole(hole);
@@ -121,6 +201,9 @@ internal sealed class Retention(HoldfastConfig config, IStateDb state, Func<stri
             return hasher.Finish().Equals(hash);
         }
         // It was changed again, or the store is away: the version stays.
-        catch (StoreException) { return false; }
+        catch (StoreException)
+        {
+            return false;
+        }
     }
 }

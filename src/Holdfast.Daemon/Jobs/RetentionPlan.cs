@@ -7,33 +7,64 @@ using Holdfast.Engine.Planning;
 namespace Holdfast.Daemon.Jobs;
 
 /// <summary>Reads what the <see cref="RetentionPlanner"/> needs to know of a store, and returns its decisions.</summary>
-internal sealed record RetentionPlan(IStateDb State, IStore Store, KeepRules Rules, SteadyTime Now, RetentionPlanner Planner, Deleter Deleter)
+internal sealed record RetentionPlan(
+    IStateDb State,
+    IStore Store,
+    KeepRules Rules,
+    SteadyTime Now,
+    RetentionPlanner Planner,
+    Deleter Deleter
+)
 {
     // No job can have this name.
     private const string SinceKey = "thinning since";
 
     /// <summary>Reads the rules of a job's destination. If several jobs write to it, each of them keeps what it asks for.</summary>
     public static Task<RetentionPlan> ReadAsync(
-        HoldfastConfig config, IStateDb state, JobConfig job, IStore store, TimeProvider time, CancellationToken cancellation) =>
-        ReadAsync(config, state, job, store, time, 100_000, cancellation);
+        HoldfastConfig config,
+        IStateDb state,
+        JobConfig job,
+        IStore store,
+        TimeProvider time,
+        CancellationToken cancellation
+    ) => ReadAsync(config, state, job, store, time, 100_000, cancellation);
 
     /// <summary>The same, but looks for bursts only in so many of the last snapshots.</summary>
     public static async Task<RetentionPlan> ReadAsync(
-        HoldfastConfig config, IStateDb state, JobConfig job, IStore store, TimeProvider time, int snapshots, CancellationToken cancellation)
+        HoldfastConfig config,
+        IStateDb state,
+        JobConfig job,
+        IStore store,
+        TimeProvider time,
+        int snapshots,
+        CancellationToken cancellation
+    )
     {
         var (name, now) = (store.Facts.Name, await state.Runs.TimeAsync(time.GetUtcNow(), cancellation));
-        var others = config.Jobs.Where(other => other.Name != job.Name && other.WritesDestinations && other.To.Contains(name));
+        var others = config.Jobs.Where(other =>
+            other.Name != job.Name && other.WritesDestinations && other.To.Contains(name)
+        );
         JobConfig[] jobs = job.Part is null ? [job, .. others] : [job];
         var backups = jobs.Where(one => one.KindInfo.KeepsVersions).Select(one => config.KeepOf(one, name));
         var rules = backups.DefaultIfEmpty(new KeepRules()).Aggregate((all, one) => all.Union(one));
         rules = rules with { MayThin = jobs.All(one => config.KeepOf(one, name).MayThin) };
         // Releases without thinning promised to keep all their versions for 30 days.
         if (await state.Stores.FindTrashAsync(store.Facts.Uuid, SinceKey, cancellation) is not { } since)
-            await state.Stores.SaveTrashAsync(store.Facts.Uuid, SinceKey, since = new KnownTrash(now.Clock, now.Seconds), cancellation);
+            await state.Stores.SaveTrashAsync(
+                store.Facts.Uuid,
+                SinceKey,
+                since = new KnownTrash(now.Clock, now.Seconds),
+                cancellation
+            );
         var deleter = await Deleter.OpenAsync(state, store, jobs, cancellation);
         var bursts = new List<(long, long)>();
         foreach (var pair in deleter.Pairs.Where(_ => rules.MayThin))
-            bursts.AddRange(RetentionPlanner.FindBursts(await state.Snapshots.ListAsync(pair, long.MaxValue, snapshots, cancellation), now.Clock));
+            bursts.AddRange(
+                RetentionPlanner.FindBursts(
+                    await state.Snapshots.ListAsync(pair, long.MaxValue, snapshots, cancellation),
+                    now.Clock
+                )
+            );
         var planner = new RetentionPlanner(rules, now, config.TimeZone)
         {
             IsTrash = Retention.HasTrash(config, store),
@@ -45,7 +76,10 @@ internal sealed record RetentionPlan(IStateDb State, IStore Store, KeepRules Rul
     }
 
     /// <summary>The versions of some paths with the reasons why they expire or stay.</summary>
-    public async IAsyncEnumerable<Verdict> ListAsync(Scope scope, [EnumeratorCancellation] CancellationToken cancellation)
+    public async IAsyncEnumerable<Verdict> ListAsync(
+        Scope scope,
+        [EnumeratorCancellation] CancellationToken cancellation
+    )
     {
         var file = new List<Verdict>();
         await foreach (var next in Deleter.ListAsync(scope, cancellation).Append(null))
@@ -53,10 +87,17 @@ internal sealed record RetentionPlan(IStateDb State, IStore Store, KeepRules Rul
             if (file.Count > 0 && file[0].Version.Path != next?.Version.Path)
             {
                 var exists = Rules.Last is not null && await FindAsync(file[0].Version.Path, cancellation) is not null;
-                foreach (var one in Planner.Plan(Planner.NeedsCosts(file) ? await MeasureAsync(file, cancellation) : file, exists)) yield return one;
+                foreach (
+                    var one in Planner.Plan(
+                        Planner.NeedsCosts(file) ? await MeasureAsync(file, cancellation) : file,
+                        exists
+                    )
+                )
+                    yield return one;
                 file.Clear();
             }
-            if (next is not null) file.Add(next);
+            if (next is not null)
+                file.Add(next);
         }
     }
 
@@ -64,30 +105,56 @@ internal sealed record RetentionPlan(IStateDb State, IStore Store, KeepRules Rul
     public async Task<List<Verdict>> MeasureAsync(List<Verdict> versions, CancellationToken cancellation)
     {
         for (var i = 0; i < versions.Count && Store.GetCapability<IVersionStore>() is { } kept; i++)
-            versions[i] = versions[i] with { Stored = await kept.MeasureKeptAsync(versions[i].Version.Place, cancellation) };
+            versions[i] = versions[i] with
+            {
+                Stored = await kept.MeasureKeptAsync(versions[i].Version.Place, cancellation),
+            };
         return versions;
     }
 
     /// <summary>The record of the file that the store has under a path; null if there is none.</summary>
     public ValueTask<BaselineEntry?> FindAsync(TreePath path, CancellationToken cancellation) =>
-        Deleter.Pairs.ToAsyncEnumerable()
+        Deleter
+            .Pairs.ToAsyncEnumerable()
             .SelectMany(pair => State.Baselines.ReadAsync(pair, Scope.Of([new ScopeItem(path, false)]), cancellation))
             .FirstOrDefaultAsync(row => !row.IsDirectory, cancellation);
 
     /// <summary>Some of the entries that the source has not had for a time; none if that is null.</summary>
-    public async Task<IReadOnlyList<BaselineEntry>> ListGoneAsync(TimeSpan? time, int limit, CancellationToken cancellation) =>
-        time is null || Deleter.Own is not { } pair ? [] : await State.Versions.GoneAsync(pair, Now.Seconds - (long)time.Value.TotalSeconds, limit, cancellation);
+    public async Task<IReadOnlyList<BaselineEntry>> ListGoneAsync(
+        TimeSpan? time,
+        int limit,
+        CancellationToken cancellation
+    ) =>
+        time is null || Deleter.Own is not { } pair
+            ? []
+            : await State.Versions.GoneAsync(pair, Now.Seconds - (long)time.Value.TotalSeconds, limit, cancellation);
 
     /// <summary>Those files among them that would expire at once as versions, and that a run does not work on.</summary>
-    public async Task<List<BaselineEntry>> ListExpiredGoneAsync(TimeSpan? time, string run, CancellationToken cancellation)
+    public async Task<List<BaselineEntry>> ListExpiredGoneAsync(
+        TimeSpan? time,
+        string run,
+        CancellationToken cancellation
+    )
     {
         var expired = new List<BaselineEntry>();
         foreach (var row in await ListGoneAsync(time < Rules.For ? Rules.For : time, 100_000, cancellation))
         {
-            var span = new VersionSpan(row.PlacedAt, row.GoneAt) { Steady = row.GoneAt + Now.Seconds - Now.Clock.ToUnixTimeSeconds() };
-            var version = new TrashedVersion("", 0, row.Path, row.Path, row.AsSeen(row.Destination), span) { Hash = row.Hash };
-            var held = await Deleter.CheckAsync(new[] { new Verdict(version, RetentionReason.None) }.ToAsyncEnumerable(), cancellation).ToListAsync(cancellation);
-            if (Planner.Plan(held, exists: false)[0].IsExpired && !await State.Runs.HasOperationAsync(run, row.Path, cancellation)) expired.Add(row);
+            var span = new VersionSpan(row.PlacedAt, row.GoneAt)
+            {
+                Steady = row.GoneAt + Now.Seconds - Now.Clock.ToUnixTimeSeconds(),
+            };
+            var version = new TrashedVersion("", 0, row.Path, row.Path, row.AsSeen(row.Destination), span)
+            {
+                Hash = row.Hash,
+            };
+            var held = await Deleter
+                .CheckAsync(new[] { new Verdict(version, RetentionReason.None) }.ToAsyncEnumerable(), cancellation)
+                .ToListAsync(cancellation);
+            if (
+                Planner.Plan(held, exists: false)[0].IsExpired
+                && !await State.Runs.HasOperationAsync(run, row.Path, cancellation)
+            )
+                expired.Add(row);
         }
         return expired;
     }
@@ -96,13 +163,16 @@ internal sealed record RetentionPlan(IStateDb State, IStore Store, KeepRules Rul
     /// <returns>Bytes that are left.</returns>
     public async Task<long> CleanTrashAsync(TimeSpan keep, long most, CancellationToken cancellation)
     {
-        var planned = Planner.PlanTrash(await Deleter.ListTrashAsync(Now.Clock, cancellation), keep, most);
-        var runs = planned.ToLookup(one => one.Reason == RetentionReason.TrashLimit, one => one.Run);
+        var all = await Deleter.ListTrashAsync(Now.Clock, cancellation);
+        var runs = all.Zip(Planner.PlanTrash(all, keep, most))
+            .ToLookup(one => one.Second == RetentionReason.TrashLimit, one => one.First);
         await Deleter.EmptyAsync([.. runs[true].Select(run => run.Run)], cancellation);
         var left = runs[false].Sum(run => run.Bytes);
-        if (left <= most) return left;
-        var passing = ListAsync(Scope.All, cancellation).Where(one => one.Reason <= RetentionReason.Dispensable);
-        await foreach (var some in passing.Chunk(500).TakeWhile(_ => left > most)) left -= await Deleter.DropAsync(some.ToAsyncEnumerable(), null, cancellation);
+        if (left <= most)
+            return left;
+        var passing = ListAsync(Scope.All, cancellation).Where(one => one.Code <= RetentionReason.Dispensable);
+        await foreach (var some in passing.Chunk(500).TakeWhile(_ => left > most))
+            left -= await Deleter.DropAsync(some.ToAsyncEnumerable(), null, cancellation);
         return left;
     }
 }

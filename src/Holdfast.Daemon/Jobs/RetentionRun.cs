@@ -62,7 +62,7 @@ internal sealed class RetentionRun(IStateDb state, StoreFacts store, Func<string
         await state.Runs.UpdateAsync(ended, cancellation);
     }
 
-    private static string ReasonOf(Verdict one) => $"version of run {one.Version.Run}, " + one.Reason switch
+    private static string ReasonOf(Verdict one) => $"version of run {one.Version.Run}, " + one.Code switch
     {
         RetentionReason.NoRule => "no longer kept by any rule",
         RetentionReason.Thinned => "the file has enough other versions of that time",

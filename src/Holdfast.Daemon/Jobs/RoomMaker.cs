@@ -11,7 +11,15 @@ namespace Holdfast.Daemon.Jobs;
 internal delegate ValueTask<IReadOnlyList<Reclaimable>> MakeRoom(IStore store, CancellationToken cancellation);
 
 /// <summary>Offers the trash or the versions of a destination to a run that needs the room.</summary>
-internal sealed class RoomMaker(HoldfastConfig config, IStateDb state, JobConfig job, string run, IStore store, Func<string> nextId, TimeProvider time) : IRoomMaker
+internal sealed class RoomMaker(
+    HoldfastConfig config,
+    IStateDb state,
+    JobConfig job,
+    string run,
+    IStore store,
+    Func<string> nextId,
+    TimeProvider time
+) : IRoomMaker
 {
     /// <summary>Makes room beyond what may be removed anyway; null for nobody.</summary>
     public MakeRoom? MakeMore { get; init; }
@@ -19,16 +27,24 @@ internal sealed class RoomMaker(HoldfastConfig config, IStateDb state, JobConfig
     /// <inheritdoc/>
     public async ValueTask<IReadOnlyList<Reclaimable>> ListAsync(bool withVersions, CancellationToken cancellation)
     {
-        if (Retention.IsArchive(config, store.Facts.Name) || store.GetCapability<ITrashStore>() is null) return [];
+        if (Retention.IsArchive(config, store.Facts.Name) || store.GetCapability<ITrashStore>() is null)
+            return [];
         var plan = await RetentionPlan.ReadAsync(config, state, job, store, time, cancellation);
-        var own = plan.Planner.IsTrash ? await OfferTrashAsync(plan, cancellation) : await OfferVersionsAsync(plan, withVersions, cancellation);
+        var own = plan.Planner.IsTrash
+            ? await OfferTrashAsync(plan, cancellation)
+            : await OfferVersionsAsync(plan, withVersions, cancellation);
         var more = MakeMore is null ? [] : await MakeMore(store, cancellation);
         return [.. own.Concat(more).DistinctBy(one => (one.Run, one.Verdict?.Version.Place ?? one.Gone?.Path))];
     }
 
     /// <summary>Measures those of all versions of a store that may go, and returns them with the oldest first.</summary>
     public static async Task<List<Reclaimable>> OfferAsync(
-        IStore store, IAsyncEnumerable<Verdict> versions, Func<Verdict, bool> mayGo, Reclaim delete, CancellationToken cancellation)
+        IStore store,
+        IAsyncEnumerable<Verdict> versions,
+        Func<Verdict, bool> mayGo,
+        Reclaim delete,
+        CancellationToken cancellation
+    )
     {
         var (offered, staying) = (new List<Reclaimable>(), default(TreePath?));
         await foreach (var one in versions.WithCancellation(cancellation))
@@ -40,7 +56,10 @@ internal sealed class RoomMaker(HoldfastConfig config, IStateDb state, JobConfig
                 continue;
             }
             var bytes = await kept.MeasureOldestAsync(version.Place, cancellation) ?? version.Was?.Size ?? 0;
-            var isNeededByOlder = staying == version.Path && await kept.MeasureKeptAsync(version.Place, cancellation) is { } alone && alone != bytes;
+            var isNeededByOlder =
+                staying == version.Path
+                && await kept.MeasureKeptAsync(version.Place, cancellation) is { } alone
+                && alone != bytes;
             var frees = isNeededByOlder ? new Room(0, 0) : new Room(bytes, 1);
             offered.Add(new Reclaimable(version.Run, frees, delete) { Verdict = one, Chains = ChainsOf([one]) });
         }
@@ -48,14 +67,22 @@ internal sealed class RoomMaker(HoldfastConfig config, IStateDb state, JobConfig
     }
 
     // What has expired comes first. What a backup promises to keep makes room only on request.
-    private async Task<List<Reclaimable>> OfferVersionsAsync(RetentionPlan plan, bool withKept, CancellationToken cancellation)
+    private async Task<List<Reclaimable>> OfferVersionsAsync(
+        RetentionPlan plan,
+        bool withKept,
+        CancellationToken cancellation
+    )
     {
         var all = plan.ListAsync(Scope.All, cancellation);
         var gone = await plan.ListExpiredGoneAsync(job.Keep.Deleted, run, cancellation);
         Reclaim drop = async (chosen, token) =>
         {
             var record = new RetentionRun(state, store.Facts, nextId, time);
-            await plan.Deleter.DropAsync(chosen.Select(one => one.Verdict).OfType<Verdict>().ToAsyncEnumerable(), record, token);
+            await plan.Deleter.DropAsync(
+                chosen.Select(one => one.Verdict).OfType<Verdict>().ToAsyncEnumerable(),
+                record,
+                token
+            );
             if (chosen.Where(one => one.Gone is not null).Select(one => one.Gone!).ToList() is { Count: > 0 } rows)
             {
                 await plan.Deleter.RemoveAsync(rows, Retention.Gone, record, token);
@@ -74,34 +101,50 @@ internal sealed class RoomMaker(HoldfastConfig config, IStateDb state, JobConfig
             .. kept.Select(one => one with { IsForUpdate = !withKept }),
         ];
 
-        bool MayGo(Verdict one) => !withKept ? one.Reason == RetentionReason.FirstVersion
-            : one.IsExpired || (!one.IsProtected && RetentionPlanner.IsReplacedFile(one.Version));
+        bool MayGo(Verdict one) =>
+            !withKept
+                ? one.Code == RetentionReason.FirstVersion
+                : one.IsExpired || (!one.IsProtected && RetentionPlanner.IsReplacedFile(one.Version));
     }
 
     // Older runs, then short-lived versions of the last day, then the runs of the last day.
     private async Task<List<Reclaimable>> OfferTrashAsync(RetentionPlan plan, CancellationToken cancellation)
     {
-        var runs = plan.Planner.PlanTrash(await plan.Deleter.ListTrashAsync(plan.Now.Clock, cancellation), TimeSpan.MaxValue, long.MaxValue)
-            .ToLookup(one => one.Reason == RetentionReason.Kept, one => one.Run);
+        var trash = await plan.Deleter.ListTrashAsync(plan.Now.Clock, cancellation);
+        var reasons = plan.Planner.PlanTrash(trash, TimeSpan.MaxValue, long.MaxValue);
+        var runs = trash.Zip(reasons).ToLookup(one => one.Second == RetentionReason.Kept, one => one.First);
         var recent = runs[true].Select(one => one.Run).ToHashSet();
         var all = await plan.ListAsync(Scope.All, cancellation).ToListAsync(cancellation);
         var passing = await OfferAsync(
             store,
             all.ToAsyncEnumerable(),
-            one => one.Reason <= RetentionReason.Dispensable && recent.Contains(one.Version.Run),
-            async (chosen, token) => await plan.Deleter.DropAsync(chosen.Select(one => one.Verdict!).ToAsyncEnumerable(), null, token),
-            cancellation);
+            one => one.Code <= RetentionReason.Dispensable && recent.Contains(one.Version.Run),
+            async (chosen, token) =>
+                await plan.Deleter.DropAsync(chosen.Select(one => one.Verdict!).ToAsyncEnumerable(), null, token),
+            cancellation
+        );
         var versions = all.ToLookup(one => one.Version.Run);
-        var counted = passing.Select(one => (one.Run, one.Frees.Bytes))
-            .Concat(all.Where(one => one.IsProtected).Select(one => (one.Version.Run, Bytes: one.Version.Was?.Size ?? 0)))
+        var counted = passing
+            .Select(one => (one.Run, one.Frees.Bytes))
+            .Concat(
+                all.Where(one => one.IsProtected).Select(one => (one.Version.Run, Bytes: one.Version.Was?.Size ?? 0))
+            )
             .ToLookup(one => one.Run, one => one.Bytes);
-        Reclaim empty = async (chosen, token) => await plan.Deleter.EmptyAsync([.. chosen.Select(one => one.Run)], token);
+        Reclaim empty = async (chosen, token) =>
+            await plan.Deleter.EmptyAsync([.. chosen.Select(one => one.Run)], token);
         return [.. runs[false].Select(Offer), .. passing, .. runs[true].Select(Offer)];
 
         Reclaimable Offer(TrashedRun one)
         {
-            var frees = new Room(Math.Max(0, one.Bytes - counted[one.Run].Sum()), versions[one.Run].Count() - counted[one.Run].Count());
-            return new Reclaimable(one.Run, frees, empty) { NeedsApproval = recent.Contains(one.Run), Chains = ChainsOf(versions[one.Run]) };
+            var frees = new Room(
+                Math.Max(0, one.Bytes - counted[one.Run].Sum()),
+                versions[one.Run].Count() - counted[one.Run].Count()
+            );
+            return new Reclaimable(one.Run, frees, empty)
+            {
+                NeedsApproval = recent.Contains(one.Run),
+                Chains = ChainsOf(versions[one.Run]),
+            };
         }
     }
 

@@ -208,12 +208,6 @@ public interface IReadableTrashStore
     IStore? ReadTrash();
 }
 
-/// <summary>The files of a run in the trash.</summary>
-/// <param name="Run">Id of the run.</param>
-/// <param name="Since">When they were put there, as far as the store knows.</param>
-/// <param name="Bytes">Their size.</param>
-public sealed record TrashedRun(string Run, DateTimeOffset Since, long Bytes);
-
 /// <summary>A trash with versions of files, which can be read.</summary>
 public interface IVersionReader
 {

@@ -67,10 +67,18 @@ public interface ISnapshots
     ValueTask PinAsync(SyncPair pair, long snapshot, bool isPinned, CancellationToken cancellation);
 
     /// <summary>Those among some versions of a store that pinned snapshots need.</summary>
-    ValueTask<IReadOnlySet<TrashedVersion>> FindPinnedAsync(string storeUuid, IReadOnlyList<TrashedVersion> versions, CancellationToken cancellation);
+    ValueTask<IReadOnlySet<TrashedVersion>> FindPinnedAsync(
+        string storeUuid,
+        IReadOnlyList<TrashedVersion> versions,
+        CancellationToken cancellation
+    );
 
     /// <summary>Expired snapshots from before a time, except pinned ones and the last way to each content that is kept.</summary>
-    ValueTask<IReadOnlyList<long>> FindUnneededAsync(SyncPair pair, DateTimeOffset before, CancellationToken cancellation);
+    ValueTask<IReadOnlyList<long>> FindUnneededAsync(
+        SyncPair pair,
+        DateTimeOffset before,
+        CancellationToken cancellation
+    );
 
     /// <summary>
     /// Deletes all records of a path and of what is below it in a store. Its catalogs are written anew the next time.

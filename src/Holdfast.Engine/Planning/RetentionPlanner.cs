@@ -1,4 +1,3 @@
-using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
 
 namespace Holdfast.Engine.Planning;
@@ -33,10 +32,17 @@ public sealed class RetentionPlanner(KeepRules rules, SteadyTime now, TimeZoneIn
     /// <summary>Finds the snapshots before bursts; of many, those that lasted longest for their age.</summary>
     /// <param name="snapshots">The snapshots of a job, the newest first.</param>
     /// <param name="now">The present moment.</param>
-    public static IEnumerable<(long Number, long End)> FindBursts(IReadOnlyList<Snapshot> snapshots, DateTimeOffset now) =>
-        snapshots.Skip(2).Select((one, i) => (one, Next: snapshots[i + 1].Time, After: snapshots[i]))
+    public static IEnumerable<(long Number, long End)> FindBursts(
+        IReadOnlyList<Snapshot> snapshots,
+        DateTimeOffset now
+    ) =>
+        snapshots
+            .Skip(2)
+            .Select((one, i) => (one, Next: snapshots[i + 1].Time, After: snapshots[i]))
             .Where(at => !at.one.IsExpired && at.After.Number == at.one.Number + 2)
-            .Where(at => VersionSpacing.IsBurst((at.Next - at.one.Time).TotalSeconds, (at.After.Time - at.Next).TotalSeconds))
+            .Where(at =>
+                VersionSpacing.IsBurst((at.Next - at.one.Time).TotalSeconds, (at.After.Time - at.Next).TotalSeconds)
+            )
             .OrderByDescending(at => (at.Next - at.one.Time).TotalSeconds / Math.Max((now - at.Next).TotalSeconds, 1))
             .Take(MaxBursts)
             .Select(at => (at.one.Number, at.Next.ToUnixTimeSeconds() - 1));
@@ -63,9 +69,11 @@ public sealed class RetentionPlanner(KeepRules rules, SteadyTime now, TimeZoneIn
                 { Was.IsDirectory: false } when !keeps[i] => RetentionReason.NoRule,
                 _ when thinned.Contains(version.Place) => RetentionReason.Thinned,
                 { Was.IsFile: true, Span: { From: > 0 } span }
-                    when IsTrash && i < versions.Count - 1 && span.Until - span.From is >= 0 and < Hour => RetentionReason.Dispensable,
+                    when IsTrash && i < versions.Count - 1 && span.Until - span.From is >= 0 and < Hour =>
+                    RetentionReason.Dispensable,
                 _ when !IsReplacedFile(version) => RetentionReason.LastState,
-                { Was.Size: >= LargeSize } when rules.MayThin && !IsTrash && versions.Count == 1 => RetentionReason.FirstVersion,
+                { Was.Size: >= LargeSize } when rules.MayThin && !IsTrash && versions.Count == 1 =>
+                    RetentionReason.FirstVersion,
                 _ => RetentionReason.Kept,
             };
     }
@@ -78,8 +86,15 @@ public sealed class RetentionPlanner(KeepRules rules, SteadyTime now, TimeZoneIn
         versions switch
         {
             [var only] when isUnfinished && MayThin(only) => only.With(RetentionReason.Unfinished),
-            [.., var one, var next] when MayThin(one) && VersionSpacing.IsBetweenQuickChanges(StateOf(one) with { Stored = CostOf(versions) }, StateOf(next)) =>
-                one.With(RetentionReason.Thinned),
+            [.., var one, var next]
+                when MayThin(one)
+                    && VersionSpacing.IsBetweenQuickChanges(
+                        StateOf(one) with
+                        {
+                            Stored = CostOf(versions),
+                        },
+                        StateOf(next)
+                    ) => one.With(RetentionReason.Thinned),
             _ => null,
         };
 
@@ -87,19 +102,19 @@ public sealed class RetentionPlanner(KeepRules rules, SteadyTime now, TimeZoneIn
     /// <param name="runs">The runs, the oldest first.</param>
     /// <param name="keep">How long a run is kept.</param>
     /// <param name="most">Bytes that the trash may take.</param>
-    public IEnumerable<(TrashedRun Run, RetentionReason Reason)> PlanTrash(IReadOnlyList<TrashedRun> runs, TimeSpan keep, long most)
+    public RetentionReason[] PlanTrash(IReadOnlyList<TrashedRun> runs, TimeSpan keep, long most)
     {
-        var left = runs.Sum(run => run.Bytes);
-        foreach (var run in runs)
+        var (reasons, left) = (new RetentionReason[runs.Count], runs.Sum(run => run.Bytes));
+        for (var i = 0; i < runs.Count; left -= runs[i++].Bytes)
         {
-            var age = now.Clock - run.Since;
-            var reason = age > keep ? RetentionReason.TrashLimit
+            var age = now.Clock - runs[i].Since;
+            reasons[i] =
+                age > keep ? RetentionReason.TrashLimit
                 : age <= TimeSpan.FromDays(1) ? RetentionReason.Kept
                 : left > most ? RetentionReason.TrashLimit
                 : RetentionReason.Dispensable;
-            left -= run.Bytes;
-            yield return (run, reason);
         }
+        return reasons;
     }
 
     /// <summary>Whether a version is an earlier content of a file, and not its last one.</summary>
@@ -116,7 +131,8 @@ public sealed class RetentionPlanner(KeepRules rules, SteadyTime now, TimeZoneIn
         {
             var (version, (seconds, ends, _)) = (versions[i], View(versions[i]));
             var from = version.From <= version.Until ? version.From : Former(versions, i);
-            keeps[i] = !rules.HasRules
+            keeps[i] =
+                !rules.HasRules
                 || (stands && keeps.Length - i <= rules.Last)
                 || (rules.For is { } time && version.Until > seconds - (long)time.TotalSeconds)
                 || Array.Exists(ends, end => from <= end && end < version.Until);
@@ -125,42 +141,68 @@ public sealed class RetentionPlanner(KeepRules rules, SteadyTime now, TimeZoneIn
     }
 
     private bool MayThin(Verdict one) =>
-        rules.MayThin && one is { Reason: RetentionReason.None, Version: { Was.IsFile: true, Span: var span } } && span.Steady >= ThinsSince
+        rules.MayThin
+        && one is { Code: RetentionReason.None, Version: { Was.IsFile: true, Span: var span } }
+        && span.Steady >= ThinsSince
         && !Array.Exists(View(span).Whole, end => span.From <= end && end < span.Until);
 
     // A version becomes a delta only after it was kept, so the ones before tell what it will take.
     private long CostOf(IReadOnlyList<Verdict> versions) =>
-        StoresDeltas && versions.Count < 4 ? 0
-        : versions.SkipLast(1).Select(one => StateOf(one).Taken).Where(bytes => bytes > 0).DefaultIfEmpty().Min();
+        StoresDeltas && versions.Count < 4
+            ? 0
+            : versions.SkipLast(1).Select(one => StateOf(one).Taken).Where(bytes => bytes > 0).DefaultIfEmpty().Min();
 
     private static FileState StateOf(Verdict one) =>
-        new(one.Version.Span, one.Version.Was?.Size ?? 0, one.Version.Was?.Mtime ?? 0) { WasDeleted = one.Version.WasDeleted, Stored = one.Stored };
+        new(one.Version.Span, one.Version.Was?.Size ?? 0, one.Version.Was?.Mtime ?? 0)
+        {
+            WasDeleted = one.Version.WasDeleted,
+            Stored = one.Stored,
+        };
 
     // A version is judged by what the clock that recorded it would show now, had it run evenly. Its days and its age
     // are then right, whatever the clock showed since.
     private (long Now, long[] Ends, long[] Whole) View(in VersionSpan version)
     {
         var ahead = version.Steady - version.Until;
-        if (_views.TryGetValue(ahead, out var view)) return view;
+        if (_views.TryGetValue(ahead, out var view))
+            return view;
         var seconds = now.Seconds - ahead;
         var hours = Enumerable.Range(0, 25).Select(n => (((seconds / Hour) - n) * Hour) - 1);
-        return _views[ahead] = (seconds, Ends(rules, seconds), [.. hours, .. Ends(WholeDays, seconds), .. Bursts.Select(one => one.End)]);
+        return _views[ahead] = (
+            seconds,
+            Ends(rules, seconds),
+            [.. hours, .. Ends(WholeDays, seconds), .. Bursts.Select(one => one.End)]
+        );
     }
 
     // A version that was placed while the clock was ahead began when the one before it ended.
-    private static long Former(IReadOnlyList<VersionSpan> versions, int i) => i == 0 ? 0 : versions[i - 1].Steady - (versions[i].Steady - versions[i].Until);
+    private static long Former(IReadOnlyList<VersionSpan> versions, int i) =>
+        i == 0 ? 0 : versions[i - 1].Steady - (versions[i].Steady - versions[i].Until);
 
     private long[] Ends(KeepRules keep, long seconds)
     {
-        var today = DateOnly.FromDateTime(TimeZoneInfo.ConvertTime(DateTimeOffset.FromUnixTimeSeconds(seconds), zone).DateTime);
+        var today = DateOnly.FromDateTime(
+            TimeZoneInfo.ConvertTime(DateTimeOffset.FromUnixTimeSeconds(seconds), zone).DateTime
+        );
         var sinceMonday = ((int)today.DayOfWeek + 6) % 7;
         return
         [
-            .. Enumerable.Range(0, keep.Daily ?? 0).Select(n => today.AddDays(-n))
+            .. Enumerable
+                .Range(0, keep.Daily ?? 0)
+                .Select(n => today.AddDays(-n))
                 .Concat(Enumerable.Range(0, keep.Weekly ?? 0).Select(n => today.AddDays(-sinceMonday - (7 * n))))
-                .Concat(Enumerable.Range(0, keep.Monthly ?? 0).Select(n => new DateOnly(today.Year, today.Month, 1).AddMonths(-n)))
-                .Concat(Enumerable.Range(0, Math.Min(keep.Yearly ?? 0, today.Year - 1)).Select(n => new DateOnly(today.Year - n, 1, 1)))
-                .Distinct().Select(day => Midnight(day) - 1),
+                .Concat(
+                    Enumerable
+                        .Range(0, keep.Monthly ?? 0)
+                        .Select(n => new DateOnly(today.Year, today.Month, 1).AddMonths(-n))
+                )
+                .Concat(
+                    Enumerable
+                        .Range(0, Math.Min(keep.Yearly ?? 0, today.Year - 1))
+                        .Select(n => new DateOnly(today.Year - n, 1, 1))
+                )
+                .Distinct()
+                .Select(day => Midnight(day) - 1),
         ];
     }
 
@@ -168,7 +210,8 @@ public sealed class RetentionPlanner(KeepRules rules, SteadyTime now, TimeZoneIn
     private long Midnight(DateOnly day)
     {
         var midnight = day.ToDateTime(TimeOnly.MinValue);
-        while (zone.IsInvalidTime(midnight)) midnight = midnight.AddMinutes(30);
+        while (zone.IsInvalidTime(midnight))
+            midnight = midnight.AddMinutes(30);
         return new DateTimeOffset(midnight, zone.GetUtcOffset(midnight)).ToUnixTimeSeconds();
     }
 }

@@ -1,4 +1,4 @@
-using Holdfast.Engine.Abstractions;
+using Holdfast.Engine.Model;
 
 namespace Holdfast.Engine.Planning;
 
@@ -43,17 +43,17 @@ public enum RetentionReason
 }
 
 /// <summary>A version, and why it expires or stays.</summary>
-public sealed record Verdict(TrashedVersion Version, RetentionReason Reason)
+public sealed record Verdict(TrashedVersion Version, RetentionReason Code)
 {
     /// <summary>Bytes that deleting it frees, if they were measured and differ from its size.</summary>
     public long? Stored { get; init; }
 
     /// <summary>Whether it is to be deleted.</summary>
-    public bool IsExpired => Reason is > RetentionReason.None and <= RetentionReason.TrashLimit;
+    public bool IsExpired => Code is > RetentionReason.None and <= RetentionReason.TrashLimit;
 
     /// <summary>Whether nothing may delete it, not even a limit of the trash.</summary>
-    public bool IsProtected => Reason >= RetentionReason.Question;
+    public bool IsProtected => Code >= RetentionReason.Question;
 
     /// <summary>Adds a reason.</summary>
-    public Verdict With(RetentionReason reason) => reason > Reason ? this with { Reason = reason } : this;
+    public Verdict With(RetentionReason reason) => reason > Code ? this with { Code = reason } : this;
 }

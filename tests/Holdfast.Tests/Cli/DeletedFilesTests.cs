@@ -16,7 +16,10 @@ public sealed class DeletedFilesTests : IDisposable
         _stage.Write("data/cache/token", "stale");
         _stage.Write("data/doc", "text");
         await _stage.DayAsync();
-        _stage.Write("holdfast.yaml", _stage.Read("holdfast.yaml").Replace("*.tmp", "cache/", StringComparison.Ordinal));
+        _stage.Write(
+            "holdfast.yaml",
+            _stage.Read("holdfast.yaml").Replace("*.tmp", "cache/", StringComparison.Ordinal)
+        );
         await _stage.DayAsync();
 
         await _stage.RunAsync(ExitCode.Done, "verify", "--read");
@@ -54,7 +57,11 @@ public sealed class DeletedFilesTests : IDisposable
         await LoseHomesAsync();
         await ApproveAsync(await _stage.RunAsync(ExitCode.Refused, "run", "backup", "--json"));
         File.Delete(_stage.Place("data", "motd"));
-        Assert.Contains("empty-source", await _stage.RunAsync(ExitCode.Refused, "run", "backup"), StringComparison.Ordinal);
+        Assert.Contains(
+            "empty-source",
+            await _stage.RunAsync(ExitCode.Refused, "run", "backup"),
+            StringComparison.Ordinal
+        );
     }
 
     [Fact]
@@ -68,7 +75,9 @@ public sealed class DeletedFilesTests : IDisposable
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task The_first_run_of_a_reinstalled_machine_changes_nothing_until_it_is_restored_or_approved(bool restores)
+    public async Task The_first_run_of_a_reinstalled_machine_changes_nothing_until_it_is_restored_or_approved(
+        bool restores
+    )
     {
         _stage.Configure("");
         await LoseHomesAsync();
@@ -80,15 +89,18 @@ public sealed class DeletedFilesTests : IDisposable
         Assert.Contains("holdfast restore data:. --from one", asked, StringComparison.Ordinal);
         Assert.Equal("welcome", _stage.Read("one/motd"));
 
-        if (restores) await _stage.RunAsync(null, "restore", "data:.", "--from", "one");
-        else await ApproveAsync(asked);
+        if (restores)
+            await _stage.RunAsync(null, "restore", "data:.", "--from", "one");
+        else
+            await ApproveAsync(asked);
         await _stage.DayAsync();
         Assert.Equal(restores ? 61 : 1, _stage.Tree("data").Length);
     }
 
     private async Task LoseHomesAsync()
     {
-        for (var i = 0; i < 60; i++) _stage.Write($"data/home/f{i}", $"{i}");
+        for (var i = 0; i < 60; i++)
+            _stage.Write($"data/home/f{i}", $"{i}");
         _stage.Write("data/motd", "welcome");
         await _stage.DayAsync();
         Directory.Delete(_stage.Place("data", "home"), true);

@@ -17,23 +17,34 @@ public sealed class PinAndPurgeTests : IDisposable
     [InlineData("kind: mirror, extraneous: delete, trash: { keep: 1d }", false)]
     public async Task A_pinned_snapshot_outlives_the_rules_until_the_pin_is_removed(string job, bool losesState)
     {
-        _stage.Write("holdfast.yaml", $$"""
+        _stage.Write(
+            "holdfast.yaml",
+            $$"""
             stores: { data: { kind: local, path: data }, one: { kind: local, path: one } }
             jobs: { backup: { from: data, to: one, {{job}} } }
-            """);
-        foreach (var name in new[] { "changed", "deleted", "renamed" }) _stage.Write($"data/{name}", $"pinned {name}");
+            """
+        );
+        foreach (var name in new[] { "changed", "deleted", "renamed" })
+            _stage.Write($"data/{name}", $"pinned {name}");
         await _stage.DayAsync();
         var pinned = _stage.Tree("data");
-        Assert.Contains("exact, pinned", await _stage.RunAsync(ExitCode.Done, "pin", "one", "1"), StringComparison.Ordinal);
-        if (losesState) Directory.Delete(_stage.Place("state"), true);
+        Assert.Contains(
+            "exact, pinned",
+            await _stage.RunAsync(ExitCode.Done, "pin", "one", "1"),
+            StringComparison.Ordinal
+        );
+        if (losesState)
+            Directory.Delete(_stage.Place("state"), true);
 
         File.Delete(_stage.Place("data", "deleted"));
         File.Move(_stage.Place("data", "renamed"), _stage.Place("data", "moved"));
         _stage.Write("data/sibling", "unpinned");
         _stage.Write("data/other", "new");
         await _stage.DayAsync();
-        foreach (var name in new[] { "changed", "moved", "sibling" }) _stage.Write($"data/{name}", "now");
-        for (var day = 0; day < 3; day++) await _stage.DayAsync();
+        foreach (var name in new[] { "changed", "moved", "sibling" })
+            _stage.Write($"data/{name}", "now");
+        for (var day = 0; day < 3; day++)
+            await _stage.DayAsync();
 
         Assert.Equal(["pinned changed", "pinned deleted", "pinned renamed"], Versions());
         await _stage.RunAsync(ExitCode.Done, "restore", "one:.", "--at", "1", "--to", "./back");
@@ -61,19 +72,27 @@ public sealed class PinAndPurgeTests : IDisposable
         var plans = await PlanAsync("data:hidden");
         Assert.Equal(2, plans.Length);
         Assert.Equal("secret 2", _stage.Read("one/hidden/key"));
-        foreach (var plan in plans) await _stage.RunAsync(ExitCode.Done, "approve", plan);
+        foreach (var plan in plans)
+            await _stage.RunAsync(ExitCode.Done, "approve", plan);
 
         Assert.Empty(Versions());
         Assert.Equal(["public=for all"], _stage.Tree("one"));
         foreach (var file in Directory.GetFiles(_stage.Place("one", ".holdfast", "catalog")))
         {
             using var text = new StreamReader(new GZipStream(File.OpenRead(file), CompressionMode.Decompress));
-            Assert.DoesNotContain("hidden", await text.ReadToEndAsync(TestContext.Current.CancellationToken), StringComparison.Ordinal);
+            Assert.DoesNotContain(
+                "hidden",
+                await text.ReadToEndAsync(TestContext.Current.CancellationToken),
+                StringComparison.Ordinal
+            );
         }
         await _stage.RunAsync(ExitCode.Done, "verify", "--read");
         Directory.Delete(_stage.Place("state"), true);
         var snapshots = BackupFixture.Rows(await _stage.RunAsync(ExitCode.Done, "snapshots", "one", "--json"));
-        Assert.Equal([("exact", 1), ("exact", 1), ("exact", 1)], snapshots.Select(row => (row.GetProperty("state").GetString(), row.GetProperty("files").GetInt32())));
+        Assert.Equal(
+            [("exact", 1), ("exact", 1), ("exact", 1)],
+            snapshots.Select(row => (row.GetProperty("state").GetString(), row.GetProperty("files").GetInt32()))
+        );
         await _stage.RunAsync(ExitCode.Done, "restore", "one:.", "--at", "1", "--to", "./back");
         Assert.Equal(["public=for all"], _stage.Tree("back"));
         await _stage.DayAsync();
@@ -102,18 +121,29 @@ public sealed class PinAndPurgeTests : IDisposable
         _stage.Write("data/d/new", "new");
         await _stage.DayAsync();
 
-        Assert.Contains("nothing was deleted", await _stage.RunAsync(ExitCode.Usage, "approve", plan), StringComparison.Ordinal);
+        Assert.Contains(
+            "nothing was deleted",
+            await _stage.RunAsync(ExitCode.Usage, "approve", plan),
+            StringComparison.Ordinal
+        );
         Assert.Equal(2, _stage.Tree("one").Length);
         await _stage.RunAsync(ExitCode.Usage, "purge", "one:.");
         await _stage.RunAsync(ExitCode.Usage, "purge", "one:unknown");
     }
 
     private async Task<string[]> PlanAsync(string path) =>
-    [
-        .. BackupFixture.Rows(await _stage.RunAsync(ExitCode.Refused, "purge", path, "--json"))
-            .Where(row => row.GetProperty("type").GetString() == "run").Select(row => row.GetProperty("id").GetString()!),
-    ];
+        [
+            .. BackupFixture
+                .Rows(await _stage.RunAsync(ExitCode.Refused, "purge", path, "--json"))
+                .Where(row => row.GetProperty("type").GetString() == "run")
+                .Select(row => row.GetProperty("id").GetString()!),
+        ];
 
     private string[] Versions() =>
-        [.. Directory.GetFiles(_stage.Place("one", ".holdfast", "trash"), "*", SearchOption.AllDirectories).Select(File.ReadAllText).Order(StringComparer.Ordinal)];
+        [
+            .. Directory
+                .GetFiles(_stage.Place("one", ".holdfast", "trash"), "*", SearchOption.AllDirectories)
+                .Select(File.ReadAllText)
+                .Order(StringComparer.Ordinal),
+        ];
 }

@@ -1,4 +1,4 @@
-using Holdfast.Engine.Abstractions;
+using Holdfast.Engine.Model;
 
 namespace Holdfast.Tests.State;
 

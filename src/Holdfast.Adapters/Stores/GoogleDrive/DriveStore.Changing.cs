@@ -1,5 +1,4 @@
 using System.Text.Json.Nodes;
-using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
 
 namespace Holdfast.Adapters.Stores.GoogleDrive;

@@ -1,5 +1,4 @@
 using System.Text;
-using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
 
 namespace Holdfast.Adapters.Stores.Memory;

@@ -15,26 +15,50 @@ internal static class RecordHandler
     public static async Task<ExitCode> PinAsync(CommandCall call, CancellationToken cancellation)
     {
         var (store, name) = (call.FirstArg("store"), call.Needed("snapshot"));
-        var (row, note) = await PinAsync(call.Services, store, name, !call.Has("remove"), call.Has("dry-run"), cancellation);
+        var (row, note) = await PinAsync(
+            call.Services,
+            store,
+            name,
+            !call.Has("remove"),
+            call.Has("dry-run"),
+            cancellation
+        );
         await call.RowAsync(row, RowJson.Default.SnapshotRow, cancellation);
-        if (note is not null) await call.Sink.ErrorAsync(note, cancellation);
+        if (note is not null)
+            await call.Sink.ErrorAsync(note, cancellation);
         return ExitCode.Done;
     }
 
     /// <summary>Sets or removes a pin.</summary>
     /// <returns>The snapshot, and why the catalog does not have the change yet; null if it has.</returns>
     public static async Task<(SnapshotRow Row, string? Note)> PinAsync(
-        Services services, string store, string name, bool isPinned, bool isDry, CancellationToken cancellation)
+        Services services,
+        string store,
+        string name,
+        bool isPinned,
+        bool isDry,
+        CancellationToken cancellation
+    )
     {
-        if (services.Config.FindStore(store) is null) throw new JobException($"unknown store '{store}' (configuration: {services.Config.File})");
+        if (services.Config.FindStore(store) is null)
+            throw new JobException($"unknown store '{store}' (configuration: {services.Config.File})");
         await using var catalogs = await services.CatalogsOfAsync(store, cancellation);
-        var (copy, snapshot) = await new SnapshotNames(catalogs?.State ?? services.State, store).FindAsync(name, cancellation);
+        var (copy, snapshot) = await new SnapshotNames(catalogs?.State ?? services.State, store).FindAsync(
+            name,
+            cancellation
+        );
         // The next node that does a part would not know of the pin.
-        if (SharePart.ShareOf(copy.Pair.Job) is not null) throw new JobException($"{copy.Destination}: snapshots of a job in parts cannot be pinned; use a 'keep' rule");
+        if (SharePart.ShareOf(copy.Pair.Job) is not null)
+            throw new JobException(
+                $"{copy.Destination}: snapshots of a job in parts cannot be pinned; use a 'keep' rule"
+            );
         if (catalogs is not null && catalogs.Stores.Contains(copy.Destination))
-            throw new JobException($"{copy.Destination}: only its catalog has snapshot {name}; first run: holdfast run {copy.Pair.Job}");
+            throw new JobException(
+                $"{copy.Destination}: only its catalog has snapshot {name}; first run: holdfast run {copy.Pair.Job}"
+            );
         var row = SnapshotsHandler.Row(new StoredSnapshot(copy, snapshot with { IsPinned = isPinned }));
-        if (isDry) return (row, "Nothing was changed");
+        if (isDry)
+            return (row, "Nothing was changed");
         await services.State.Snapshots.PinAsync(copy.Pair, snapshot.Number, isPinned, cancellation);
         try
         {
@@ -62,9 +86,15 @@ internal static class RecordHandler
 
     /// <summary>Plans to remove a path from a destination, or from all destinations of a source.</summary>
     /// <returns>A run for each store that has records of the path, or cannot be used.</returns>
-    public static async Task<IReadOnlyList<RunRecord>> PlanPurgeAsync(Services services, StorePath where, bool isDry, CancellationToken cancellation)
+    public static async Task<IReadOnlyList<RunRecord>> PlanPurgeAsync(
+        Services services,
+        StorePath where,
+        bool isDry,
+        CancellationToken cancellation
+    )
     {
-        if (where.Path.IsRoot) throw new UsageException("purge: name a file or directory inside the store, not all of it");
+        if (where.Path.IsRoot)
+            throw new UsageException("purge: name a file or directory inside the store, not all of it");
         var finder = new CopyFinder(services.Config, services.State);
         var runs = new List<RunRecord>();
         foreach (var store in finder.IsSource(where.Store) ? finder.Destinations(where.Store) : [where.Store])
@@ -72,18 +102,40 @@ internal static class RecordHandler
             var id = services.Ids.Next();
             try
             {
-                Task<RunRecord?> PlanAsync(CancellationToken token) => EditorOf(services).PlanPurgeAsync(id, store, where.Path, isDry, token);
-                if (await services.Gate.ReserveAsync([store], PlanAsync, cancellation) is { } run) runs.Add(run);
+                Task<RunRecord?> PlanAsync(CancellationToken token) =>
+                    EditorOf(services).PlanPurgeAsync(id, store, where.Path, isDry, token);
+                if (await services.Gate.ReserveAsync([store], PlanAsync, cancellation) is { } run)
+                    runs.Add(run);
             }
             // The other destinations get their plans.
             catch (StoreException e)
             {
-                var failed = new RunRecord { Id = id, Job = RecordEditor.Purge, Kind = RecordEditor.Purge, Destination = store, Started = services.Time.GetUtcNow() };
-                runs.Add(failed with { Trigger = RunTrigger.Plan, State = RunState.Failed, Ended = failed.Started, StoreAbsent = true, Message = e.Message });
+                var failed = new RunRecord
+                {
+                    Id = id,
+                    Job = RecordEditor.Purge,
+                    Kind = RecordEditor.Purge,
+                    Destination = store,
+                    Started = services.Time.GetUtcNow(),
+                };
+                runs.Add(
+                    failed with
+                    {
+                        Trigger = RunTrigger.Plan,
+                        State = RunState.Failed,
+                        Ended = failed.Started,
+                        StoreAbsent = true,
+                        Message = e.Message,
+                    }
+                );
                 await services.State.Runs.BeginAsync(runs[^1], cancellation);
             }
         }
-        return runs.Count > 0 ? runs : throw new JobException($"{where.Store}:{where.Path} is in no snapshot; see: holdfast ls {where.Store}:{where.Path.Parent} --deleted");
+        return runs.Count > 0
+            ? runs
+            : throw new JobException(
+                $"{where.Store}:{where.Path} is in no snapshot; see: holdfast ls {where.Store}:{where.Path.Parent} --deleted"
+            );
     }
 
     private static RecordEditor EditorOf(Services services) => new(services.State, services.Stores, services.Time);

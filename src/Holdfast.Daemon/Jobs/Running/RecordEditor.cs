@@ -17,7 +17,13 @@ internal sealed class RecordEditor(IStateDb state, StoreOpener stores, TimeProvi
 
     /// <summary>Stores the plan that removes a path from a store, as a run that needs approval.</summary>
     /// <returns>The run; null if nothing is recorded of the path.</returns>
-    public async Task<RunRecord?> PlanPurgeAsync(string id, string name, TreePath path, bool isDry, CancellationToken cancellation)
+    public async Task<RunRecord?> PlanPurgeAsync(
+        string id,
+        string name,
+        TreePath path,
+        bool isDry,
+        CancellationToken cancellation
+    )
     {
         await using var store = await OpenAsync(name, null, writable: false, cancellation);
         var run = new RunRecord
@@ -35,20 +41,28 @@ internal sealed class RecordEditor(IStateDb state, StoreOpener stores, TimeProvi
         var isInSource = false;
         await foreach (var some in ListAsync(store, path, cancellation).Chunk(1000))
         {
-            if (digest.Count == 0) await state.Runs.BeginAsync(run, cancellation);
-            foreach (var operation in some) digest.Add(operation);
+            if (digest.Count == 0)
+                await state.Runs.BeginAsync(run, cancellation);
+            foreach (var operation in some)
+                digest.Add(operation);
             isInSource |= Array.Exists(some, operation => operation.Baseline is { GoneAt: 0 });
             await state.Runs.AddOperationsAsync(id, some, cancellation);
         }
-        if (digest.Count == 0) return null;
+        if (digest.Count == 0)
+            return null;
         run = run with
         {
             State = isDry ? RunState.Planned : RunState.Refused,
             Ended = time.GetUtcNow(),
             Tally = new Tally { Removes = digest.Count },
             PlanDigest = digest.Finish(),
-            Message = $"removes {path} from all snapshots, also pinned ones; this cannot be undone"
-                + (isInSource ? ". The source had it at the last run: delete or exclude it there, or it is saved again" : ""),
+            Message =
+                $"removes {path} from all snapshots, also pinned ones; this cannot be undone"
+                + (
+                    isInSource
+                        ? ". The source had it at the last run: delete or exclude it there, or it is saved again"
+                        : ""
+                ),
         };
         await state.Runs.UpdateAsync(run, cancellation);
         return run;
@@ -60,20 +74,47 @@ internal sealed class RecordEditor(IStateDb state, StoreOpener stores, TimeProvi
     {
         await using var store = await OpenAsync(run.Destination, run.DestinationUuid, writable: true, cancellation);
         await using var held = await LockAsync(store, cancellation);
-        var path = (await state.Runs.OutcomesAsync(run.Id, cancellation).FirstOrDefaultAsync(cancellation))?.Operation.Path;
+        var path = (await state.Runs.OutcomesAsync(run.Id, cancellation).FirstOrDefaultAsync(cancellation))
+            ?.Operation
+            .Path;
         using var digest = new PlanDigest();
         if (path is not null)
-            await foreach (var operation in ListAsync(store, path.Value, cancellation)) digest.Add(operation);
+            await foreach (var operation in ListAsync(store, path.Value, cancellation))
+                digest.Add(operation);
         if (digest.Finish() != run.PlanDigest)
-            throw new JobException($"{run.Destination}: {path} has changed since the plan of run {run.Id}; nothing was deleted. Run 'holdfast purge' again");
-        await new Deleter(state, store, new JobConfig { Name = Purge, Kind = JobKind.Backup }).PurgeAsync(path!.Value, cancellation);
+            throw new JobException(
+                $"{run.Destination}: {path} has changed since the plan of run {run.Id}; nothing was deleted. Run 'holdfast purge' again"
+            );
+        await new Deleter(state, store, new JobConfig { Name = Purge, Kind = JobKind.Backup }).PurgeAsync(
+            path!.Value,
+            cancellation
+        );
         await foreach (var some in state.Runs.PendingAsync(run.Id, CancellationToken.None).Chunk(1000))
-            await state.Runs.CommitAsync(run.Id, null, [.. some.Select(operation => new Outcome(operation, OutcomeKind.Done))], [], CancellationToken.None);
-        run = run.Approved() with { State = RunState.Succeeded, Trigger = RunTrigger.Command, Tally = run.Tally with { Done = run.Tally.Removes } };
-        try { await WriteCatalogsAsync(store, cancellation); }
+            await state.Runs.CommitAsync(
+                run.Id,
+                null,
+                [.. some.Select(operation => new Outcome(operation, OutcomeKind.Done))],
+                [],
+                CancellationToken.None
+            );
+        run = run.Approved() with
+        {
+            State = RunState.Succeeded,
+            Trigger = RunTrigger.Command,
+            Tally = run.Tally with { Done = run.Tally.Removes },
+        };
+        try
+        {
+            await WriteCatalogsAsync(store, cancellation);
+        }
         catch (StoreException e)
         {
-            run = run with { State = RunState.Partial, Reasons = RunReasons.CatalogError, Message = $"the files are deleted, but the catalog names them until the next run: {e.Message}" };
+            run = run with
+            {
+                State = RunState.Partial,
+                Reasons = RunReasons.CatalogError,
+                Message = $"the files are deleted, but the catalog names them until the next run: {e.Message}",
+            };
         }
         run = run with { Ended = time.GetUtcNow() };
         await state.Runs.UpdateAsync(run, CancellationToken.None);
@@ -95,29 +136,63 @@ internal sealed class RecordEditor(IStateDb state, StoreOpener stores, TimeProvi
         foreach (var copy in await state.Versions.CopiesToAsync(store.Facts.Uuid, cancellation))
         {
             if ((await state.Runs.PastAsync(copy.Pair.Job, copy.Destination, cancellation)).Latest is { } last)
-                await new CatalogKeeper(state, time).WriteAsync(copy.Pair, last with { Source = copy.Source }, store, cancellation);
+                await new CatalogKeeper(state, time).WriteAsync(
+                    copy.Pair,
+                    last with
+                    {
+                        Source = copy.Source,
+                    },
+                    store,
+                    cancellation
+                );
         }
     }
 
     // The first operation has the path itself.
-    private async IAsyncEnumerable<Operation> ListAsync(IStore store, TreePath path, [EnumeratorCancellation] CancellationToken cancellation)
+    private async IAsyncEnumerable<Operation> ListAsync(
+        IStore store,
+        TreePath path,
+        [EnumeratorCancellation] CancellationToken cancellation
+    )
     {
         var scope = Scope.Of([new ScopeItem(path, true)]);
-        var pairs = (await state.Versions.CopiesToAsync(store.Facts.Uuid, cancellation)).Select(copy => copy.Pair).OrderBy(pair => pair.Id).ToAsyncEnumerable();
-        var states = await pairs.SelectMany(pair => state.Snapshots.ReadAllAsync(pair, scope, cancellation)).CountAsync(cancellation);
-        var rows = pairs.SelectMany(pair => state.Baselines.ReadAsync(pair, scope, cancellation)).Select(row => new Operation
+        var pairs = (await state.Versions.CopiesToAsync(store.Facts.Uuid, cancellation))
+            .Select(copy => copy.Pair)
+            .OrderBy(pair => pair.Id)
+            .ToAsyncEnumerable();
+        var states = await pairs
+            .SelectMany(pair => state.Snapshots.ReadAllAsync(pair, scope, cancellation))
+            .CountAsync(cancellation);
+        var rows = pairs
+            .SelectMany(pair => state.Baselines.ReadAsync(pair, scope, cancellation))
+            .Select(row => new Operation
+            {
+                Kind = row.IsDirectory ? OperationKind.RemoveDirectory : OperationKind.Remove,
+                Path = row.Path,
+                Baseline = row,
+                Destination = row.AsSeen(row.Destination),
+                Reason = "current copy",
+            });
+        var versions = state
+            .Versions.OfStoreAsync(store.Facts.Uuid, scope, cancellation)
+            .Select(version => new Operation
+            {
+                Kind = OperationKind.Remove,
+                Path = version.Path,
+                Destination = version.Was,
+                Reason = $"version of run {version.Run}",
+            });
+        if (states == 0 && !await rows.Concat(versions).AnyAsync(cancellation))
+            yield break;
+        yield return new Operation
         {
-            Kind = row.IsDirectory ? OperationKind.RemoveDirectory : OperationKind.Remove,
-            Path = row.Path,
-            Baseline = row,
-            Destination = row.AsSeen(row.Destination),
-            Reason = "current copy",
-        });
-        var versions = state.Versions.OfStoreAsync(store.Facts.Uuid, scope, cancellation)
-            .Select(version => new Operation { Kind = OperationKind.Remove, Path = version.Path, Destination = version.Was, Reason = $"version of run {version.Run}" });
-        if (states == 0 && !await rows.Concat(versions).AnyAsync(cancellation)) yield break;
-        yield return new Operation { Seq = 1, Kind = OperationKind.Forget, Path = path, Reason = HumanFormat.Of(states, "recorded state") };
-        await foreach (var operation in rows.Concat(versions).Select((one, i) => one with { Seq = i + 2 })) yield return operation;
+            Seq = 1,
+            Kind = OperationKind.Forget,
+            Path = path,
+            Reason = HumanFormat.Of(states, "recorded state"),
+        };
+        await foreach (var operation in rows.Concat(versions).Select((one, i) => one with { Seq = i + 2 }))
+            yield return operation;
     }
 
     private async Task<IStore> OpenAsync(string name, string? uuid, bool writable, CancellationToken cancellation)
@@ -126,11 +201,15 @@ internal sealed class RecordEditor(IStateDb state, StoreOpener stores, TimeProvi
         var store = await stores.OpenAsync(name, null, writable, cancellation);
         try
         {
-            var problem = before.Check(store.Facts) is not null || (uuid is not null && uuid != store.Facts.Uuid) ? "it is another store than before; is the right disk mounted?"
+            var problem =
+                before.Check(store.Facts) is not null || (uuid is not null && uuid != store.Facts.Uuid)
+                    ? "it is another store than before; is the right disk mounted?"
                 : store.Facts.Division is not null ? "it is written in parts, whose records other nodes may be changing"
-                : await StoreWriter.IsOthersAsync(state, store, cancellation) ? "this state does not know the run that changed it last; run its job first"
+                : await StoreWriter.IsOthersAsync(state, store, cancellation)
+                    ? "this state does not know the run that changed it last; run its job first"
                 : null;
-            if (problem is not null) throw new StoreException(name, TreePath.Root, StoreFault.Unavailable, problem);
+            if (problem is not null)
+                throw new StoreException(name, TreePath.Root, StoreFault.Unavailable, problem);
             await new CatalogKeeper(state, time).ReadAllAsync(store, cancellation);
             return store;
         }
@@ -142,6 +221,13 @@ internal sealed class RecordEditor(IStateDb state, StoreOpener stores, TimeProvi
     }
 
     private static async ValueTask<IAsyncDisposable?> LockAsync(IStore store, CancellationToken cancellation) =>
-        store.GetCapability<ILockingStore>() is not { } locking ? null
-        : await locking.TryLockAsync(cancellation) ?? throw new StoreException(store.Facts.Name, TreePath.Root, StoreFault.Unavailable, "another run is changing this store");
+        store.GetCapability<ILockingStore>() is not { } locking
+            ? null
+            : await locking.TryLockAsync(cancellation)
+                ?? throw new StoreException(
+                    store.Facts.Name,
+                    TreePath.Root,
+                    StoreFault.Unavailable,
+                    "another run is changing this store"
+                );
 }

@@ -62,7 +62,7 @@ export function isIncomplete(run: { readonly state: string; readonly tally: Tall
 
 /** Whether files have disappeared from the source of a run: it would remove their copies, or found nothing at all. */
 export function hasLostFiles(run: { readonly reasons?: readonly string[]; readonly tally: Tally }): boolean {
-  return run.tally.removes > 0 || run.reasons?.some((reason) => reason === "empty-source" || reason === "max-delete") === true;
+  return run.tally.removes > 0 || ["empty-source", "max-delete"].some((name) => run.reasons?.includes(name));
 }
 
 // What a run can report without asking anything.

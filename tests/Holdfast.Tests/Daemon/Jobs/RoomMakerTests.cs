@@ -1,8 +1,8 @@
+using Holdfast.Adapters.Files;
 using Holdfast.Adapters.Stores.Memory;
 using Holdfast.Daemon.Configuration;
 using Holdfast.Daemon.Jobs.Running;
 using Holdfast.Daemon.Jobs.StoreAccess;
-using Holdfast.Adapters.Files;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
 using Holdfast.TestKit.Stores;
@@ -31,10 +31,16 @@ public sealed class RoomMakerTests : IAsyncDisposable
     [Theory]
     [InlineData(false, RunState.Succeeded, 'c')]
     [InlineData(true, RunState.Partial, 'b')]
-    public async Task The_only_version_of_a_large_file_makes_room_for_its_update_unless_a_rule_keeps_it(bool hasRule, RunState state, char saved)
+    public async Task The_only_version_of_a_large_file_makes_room_for_its_update_unless_a_rule_keeps_it(
+        bool hasRule,
+        RunState state,
+        char saved
+    )
     {
-        if (hasRule) _keep = new KeepRules { For = TimeSpan.FromDays(30) };
-        foreach (var night in "ab") await SaveAsync("image", night, 2 * Mebi);
+        if (hasRule)
+            _keep = new KeepRules { For = TimeSpan.FromDays(30) };
+        foreach (var night in "ab")
+            await SaveAsync("image", night, 2 * Mebi);
 
         Assert.Equal(state, (await SaveAsync("image", 'c', 2 * Mebi)).State);
 
@@ -47,7 +53,8 @@ public sealed class RoomMakerTests : IAsyncDisposable
     [InlineData("image", 4)]
     public async Task The_only_version_of_a_large_file_makes_no_room_for_other_files_or_in_vain(string name, int mebi)
     {
-        foreach (var night in "ab") await SaveAsync("image", night, 2 * Mebi);
+        foreach (var night in "ab")
+            await SaveAsync("image", night, 2 * Mebi);
         Assert.Equal(RunState.Partial, (await SaveAsync(name, 'c', mebi * Mebi)).State);
         Assert.Equal(1, await CountVersionsAsync());
     }
@@ -61,7 +68,11 @@ public sealed class RoomMakerTests : IAsyncDisposable
         await SaveAsync("dump-2", '2', 2 * Mebi);
         await _lab.RemoveAsync(_lab.Source, "dump-2");
         var full = await SaveAsync("dump-3", '3', 2 * Mebi);
-        Assert.EndsWith("the backup keeps 1 deleted file with 2.1 MB until keep.deleted is set", full.Message, StringComparison.Ordinal);
+        Assert.EndsWith(
+            "the backup keeps 1 deleted file with 2.1 MB until keep.deleted is set",
+            full.Message,
+            StringComparison.Ordinal
+        );
 
         _keep = _keep with { Deleted = TimeSpan.FromHours(1) };
         var plan = await RunAsync(planOnly: true);
@@ -78,7 +89,8 @@ public sealed class RoomMakerTests : IAsyncDisposable
     public async Task Versions_expire_in_a_store_that_is_too_full_for_the_record_of_its_writer()
     {
         _keep = new KeepRules { For = TimeSpan.FromHours(1) };
-        foreach (var night in "ab") await SaveAsync("f", night, 10);
+        foreach (var night in "ab")
+            await SaveAsync("f", night, 10);
         _faults.Fail(StoreCall.WriteSystemFile, fault: StoreFault.Full, forEver: true);
 
         Assert.Equal(RunState.Failed, (await SaveAsync("f", 'c', 10)).State);
@@ -86,7 +98,8 @@ public sealed class RoomMakerTests : IAsyncDisposable
         Assert.Equal(0, await CountVersionsAsync());
     }
 
-    private ValueTask<int> CountVersionsAsync() => _lab.State.Versions.OfStoreAsync(_disk.Facts.Uuid, DaemonFixture.None).CountAsync(DaemonFixture.None);
+    private ValueTask<int> CountVersionsAsync() =>
+        _lab.State.Versions.OfStoreAsync(_disk.Facts.Uuid, DaemonFixture.None).CountAsync(DaemonFixture.None);
 
     private async Task<RunRecord> SaveAsync(string name, char content, int size)
     {
@@ -97,15 +110,28 @@ public sealed class RoomMakerTests : IAsyncDisposable
 
     private async Task<RunRecord> RunAsync(bool planOnly = false)
     {
-        var job = new JobConfig { Name = "backup", Kind = JobKind.Backup, From = "lab", To = ["legacy"], Keep = _keep, MaxAttempts = 1 };
-        var config = new LabConfig(_lab).Config with { Jobs = [job] };
-        var stores = new StoreOpener(config, _lab.Time).For(config, new Dictionary<string, Func<CancellationToken, ValueTask<IStore>>>
+        var job = new JobConfig
         {
-            ["lab"] = _ => ValueTask.FromResult<IStore>(_lab.Source),
-            ["legacy"] = _ => ValueTask.FromResult<IStore>(new FaultyStore(_disk, _faults)),
-        });
+            Name = "backup",
+            Kind = JobKind.Backup,
+            From = "lab",
+            To = ["legacy"],
+            Keep = _keep,
+            MaxAttempts = 1,
+        };
+        var config = new LabConfig(_lab).Config with { Jobs = [job] };
+        var stores = new StoreOpener(config, _lab.Time).For(
+            config,
+            new Dictionary<string, Func<CancellationToken, ValueTask<IStore>>>
+            {
+                ["lab"] = _ => ValueTask.FromResult<IStore>(_lab.Source),
+                ["legacy"] = _ => ValueTask.FromResult<IStore>(new FaultyStore(_disk, _faults)),
+            }
+        );
         var requests = new JobRequests(config, new SystemAccounts(), _lab.Time, new Installation("m1", "one"));
         var runner = new JobRunner(config, _lab.State, stores, requests, _ids, new LiveRuns(), _lab.Time);
-        return Assert.Single(await runner.RunAsync(job, RunTrigger.Command, Scope.All, planOnly, null, DaemonFixture.None));
+        return Assert.Single(
+            await runner.RunAsync(job, RunTrigger.Command, Scope.All, planOnly, null, DaemonFixture.None)
+        );
     }
 }

@@ -86,6 +86,10 @@ public sealed class PlanGuardTests
     public void Renames_count_as_neither() => Assert.Empty(Guards(new Tally { Moves = 1000 }, 1000));
 
     [Fact]
+    public void New_files_leave_inodes_for_the_records_in_the_store() =>
+        Assert.Contains("free-files", Check(Facts(new Tally { Creates = 10 }, 1) with { NewFiles = 10, Capacity = new Capacity(1000, 900, 1000, 10) }));
+
+    [Fact]
     public void New_bytes_must_fit_with_what_must_stay_free() =>
         Assert.Contains("free-space", Check(Facts(new Tally { Bytes = 90, Creates = 1 }, 1) with { NewBytes = 90, NewFiles = 1, Capacity = new Capacity(1000, 95, 0, 0) }));
 

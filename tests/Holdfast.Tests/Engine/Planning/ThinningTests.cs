@@ -1,4 +1,3 @@
-using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
 using Holdfast.Engine.Planning;
 
@@ -21,10 +20,20 @@ public sealed class ThinningTests
         for (var until = Now - (31 * Day); until <= Now; until += 600)
         {
             kept.Add(Version(until - 600, until));
-            if (until % (6 * Hour) == 0) kept = [.. Planner(until).Plan(kept, true).Where(one => !one.IsExpired).Select(one => one with { Reason = RetentionReason.None })];
+            if (until % (6 * Hour) == 0)
+                kept =
+                [
+                    .. Planner(until)
+                        .Plan(kept, true)
+                        .Where(one => !one.IsExpired)
+                        .Select(one => one with { Code = RetentionReason.None }),
+                ];
         }
 
-        var ends = Enumerable.Range(0, 24).Select(n => Now - (n * Hour)).Concat(Enumerable.Range(0, 30).Select(n => Midnight - (n * Day)));
+        var ends = Enumerable
+            .Range(0, 24)
+            .Select(n => Now - (n * Hour))
+            .Concat(Enumerable.Range(0, 30).Select(n => Midnight - (n * Day)));
         Assert.All(ends, end => Assert.Contains(kept, one => one.Version.Span.Until == end));
         Assert.InRange(kept.Count, 54, 90);
     }
@@ -38,8 +47,13 @@ public sealed class ThinningTests
         for (var until = Midnight + 5; until < Midnight + Hour; until += 5)
         {
             // The newest ones are whole files until they are known to stay.
-            kept = [.. kept.Select((one, i) => i < kept.Count - 2 ? one with { Stored = stored } : one), Version(until - 5, until)];
-            if (Planner(until).PlanChange([.. kept.TakeLast(4)], false) is { } thinned) kept.RemoveAll(one => one.Version == thinned.Version);
+            kept =
+            [
+                .. kept.Select((one, i) => i < kept.Count - 2 ? one with { Stored = stored } : one),
+                Version(until - 5, until),
+            ];
+            if (Planner(until).PlanChange([.. kept.TakeLast(4)], false) is { } thinned)
+                kept.RemoveAll(one => one.Version == thinned.Version);
         }
         Assert.InRange(kept.Count, least, most);
     }
@@ -47,7 +61,12 @@ public sealed class ThinningTests
     [Fact]
     public void The_state_of_a_file_before_a_burst_of_its_changes_stays()
     {
-        Verdict[] before = [Version(Midnight + 1, Midnight + 2), Version(Midnight + 2, Midnight + 3), Version(Midnight + 3, Midnight + 300)];
+        Verdict[] before =
+        [
+            Version(Midnight + 1, Midnight + 2),
+            Version(Midnight + 2, Midnight + 3),
+            Version(Midnight + 3, Midnight + 300),
+        ];
         Assert.Null(Planner(Midnight + 400).PlanChange([.. before, Version(Midnight + 300, Midnight + 301)], false));
         Assert.NotNull(Planner(Midnight + 400).PlanChange([.. before, Version(Midnight + 300, Midnight + 400)], false));
     }
@@ -56,22 +75,60 @@ public sealed class ThinningTests
     public void All_of_the_snapshot_before_a_burst_stays()
     {
         int[] seconds = [901, 900, 600, 500, 400];
-        Snapshot[] snapshots = [.. seconds.Select((at, i) => new Snapshot { Number = 5 - i, Run = "", Time = DateTimeOffset.FromUnixTimeSeconds(Midnight + at) })];
+        Snapshot[] snapshots =
+        [
+            .. seconds.Select(
+                (at, i) =>
+                    new Snapshot
+                    {
+                        Number = 5 - i,
+                        Run = "",
+                        Time = DateTimeOffset.FromUnixTimeSeconds(Midnight + at),
+                    }
+            ),
+        ];
         var now = DateTimeOffset.FromUnixTimeSeconds(Midnight + 2000);
-        var planner = new RetentionPlanner(KeepRules.Default, new SteadyTime(now, Midnight + 2000), TimeZoneInfo.Utc) { Bursts = [.. RetentionPlanner.FindBursts(snapshots, now)] };
+        var planner = new RetentionPlanner(KeepRules.Default, new SteadyTime(now, Midnight + 2000), TimeZoneInfo.Utc)
+        {
+            Bursts = [.. RetentionPlanner.FindBursts(snapshots, now)],
+        };
         Verdict[] versions = [Version(Midnight + 500, Midnight + 901), Version(Midnight + 901, Midnight + 1500)];
 
         Assert.Equal([(3, Midnight + 899)], planner.Bursts);
         Assert.Null(planner.PlanChange(versions, false));
-        Assert.NotNull(new RetentionPlanner(KeepRules.Default, new SteadyTime(now, Midnight + 2000), TimeZoneInfo.Utc).PlanChange(versions, false));
+        Assert.NotNull(
+            new RetentionPlanner(KeepRules.Default, new SteadyTime(now, Midnight + 2000), TimeZoneInfo.Utc).PlanChange(
+                versions,
+                false
+            )
+        );
     }
 
     private static RetentionPlanner Planner(long now) =>
-        new(KeepRules.Default, new SteadyTime(DateTimeOffset.FromUnixTimeSeconds(now), now), TimeZoneInfo.Utc) { StoresDeltas = true };
+        new(KeepRules.Default, new SteadyTime(DateTimeOffset.FromUnixTimeSeconds(now), now), TimeZoneInfo.Utc)
+        {
+            StoresDeltas = true,
+        };
 
     private static Verdict Version(long from, long until)
     {
-        var was = new Entry { Path = TreePath.From("db"), Kind = EntryKind.File, Size = Size, Mtime = from * 1_000_000_000 };
-        return new Verdict(new TrashedVersion($"{until}", 1, was.Path, TreePath.From($"{until}/db"), was, new VersionSpan(from, until)), RetentionReason.None);
+        var was = new Entry
+        {
+            Path = TreePath.From("db"),
+            Kind = EntryKind.File,
+            Size = Size,
+            Mtime = from * 1_000_000_000,
+        };
+        return new Verdict(
+            new TrashedVersion(
+                $"{until}",
+                1,
+                was.Path,
+                TreePath.From($"{until}/db"),
+                was,
+                new VersionSpan(from, until)
+            ),
+            RetentionReason.None
+        );
     }
 }

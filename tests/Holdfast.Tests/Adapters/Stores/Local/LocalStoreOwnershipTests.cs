@@ -61,6 +61,17 @@ public sealed class LocalStoreOwnershipTests : IDisposable
     }
 
     [Fact]
+    [Trait("row", "N2")]
+    public async Task A_store_in_which_no_directory_can_be_created_can_still_be_locked()
+    {
+        await using (var store = Open()) await using (await store.TryLockAsync(Cancellation)) Assert.NotNull(Posix.Lstat(At(".holdfast/tmp")));
+        var full = new WithoutInodes();
+        await using var later = LocalStore.Open("lab", _directory.Path, new LocalStoreOptions { Writable = true, Calls = full });
+        await using var hold = await later.TryLockAsync(Cancellation);
+        Assert.NotNull(hold);
+    }
+
+    [Fact]
     [Trait("row", "L12")]
     public async Task The_lock_is_one_holders_and_ends_with_it()
     {
@@ -149,4 +160,10 @@ public sealed class LocalStoreOwnershipTests : IDisposable
     private LocalStore Open(bool writable = true) => LocalStore.Open("lab", _directory.Path, new LocalStoreOptions { Writable = writable });
 
     private byte[] At(string path) => Posix.Join(_directory.Path, Encoding.UTF8.GetBytes(path));
+
+    private sealed class WithoutInodes() : ForwardingCalls(LinuxSystemCalls.Instance)
+    {
+        public override int MkdirAt(int directory, ReadOnlySpan<byte> path, int mode) =>
+            StatX(directory, path, Holdfast.Adapters.Files.At.SymlinkNoFollow, EntryStat.Mask, out _) >= 0 ? -Errno.EEXIST : -Errno.ENOSPC;
+    }
 }
