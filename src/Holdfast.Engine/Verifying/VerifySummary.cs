@@ -38,7 +38,8 @@ public sealed record VerifySummary
         foreach (var finding in findings.Where(finding => finding.Severity > Severity.Info))
             differences[finding.Code] = differences.GetValueOrDefault(finding.Code) + 1;
         // The number of findings is limited; the counts of the run are complete.
-        if (run.Tally.Failed > differences.GetValueOrDefault("content")) differences["content"] = run.Tally.Failed;
+        var unrepaired = run.Tally.Failed - differences.GetValueOrDefault("repaired");
+        if (unrepaired > differences.GetValueOrDefault("content")) differences["content"] = unrepaired;
         var ended = run.State is RunState.Succeeded or RunState.Partial;
         var agree = ended && differences.Count == 0;
         var isSourceAhead = findings.Any(finding => finding is { Severity: Severity.Info, Code: "missing" or "differs" });

@@ -1,5 +1,7 @@
 using System.Diagnostics;
 using Holdfast.Contracts;
+using Holdfast.Daemon.Api.Accounts;
+using Holdfast.Daemon.Cluster.Identity;
 
 namespace Holdfast.Tests.Cli;
 
@@ -7,6 +9,7 @@ namespace Holdfast.Tests.Cli;
 /// Each file that Holdfast stores is damaged in turn. Restores return the right data, or fail and name the file; a check
 /// and a run then rebuild what can be rebuilt. The test finds the files by itself, so new kinds are covered too.
 /// </summary>
+[Trait("lane", "slow")]
 [Trait("row", "N7")]
 public sealed class StoredFileDamageTests : IDisposable
 {
@@ -47,6 +50,34 @@ public sealed class StoredFileDamageTests : IDisposable
         }
 
         Assert.True(_faults.Count == 0, string.Join("\n\n", _faults));
+    }
+
+    [Fact]
+    public void An_emptied_file_of_the_identity_of_a_node_is_named()
+    {
+        var state = Directory.CreateDirectory(_stage.Place("state")).FullName;
+        ClusterIdentity.Create(state, "hub");
+        var files = Directory.GetFiles(state, "*", SearchOption.AllDirectories);
+        Assert.NotEmpty(files);
+        foreach (var file in files)
+        {
+            var intact = File.ReadAllBytes(file);
+            Damage(file, "emptied");
+            var error = Assert.Throws<IOException>(() => ClusterIdentity.Load(state));
+            Assert.Contains(Path.GetFileName(file), error.Message, StringComparison.Ordinal);
+            File.WriteAllBytes(file, intact);
+        }
+    }
+
+    [Fact]
+    public void A_setup_code_that_was_cut_short_is_replaced()
+    {
+        var code = new SetupCode(Directory.CreateDirectory(_stage.Place("state")).FullName);
+        var length = code.Read().Length;
+
+        Damage(_stage.Place("state", SetupCode.FileName), "cut");
+
+        Assert.Equal(length, code.Read().Length);
     }
 
     private static void Damage(string file, string damage)

@@ -28,8 +28,9 @@ internal sealed class SetupCode(string stateDirectory)
     {
         lock (Gate)
         {
-            // Codes without separators are those of earlier versions, which wrote them to logs.
-            if (File.Exists(_path) && SmallFile.ReadText(_path).Trim() is var known && known.Contains(Separator, StringComparison.Ordinal)) return known;
+            // Codes without separators are those of earlier versions, which wrote them to logs. A damaged one
+            // may be short enough to guess.
+            if (File.Exists(_path) && SmallFile.ReadText(_path).Trim() is var known && IsValid(known)) return known;
             var code = string.Join(Separator, Enumerable.Range(0, Groups).Select(_ => RandomNumberGenerator.GetString(Alphabet, GroupLength)));
             AtomicFile.Write(_path, Encoding.ASCII.GetBytes(code + "\n"), UnixFileMode.UserRead | UnixFileMode.UserWrite);
             return code;
@@ -41,6 +42,10 @@ internal sealed class SetupCode(string stateDirectory)
 
     /// <summary>Lets go of it: there is an account.</summary>
     public void Forget() => File.Delete(_path);
+
+    private static bool IsValid(string code) =>
+        code.Split(Separator) is { Length: Groups } groups
+        && groups.All(group => group.Length == GroupLength && group.All(Alphabet.Contains));
 
     private static string Plain(string code) => code.Trim().Replace($"{Separator}", "", StringComparison.Ordinal).ToUpperInvariant();
 }

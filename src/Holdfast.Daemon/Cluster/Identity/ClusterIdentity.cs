@@ -33,9 +33,9 @@ internal sealed class ClusterIdentity
     private ClusterIdentity(string directory, NodeFile file, TimeProvider time)
     {
         (_directory, _file, _time) = (directory, file, time);
-        Root = X509CertificateLoader.LoadCertificateFromFile(PathOf(RootName));
+        Root = Parse(() => X509CertificateLoader.LoadCertificateFromFile(PathOf(RootName)), PathOf(RootName));
         Read();
-        if (File.Exists(PathOf(AuthorityName))) Authority = new ClusterAuthority(X509Certificate2.CreateFromPemFile(PathOf(AuthorityName), PathOf(AuthorityKeyName)), Root, time);
+        if (File.Exists(PathOf(AuthorityName))) Authority = new ClusterAuthority(ReadPair(AuthorityName, AuthorityKeyName), Root, time);
         if (PeerCertificate.IdOf(Certificate.PublicKey) != file.Id) throw new IOException($"{PathOf(FileName)} belongs to another key than {PathOf(KeyName)}; restore both from one backup, or join again");
     }
 
@@ -76,13 +76,10 @@ internal sealed class ClusterIdentity
         var directory = Path.Combine(stateDirectory, DirectoryName);
         var file = Path.Combine(directory, FileName);
         if (!File.Exists(file)) return null;
-        try
-        {
-            var known = JsonSerializer.Deserialize(SmallFile.ReadBytes(file), ClusterJson.Default.NodeFile) ?? throw new IOException($"{file} is empty");
-            if (known.Version > Version) throw new IOException($"{file} was written by a newer version of Holdfast; install that version");
-            return new ClusterIdentity(directory, known, time ?? TimeProvider.System);
-        }
-        catch (Exception e) when (e is JsonException or CryptographicException or ArgumentException) { throw new IOException($"{directory} is damaged: {e.Message}; restore it from a backup, or join again", e); }
+        var known = Parse(() => JsonSerializer.Deserialize(SmallFile.ReadBytes(file), ClusterJson.Default.NodeFile), file)
+            ?? throw new IOException($"{file} is empty");
+        if (known.Version > Version) throw new IOException($"{file} was written by a newer version of Holdfast; install that version");
+        return Parse(() => new ClusterIdentity(directory, known, time ?? TimeProvider.System), directory);
     }
 
     /// <summary>Makes a new cluster, of which this machine is the first coordinator.</summary>
@@ -190,11 +187,23 @@ internal sealed class ClusterIdentity
     private void Read()
     {
         var above = new X509Certificate2Collection();
+        Certificate = ReadPair(CertificateName, KeyName);
         above.ImportFromPemFile(PathOf(CertificateName));
-        Certificate = X509Certificate2.CreateFromPemFile(PathOf(CertificateName), PathOf(KeyName));
         above.RemoveAt(0);
         above.Add(Root);
         Shown = SslStreamCertificateContext.Create(Certificate, above, offline: true);
+    }
+
+    private X509Certificate2 ReadPair(string certificate, string key) =>
+        Parse(() => X509Certificate2.CreateFromPemFile(PathOf(certificate), PathOf(key)), $"{PathOf(certificate)} or {key}");
+
+    private static T Parse<T>(Func<T> parse, string files)
+    {
+        try { return parse(); }
+        catch (Exception e) when (e is JsonException or CryptographicException or ArgumentException)
+        {
+            throw new IOException($"{files} is damaged: {e.Message}; restore it from a backup, or join again", e);
+        }
     }
 
     private string PathOf(string name) => Path.Combine(_directory, name);
