@@ -1,6 +1,7 @@
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Guarding;
 using Holdfast.Engine.Model;
+using Holdfast.Engine.Planning;
 using Holdfast.Engine.Recording;
 using Holdfast.Engine.Running;
 using Holdfast.Engine.Transferring;
@@ -140,8 +141,8 @@ public sealed class SyncEngine(IStateDb state, TimeProvider time)
         run = run.Missing([.. plan?.MissedNames ?? [], .. recorder.Missed], plan?.Unlisted ?? 0);
         if (pair is not null && !request.IsReadOnly)
         {
-            var isLeftOut = (plan?.Findings ?? []).Concat(recorder.Findings).Any(finding => finding.Code == Finding.Conflict);
-            var savedAll = run.State == RunState.Succeeded && held is null or { Count: 0 } && !isLeftOut && plan is null or { SawAll: true };
+            var savedAll = run.State == RunState.Succeeded && held is null or { Count: 0 } && plan is null or { SawAll: true }
+                && !await LeavesOutdatedAsync(pair, [.. plan?.Findings ?? [], .. recorder.Findings], cancellation);
             await state.Snapshots.EndAsync(pair, run.Id, savedAll, isFull: plan is not null && request.Scope.IsAll, cancellation);
         }
         run = await log.WriteCatalogAsync(pair, run, isComplete: plan is { SawAll: true } && request.Scope.IsAll, cancellation);
@@ -149,6 +150,14 @@ public sealed class SyncEngine(IStateDb state, TimeProvider time)
         if (pair is not null && request.CheckKept is { } checkKept) findings = await checkKept(pair, findings, cancellation);
         // A stored plan is applied without looking at the tree again, so nothing found before is over.
         return await ReportAsync(plan is null ? request with { Scope = Scope.Of([]) } : request, findings, run, cancellation);
+    }
+
+    // A file that a limit leaves out is in no snapshot, unless it was saved before it reached that limit.
+    private async ValueTask<bool> LeavesOutdatedAsync(SyncPair pair, IReadOnlyList<Finding> findings, CancellationToken cancellation)
+    {
+        var limited = Scope.Of(findings.Where(finding => FileLimits.IsCode(finding.Code)).Select(finding => new ScopeItem(finding.Path, false)));
+        return findings.Any(finding => finding.Code == Finding.Conflict)
+            || await state.Baselines.ReadAsync(pair, limited, cancellation).AnyAsync(row => !row.IsDirectory && row.GoneAt == 0, cancellation);
     }
 
     /// <summary>Completes the record of a run, however its body ends. The body reports its progress through the callback.</summary>

@@ -139,7 +139,10 @@ internal sealed class ContentPlaces(Connection connection, string storeUuid)
         row.Kind == EntryKind.Symlink
             ? version.Was is { Kind: EntryKind.Symlink } link && link.Target.Span.SequenceEqual(row.Target.Span)
         : version.Hash is { } hash && row.Hash?.Kind == hash.Kind ? hash.Equals(row.Hash)
-        : version.Was is { IsFile: true } was && was.Size == row.Size && was.Mtime == row.Destination.Mtime;
+        : version.Was is { IsFile: true } was
+            && was.Size == row.Size
+            && was.Mtime == row.Destination.Mtime
+            && (row.Hash is not null || version.Span.From == row.PlacedAt);
 
     private List<byte[]> Names(string query, byte[] first, string? hash)
     {

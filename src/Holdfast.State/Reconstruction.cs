@@ -24,6 +24,12 @@ internal sealed class Reconstruction
         + "AND (r.job = ?2 OR r.kind IN ('restore', 'retention')) AND o.outcome = 1 AND o.kind < 12 "
         + "ORDER BY r.number, o.kind, o.seq";
 
+    // Earlier releases recorded the hash of a file with hard links under one of its names only.
+    private const string HashLinks =
+        "UPDATE baseline AS b INDEXED BY baseline_links SET (hash_kind, hash) = (SELECT hash_kind, hash FROM baseline o INDEXED BY baseline_links "
+        + "WHERE o.leg = ?1 AND o.inode = b.inode AND o.links > 1 AND o.kind <> 2 AND o.hash IS NOT NULL AND o.destination_inode IS b.destination_inode "
+        + "AND o.size = b.size AND o.mtime_ns = b.mtime_ns LIMIT 1) WHERE leg = ?1 AND links > 1 AND kind <> 2 AND hash IS NULL";
+
     private const int RunColumn = 19;
 
     private readonly Connection _connection;
@@ -56,6 +62,7 @@ internal sealed class Reconstruction
         BaselineWriter.FoldAll(connection, leg);
         SnapshotRows.Clear(connection, leg);
         connection.Prepare("UPDATE baseline SET since = 1 WHERE leg = ?1 AND since <> 1").Bind(1, leg).Run();
+        connection.Prepare(HashLinks).Bind(1, leg).Run();
         connection.Execute("CREATE TEMP TABLE begun (key BLOB PRIMARY KEY, since INTEGER) WITHOUT ROWID");
         new Reconstruction(connection, leg).Reconstruct();
         connection.Execute("DROP TABLE temp.begun");

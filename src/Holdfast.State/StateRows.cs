@@ -82,7 +82,18 @@ internal static class StateRows
         var row = connection.Prepare(Range).Bind(1, leg).Bind(2, range.First).Bind(3, end);
         row.Bind(4, snapshots.First).Bind(5, snapshots.Last);
         while (row.Step())
-            found.Add(Read(row));
+        {
+            var state = Read(row);
+            // Where a part of a catalog is lost, a state can lack its end. The next one of its path ends it.
+            if (
+                snapshots.First == snapshots.Last
+                && found is [.., { Row: var before }]
+                && before.Path == state.Row.Path
+                && before.IsDirectory == state.Row.IsDirectory
+            )
+                found.RemoveAt(found.Count - 1);
+            found.Add(state);
+        }
         return end.AsSpan().SequenceCompareTo(last) >= 0 ? null : range with { First = end };
     }
 

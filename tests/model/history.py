@@ -24,7 +24,7 @@ JOBS = [
     "kind: backup, keep: { days: 30 }",
     "kind: backup",
     "kind: backup, keep: { last: 1 }",
-    "kind: backup, keep: { last: 2, deleted: 1s }",
+    "kind: backup, keep: { last: 2 }",
     "kind: mirror, extraneous: delete, max-delete: none",
     "kind: mirror",
     "kind: copy",
@@ -98,6 +98,10 @@ class History:
             self.run("run")
             duration = time.monotonic() - began
             self.note_snapshot()
+        # The machine can be lost in the middle of a run.
+        if self.chance.random() < 0.3:
+            self.log += [self.tree.change() for _ in range(6)]
+            self.kill_a_run(self.chance.uniform(0.5, 1) * duration)
 
     def kill_a_run(self, seconds):
         process = self.start("run")
@@ -179,7 +183,7 @@ class History:
     def check_diff(self):
         first, last = min(self.manifests), max(self.manifests)
         then, now = self.manifests[first], self.manifests[last]
-        rows = self.rows("diff", "copy:.", "--from", str(first))
+        rows = self.rows("diff", "copy:.", "--from", str(first), "--to", str(last))
         added = sum(row["change"] in ("added", "renamed") for row in rows)
         removed = sum(row["change"] in ("removed", "renamed") for row in rows)
         before, after = ({(path, entry["mode"][0] == "d") for path, entry in one.items()} for one in (then, now))

@@ -19,6 +19,9 @@ internal sealed record ElsewhereResult(RunRecord Run, IReadOnlyList<Finding> Lef
     /// <summary>The result with what was found when the catalogs were read: without one, nothing could be checked.</summary>
     public ElsewhereResult With(IReadOnlyList<Finding> catalogs) => this with { Left = [.. Left, .. catalogs.Where(finding => finding.Code == CatalogKeeper.Unreadable)] };
 
+    /// <summary>The recorded hashes of those files.</summary>
+    public IReadOnlyDictionary<TreePath, ContentHash> Hashes { get; init; } = new Dictionary<TreePath, ContentHash>();
+
     /// <summary>Whether a run was just replacing some of them: the same copy has them in a moment.</summary>
     public bool MetRun { get; init; }
 
@@ -81,8 +84,11 @@ internal sealed class RestoreElsewhere(IStateDb state, IStateDb record, Func<str
         var extra = new ExtraEntries(request, top, saved.Tree);
         var result = await CopyAsync(request, past, to, before, Around(top), planOnly, begun, cancellation, extra);
         var inexact = saved.Inexact.Where(one => request.Only?.Contains(past.Outside(one.Key)) != false).Take(MaxLeft);
+        var others = (await past.FindHashesAsync(request.Expected.Keys.Intersect(request.Only ?? []).Except(result.Failed), cancellation))
+            .Where(one => request.Expected[one.Key] is var expected && expected.Kind == one.Value.Kind && !expected.Equals(one.Value));
         return result with
         {
+            Hashes = await past.FindHashesAsync(result.Failed, cancellation),
             IsNewPlace = request.IsNewPlace,
             MetRun = saved.MetRun,
             Created = result.Failed.Count > 0 ? await CreatedAsync(result.Run.Id, cancellation) : [],
@@ -94,6 +100,7 @@ internal sealed class RestoreElsewhere(IStateDb state, IStateDb record, Func<str
                 .. owners?.Findings(request.Path) ?? [],
                 .. past.HasLimited ? [Limited(request, to.Facts)] : Array.Empty<Finding>(),
                 .. inexact.Select(one => OfOtherTime(past.Outside(one.Key), one.Value, request.At!.Value)),
+                .. others.Take(MaxLeft).Select(one => new Finding(OtherVersion, Severity.Warning, one.Key, $"{from.Facts.Name} has another version of it than the copy that was tried first", "'holdfast versions' lists them")),
                 .. changed.Distinct().Take(MaxLeft).Select(path => ChangedSince(past.Outside(path), from.Facts.Name, request.IsServerVersion)),
                 .. past.HasHeaders && !to.Facts.Fidelity.Headers ? [WithoutHeaders(request)] : Array.Empty<Finding>(),
                 .. SnapshotFindings.Of(saved.Tree, request, past.Deleted, await saved.Tree.IsPresentDoubtfulAsync(cancellation)),

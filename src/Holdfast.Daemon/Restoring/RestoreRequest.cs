@@ -48,6 +48,9 @@ public sealed record RestoreRequest
     /// <summary>The only files that are restored, by the names they get; null for all below <see cref="Path"/>.</summary>
     public IReadOnlyCollection<TreePath>? Only { get; init; }
 
+    /// <summary>The hashes that files of <see cref="Only"/> have in the copy that was tried first.</summary>
+    public IReadOnlyDictionary<TreePath, ContentHash> Expected { get; init; } = new Dictionary<TreePath, ContentHash>();
+
     /// <summary>Files and directories that were chosen, by the names they get: nothing else below <see cref="Path"/> is restored. Null for everything.</summary>
     public IReadOnlyCollection<TreePath>? Chosen { get; init; }
 

@@ -141,6 +141,21 @@ internal sealed class RestoredView(SnapshotStore past, RestoreRequest request)
     public ValueTask<ContentHash?> FindHashAsync(Entry entry, CancellationToken cancellation) =>
         past.FindHashAsync(Inside(entry.Path), cancellation);
 
+    /// <summary>The recorded hashes of those files that have one.</summary>
+    public async ValueTask<Dictionary<TreePath, ContentHash>> FindHashesAsync(
+        IEnumerable<TreePath> files,
+        CancellationToken cancellation
+    )
+    {
+        var hashes = new Dictionary<TreePath, ContentHash>();
+        foreach (var path in files)
+        {
+            if (await past.FindHashAsync(Inside(path), cancellation) is { } hash)
+                hashes[path] = hash;
+        }
+        return hashes;
+    }
+
     public async ValueTask<Entry> ReadXattrsAsync(Entry entry, CancellationToken cancellation) =>
         entry.Xattrs is null
             ? entry with

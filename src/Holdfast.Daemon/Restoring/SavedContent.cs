@@ -9,6 +9,7 @@ namespace Holdfast.Daemon.Restoring;
 internal sealed class SavedContent(IStore store, IStateDb state)
 {
     private const int MaxRunning = 100;
+    private readonly UnrecordedPlaces _unrecorded = new(store, state);
     private volatile bool _metRun;
 
     /// <summary>Takes files that others changed, and that are returned as they are; null if such a file is an error.</summary>
@@ -28,7 +29,11 @@ internal sealed class SavedContent(IStore store, IStateDb state)
     public async ValueTask<bool> IsKeptAsync(SavedEntry saved, CancellationToken cancellation) =>
         saved.State.Until == 0
         || (await state.Snapshots.FindPlacesAsync(saved.Part.Copy.Pair, saved.Row, cancellation)).Count > 0
-        || (await store.StatAsync(saved.Row.Path, cancellation) is { } file && LooksLike(file, saved.Row));
+        || (
+            saved.Row.Hash is not null
+            && await store.StatAsync(saved.Row.Path, cancellation) is { } file
+            && LooksLike(file, saved.Row)
+        );
 
     /// <summary>Opens the first intact place of a content.</summary>
     /// <exception cref="StoreException">There is none.</exception>
@@ -45,9 +50,21 @@ internal sealed class SavedContent(IStore store, IStateDb state)
         List<ContentPlace> places = [.. await state.Snapshots.FindPlacesAsync(saved.Part.Copy.Pair, row, cancellation)];
         var copies = places.Where(place => place.Copy is not null).ToList();
         // The file of an excluded path is in no baseline, and neither is a version that was restored in the store.
-        if (!copies.Exists(place => place.Path == row.Path && place.Copy!.Destination.Mtime == row.Destination.Mtime))
+        if (
+            row.Hash is not null
+            && !copies.Exists(place => place.Path == row.Path && place.Copy!.Destination.Mtime == row.Destination.Mtime)
+        )
             places.Add(new ContentPlace(row.Path, row));
-        return await OpenIntactAsync(places, row, cancellation) ?? await OpenChangedAsync(copies, row, cancellation);
+        if (await OpenIntactAsync(places, row, cancellation) is { } recorded)
+            return recorded;
+        await ThrowIfReplacedAsync(row, cancellation);
+        var moved = await _unrecorded.FindAsync(row, copies.Select(place => place.Path), cancellation);
+        foreach (var place in moved)
+        {
+            if (await IsIntactAsync(place, row, cancellation) && await TryOpenAsync(place, cancellation) is { } found)
+                return Checked(found, row, isChanged: false);
+        }
+        return await OpenChangedAsync(copies, row, cancellation);
     }
 
     /// <summary>Compares a file that is read with the row of its path.</summary>
@@ -61,42 +78,44 @@ internal sealed class SavedContent(IStore store, IStateDb state)
         return content;
     }
 
-    // What was read cannot be taken back, so all places but the last that exists are checked before one is used.
+    // What was read cannot be taken back, so all places but the last that the record knows are checked before they are used.
     private async ValueTask<IContentReader?> OpenIntactAsync(
         List<ContentPlace> places,
         BaselineEntry row,
         CancellationToken cancellation
     )
     {
-        StoreException? damage = null;
-        for (var i = 0; i < places.Count; i++)
+        var last = places.FindLastIndex(place => !ReferenceEquals(place.Copy, row));
+        foreach (var (i, place) in places.Index())
         {
-            try
-            {
-                if (await TryOpenAsync(places[i], cancellation) is not { } content)
-                    continue;
-                content = Checked(content, row, isChanged: false);
-                if (places.Skip(i + 1).All(place => ReferenceEquals(place.Copy, row)))
-                    return content;
-                await using (content)
-                    await CheckedReader.ReadToEndAsync(content, cancellation);
-                if (await TryOpenAsync(places[i], cancellation) is { } intact)
-                    return Checked(intact, row, isChanged: false);
-            }
-            catch (StoreException e) when (e.Fault == StoreFault.Other)
-            {
-                damage ??= e;
-            }
+            if (
+                (i >= last || await IsIntactAsync(place, row, cancellation))
+                && await TryOpenAsync(place, cancellation) is { } content
+            )
+                return Checked(content, row, isChanged: false);
         }
-        return damage is null ? null : throw damage;
+        return null;
     }
 
-    // Another time proves nothing: the whole store may have been copied without its times.
-    private async ValueTask<IContentReader> OpenChangedAsync(
-        List<ContentPlace> copies,
-        BaselineEntry row,
-        CancellationToken cancellation
-    )
+    private async ValueTask<bool> IsIntactAsync(ContentPlace place, BaselineEntry row, CancellationToken cancellation)
+    {
+        try
+        {
+            await using var content = await TryOpenAsync(place, cancellation) is { } opened
+                ? Checked(opened, row, isChanged: false)
+                : null;
+            if (content is not null)
+                await CheckedReader.ReadToEndAsync(content, cancellation);
+            return content is not null;
+        }
+        // If no other place has the content, the restore reports that.
+        catch (StoreException e) when (e.Fault == StoreFault.Other)
+        {
+            return false;
+        }
+    }
+
+    private async ValueTask ThrowIfReplacedAsync(BaselineEntry row, CancellationToken cancellation)
     {
         if (AwaitsRuns && await IsBeingChangedAsync(cancellation))
         {
@@ -111,6 +130,15 @@ internal sealed class SavedContent(IStore store, IStateDb state)
                 Advice = "repeat the command",
             };
         }
+    }
+
+    // Another time proves nothing: the whole store may have been copied without its times.
+    private async ValueTask<IContentReader> OpenChangedAsync(
+        List<ContentPlace> copies,
+        BaselineEntry row,
+        CancellationToken cancellation
+    )
+    {
         foreach (var place in copies)
         {
             if (await store.StatAsync(place.Path, cancellation) is not { IsFile: true } file)

@@ -117,6 +117,10 @@ internal sealed class SavedTree(IStateDb state, IReadOnlyList<SavedPart> parts)
     public static int Compare(SavedEntry left, SavedEntry right) =>
         CanonicalOrder.Compare(left.Row.Path.Bytes, left.Row.IsDirectory, right.Row.Path.Bytes, right.Row.IsDirectory);
 
+    /// <summary>Compares an entry with one of a store in canonical order.</summary>
+    public static int Compare(SavedEntry saved, Entry entry) =>
+        CanonicalOrder.Compare(saved.Row.Path.Bytes, saved.Row.IsDirectory, entry.Path.Bytes, entry.IsDirectory);
+
     private IAsyncEnumerable<SavedEntry> ReadAsync(SavedPart part, Scope scope, CancellationToken cancellation) =>
         part.Found is { } found
             ? state

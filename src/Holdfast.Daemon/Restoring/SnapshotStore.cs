@@ -147,9 +147,6 @@ internal sealed class SnapshotStore : IAsyncDisposable
             await Catalogs.DisposeAsync();
     }
 
-    private static int Compare(SavedEntry saved, Entry entry) =>
-        CanonicalOrder.Compare(saved.Row.Path.Bytes, saved.Row.IsDirectory, entry.Path.Bytes, entry.IsDirectory);
-
     private Entry Remember(Item item)
     {
         if (Interlocked.Increment(ref _listedCount) % MaxListed == 0)
@@ -192,7 +189,7 @@ internal sealed class SnapshotStore : IAsyncDisposable
             var (saved, file) in SortedStreams.JoinAsync(
                 Tree.ReadAsync(scope, cancellation),
                 files,
-                Compare,
+                SavedTree.Compare,
                 cancellation
             )
         )

@@ -24,7 +24,7 @@ public sealed record SavedState(BaselineEntry Row, long Since, long Until)
             && Equals(left.Extra, right.Extra);
     }
 
-    /// <summary>Whether two rows have the same content. Size and time decide where one of them has no hash.</summary>
+    /// <summary>Whether two rows have the same content. Where one has no hash, it must be the same copy with the same time.</summary>
     public static bool HasSameContent(BaselineEntry left, BaselineEntry right)
     {
         ArgumentNullException.ThrowIfNull(left);
@@ -35,7 +35,7 @@ public sealed record SavedState(BaselineEntry Row, long Since, long Until)
             return left.Target.Span.SequenceEqual(right.Target.Span);
         return left.Hash is { } ours && right.Hash is { } theirs && ours.Kind == theirs.Kind
             ? ours.Equals(theirs)
-            : left.Source.Mtime == right.Source.Mtime;
+            : left.Source.Mtime == right.Source.Mtime && left.PlacedAt == right.PlacedAt;
     }
 
     private static ulong LinkGroup(BaselineEntry row) => row.Links > 1 ? row.Source.Inode : 0;

@@ -62,7 +62,7 @@ internal sealed class PlanBuilder : IPlanSink
         _keepsHardLinks = request.KeepsHardLinks;
         _accounts = AccountRecorder.For(state.Baselines, pair, request.Source, isFull: false);
         _linkedNames = new LinkedNames(state, request);
-        if (request is { Pairs: true, Scope.IsAll: true, Source.Facts.IsPart: false }) _sourceNames = new SourceNames();
+        if (request is { Pairs: true, HasBaseline: true, Scope.IsAll: true, Source.Facts.IsPart: false }) _sourceNames = new SourceNames();
         if (pair is not null && request is { PlanOnly: false, IsReadOnly: false } && request.Source?.GetCapability<IMountStore>() is { } mounts)
             _mounts = new MountRecorder(state.Baselines, pair, mounts);
         foreach (var mount in missing) Report(mount.ToFinding(request.Run.Id));

@@ -63,6 +63,8 @@ internal sealed class TransferLog(IStateDb state, RunRequest request, TimeProvid
             await RecoverAsync(one, pair, cancellation);
             await state.Transfers.CloseAsync(one.Run, cancellation);
         }
+        // If this run is interrupted too, the catalog lacks only what one run did. Parts have their journal for that.
+        if (_journal is null && !request.PlanOnly) await WriteCatalogAsync(pair, request.Run, isComplete: false, cancellation);
         return await OpenPairAsync(cancellation);
     }
 

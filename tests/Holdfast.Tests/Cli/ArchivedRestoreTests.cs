@@ -84,7 +84,7 @@ public sealed class ArchivedRestoreTests : IDisposable
     public async Task A_lost_archived_file_fails_one_run_and_is_named_until_that_is_acknowledged()
     {
         WriteOld("year/march", "archived");
-        WriteOld("year/april", "archived");
+        WriteOld("year/april", "archived too");
         await _stage.RunAsync(ExitCode.Done, "run", "old");
         File.Delete(_stage.Place("one", "year", "march.archived.gz"));
 
@@ -107,7 +107,7 @@ public sealed class ArchivedRestoreTests : IDisposable
     public async Task An_archived_file_with_a_damaged_header_is_named_by_a_check_and_by_a_restore()
     {
         WriteOld("year/march", "archived");
-        WriteOld("year/april", "archived");
+        WriteOld("year/april", "archived too");
         await _stage.RunAsync(ExitCode.Done, "run", "old");
         var copy = _stage.Place("one", "year", "march.archived.gz");
         var (bytes, time) = (File.ReadAllBytes(copy), File.GetLastWriteTimeUtc(copy));

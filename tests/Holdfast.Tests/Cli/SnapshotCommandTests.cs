@@ -244,6 +244,71 @@ public sealed class SnapshotCommandTests : IDisposable
         );
     }
 
+    [Fact]
+    public async Task The_last_snapshot_is_whole_although_the_machine_was_lost_before_a_run_wrote_its_catalog()
+    {
+        _stage.Write("data/edited", "first");
+        _stage.Write("data/moved", "same");
+        await _stage.DayAsync();
+        var written = Directory.GetFiles(_stage.Place("one/.holdfast/catalog"));
+        _stage.Write("data/edited", "second");
+        File.Move(_stage.Place("data/moved"), _stage.Place("data/there"));
+        await _stage.DayAsync();
+        File.Delete(Directory.GetFiles(_stage.Place("one/.holdfast/catalog")).Except(written).Single());
+
+        var output = await _stage.RunAsync(ExitCode.Done, "restore", "--backup", "one", "--to", "./back");
+
+        Assert.Equal(["edited=first", "moved=same"], _stage.Tree("back"));
+        Assert.Contains("did not end", output, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Another_version_that_the_next_copy_has_is_named()
+    {
+        _stage.Write("data/report", "first");
+        await _stage.DayAsync();
+        _stage.Configure("keep: { days: 300 }", jobs: "  more: { kind: backup, from: data, to: one }");
+        File.WriteAllText(
+            _stage.Place("holdfast.yaml"),
+            _stage.Read("holdfast.yaml").Replace("[one, two]", "two", StringComparison.Ordinal)
+        );
+        _stage.Write("data/report", "second");
+        await _stage.RunAsync(ExitCode.Done, "run", "backup");
+        File.Delete(_stage.Place("two/report"));
+        File.Delete(_stage.Place("data/report"));
+
+        var output = await _stage.RunAsync(ExitCode.Failed, "restore", "data:report");
+
+        Assert.Contains("one has another version of it", output, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_snapshot_with_an_outdated_file_that_has_outgrown_the_limit_is_incomplete()
+    {
+        _stage.Configure("max-size: 10");
+        _stage.Write("data/log", "short");
+        _stage.Write("data/image", "never saved, because it is too large");
+        await _stage.DayAsync();
+        _stage.Write("data/log", "much longer than it was");
+        _stage.Write("data/new", "new");
+        await _stage.DayAsync();
+
+        Assert.Equal(["2 incomplete 2 +1 ~0 -0", "1 exact 1 +1 ~0 -0"], await SnapshotsAsync("one"));
+    }
+
+    [Fact]
+    public async Task What_a_restore_to_a_directory_overwrites_stays_in_its_trash()
+    {
+        _stage.Write("data/notes", "saved");
+        _stage.Write("back/notes", "newer words");
+        await _stage.DayAsync();
+
+        await _stage.RunAsync(ExitCode.Done, "restore", "one:.", "--to", "./back", "--force");
+
+        var kept = Directory.GetFiles(_stage.Place("back/.holdfast/trash"), "notes", SearchOption.AllDirectories);
+        Assert.Equal("newer words", File.ReadAllText(Assert.Single(kept)));
+    }
+
     private static void Rewrite(string file, Func<string, string> change)
     {
         string lines;

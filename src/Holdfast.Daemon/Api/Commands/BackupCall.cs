@@ -28,6 +28,16 @@ internal static class BackupCall
         var problems = await StoreRecords.ReadAsync(services.State, services.Time, store, null, cancellation);
         foreach (var problem in problems)
             await call.Sink.ErrorAsync(problem.Message, cancellation);
+        if (
+            problems.Count == 0
+            && await UnrecordedPlaces.FindUnfinishedAsync(store, services.State, cancellation) is { } run
+        )
+        {
+            await call.Sink.ErrorAsync(
+                $"Run {run} did not end, so what it saved is in no snapshot; 'holdfast restore --everything' includes that",
+                cancellation
+            );
+        }
         return problems.Count == 0;
     }
 }

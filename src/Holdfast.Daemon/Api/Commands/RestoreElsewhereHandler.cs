@@ -63,12 +63,11 @@ internal static class RestoreElsewhereHandler
     // The directory for work in progress is no part of what was restored. It stays if it has what was overwritten.
     private static async Task RemoveOwnAsync(CommandCall call, string place, CancellationToken cancellation)
     {
+        var trash = Path.Combine(place, Own, "trash");
+        if (Directory.Exists(trash) && Directory.EnumerateFileSystemEntries(trash).Any()) return;
         Entry? top;
         await using (var store = await call.Services.Stores.OpenDirectoryAsync(place, writable: false, cancellation))
-        {
-            if (store.GetCapability<ITrashStore>() is { } trash && (await trash.ListTrashAsync(cancellation)).Count > 0) return;
             top = await store.StatAsync(TreePath.Root, cancellation);
-        }
         try { PrivateTree.RemoveAndSetTime(place, Own, top!.Mtime); }
         catch (IOException e) { await call.Sink.ErrorAsync($"{Path.Combine(place, Own)} is no longer needed, but cannot be removed: {e.Message}", cancellation); }
     }

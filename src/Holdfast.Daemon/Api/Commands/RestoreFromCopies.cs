@@ -28,6 +28,7 @@ internal static class RestoreFromCopies
         var (versions, unusable) = await FindVersionsAsync(services, copies, cancellation);
         copies = WithVersions(copies, versions, isChosen);
         var (missing, exit) = (request.Only, ExitCode.Done);
+        var expected = new Dictionary<TreePath, ContentHash>();
         var unreadable = new Dictionary<TreePath, TreePath>();
         var (isNewPlace, created) = (request.IsNewPlace, new HashSet<TreePath>());
         var failures = new Dictionary<string, Exception>(StringComparer.Ordinal);
@@ -52,17 +53,20 @@ internal static class RestoreFromCopies
                     Store = copy.Store,
                     At = copy.At,
                     Only = missing,
+                    Expected = expected,
                     Jobs = [.. services.Config.Jobs.Where(job => job.KindInfo.Effect == JobEffect.CopiesFiles && job.To.Contains(copy.Store))],
                     IsNewPlace = isNewPlace,
                     Created = created,
                     // At the wanted time a run may just have been saving a file that it had not recorded yet.
                     TakesChanged = copy.IsServerVersion || (isChosen && copy.Store == copies[0].Store && isLastOfStore),
                     IsServerVersion = copy.IsServerVersion,
-                    AwaitsRuns = repeats < MaxRepeats,
+                    AwaitsRuns = repeats < MaxRepeats && services.IsStateHeld,
                     ExpectsAll = !isLastOfStore,
                 });
                 if (failure is not null) await report($"{copy.Store}: used the versions that its server kept, because the store cannot be used as it is now: {(failure as StoreException)?.Cause ?? failure.Message}");
                 missing = ended.Failed;
+                // A file that a run was just replacing has its new content at the next try.
+                foreach (var (path, hash) in ended.Hashes.Where(_ => !ended.MetRun)) expected.TryAdd(path, hash);
                 isNewPlace |= ended.IsNewPlace;
                 created.UnionWith(ended.Created);
                 foreach (var (path, place) in ended.Unreadable) unreadable[path] = place;

@@ -67,8 +67,9 @@ internal static class RestoreHandler
     private static async Task<(RestoreRequest Request, string? From)> WithMomentAsync(CommandCall call, RestoreRequest request, CancellationToken cancellation)
     {
         var (text, from) = (call.Option("at"), call.Option("from"));
+        if (call.Has("everything") && (text is not null || request.IsExact)) throw new UsageException("restore: --everything cannot be combined with --at or --exact");
         if (text is not null && !SnapshotNames.IsName(text)) return (request with { At = SnapshotNames.ParseTime(text) }, from);
-        if (request.Store is null || (text is null && !request.IsExact && !call.Has("backup"))) return (request, from);
+        if (request.Store is null || (text is null && !request.IsExact && (!call.Has("backup") || call.Has("everything")))) return (request, from);
         var store = from ?? request.Store;
         await using var catalogs = await call.Services.CatalogsOfAsync(store, cancellation);
         var names = new SnapshotNames(catalogs?.State ?? call.Services.State, store);
