@@ -35,9 +35,8 @@ internal sealed class ExtraEntries(RestoreRequest request, TreePath top, SavedTr
         var placed = new BaselineEntry
         {
             Path = there.Path,
-            Kind = there.Kind,
+            Kind = there.IsDirectory ? EntryKind.Directory : EntryKind.File,
             Size = there.Size,
-            Target = there.Target,
             Source = default,
             Destination = Stamp.Of(there),
         };
@@ -74,7 +73,8 @@ internal sealed class ExtraEntries(RestoreRequest request, TreePath top, SavedTr
             _kept = there.IsDirectory ? there.Path : _kept;
             return false;
         }
-        return there.Kind != EntryKind.Special
+        // Sockets are never recorded.
+        return (there.Kind != EntryKind.Special || SpecialFile.Of(there) is not null)
             && Math.Max(there.Ctime, there.Ctime == 0 ? there.Mtime : 0) > _olderStay;
     }
 

@@ -152,7 +152,8 @@ public sealed class MirrorPlanner(MirrorRules rules, Fidelity common) : IPlanner
     }
 
     private bool MayTake(Change change) =>
-        change is { SourceState: not SideState.Unknown, DestinationState: not SideState.Unknown, Destination: { Kind: not EntryKind.Special, Unlisted: null } }
+        change is { SourceState: not SideState.Unknown, DestinationState: not SideState.Unknown, Destination: { Unlisted: null } there }
+        && (there.Kind != EntryKind.Special || (rules.CreatesSpecialFiles && SpecialFile.Of(there) is not null))
         && ((change.Baseline is not null && change.DestinationState is not SideState.Content) || rules.Conflict == ConflictRule.Overwrite);
 
     private void PlanDirectory(Change change, IPlanSink sink)
@@ -218,6 +219,11 @@ public sealed class MirrorPlanner(MirrorRules rules, Fidelity common) : IPlanner
         if (parts == MetadataParts.None)
         {
             sink.Add(Step(OperationKind.Adopt, change, change.Baseline is null ? "identical on both sides" : "identical after a detailed check"));
+        }
+        else if (destination.Kind == EntryKind.Special && rules.Conflict == ConflictRule.Overwrite)
+        {
+            // Stores never change a FIFO or device, but can make a new one.
+            Touching(OperationKind.Replace, change, MetadataDiff.Describe(parts), sink);
         }
         else if (destination.IsFile && HasOtherLinks(change))
         {
