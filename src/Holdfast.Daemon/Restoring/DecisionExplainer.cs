@@ -41,7 +41,8 @@ internal sealed class DecisionExplainer(HoldfastConfig config, JobConfig job, st
     {
         foreach (var row in plan.Rows)
         {
-            var content = row.Kind != EntryKind.File ? row.Kind == EntryKind.Symlink ? $"a link to {TreePath.Show(row.Target.Span)}" : "a directory"
+            var content = row.Kind != EntryKind.File ? row.Kind == EntryKind.Symlink ? $"a link to {TreePath.Show(row.Target.Span)}"
+                : row.IsDirectory ? "a directory" : "a FIFO or device, recorded without a copy"
                 : $"{HumanFormat.Bytes(row.Size)}, {(row.Hash is { } hash ? hash.ToString() : "never read")}{(row.VerifiedAt > 0 ? $", verified on {Date(row.VerifiedAt)}" : "")}";
             Add("baseline", $"last synced with {destination}: {content}", null);
         }

@@ -38,7 +38,7 @@ internal sealed class FileDownload : IAsyncDisposable
     /// <exception cref="RestoreException">Nothing of that name is there, or was then.</exception>
     public static async Task<FileDownload> OpenAsync(RestoredView store, TreePath path, DateTimeOffset? at, IReadOnlyList<Func<CancellationToken, Task<FileDownload>>> others, CancellationToken cancellation)
     {
-        var first = await store.ListAsync(ListRequest.Everything, cancellation).FirstOrDefaultAsync(cancellation)
+        var first = await ListAsync(store, cancellation).FirstOrDefaultAsync(cancellation)
             ?? throw RestoreElsewhere.Nothing(new RestoreRequest { Store = store.Facts.Name, Path = path, At = at });
         return new FileDownload(store, path, path.IsRoot ? new Entry { Path = path, Kind = EntryKind.Directory } : first, others);
     }
@@ -57,7 +57,7 @@ internal sealed class FileDownload : IAsyncDisposable
     public async Task SendTarAsync(Stream to, CancellationToken cancellation)
     {
         var tar = new TarFormat(to);
-        await foreach (var entry in _store.ListAsync(ListRequest.Everything, cancellation))
+        await foreach (var entry in ListAsync(_store, cancellation))
         {
             if (entry is { IsDirectory: true, Unlisted: { } reason }) throw new StoreException(_store.Facts.Name, entry.Path, StoreFault.Other, reason);
             await tar.BeginAsync(await WithoutAclAsync(entry, cancellation), cancellation);
@@ -72,7 +72,7 @@ internal sealed class FileDownload : IAsyncDisposable
     public async Task SendZipAsync(Stream to, CancellationToken cancellation)
     {
         var zip = await ZipArchive.CreateAsync(to, ZipArchiveMode.Create, leaveOpen: true, Encoding.UTF8, cancellation);
-        await foreach (var entry in _store.ListAsync(ListRequest.Everything, cancellation))
+        await foreach (var entry in ListAsync(_store, cancellation))
         {
             if (entry is { IsDirectory: true, Unlisted: { } reason }) throw new StoreException(_store.Facts.Name, entry.Path, StoreFault.Other, reason);
             var packed = zip.CreateEntry(ZipName(entry), CompressionLevel.Fastest);
@@ -176,6 +176,10 @@ internal sealed class FileDownload : IAsyncDisposable
         var time = DateTimeOffset.UnixEpoch.AddTicks(mtime / 100);
         return time.Year is >= 1980 and < 2107 ? time : new DateTimeOffset(1980, 1, 1, 0, 0, 0, TimeSpan.Zero);
     }
+
+    // FIFOs and devices have no content to send.
+    private static IAsyncEnumerable<Entry> ListAsync(RestoredView store, CancellationToken cancellation) =>
+        store.ListAsync(ListRequest.Everything, cancellation).Where(entry => entry.Kind != EntryKind.Special);
 
     private static int TypeBits(EntryKind kind) => kind switch { EntryKind.Directory => 0x4000, EntryKind.Symlink => 0xA000, _ => 0x8000 };
 }

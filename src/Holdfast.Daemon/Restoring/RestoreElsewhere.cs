@@ -166,6 +166,7 @@ internal sealed class RestoreElsewhere(IStateDb state, IStateDb record, Func<str
         var common = Fidelity.Common(past.Facts.Fidelity, to.Facts.Fidelity);
         var isOwnTop = request.KeepsPath && (request.Force || await IsEmptyAsync(to, cancellation));
         var takesTop = request.Path.IsRoot && (request.IsNewPlace || isOwnTop);
+        if (request.Force) to.GetCapability<IPrivilegeStore>()?.AllowSpecialFiles();
         var metadata = new RestoredMetadata(state, past, to, request);
         var asked = new RunRequest
         {

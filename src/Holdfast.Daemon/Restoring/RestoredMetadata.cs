@@ -36,12 +36,12 @@ internal sealed class RestoredMetadata(IStateDb state, IStore past, IStore to, R
         if (operation.Source is not { } source || operation.Kind == OperationKind.MakeDirectory || !IsOurs(operation))
             return operation;
         var wanted = AsRecorded(source);
-        if (SpecialFile.Of(source) is { } special && operation.Kind is OperationKind.Create or OperationKind.Replace)
+        if (SpecialFile.Of(source) is { } special && operation.Kind != OperationKind.Adopt)
         {
             if ((special.IsDevice || _setter is null ? Doubt(source) : null) is { } cause)
             {
                 var command = $"mknod -m {Convert.ToString(source.Mode, 8)} {Place(source)} {special}";
-                var message = $"the {(special == SpecialFile.Fifo ? "FIFO" : "device")} is not created: {cause}";
+                var message = $"the {(special == SpecialFile.Fifo ? "FIFO" : "device")} is not restored: {cause}";
                 report(
                     new Finding(RestoreElsewhere.Attributes, Severity.Warning, source.Path, message, Advice(command))
                 );

@@ -8,6 +8,9 @@ namespace Holdfast.Engine.Abstractions;
 /// </summary>
 public interface IPrivilegeStore
 {
+    /// <summary>Lets FIFOs and devices be replaced, moved to the trash and given other metadata.</summary>
+    void AllowSpecialFiles();
+
     /// <summary>Sets these on an entry that is otherwise complete.</summary>
     /// <param name="expected">The entry as it was written.</param>
     /// <param name="wanted">The entry as it was recorded.</param>

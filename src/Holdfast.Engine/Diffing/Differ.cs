@@ -68,8 +68,7 @@ public sealed class Differ(DiffOptions options)
 
         var isSourceUnknown = s is null ? LostAndFound.Holds(path) || IsMissing(path, isGone: isDirectory) : IsMissing(path, isGone: false);
         var sourceState = isSourceUnknown ? SideState.Unknown : State(b, s, _sourceGap is not null, isSource: true);
-        // FIFOs and devices are recorded without a copy.
-        var destinationState = b is { Kind: EntryKind.Special }
+        var destinationState = b is not null && !options.Common.HasCopy(b.Kind)
             ? d is null ? SideState.Same : State(null, d, false, isSource: false)
             : State(b, d, _destinationGap is not null, isSource: false);
 
@@ -80,7 +79,7 @@ public sealed class Differ(DiffOptions options)
         var settled = sourceState == SideState.Same && destinationState == SideState.Same
             && options.IsUnchecked?.Invoke(b!) != true;
         // What was gone and is back as it was is no longer gone.
-        if (settled && b is not { GoneAt: > 0 } && s is not { Kind: EntryKind.Directory or EntryKind.Special } && !options.IncludesSettled) return null;
+        if (settled && b is not { GoneAt: > 0 } && s is { IsDirectory: false } && options.Common.HasCopy(s.Kind) && !options.IncludesSettled) return null;
         return new Change
         {
             Path = path,

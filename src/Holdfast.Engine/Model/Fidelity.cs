@@ -18,6 +18,9 @@ public sealed record Fidelity
     /// <summary>Symbolic links are kept as links.</summary>
     public bool Symlinks { get; init; }
 
+    /// <summary>Whether entries of a kind get a copy. The others are only recorded.</summary>
+    public bool HasCopy(EntryKind kind) => kind != EntryKind.Special && (kind != EntryKind.Symlink || Symlinks);
+
     /// <summary>Several names of one file are kept as such.</summary>
     public bool HardLinks { get; init; }
 

@@ -31,8 +31,8 @@ public sealed class PlanSum
     {
         // A file that was recorded before and turned out to be unchanged is not part of the plan for people.
         if (operation is { Kind: OperationKind.Adopt, Baseline: not null, CompareContent: false }) return;
-        // Neither is the record of a FIFO or device.
-        if (operation is { Kind: OperationKind.Adopt, Source.Kind: EntryKind.Special, Destination: null }) return;
+        // Neither is the record of an entry without a copy.
+        if (operation is { Kind: OperationKind.Adopt, Source.IsDirectory: false, Destination: null }) return;
         _counts[(int)operation.Kind]++;
         _bytes += operation.Bytes;
         if (operation.Kind is OperationKind.Create or OperationKind.Replace) NewBytes += operation.Source?.Data ?? 0;

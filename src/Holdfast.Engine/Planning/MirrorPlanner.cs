@@ -23,11 +23,10 @@ public sealed class MirrorPlanner(MirrorRules rules, Fidelity common) : IPlanner
         if (_kinds.IsBlocked(change.Path)) return;
         // Below a missing mount, what is found in its place says nothing about the files that were there.
         var isKnown = change.SourceState != SideState.Unknown;
-        var isSpecial = change.Source is { Kind: EntryKind.Special }
-            && !(rules.CreatesSpecialFiles && SpecialFile.Of(change.Source) is not null);
-        if (isKnown && isSpecial) change = PlanSpecial(change, sink);
-        else if (isKnown && change.Source is { Kind: EntryKind.Symlink } && !common.Symlinks) change = LeaveOut(change, PlannerFindings.NoLinks, sink);
-        if (isKnown && change.Baseline is { Kind: EntryKind.Special }) change = WithoutSpecialRecord(change, sink);
+        var isCreated = rules.CreatesSpecialFiles && SpecialFile.Of(change.Source) is not null;
+        if (isKnown && change.Source is { } source && !common.HasCopy(source.Kind) && !isCreated) change = PlanRecord(change, sink);
+        if (isKnown && change.Baseline is { } row && !common.HasCopy(row.Kind) && !rules.CreatesSpecialFiles)
+            change = WithoutRecord(change, sink);
         if (_kinds.Replacing is { } taken && change.Path.IsBelow(taken.Path)) PlanMakingWay(change, sink);
         else if (change.IsDirectory && _kinds.Meet(change) is { } other) PlanKindChange(other, change, sink);
         else if (change.SourceState == SideState.Unknown || change.DestinationState == SideState.Unknown)
@@ -55,30 +54,32 @@ public sealed class MirrorPlanner(MirrorRules rules, Fidelity common) : IPlanner
         else if (!HasCompleteCopy(change, change.Source)) _limits.Report(change, sink);
     }
 
-    /// <summary>Records a FIFO or device, which gets no copy.</summary>
+    /// <summary>Records a FIFO, a device, or a link that the destination cannot keep.</summary>
     /// <returns>What remains to be decided about the name in the destination.</returns>
-    private Change PlanSpecial(Change change, IPlanSink sink)
+    private Change PlanRecord(Change change, IPlanSink sink)
     {
+        var isLink = change.Source!.Kind == EntryKind.Symlink;
+        Action<Change, IPlanSink> report = isLink ? PlannerFindings.NoLinks : PlannerFindings.Special;
         // A path has one record, and that of a copy that stays is needed.
-        var hasCopy = change is { Baseline.Kind: not EntryKind.Special, Destination: not null };
+        var hasCopy = change is { Baseline: { } earlier, Destination: not null } && common.HasCopy(earlier.Kind);
         var mayRemove = (rules.IsBackup || (!rules.IsCopy && rules.Extraneous == ExtraneousRule.Delete)) && MayTake(change);
-        if (SpecialFile.Of(change.Source) is null || rules.IsArchive || !_limits.Includes(change.Source!)
+        if ((!isLink && SpecialFile.Of(change.Source) is null) || rules.CreatesSpecialFiles || !_limits.Includes(change.Source)
             || change.DestinationState == SideState.Unknown || (hasCopy && !mayRemove))
         {
-            return LeaveOut(change, PlannerFindings.Special, sink);
+            return LeaveOut(change, report, sink);
         }
-        if (!rules.IsBackup) PlannerFindings.Special(change, sink);
+        if (!rules.IsBackup) report(change, sink);
         if (hasCopy) MakeWay(change with { Source = null }, sink);
         if (change.SourceState != SideState.Same || change.Source!.Xattrs is { HasAcl: true })
         {
-            var row = change.Baseline is { Kind: EntryKind.Special } known ? known : null;
+            var row = change.Baseline?.Kind == change.Source.Kind ? change.Baseline : null;
             sink.Add(Step(OperationKind.Adopt, change with { Destination = null, Baseline = row }, "recorded without a copy"));
         }
         return Unrecorded(change with { Source = null, Destination = hasCopy ? null : change.Destination });
     }
 
-    // What takes the place of a FIFO or device is new.
-    private Change WithoutSpecialRecord(Change change, IPlanSink sink)
+    // What takes the place of an entry without a copy is new.
+    private Change WithoutRecord(Change change, IPlanSink sink)
     {
         // Records are forgotten last, which would also hit the one that a replacement gets.
         if (change.Source is null || !_limits.Includes(change.Source))

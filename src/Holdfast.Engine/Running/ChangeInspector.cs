@@ -147,9 +147,9 @@ internal sealed class ChangeInspector(RunRequest request, Fidelity common, TimeP
 
     private bool NeedsXattrs(Change change, Entry source)
     {
-        if (source.Kind == EntryKind.Special)
+        if (!common.HasCopy(source.Kind))
         {
-            return SpecialFile.Of(source) is not null && !request.IsReadOnly && change.SourceState != SideState.Unknown
+            return !source.Target.IsEmpty && !request.IsReadOnly && change.SourceState != SideState.Unknown
                 && (change.SourceState != SideState.Same || IsUnchecked(change.Baseline!));
         }
         if (change.SourceState is SideState.Suspect or SideState.Metadata) return true;

@@ -202,7 +202,7 @@ internal sealed class PlanBuilder : IPlanSink
             _checked.Add(new BaselineChange(seen.Path, seen.IsDirectory, BaselineUpdates.WithAttributes(known, seen.Source)));
             // Earlier versions left copies of another group open.
             var isOpen = seen.Destination is not null && MetadataDiff.IsOpenToOtherGroup(seen, _common);
-            if (!seen.IsDirectory && !_request.IncludesSettled && !isOpen && seen.Source.Kind != EntryKind.Special) return;
+            if (!seen.IsDirectory && !_request.IncludesSettled && !isOpen && _common.HasCopy(seen.Source.Kind)) return;
         }
         // Only the status time shows changed attributes and links, so it is not recorded before they are.
         if (!hasAcl && seen is { IsSourceRead: true, SourceState: not SideState.Content, Source: { } source, Baseline: { } row }

@@ -7,6 +7,9 @@ namespace Holdfast.Adapters.Stores.Local;
 public sealed partial class LocalStore : IPrivilegeStore, IAccountStore
 {
     /// <inheritdoc/>
+    public void AllowSpecialFiles() => _tree.ChangesSpecialFiles = true;
+
+    /// <inheritdoc/>
     public ValueTask<IReadOnlyList<Omission>> SetPrivilegesAsync(
         Entry expected,
         Entry wanted,

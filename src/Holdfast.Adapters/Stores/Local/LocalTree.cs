@@ -40,6 +40,13 @@ internal sealed class LocalTree(string name, TreeRoot root, FileSystemTraits tra
     /// <summary>Time before the run examined anything, by the clock of the file system; 0 while the store is not locked.</summary>
     public long Moment { get; set; }
 
+    /// <summary>Whether FIFOs and devices may be changed, as a forced restore does.</summary>
+    public bool ChangesSpecialFiles { get; set; }
+
+    /// <summary>Whether an entry is a special file that must stay as it is.</summary>
+    public bool IsUntouchable(Entry? entry) =>
+        entry is { Kind: EntryKind.Special } && !(ChangesSpecialFiles && SpecialFile.Of(entry) is not null);
+
     /// <summary>The error for an entry that is not the expected one.</summary>
     public PreconditionFailedException Changed(TreePath path, string cause) => new(Name, path, cause);
 

@@ -15,7 +15,7 @@ internal sealed class MetadataKeeper(LocalTree tree)
     {
         if (!expected.Path.IsRoot) tree.CheckName(expected.Path);
         using var held = Hold(expected, out var stat, out var found);
-        if (expected.Kind == EntryKind.Special) throw tree.Refused(expected.Path, "special files are never changed");
+        if (tree.IsUntouchable(expected)) throw tree.Refused(expected.Path, "special files are never changed");
         if ((stat.Attributes & (StatXFlags.Immutable | StatXFlags.AppendOnly)) != 0) throw tree.Refused(expected.Path, "immutable: it has the attribute +i or +a (see chattr)");
         if (!found.IsDirectory) _names.Require(held, found);
         if (metadata.Parts.HasFlag(MetadataParts.Mode) && acl == AclRule.Skip && metadata.Mode != found.Mode && !metadata.Parts.HasFlag(MetadataParts.Acl)

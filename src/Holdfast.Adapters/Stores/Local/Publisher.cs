@@ -31,7 +31,7 @@ internal sealed class Publisher(LocalTree tree, Trash trash)
             Place(temporary, parent, path);
             return (Standing(parent, made, path), null);
         }
-        if (replaces.Kind is EntryKind.Directory or EntryKind.Special) throw tree.Refused(path, "directories and special files are never replaced");
+        if (replaces.IsDirectory || tree.IsUntouchable(replaces)) throw tree.Refused(path, "directories and special files are never replaced");
         var found = tree.Look(parent, path.Name, path);
         if (found is null || !EntryIdentity.IsUntouched(replaces, found)) throw tree.Changed(path, EntryIdentity.Difference(replaces, found));
         if (_cannotExchange) return ReplaceInSteps(temporary, made, parent, path, replaces, run);

@@ -60,7 +60,7 @@ internal sealed class Trash(LocalTree tree)
         try
         {
             var found = tree.Look(parent, expected.Path.Name, expected.Path);
-            if (found is { Kind: EntryKind.Special }) throw tree.Refused(expected.Path, "special files are never changed");
+            if (tree.IsUntouchable(found)) throw tree.Refused(expected.Path, "special files are never changed");
             if (found is null || !EntryIdentity.IsUntouched(expected, found)) throw tree.Changed(expected.Path, EntryIdentity.Difference(expected, found));
             if (found.IsMountPoint) throw tree.Refused(expected.Path, TreeNames.OtherFileSystem);
             return parent;

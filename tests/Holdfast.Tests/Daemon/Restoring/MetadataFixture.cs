@@ -25,12 +25,7 @@ internal sealed class MetadataFixture : IAsyncDisposable
     public MetadataFixture(bool isLocal = false)
     {
         _directory.Make("data");
-        var poor = new Fidelity
-        {
-            MtimeGrain = 1,
-            CaseSensitive = true,
-            Symlinks = true,
-        };
+        var poor = new Fidelity { MtimeGrain = 1, CaseSensitive = true };
         _backup = isLocal ? Open("backup") : new MemoryStore("backup", new MemoryDisk(_directory.Path, _time), poor);
         State = SqliteStateDb.Open(_directory.Make("state"));
     }

@@ -142,15 +142,43 @@ public sealed class MetadataRestoreTests
     }
 
     [Fact]
-    public async Task Each_snapshot_has_the_FIFOs_and_attributes_of_its_time()
+    public async Task An_exact_restore_corrects_replaces_and_removes_FIFOs()
     {
-        await using var lab = new MetadataFixture(isLocal: true);
+        await using var lab = new MetadataFixture();
+        lab.Shell("data", "mkfifo p q; echo 1 > f");
+        var at = (await lab.BackUpAsync()).Started;
+        await lab.RestoreAsync("back");
+        lab.Shell("back", "chmod 600 p; rm q f; echo 2 > q; mkfifo f planted");
+
+        Assert.Empty(
+            await lab.RestoreAsync(
+                "back",
+                new RestoreRequest
+                {
+                    At = at,
+                    Force = true,
+                    IsExact = true,
+                }
+            )
+        );
+
+        Assert.Equal("", lab.Differences("back"));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Each_snapshot_has_the_FIFOs_links_and_attributes_of_its_time(bool isLocal)
+    {
+        await using var lab = new MetadataFixture(isLocal);
         string[] changes =
         [
             "echo 1 > x; echo 2 > f",
             "rm x; mkfifo x; setfattr -n user.a -v 1 f",
             "chmod 600 x; setfattr -x user.a f",
             "rm x; echo 3 > x",
+            "rm x; ln -s f x",
+            "rm x; ln -s other x",
             "rm x; mkfifo x",
             "rm x",
         ];
@@ -169,7 +197,7 @@ public sealed class MetadataRestoreTests
             Assert.Equal(tree, Describe($"back-{number}"));
         }
 
-        string Describe(string directory) => lab.Shell(directory, "stat -c '%n %A %s %y' *; getfattr -d f");
+        string Describe(string directory) => lab.Shell(directory, "stat -c '%N %A %s %y' *; getfattr -d f");
     }
 
     [Fact]

@@ -173,8 +173,8 @@ public sealed class MirrorPlannerTests
 
     [Fact]
     [Trait("row", "L3")]
-    public void A_link_that_the_destination_cannot_keep_is_told_and_left_out() =>
-        Assert.Equal("create:a finish:. symlink-skipped!l", TextTree.Plan(new MirrorPlanner(new MirrorRules(), Fidelity.Full with { Symlinks = false }), TextTree.Diff("b=1", "b=1 a=1 l->a", "b=1")).ToString());
+    public void A_link_that_the_destination_cannot_keep_is_reported_and_only_recorded() =>
+        Assert.Equal("create:a adopt:l finish:. symlink-skipped!l", TextTree.Plan(new MirrorPlanner(new MirrorRules(), Fidelity.Full with { Symlinks = false }), TextTree.Diff("b=1", "b=1 a=1 l->a", "b=1")).ToString());
 
     [Theory]
     [Trait("row", "D12")]
