@@ -119,6 +119,9 @@ internal struct StatFs
     /// <summary>Whether a <see cref="Type"/> is that of a common file system whose files only this machine changes.</summary>
     public static bool IsLocal(long type) => type is Ext or Btrfs or Xfs or Tmpfs or Overlay or Zfs;
 
+    /// <summary>Whether a <see cref="Type"/> is that of a file system whose files can share blocks.</summary>
+    public static bool MayShareBlocks(long type) => type is Btrfs or Xfs or Zfs;
+
     /// <summary>Whether a <see cref="Type"/> is that of a file system which supports everything that stores use.</summary>
     public static bool IsComplete(long type) => type is Ext or Btrfs or Xfs or Tmpfs;
 

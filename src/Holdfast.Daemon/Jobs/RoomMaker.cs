@@ -92,8 +92,13 @@ internal sealed class RoomMaker(
             await record.EndAsync(token);
         };
         var expired = await OfferAsync(store, all, one => one.IsExpired, drop, cancellation);
+        // Nobody asked for the loss of a first version, so it must be sure to free its size.
+        var mayBeInVain =
+            !withKept
+            && store.GetCapability<ICapacityStore>() is { } disk
+            && (await disk.CapacityAsync(cancellation)).SharesBlocks;
         // A copy in a cluster offers all its versions anyway.
-        var kept = MakeMore is not null ? [] : await OfferAsync(store, all, MayGo, drop, cancellation);
+        var kept = mayBeInVain || MakeMore is not null ? [] : await OfferAsync(store, all, MayGo, drop, cancellation);
         return
         [
             .. expired,

@@ -74,4 +74,7 @@ public sealed record Capacity(long TotalBytes, long FreeBytes, long TotalFiles, 
 {
     /// <summary>Bytes and files that a copy of everything in the store takes at most; null when only a scan can tell, as where files share blocks or are compressed.</summary>
     public (long Bytes, long Files)? MaxCopySize { get; init; }
+
+    /// <summary>Whether a version may share its blocks with the current file, so that deleting it frees little.</summary>
+    public bool SharesBlocks { get; init; }
 }

@@ -86,8 +86,11 @@ public sealed partial class FaultyStore
         CallAsync(StoreCall.Recover, to, () => Inner<IDirectoryTrashStore>().RecoverWholeAsync(trashPath, to, cancellation), cancellation);
 
     /// <inheritdoc/>
-    public ValueTask<Capacity> CapacityAsync(CancellationToken cancellation) =>
-        CallAsync(StoreCall.Capacity, TreePath.Root, () => Inner<ICapacityStore>().CapacityAsync(cancellation), cancellation);
+    public async ValueTask<Capacity> CapacityAsync(CancellationToken cancellation)
+    {
+        var room = await CallAsync(StoreCall.Capacity, TreePath.Root, () => Inner<ICapacityStore>().CapacityAsync(cancellation), cancellation);
+        return SharesBlocks ? room with { SharesBlocks = true } : room;
+    }
 
     /// <inheritdoc/>
     public ValueTask<IAsyncDisposable?> TryLockAsync(CancellationToken cancellation) =>

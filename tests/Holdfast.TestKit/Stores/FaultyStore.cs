@@ -13,6 +13,9 @@ public sealed partial class FaultyStore(IStore inner, Faults? faults = null) : I
     /// <summary>What goes wrong.</summary>
     public Faults Faults { get; } = faults ?? new Faults();
 
+    /// <summary>Whether it says that its files may share blocks.</summary>
+    public bool SharesBlocks { get; init; }
+
     /// <summary>The store whose changes watchers report, if that is another one.</summary>
     public IWatchingStore? Watched { get; init; }
 

@@ -111,6 +111,7 @@ public sealed partial class LocalStore
         var holdsAll = stat.Type == StatFs.Ext && _tree.Root.Mounts == MountRule.Skip;
         return new Capacity((long)stat.Blocks * stat.FragmentSize, (long)stat.BlocksAvailable * stat.FragmentSize, (long)stat.Files, (long)stat.FilesFree)
         {
+            SharesBlocks = StatFs.MayShareBlocks(stat.Type),
             MaxCopySize = holdsAll ? ((long)(stat.Blocks - stat.BlocksFree) * stat.FragmentSize, (long)(stat.Files - stat.FilesFree)) : null,
         };
     }, cancellation));

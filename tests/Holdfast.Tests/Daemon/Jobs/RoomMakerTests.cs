@@ -18,6 +18,7 @@ public sealed class RoomMakerTests : IAsyncDisposable
     private readonly Faults _faults = new();
     private readonly MemoryStore _disk;
     private readonly RunIds _ids;
+    private bool _sharesBlocks;
     private KeepRules _keep = KeepRules.Default;
 
     public RoomMakerTests()
@@ -57,6 +58,15 @@ public sealed class RoomMakerTests : IAsyncDisposable
             await SaveAsync("image", night, 2 * Mebi);
         Assert.Equal(RunState.Partial, (await SaveAsync(name, 'c', mebi * Mebi)).State);
         Assert.Equal(1, await CountVersionsAsync());
+    }
+
+    [Fact]
+    public async Task The_only_version_of_a_large_file_stays_where_it_may_share_its_blocks()
+    {
+        _sharesBlocks = true;
+        foreach (var night in "ab")
+            await SaveAsync("image", night, 2 * Mebi);
+        Assert.Equal(RunState.Partial, (await SaveAsync("image", 'c', 2 * Mebi)).State);
     }
 
     [Fact]
@@ -125,7 +135,8 @@ public sealed class RoomMakerTests : IAsyncDisposable
             new Dictionary<string, Func<CancellationToken, ValueTask<IStore>>>
             {
                 ["lab"] = _ => ValueTask.FromResult<IStore>(_lab.Source),
-                ["legacy"] = _ => ValueTask.FromResult<IStore>(new FaultyStore(_disk, _faults)),
+                ["legacy"] = _ =>
+                    ValueTask.FromResult<IStore>(new FaultyStore(_disk, _faults) { SharesBlocks = _sharesBlocks }),
             }
         );
         var requests = new JobRequests(config, new SystemAccounts(), _lab.Time, new Installation("m1", "one"));
