@@ -38,7 +38,8 @@ internal sealed class RestoredMetadata(IStateDb state, IStore past, IStore to, R
         var wanted = AsRecorded(source);
         if (SpecialFile.Of(source) is { } special && operation.Kind != OperationKind.Adopt)
         {
-            if ((special.IsDevice || _setter is null ? Doubt(source) : null) is { } cause)
+            var isHarmless = _setter is not null && !special.IsPrivileged && (_target.Owner || !special.IsDevice);
+            if (!isHarmless && Doubt(source) is { } cause)
             {
                 var command = $"mknod -m {Convert.ToString(source.Mode, 8)} {Place(source)} {special}";
                 var message = $"the {(special == SpecialFile.Fifo ? "FIFO" : "device")} is not restored: {cause}";

@@ -59,11 +59,11 @@ public sealed record BaselineEntry
     /// <summary>See <see cref="UncopiedAttributes.Unverified"/>.</summary>
     public bool IsUnverified => (Uncopied & UncopiedAttributes.Unverified) != 0;
 
-    /// <summary>Whether it has set-id bits, capabilities or flags that only root can set, or is a device.</summary>
+    /// <summary>Whether it has set-id bits, capabilities or flags that only root can set, or is a privileged device.</summary>
     public bool HasPrivileges =>
         (Kind == EntryKind.File && (Source.Mode & Entry.SetIds) != 0)
         || Extra?.Xattrs is { HasCapabilities: true } or { Flags: not (FileFlags.None or FileFlags.NoDump) }
-        || (Kind == EntryKind.Special && SpecialFile.Of(AsSeen(Source)) is { IsDevice: true });
+        || (Kind == EntryKind.Special && SpecialFile.Of(AsSeen(Source)) is { IsPrivileged: true });
 
     /// <summary>The row as it is taken from a catalog that others can have written. The next run compares it with the source.</summary>
     public BaselineEntry AsUnverified() => !HasPrivileges ? this : this with

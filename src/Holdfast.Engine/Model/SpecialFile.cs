@@ -18,6 +18,11 @@ public readonly record struct SpecialFile(char Type, uint Major, uint Minor)
     /// <summary>Whether it gives access to a device. <c>c 0 0</c> only marks a deleted file in an overlay.</summary>
     public bool IsDevice => this is not ({ Type: 'p' } or ('c', 0, 0));
 
+    /// <summary>
+    /// Whether it can give its users access that they lack. Everybody may use null, zero, full, random, urandom and tty.
+    /// </summary>
+    public bool IsPrivileged => IsDevice && this is not (('c', 1, 3 or 5 or 7 or 8 or 9) or ('c', 5, 0));
+
     /// <summary>What an entry describes; null for files, directories, links and sockets.</summary>
     public static SpecialFile? Of(Entry? entry) =>
         entry is not { Kind: EntryKind.Special }

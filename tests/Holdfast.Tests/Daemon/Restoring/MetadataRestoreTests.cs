@@ -79,10 +79,10 @@ public sealed class MetadataRestoreTests
 
         var named = (await lab.RestoreAsync("back")).Select(one => one.Split(':')[1]).Order(StringComparer.Ordinal);
 
-        Assert.Equal(["disk", "fixed", "fixed/a", "fixed/b", "log", "null", "ping", "sudo", "sudoedit", "wall"], named);
+        Assert.Equal(["disk", "fixed", "fixed/a", "fixed/b", "log", "ping", "sudo", "sudoedit", "wall"], named);
         Assert.Equal(
-            "./layer/deleted",
-            lab.Shell("back", "find . -perm /6000 -o -type b -o -type c; getfattr -Rhm capability .")
+            "./layer/deleted\n./null",
+            lab.Shell("back", "find . -perm /6000 -o -type b -o -type c | sort; getfattr -Rhm capability .")
         );
         await lab.BackUpAsync();
         Assert.Empty(await lab.RestoreAsync("later"));
