@@ -1,0 +1,118 @@
+namespace Holdfast.Bench;
+
+/// <summary>Restores, and questions about a long history.</summary>
+internal static class HistoryCases
+{
+    private const int Snapshots = 100_000;
+
+    /// <summary>Restores the last snapshot from one disk to a new one.</summary>
+    public static Action<BenchFixture> Restore(bool besideRestic) =>
+        lab =>
+        {
+            var (source, disk) = (lab.Source(), lab.Fresh("backup"));
+            var restic = $"RESTIC_PASSWORD=bench restic --no-cache -q -r {disk}/restic";
+            var flags = lab.Config("restore", Backup(source, $"{disk}/holdfast"));
+            Shell.Run($"mkdir {disk}/holdfast && {lab.Holdfast} run {flags}");
+            if (besideRestic)
+                Shell.Run($"{restic} init && cd {source} && {restic} backup .");
+            Pairs.Run(
+                "restore",
+                besideRestic ? 0.8 : 0.9,
+                besideRestic ? "restic" : "rsync -a",
+                lab.Options.Pairs,
+                () => To(place => $"{lab.Holdfast} restore b:. --at last --to {place}/back {flags}"),
+                () =>
+                    To(place =>
+                        besideRestic
+                            ? $"{restic} restore latest --target {place}/back"
+                            : $"rsync -a --exclude=/.holdfast {disk}/holdfast/ {place}/back"
+                    )
+            );
+
+            Cost To(Func<string, string> command)
+            {
+                var place = lab.Fresh("back");
+                return Shell.Measure($"{command(place)} && sync -f {place}");
+            }
+        };
+
+    /// <summary>Asks about a record that was filled with SQL: making 100,000 snapshots by runs would take hours.</summary>
+    public static void History(BenchFixture lab)
+    {
+        var place = Path.Combine(lab.Options.Work, "history");
+        Shell.Run($"rm -rf {place} && mkdir -p {place}/a {place}/b && echo words > {place}/a/real");
+        var flags = lab.Config("history", Backup($"{place}/a", $"{place}/b"));
+        Shell.Run($"{lab.Holdfast} run {flags}");
+        Fill(lab, Files(lab.Options.Files));
+        foreach (var (first, last) in new[] { (2, Snapshots), (Snapshots + 1, 10 * Snapshots) })
+        {
+            Fill(lab, Changes(first, last, lab.Options.Files));
+            var middle = DateTimeOffset.UtcNow.AddSeconds(last / 2).UtcDateTime.ToString("s") + "Z";
+            string[] commands =
+            [
+                "snapshots b",
+                $"ls b:. --at {middle}",
+                $"ls b:d0000/s00 --at {middle}",
+                $"diff b:. --from {last / 2} --to {(last / 2) + 100}",
+                $"restore b:real --at {middle} --to {place}/back",
+                $"restore a:real --at {middle} --to {place}/back",
+            ];
+            foreach (var command in commands)
+            {
+                var times = Enumerable
+                    .Range(0, lab.Options.Pairs + 1)
+                    .Select(_ =>
+                        Shell.Measure($"rm -rf {place}/back; {lab.Holdfast} {command} {flags} > /dev/null").Wall
+                    )
+                    .Skip(1)
+                    .Order()
+                    .ToArray();
+                Console.WriteLine($"{last, 9:N0} snapshots  {times[times.Length / 2]:0.00} s (goal 0.20)  {command}");
+            }
+        }
+    }
+
+    private static string Backup(string source, string destination) =>
+        BenchFixture.Mirror(source, destination).Replace("kind: mirror", "kind: backup", StringComparison.Ordinal);
+
+    private static void Fill(BenchFixture lab, string sql)
+    {
+        var script = Path.Combine(lab.Options.Work, "fill.sql");
+        File.WriteAllText(script, $"PRAGMA synchronous = OFF; PRAGMA cache_size = -1000000; {sql}");
+        Shell.Run($"sqlite3 -bail {lab.Options.Work}/cfg-history/state/state.db < {script}");
+    }
+
+    private const string Columns =
+        "kind, size, mtime_ns, ctime_ns, inode, mode, uid, gid, links, flags, verified_unix, hash_kind, hash, placed_unix, gone_unix, btime_ns";
+
+    private const string Values = "1, i, i, i, i, 420, 0, 0, 1, 8, 0, 1, randomblob(32), 0, 0, 0";
+
+    private static string Key(string number) =>
+        $"CAST(printf('d%04d/s%02d/f%08d', {number} / 2500, {number} / 50 % 50, {number}) AS BLOB)";
+
+    private static string Count(int first, int last) =>
+        $"WITH RECURSIVE n (i) AS (SELECT {first} UNION ALL SELECT i + 1 FROM n WHERE i < {last})";
+
+    private static string Files(int files) =>
+        $"{Count(0, files - 1)} INSERT INTO baseline (leg, key, {Columns}) SELECT 1, {Key("i")}, {Values} FROM n; "
+        + $"UPDATE legs SET entries = entries + {files};";
+
+    // A run each second replaces another file.
+    private static string Changes(int first, int last, int files) =>
+        $"""
+            CREATE TEMP TABLE changed AS {Count(first, last)} SELECT i, {Key($"(i * 7919 % {files})")} AS key FROM n;
+            INSERT OR IGNORE INTO states (leg, key, since, until, {Columns})
+              SELECT 1, key, (SELECT since FROM baseline b WHERE leg = 1 AND b.key = changed.key), i, {Values.Replace(
+                "1, i,",
+                "1, i + 1,",
+                StringComparison.Ordinal
+            )} FROM changed;
+            UPDATE baseline SET since = changed.i FROM changed WHERE leg = 1 AND baseline.key = changed.key;
+            INSERT INTO snapshots (leg, number, run, time_ns, complete, reconstructed, doubtful, expired, pinned, files, bytes, added, changed, removed, ended, set_back, segment)
+              SELECT 1, i, 'run-' || i, (SELECT time_ns FROM snapshots WHERE leg = 1 AND number = 1) + i * 1000000000, 1, 0, 0, 0, 0, {files}, 0, 0, 1, 0, 1, 0, 1 FROM changed;
+            CREATE TEMP TABLE more AS SELECT runs.* FROM changed, runs WHERE runs.number = 1;
+            UPDATE more SET number = rowid + {first} - 1, id = 'run-' || (rowid + {first} - 1), was_full = 0,
+              started = strftime('%Y-%m-%dT%H:%M:%S.0000000Z', substr(started, 1, 19), (rowid + {first} - 1) || ' seconds');
+            INSERT INTO runs SELECT * FROM more;
+            """;
+}
