@@ -44,7 +44,7 @@ internal sealed class SavedContent(IStore store, IStateDb state)
         if (
             saved.State.Until == 0
             && !row.IsDamaged
-            && await TryOpenAsync(new ContentPlace(row.Path, row), cancellation) is { } current
+            && await TryOpenTrustedAsync(new ContentPlace(row.Path, row), row, cancellation) is { } current
         )
             return Checked(current, row, isChanged: false);
         List<ContentPlace> places = [.. await state.Snapshots.FindPlacesAsync(saved.Part.Copy.Pair, row, cancellation)];
@@ -90,11 +90,27 @@ internal sealed class SavedContent(IStore store, IStateDb state)
         {
             if (
                 (i >= last || await IsIntactAsync(place, row, cancellation))
-                && await TryOpenAsync(place, cancellation) is { } content
+                && await TryOpenTrustedAsync(place, row, cancellation) is { } content
             )
                 return Checked(content, row, isChanged: false);
         }
         return null;
+    }
+
+    // An interrupted run may have replaced a file with one of the same size and time.
+    private async ValueTask<IContentReader?> TryOpenTrustedAsync(
+        ContentPlace place,
+        BaselineEntry row,
+        CancellationToken cancellation
+    )
+    {
+        if (
+            place.Copy is not null
+            && await _unrecorded.FindReplacedAsync(place.Path, cancellation) is { } replaced
+            && await IsIntactAsync(replaced, row, cancellation)
+        )
+            place = replaced;
+        return await TryOpenAsync(place, cancellation);
     }
 
     private async ValueTask<bool> IsIntactAsync(ContentPlace place, BaselineEntry row, CancellationToken cancellation)

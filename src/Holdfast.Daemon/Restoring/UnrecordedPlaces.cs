@@ -15,7 +15,8 @@ internal sealed class UnrecordedPlaces(IStore store, IStateDb state)
     private const int MaxCandidates = 8;
 
     private readonly Lock _gate = new();
-    private Task<Leftovers?>? _found;
+    private Task<TreePath?>? _trash;
+    private Task<ILookup<long, Entry>>? _files;
 
     /// <summary>The last run that changed a store, if the records do not have all that it did; otherwise null.</summary>
     public static async ValueTask<string?> FindUnfinishedAsync(
@@ -30,6 +31,15 @@ internal sealed class UnrecordedPlaces(IStore store, IStateDb state)
         return run?.State is RunState.Succeeded or RunState.Partial or RunState.Refused ? null : last.Run;
     }
 
+    /// <summary>Where the file of a name is if such a run has replaced it; null if there is no such run.</summary>
+    public async ValueTask<ContentPlace?> FindReplacedAsync(TreePath name, CancellationToken cancellation)
+    {
+        Task<TreePath?> search;
+        lock (_gate)
+            search = _trash ??= FindTrashAsync(cancellation);
+        return await search is { } trash ? new ContentPlace(trash.Child(name.Bytes), null) : null;
+    }
+
     /// <summary>Where a content may be that had some names. Only its hash can tell.</summary>
     public async ValueTask<List<ContentPlace>> FindAsync(
         BaselineEntry row,
@@ -37,17 +47,16 @@ internal sealed class UnrecordedPlaces(IStore store, IStateDb state)
         CancellationToken cancellation
     )
     {
-        if (row.Hash is null)
+        if (row.Hash is null || await FindReplacedAsync(row.Path, cancellation) is not { } own)
             return [];
-        Task<Leftovers?> search;
+        List<ContentPlace> places = [own];
+        foreach (var name in names.Where(name => name != row.Path))
+            places.Add((await FindReplacedAsync(name, cancellation))!);
+        Task<ILookup<long, Entry>> search;
         lock (_gate)
-            search = _found ??= SearchAsync(cancellation);
-        if (await search is not var (trash, files))
-            return [];
-        return
-        [
-            .. names.Select(name => new ContentPlace(trash.Child(name.Bytes), null)),
-            .. files[row.Size]
+            search = _files ??= ListUnknownAsync(cancellation);
+        places.AddRange(
+            (await search)[row.Size]
                 .OrderBy(file => file.Mtime != row.Destination.Mtime)
                 .Take(MaxCandidates)
                 .Select(file => new ContentPlace(
@@ -57,22 +66,32 @@ internal sealed class UnrecordedPlaces(IStore store, IStateDb state)
                         Path = file.Path,
                         Destination = Stamp.Of(file),
                     }
-                )),
-        ];
+                ))
+        );
+        return places;
     }
 
-    private async Task<Leftovers?> SearchAsync(CancellationToken cancellation)
+    private async Task<TreePath?> FindTrashAsync(CancellationToken cancellation)
     {
-        if (
-            await FindUnfinishedAsync(store, state, cancellation) is not { } run
-            || !TreePath.IsValid(Encoding.UTF8.GetBytes(run))
-        )
+        try
+        {
+            var run = await FindUnfinishedAsync(store, state, cancellation);
+            return run is not null && TreePath.IsValid(Encoding.UTF8.GetBytes(run)) ? TreePath.From(run) : null;
+        }
+        // Who may not read the record of the run may not read its trash either.
+        catch (StoreException e) when (e.Fault == StoreFault.Denied)
+        {
             return null;
+        }
+    }
+
+    private async Task<ILookup<long, Entry>> ListUnknownAsync(CancellationToken cancellation)
+    {
         var recorded = (await SavedTree.OpenAsync(state, store.Facts, null, cancellation)).ReadAsync(
             Scope.All,
             cancellation
         );
-        var files = await SortedStreams
+        return await SortedStreams
             .JoinAsync(recorded, store.ListAsync(ListRequest.Everything, cancellation), SavedTree.Compare, cancellation)
             .Where(pair =>
                 pair.Right is { IsFile: true } file
@@ -80,8 +99,5 @@ internal sealed class UnrecordedPlaces(IStore store, IStateDb state)
             )
             .Select(pair => pair.Right!)
             .ToLookupAsync(file => file.Size, cancellationToken: cancellation);
-        return new Leftovers(TreePath.From(run), files);
     }
-
-    private sealed record Leftovers(TreePath Trash, ILookup<long, Entry> Files);
 }
