@@ -117,6 +117,14 @@ public sealed class VersionThinningTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task A_large_file_with_small_changes_keeps_a_version_for_each_half_minute()
+    {
+        // Whole versions of this size would be a minute apart.
+        for (var i = 0; i < 14; i++) await ChangeAsync('d', 10_000_000, TimeSpan.FromSeconds(15), (char)('a' + i));
+        Assert.Equal(7, await _state.Versions.OfStoreAsync(await UuidAsync(), Cancellation).CountAsync(Cancellation));
+    }
+
+    [Fact]
     public async Task Versions_that_are_stored_as_deltas_make_room_together()
     {
         const int Large = 2 << 20;
