@@ -249,8 +249,11 @@ internal sealed class SnapshotRecord(Gate writer, Gate reader) : ISnapshots
             : SnapshotRows
                 .All(connection.Prepare(SnapshotRows.Select + "ORDER BY number DESC").Bind(1, leg))
                 .Find(snapshot => HasBegun(snapshot.Time));
+        // If all snapshots up to that time were forgotten, the oldest one that is left is the nearest.
         if (found is null)
-            return null;
+            return SnapshotRows.From(connection, leg, 1) is { Gap: { } before } oldest && HasBegun(before.Time)
+                ? new FoundSnapshot(oldest, IsSubstitute: true)
+                : null;
         // After the clock was set back a little, a later snapshot can have an earlier time.
         var next = SnapshotRows.From(connection, leg, found.Number + 1);
         for (; next is not null && HasBegun(next.Time); next = SnapshotRows.From(connection, leg, found.Number + 1))

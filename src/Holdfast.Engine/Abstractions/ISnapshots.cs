@@ -4,7 +4,7 @@ namespace Holdfast.Engine.Abstractions;
 
 /// <summary>The snapshot that stands for a time.</summary>
 /// <param name="Snapshot">The last one that began in or before that second.</param>
-/// <param name="IsSubstitute">Whether a later one was the right one, but was forgotten.</param>
+/// <param name="IsSubstitute">Whether it is only the nearest one, because the right one was forgotten.</param>
 public sealed record FoundSnapshot(Snapshot Snapshot, bool IsSubstitute = false);
 
 /// <summary>Selects entries of a directory in a snapshot.</summary>

@@ -292,7 +292,7 @@ public sealed class BackupTests : IDisposable
             Assert.Equal([$"f.txt=hour {hour}"], _stage.Tree($"back{days}"));
         }
         var older = await _stage.RunAsync(ExitCode.Failed, "restore", "one:f.txt", "--at", new DateTimeOffset(now.Date, TimeSpan.Zero).AddDays(-4).ToString("o"), "--to", "./nearest");
-        Assert.Contains("is no longer kept; this is the nearest one", older, StringComparison.Ordinal);
+        Assert.Contains("the snapshot of that time has expired; this is snapshot", older, StringComparison.Ordinal);
         Assert.Equal(["f.txt=hour 81"], _stage.Tree("nearest"));
     }
 

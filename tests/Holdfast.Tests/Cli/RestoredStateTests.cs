@@ -110,8 +110,10 @@ public sealed class RestoredStateTests : IDisposable
         Assert.Equal(("good budget", "good budget"), (_stage.Read("data/proj-2026/budget"), _stage.Read("back/proj/budget")));
     }
 
-    [Fact]
-    public async Task The_nearest_version_is_restored_and_named_where_that_of_the_time_is_no_longer_kept()
+    [Theory]
+    [InlineData("2026-11-04 18:00", "the snapshot of that time has expired; this is snapshot 1 ")]
+    [InlineData("2026-11-12 18:00", "proj/budget: its version of 2026-11-12 18:00:00 +00:00 is no longer kept")]
+    public async Task The_nearest_version_is_restored_and_named_where_that_of_the_time_is_no_longer_kept(string at, string named)
     {
         _stage.Configure("keep: { weekly: 8 }");
         _stage.Write("data/proj/notes", "notes");
@@ -120,10 +122,14 @@ public sealed class RestoredStateTests : IDisposable
             _stage.Write("data/proj/budget", $"day {day}");
             await _stage.DayAsync();
         }
+        // The snapshot before this one has expired, but is not yet old enough to be forgotten.
+        _stage.Time.SetClock(_stage.Time.GetUtcNow().AddHours(-12));
+        _stage.Write("data/proj/budget", "day 12");
+        await _stage.RunAsync(ExitCode.Done, "run", "backup");
 
-        var told = await _stage.RunAsync(ExitCode.Failed, "restore", "one:proj", "--at", "2026-11-04 18:00", "--to", "./back");
+        var told = await _stage.RunAsync(ExitCode.Failed, "restore", "one:proj", "--at", at, "--to", "./back");
 
-        Assert.Contains("proj/budget: its version of 2026-11-04 18:00:00 +00:00 is no longer kept", told, StringComparison.Ordinal);
+        Assert.Contains(named, told, StringComparison.Ordinal);
         Assert.Equal("notes", _stage.Read("back/proj/notes"));
         Assert.StartsWith("day ", _stage.Read("back/proj/budget"), StringComparison.Ordinal);
     }
