@@ -98,7 +98,7 @@ public sealed class SyncEngine(IStateDb state, TimeProvider time)
         {
             Recorded = log.Recorded,
             ListsOnlyProblems = request.IsReadOnly,
-            Accounts = request.IsReadOnly ? null : AccountRecorder.For(state.Baselines, pair, request.Source, request.Scope.IsAll),
+            Top = request.IsReadOnly ? null : TopRecorder.For(state.Baselines, pair, request, request.Scope.IsAll),
         };
 
     private async Task<RunRecord> ApplyAsync(

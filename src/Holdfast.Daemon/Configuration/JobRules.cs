@@ -29,6 +29,9 @@ public static class JobRules
         };
     }
 
+    /// <summary>The limits of size and age of a job.</summary>
+    internal static FileBounds Limits(JobConfig job) => new(job.MinSize, job.MaxSize, job.MinAge, job.MaxAge);
+
     /// <summary>Rules of a permissions job; names are looked up now.</summary>
     /// <exception cref="ConfigException">A name is not known here; the error names field and line.</exception>
     public static PermissionRules Permissions(HoldfastConfig config, JobConfig job, IAccounts accounts)

@@ -1,4 +1,4 @@
-using Holdfast.Daemon.Configuration;
+using Holdfast.Adapters.Captures;
 using Holdfast.Engine.Model;
 using Holdfast.Formatting;
 
@@ -11,12 +11,24 @@ namespace Holdfast.Daemon.Restoring;
 /// <param name="request">What is restored.</param>
 /// <param name="top">The name that it gets.</param>
 /// <param name="tree">The snapshots.</param>
-internal sealed class ExtraEntries(RestoreRequest request, TreePath top, SavedTree tree)
+/// <param name="selections">What their jobs saved at that time.</param>
+/// <param name="backup">The inode of the store that is read, if it is on the file system of that place; otherwise 0.</param>
+internal sealed class ExtraEntries(
+    RestoreRequest request,
+    TreePath top,
+    SavedTree tree,
+    List<Selection> selections,
+    ulong backup
+)
 {
     // A snapshot that is not complete lacks files that were there. They are older than it is.
+    // One that is reconstructed does not tell what its job left out.
     private readonly long _olderStay = tree
         .Parts.Select(part => part.Found?.Snapshot)
-        .Where(snapshot => snapshot is { IsComplete: false } or { IsDoubtful: true })
+        .Where(snapshot =>
+            snapshot is { IsComplete: false } or { IsDoubtful: true }
+            || (snapshot is { IsReconstructed: true } && request.Selections.Count == 0)
+        )
         .Select(snapshot => (snapshot!.Time - DateTimeOffset.UnixEpoch).Ticks * 100)
         .DefaultIfEmpty(long.MinValue)
         .Max();
@@ -25,10 +37,16 @@ internal sealed class ExtraEntries(RestoreRequest request, TreePath top, SavedTr
     private long _files;
 
     /// <summary>Takes a change. Returns it as that of a copy which the job had placed, if it is to be removed.</summary>
-    public Change Take(Change change)
+    /// <param name="change">The change.</param>
+    /// <param name="databases">The databases in that place that have logs beside them.</param>
+    public Change Take(Change change, HashSet<TreePath> databases)
     {
-        if (change is not { Source: null, SourceState: SideState.Absent, Destination: { } there } || !IsExtra(there))
+        if (change is not { Source: null, Destination: { } there } || !IsExtra(there))
             return change;
+        // A log has commits of its database, and goes only with it. It comes later in the canonical order.
+        if (DatabaseFiles.OwnerOf(there.Path) is { } database && there.IsFile && databases.Contains(database))
+            return change;
+        databases.Remove(there.Path);
         _files += there.IsDirectory ? 0 : 1;
         if (!request.IsExact)
             return change;
@@ -59,7 +77,7 @@ internal sealed class ExtraEntries(RestoreRequest request, TreePath top, SavedTr
     private bool IsExtra(Entry there)
     {
         if (
-            request is not { At: not null, Only: null, Chosen: null }
+            request is not { At: { } at, Only: null, Chosen: null }
             || (there.Path != top && !there.Path.IsBelow(top))
             || there.Path.IsRoot
         )
@@ -67,8 +85,14 @@ internal sealed class ExtraEntries(RestoreRequest request, TreePath top, SavedTr
         if (_kept is { } directory && there.Path.IsBelow(directory))
             return false;
         var path = request.KeepsPath ? there.Path : request.Path.Parent.Child(there.Path.Bytes);
-        var isSaved = request.Jobs.Count == 0 || request.Jobs.Any(job => Saves(job, path, there));
-        if (!isSaved || there.IsMountPoint || there.Unlisted is not null)
+        var isBackup = there.IsDirectory && backup != 0 && there.Inode == backup;
+        if (
+            !IsSavedBy(selections)
+            || !IsSavedBy(request.Selections)
+            || isBackup
+            || there.IsMountPoint
+            || there.Unlisted is not null
+        )
         {
             _kept = there.IsDirectory ? there.Path : _kept;
             return false;
@@ -76,18 +100,8 @@ internal sealed class ExtraEntries(RestoreRequest request, TreePath top, SavedTr
         // Sockets are never recorded.
         return (there.Kind != EntryKind.Special || SpecialFile.Of(there) is not null)
             && Math.Max(there.Ctime, there.Ctime == 0 ? there.Mtime : 0) > _olderStay;
-    }
 
-    private bool Saves(JobConfig job, TreePath path, Entry entry)
-    {
-        if (!job.Filters.DecideFromRoot(path, entry.IsDirectory).Included)
-            return false;
-        var age = request.At - DateTimeOffset.UnixEpoch.AddTicks(entry.Mtime / 100);
-        var isLimited =
-            entry.Size > job.MaxSize
-            || entry.Size < job.MinSize
-            || age > job.MaxAge
-            || (age >= TimeSpan.Zero && age < job.MinAge);
-        return !entry.IsFile || !isLimited;
+        bool IsSavedBy(IReadOnlyList<Selection> jobs) =>
+            jobs.Count == 0 || jobs.Any(job => job.Includes(path, there, at));
     }
 }

@@ -81,7 +81,10 @@ internal sealed class RestoreElsewhere(IStateDb state, IStateDb record, Func<str
         var past = new RestoredView(saved, request) { Owners = owners, IncludesTop = request.Path.IsRoot, Target = getsAbove ? null : await TopAsync(to, cancellation) };
         if (!await HasAnyAsync(past, cancellation) && !(request is { Path.IsRoot: true, At: not null, Only: null })) throw Nothing(request);
         var top = past.Outside(request.Path);
-        var extra = new ExtraEntries(request, top, saved.Tree);
+        var isOnSameDisk = from.Facts.FileSystemId == to.Facts.FileSystemId && to.GetCapability<IRemoteStore>() is null;
+        var backup = isOnSameDisk ? await from.StatAsync(TreePath.Root, cancellation) : null;
+        var selections = await saved.Tree.FindSelectionsAsync(cancellation);
+        var extra = new ExtraEntries(request, top, saved.Tree, selections, backup?.Inode ?? 0);
         var result = await CopyAsync(request, past, to, before, Around(top), planOnly, begun, cancellation, extra);
         var inexact = saved.Inexact.Where(one => request.Only?.Contains(past.Outside(one.Key)) != false).Take(MaxLeft);
         var others = (await past.FindHashesAsync(request.Expected.Keys.Intersect(request.Only ?? []).Except(result.Failed), cancellation))
@@ -168,6 +171,7 @@ internal sealed class RestoreElsewhere(IStateDb state, IStateDb record, Func<str
         var takesTop = request.Path.IsRoot && (request.IsNewPlace || isOwnTop);
         if (request.Force) to.GetCapability<IPrivilegeStore>()?.AllowSpecialFiles();
         var metadata = new RestoredMetadata(state, past, to, request);
+        var (refused, databases) = await FindLogsAsync(past, to, scope, cancellation);
         var asked = new RunRequest
         {
             Run = run,
@@ -175,7 +179,7 @@ internal sealed class RestoreElsewhere(IStateDb state, IStateDb record, Func<str
             Destination = to,
             Before = before,
             Planner = new CopyBackPlanner(new MirrorPlanner(
-                new MirrorRules { IsCopy = !request.IsExact, CreatesSpecialFiles = true, Extraneous = ExtraneousRule.Delete, Conflict = request.Force ? ConflictRule.Overwrite : ConflictRule.Keep, Check = check }, common), await RefusedAsync(past, to, scope, cancellation), request, takesTop, await UnfinishedAsync(to, cancellation), common, metadata, planned) { Extra = extra },
+                new MirrorRules { IsCopy = !request.IsExact, CreatesSpecialFiles = true, Extraneous = ExtraneousRule.Delete, Conflict = request.Force ? ConflictRule.Overwrite : ConflictRule.Keep, Check = check }, common), refused, request, takesTop, await UnfinishedAsync(to, cancellation), common, metadata, planned) { Extra = extra, Databases = databases },
             // Whoever brings something back over what stands there has said so.
             Guards = new GuardRules { MaxOverwrite = MassLimit.None, MaxDelete = MassLimit.None, AllowsEmptySource = true },
             Scope = scope,
@@ -209,20 +213,23 @@ internal sealed class RestoreElsewhere(IStateDb state, IStateDb record, Func<str
     private async ValueTask<IReadOnlyCollection<TreePath>> CreatedAsync(string run, CancellationToken cancellation) =>
         await record.Runs.OutcomesAsync(run, cancellation).Where(outcome => outcome is { Kind: OutcomeKind.Done, Operation.Kind: OperationKind.MakeDirectory }).Select(outcome => outcome.Operation.Path).ToListAsync(cancellation);
 
-    private static async ValueTask<Dictionary<TreePath, string>> RefusedAsync(IStore past, IStore to, Scope scope, CancellationToken cancellation)
+    // The files that logs keep from being restored, and the databases that are there with logs.
+    private static async ValueTask<(Dictionary<TreePath, string> Refused, HashSet<TreePath> Databases)> FindLogsAsync(
+        IStore past, IStore to, Scope scope, CancellationToken cancellation)
     {
-        var (stale, refused) = (new StaleLogs(to), new Dictionary<TreePath, string>());
+        var (stale, refused, databases) = (new StaleLogs(to), new Dictionary<TreePath, string>(), new HashSet<TreePath>());
         // The place it goes to is mostly empty; what is brought back may be a long list of a server.
         await foreach (var there in to.ListAsync(new ListRequest(scope, FilterSet.Empty), cancellation))
         {
             // A store that lists a database and its log as one file does not know the size of that file.
             var database = there.IsSizeUnknown ? there.Path : DatabaseFiles.OwnerOf(there.Path);
             if (!there.IsFile || database is not { } path) continue;
+            if (await stale.HasDatabaseAsync(path, cancellation)) databases.Add(path);
             if (await past.StatAsync(path, cancellation) is not { IsFile: true } entry) continue;
             var why = await stale.RefuseAsync(path, async other => await past.StatAsync(other, cancellation) is not null, async () => await past.OpenReadAsync(entry, cancellation), cancellation);
             if (why is not null) refused[path] = why;
         }
-        return refused;
+        return (refused, databases);
     }
 
     /// <summary>Says that there is nothing to read.</summary>
@@ -269,10 +276,12 @@ internal sealed class RestoreElsewhere(IStateDb state, IStateDb record, Func<str
 
         public ExtraEntries? Extra { get; init; }
 
+        public required HashSet<TreePath> Databases { get; init; }
+
         public void Take(Change change, IPlanSink sink)
         {
             if (_blocked is { } directory && change.Path.IsBelow(directory)) return;
-            change = Extra?.Take(change) ?? change;
+            change = Extra?.Take(change, Databases) ?? change;
             // It may stand where something of another type is brought back, which takes its place by force alone.
             if (change.Source is null && !request.Force)
             {

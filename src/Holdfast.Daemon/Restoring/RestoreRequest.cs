@@ -30,8 +30,8 @@ public sealed record RestoreRequest
     /// <summary>Whether what the snapshot does not have is moved to the trash.</summary>
     public bool IsExact { get; init; }
 
-    /// <summary>The jobs that copy to the store, for what they leave out; none if they are not known.</summary>
-    public IReadOnlyList<Configuration.JobConfig> Jobs { get; init; } = [];
+    /// <summary>What the jobs that copy to the store save now; none if they are not known.</summary>
+    public IReadOnlyList<Selection> Selections { get; init; } = [];
 
     /// <summary>Whether deleted files that only the trash has come back too; not used with a moment.</summary>
     public bool WithDeleted { get; init; }

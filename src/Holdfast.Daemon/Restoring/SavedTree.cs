@@ -109,6 +109,14 @@ internal sealed class SavedTree(IStateDb state, IReadOnlyList<SavedPart> parts)
                 cancellation
             );
 
+    /// <summary>What each of the jobs saved at that moment.</summary>
+    public async ValueTask<List<Selection>> FindSelectionsAsync(CancellationToken cancellation) =>
+        await parts
+            .ToAsyncEnumerable()
+            .SelectMany(part => ReadAsync(part, Scope.Of([new ScopeItem(TreePath.Root, false)]), cancellation))
+            .Select(top => top.Row.Extra?.Selection ?? Selection.All)
+            .ToListAsync(cancellation);
+
     /// <summary>The entry with a path; null if there is none.</summary>
     public ValueTask<SavedEntry?> FindAsync(TreePath path, CancellationToken cancellation) =>
         ReadAsync(Scope.Of([new ScopeItem(path, false)]), cancellation).FirstOrDefaultAsync(cancellation);

@@ -26,6 +26,16 @@ internal sealed class StaleLogs(IStore store)
         return null;
     }
 
+    /// <summary>Whether a file of the store is a database, or may be one.</summary>
+    public async ValueTask<bool> HasDatabaseAsync(TreePath path, CancellationToken cancellation)
+    {
+        if (await store.StatAsync(path, cancellation) is not { IsFile: true } file) return false;
+        // All pages of a new database can be in its log.
+        if (file.IsSizeUnknown || file.Size == 0) return true;
+        try { return await IsDatabaseAsync(async () => await store.OpenReadAsync(file, cancellation), cancellation); }
+        catch (StoreException e) when (e.Fault != StoreFault.Unavailable) { return true; }
+    }
+
     private static async ValueTask<bool> IsDatabaseAsync(Func<ValueTask<IContentReader?>> open, CancellationToken cancellation)
     {
         await using var reader = await open();

@@ -66,7 +66,8 @@ public sealed class Differ(DiffOptions options)
         if (_sourceGap is { } sourceGap && !path.IsBelow(sourceGap)) _sourceGap = null;
         if (_destinationGap is { } destinationGap && !path.IsBelow(destinationGap)) _destinationGap = null;
 
-        var isSourceUnknown = s is null ? LostAndFound.Holds(path) || IsMissing(path, isGone: isDirectory) : IsMissing(path, isGone: false);
+        if (_sourceGap is null && s is null && isDirectory && LostAndFound.MayBe(path, b?.Source.Mode)) _sourceGap = path;
+        var isSourceUnknown = IsMissing(path, isGone: s is null && isDirectory);
         var sourceState = isSourceUnknown ? SideState.Unknown : State(b, s, _sourceGap is not null, isSource: true);
         var destinationState = b is not null && !options.Common.HasCopy(b.Kind)
             ? d is null ? SideState.Same : State(null, d, false, isSource: false)

@@ -12,6 +12,9 @@ public sealed record ExtraMetadata
     /// <summary>In the row of the top directory: the names of the users and groups that occur in the source.</summary>
     public AccountNames? Names { get; init; }
 
+    /// <summary>In the row of the top directory: what the job saved; null for everything.</summary>
+    public Selection? Selection { get; init; }
+
     /// <summary>What is recorded of an entry; null if there is nothing.</summary>
     /// <param name="attributes">Its attributes; null if they were not read, because they are as before.</param>
     /// <param name="source">The entry.</param>
@@ -23,13 +26,14 @@ public sealed record ExtraMetadata
         if (attributes.IsAclUnknown)
             attributes = attributes.WithoutAcl();
         long? allocated = source is { IsSparse: true } ? source.Allocated : null;
-        return attributes.IsEmpty && allocated is null && before?.Names is null
+        return attributes.IsEmpty && allocated is null && before is null or { Names: null, Selection: null }
             ? null
             : new ExtraMetadata
             {
                 Xattrs = attributes,
                 Allocated = allocated,
                 Names = before?.Names,
+                Selection = before?.Selection,
             };
     }
 
@@ -39,7 +43,8 @@ public sealed record ExtraMetadata
         other is not null
         && Xattrs.IsSame(other.Xattrs)
         && Allocated.HasValue == other.Allocated.HasValue
-        && Equals(Names, other.Names);
+        && Equals(Names, other.Names)
+        && Equals(Selection, other.Selection);
 
     /// <inheritdoc/>
     public override int GetHashCode() => Xattrs.Values.Count;

@@ -26,16 +26,9 @@ public static class LostAndFound
         return directory is { IsDirectory: true, Path.Depth: 1 } && (isClosed || directory.Mode == RootOnly) && directory.Path.Name.SequenceEqual(Name);
     }
 
-    /// <summary>Whether a path is or lies in a directory of this name. As it may not be listed, its absence proves nothing, and earlier copies are kept.</summary>
-    public static bool Holds(TreePath path)
-    {
-        var bytes = path.Bytes;
-        for (var (from, at) = (0, bytes.IndexOf(Name)); at >= 0; at = bytes[from..].IndexOf(Name))
-        {
-            var (begin, end) = (from + at, from + at + Name.Length);
-            if ((begin == 0 || bytes[begin - 1] == (byte)'/') && (end == bytes.Length || bytes[end] == (byte)'/')) return true;
-            from = end;
-        }
-        return false;
-    }
+    /// <summary>Whether a directory that is not listed may be this one. Then its absence proves nothing, and earlier copies are kept.</summary>
+    /// <param name="path">Its path.</param>
+    /// <param name="mode">Its last mode; null if that is not known.</param>
+    public static bool MayBe(TreePath path, int? mode) =>
+        !path.IsRoot && path.Name.SequenceEqual(Name) && (path.Depth == 1 || mode is null or RootOnly);
 }

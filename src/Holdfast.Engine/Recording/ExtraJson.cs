@@ -47,6 +47,8 @@ public static class ExtraJson
             WriteNames(writer, "groups"u8, names.Names.Where(one => one.Key.IsGroup));
             writer.WriteEndObject();
         }
+        if (extra.Selection is { } selection)
+            WriteSelection(writer, selection);
         writer.WriteEndObject();
     }
 
@@ -62,11 +64,65 @@ public static class ExtraJson
                 extra = extra with { Allocated = ReadInt64(ref reader) };
             else if (reader.ValueTextEquals("names"u8))
                 extra = extra with { Names = ReadNames(ref reader) };
+            else if (reader.ValueTextEquals("selection"u8))
+                extra = extra with { Selection = ReadSelection(ref reader) };
             else
                 throw Unknown(ref reader);
         }
         return extra;
     }
+
+    private static void WriteSelection(Utf8JsonWriter writer, Selection selection)
+    {
+        writer.WriteStartObject("selection"u8);
+        writer.WriteStartArray("filters"u8);
+        foreach (var rule in selection.Rules)
+            writer.WriteStringValue(rule);
+        writer.WriteEndArray();
+        WriteLimit("min_size", selection.Limits.MinSize);
+        WriteLimit("max_size", selection.Limits.MaxSize);
+        WriteLimit("min_age_ms", (long?)selection.Limits.MinAge?.TotalMilliseconds);
+        WriteLimit("max_age_ms", (long?)selection.Limits.MaxAge?.TotalMilliseconds);
+        writer.WriteEndObject();
+
+        void WriteLimit(string name, long? limit)
+        {
+            if (limit is not null)
+                writer.WriteNumber(name, limit.Value);
+        }
+    }
+
+    private static Selection ReadSelection(ref Utf8JsonReader reader)
+    {
+        var (rules, limits) = (new List<FilterRule>(), default(FileBounds));
+        ReadStart(ref reader);
+        while (ReadProperty(ref reader))
+        {
+            if (reader.ValueTextEquals("min_size"u8))
+                limits = limits with { MinSize = ReadInt64(ref reader) };
+            else if (reader.ValueTextEquals("max_size"u8))
+                limits = limits with { MaxSize = ReadInt64(ref reader) };
+            else if (reader.ValueTextEquals("min_age_ms"u8))
+                limits = limits with { MinAge = ReadAge(ref reader) };
+            else if (reader.ValueTextEquals("max_age_ms"u8))
+                limits = limits with { MaxAge = ReadAge(ref reader) };
+            else if (
+                reader.ValueTextEquals("filters"u8)
+                && reader.Read()
+                && reader.TokenType == JsonTokenType.StartArray
+            )
+            {
+                while (reader.Read() && reader.TokenType == JsonTokenType.String)
+                    rules.Add(FilterRule.Parse(reader.GetString()!, "snapshot"));
+            }
+            else
+                throw new FormatException("the selection has an unknown field");
+        }
+        return new Selection(new FilterSet(rules), limits);
+    }
+
+    private static TimeSpan ReadAge(ref Utf8JsonReader reader) =>
+        TimeSpan.FromMilliseconds(Math.Clamp(ReadInt64(ref reader), 0, long.MaxValue / TimeSpan.TicksPerMillisecond));
 
     private static void WriteNames(
         Utf8JsonWriter writer,

@@ -66,8 +66,8 @@ public sealed class RunRecorder(IStateDb state, RunRecord run, SyncPair? pair, b
     /// <summary>Called with what was recorded and announced; optional.</summary>
     public Func<IReadOnlyList<Outcome>, IReadOnlyList<BaselineChange>, Announcement, CancellationToken, ValueTask>? Recorded { get; init; }
 
-    /// <summary>Records the names of owners and groups; optional.</summary>
-    public AccountRecorder? Accounts { get; init; }
+    /// <summary>Records what holds for the whole source; optional.</summary>
+    public TopRecorder? Top { get; init; }
 
     /// <summary>Records outcomes whose effects are durable, and announces what comes next.</summary>
     /// <param name="outcomes">The outcomes.</param>
@@ -86,7 +86,7 @@ public sealed class RunRecorder(IStateDb state, RunRecord run, SyncPair? pair, b
             Count(outcome);
         }
         var next = pair is null ? [] : announced.SelectMany(outcome => BaselineUpdates.Of(outcome, now, _began)).Select(change => change.Entry).OfType<BaselineEntry>().ToArray();
-        if (Accounts is not null) await Accounts.AddAsync(changes, next, cancellation);
+        if (Top is not null) await Top.AddAsync(changes, next, cancellation);
         var announcement = new Announcement(recordedThrough, batch, next);
         var listed = ListsOnlyProblems ? [.. outcomes.Where(outcome => outcome.Kind != OutcomeKind.Done)] : outcomes;
         await state.Runs.CommitAsync(run.Id, pair, listed, changes, announcement, cancellation);

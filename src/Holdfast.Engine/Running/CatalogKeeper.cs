@@ -33,13 +33,14 @@ public sealed class CatalogKeeper(IStateDb state, TimeProvider time, string fold
         if (store.GetCapability<ISystemFileStore>() is not { } files) return [];
         if (await state.Baselines.FindPairAsync(job, store.Facts.Uuid, cancellation) is { } known && await state.Catalogs.FindAsync(known, cancellation) is not null) return [];
         var pair = await state.Baselines.OpenPairAsync(job, store.Facts.Uuid, cancellation);
-        foreach (var catalog in await CatalogsAsync(files, cancellation))
-        {
-            if (await HeaderAsync(catalog, store, files, cancellation) is { } header && header.Job == job && header.Source == source)
-                return await ReadAsync(pair, header, catalog, store, files, cancellation);
-        }
-        await state.Catalogs.EndReadingAsync(pair, CatalogFile.NameOf(job, source), null, [], isDamaged: false, cancellation);
-        return [];
+        // The source may have got another name with the new state. Parts are found by both names.
+        var isWhole = store.Facts.Division is null;
+        var (catalog, header) = (await NewestFirstAsync(await CatalogsAsync(files, cancellation), store, files, cancellation))
+            .Find(one => one.Header?.Job == job && (isWhole || one.Header.Source == source));
+        if (header is null) await state.Catalogs.EndReadingAsync(pair, CatalogFile.NameOf(job, source), null, [], isDamaged: false, cancellation);
+        var own = header is null ? [] : await ReadAsync(pair, header, catalog, store, files, cancellation);
+        // So may the job, and the snapshots of its earlier name need files that it is going to replace.
+        return isWhole ? [.. own, .. await ReadAllAsync(store, cancellation)] : own;
     }
 
     /// <summary>Whether another machine has written a job's catalog since this one last did, or read it.</summary>
@@ -61,7 +62,11 @@ public sealed class CatalogKeeper(IStateDb state, TimeProvider time, string fold
         ArgumentNullException.ThrowIfNull(store);
         var findings = new List<Finding>();
         if (store.GetCapability<ISystemFileStore>() is not { } files) return findings;
-        foreach (var catalog in await CatalogsAsync(files, cancellation))
+        var catalogs = await CatalogsAsync(files, cancellation);
+        // Of several catalogs of one job the first is read. Earlier releases began another one for a renamed source.
+        if (catalogs.Count > 1 && store.Facts.Division is null && await HasNewsAsync(store, cancellation))
+            catalogs = [.. (await NewestFirstAsync(catalogs, store, files, cancellation)).Select(one => one.Files)];
+        foreach (var catalog in catalogs)
         {
             if (await FindNewsAsync(catalog, store, files, cancellation) is not { } header)
             {
@@ -227,6 +232,14 @@ public sealed class CatalogKeeper(IStateDb state, TimeProvider time, string fold
         }
         await state.Catalogs.TakeAsync(pair, store.Facts.Name, lines, cancellation);
         return reader.Damage;
+    }
+
+    private async Task<List<(IReadOnlyList<CatalogFile> Files, CatalogHeader? Header)>> NewestFirstAsync(
+        IReadOnlyList<IReadOnlyList<CatalogFile>> catalogs, IStore store, ISystemFileStore files, CancellationToken cancellation)
+    {
+        var found = new List<(IReadOnlyList<CatalogFile> Files, CatalogHeader? Header)>();
+        foreach (var catalog in catalogs) found.Add((catalog, await HeaderAsync(catalog, store, files, cancellation)));
+        return [.. found.OrderByDescending(one => one.Header?.Written)];
     }
 
     // The newest file that can be read tells whose catalog it is.

@@ -31,7 +31,7 @@ internal sealed class PlanBuilder : IPlanSink
     private readonly bool _keepsHardLinks;
     private readonly LinkedNames _linkedNames;
     private readonly MountRecorder? _mounts;
-    private readonly AccountRecorder? _accounts;
+    private readonly TopRecorder? _top;
     private readonly SourceFileSystems _fileSystems;
     private readonly SourceNames? _sourceNames;
     private readonly List<Operation> _operations = [];
@@ -60,7 +60,7 @@ internal sealed class PlanBuilder : IPlanSink
         _missingMounts = [.. missing.Select(mount => mount.Path)];
         _common = request.CommonFidelity;
         _keepsHardLinks = request.KeepsHardLinks;
-        _accounts = AccountRecorder.For(state.Baselines, pair, request.Source, isFull: false);
+        _top = request.IsReadOnly ? null : TopRecorder.For(state.Baselines, pair, request, isFull: false);
         _linkedNames = new LinkedNames(state, request);
         if (request is { Pairs: true, HasBaseline: true, Scope.IsAll: true, Source.Facts.IsPart: false }) _sourceNames = new SourceNames();
         if (pair is not null && request is { PlanOnly: false, IsReadOnly: false } && request.Source?.GetCapability<IMountStore>() is { } mounts)
@@ -267,7 +267,7 @@ internal sealed class PlanBuilder : IPlanSink
     {
         if (_pair is not null && _checked.Count > 0 && !_request.PlanOnly)
         {
-            if (_accounts is not null) await _accounts.AddAsync(_checked, [], cancellation);
+            if (_top is not null) await _top.AddAsync(_checked, [], cancellation);
             await _state.Runs.CommitAsync(_request.Run.Id, _pair, [], _checked, cancellation);
         }
         _checked.Clear();

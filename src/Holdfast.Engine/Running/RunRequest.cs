@@ -50,6 +50,9 @@ public sealed record RunRequest
     /// <summary>Which paths are included.</summary>
     public FilterSet Filters { get; init; } = FilterSet.Empty;
 
+    /// <summary>The limits that the planner applies to files, for the record.</summary>
+    public FileBounds Limits { get; init; }
+
     /// <summary>Whether somebody approved that the source is empty, and the last full run found it so.</summary>
     public bool MayBeEmpty { get; init; }
 

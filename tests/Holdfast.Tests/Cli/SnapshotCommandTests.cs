@@ -130,6 +130,85 @@ public sealed class SnapshotCommandTests : IDisposable
     }
 
     [Fact]
+    public async Task An_exact_restore_knows_without_a_configuration_what_was_never_saved()
+    {
+        _stage.Configure("max-size: 10");
+        _stage.Write("data/www/index", "good");
+        _stage.Write("data/www/cache.tmp", "excluded");
+        await _stage.DayAsync();
+        _stage.Write("data/www/large", "more than the limit");
+        _stage.Write("data/www/lost+found/shell", "planted");
+        Directory.Move(_stage.Place("one"), _stage.Place("data/disk"));
+        LoseState();
+        File.Delete(_stage.Place("holdfast.yaml"));
+
+        await _stage.RunAsync(ExitCode.Done, "restore", "--backup", "data/disk", "--to", "./data", "--exact");
+
+        Assert.Equal(["cache.tmp=excluded", "index=good", "large=more than the limit"], _stage.Tree("data/www"));
+        Assert.Equal(["www/index=good"], _stage.Tree("data/disk"));
+    }
+
+    [Fact]
+    public async Task An_exact_restore_removes_a_log_only_with_its_database()
+    {
+        const string Database = "SQLite format 3\0";
+        _stage.Write("data/page", "1");
+        await _stage.DayAsync();
+        foreach (var name in new[] { "added.db", "never-saved.tmp" })
+        {
+            _stage.Write($"data/{name}", Database);
+            _stage.Write($"data/{name}-wal", "commits");
+        }
+        _stage.Write("data/page-journal", "planted");
+
+        await _stage.RunAsync(ExitCode.Done, "restore", "data:.", "--at", "12h", "--exact");
+
+        Assert.Equal(
+            ["never-saved.tmp", "never-saved.tmp-wal", "page"],
+            _stage.Tree("data").Select(file => file.Split('=')[0]).Order(StringComparer.Ordinal)
+        );
+    }
+
+    [Theory]
+    [InlineData("data", "files")]
+    [InlineData("backup", "save")]
+    public async Task Pins_and_snapshots_outlast_a_new_installation_with_other_names(string name, string other)
+    {
+        _stage.Configure("keep: { days: 2 }");
+        _stage.Write("data/same", "0");
+        _stage.Write("data/file", "pinned");
+        await _stage.DayAsync();
+        await _stage.RunAsync(ExitCode.Done, "pin", "one", "1");
+        LoseState();
+        var config = _stage.Read("holdfast.yaml").Replace($"  {name}:", $"  {other}:", StringComparison.Ordinal);
+        File.WriteAllText(
+            _stage.Place("holdfast.yaml"),
+            config.Replace($"from: {name}", $"from: {other}", StringComparison.Ordinal)
+        );
+        for (var day = 0; day < 6; day++)
+        {
+            _stage.Write("data/file", $"day {day}");
+            await _stage.RunAsync(ExitCode.Done, "run");
+            _stage.Time.Advance(TimeSpan.FromDays(1));
+        }
+
+        await _stage.RunAsync(ExitCode.Done, "restore", "--backup", "one", "--to", "./last");
+        await _stage.RunAsync(
+            ExitCode.Done,
+            "restore",
+            "--backup",
+            "one",
+            "--at",
+            "2026-11-01T13:00:00Z",
+            "--to",
+            "./first"
+        );
+
+        Assert.Equal(["file=day 5", "same=0"], _stage.Tree("last"));
+        Assert.Equal(["file=pinned", "same=0"], _stage.Tree("first"));
+    }
+
+    [Fact]
     public async Task A_plain_restore_says_that_it_brings_back_deleted_files()
     {
         _stage.Write("data/kept", "1");

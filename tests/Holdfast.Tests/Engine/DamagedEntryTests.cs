@@ -230,13 +230,19 @@ public sealed class DamagedEntryTests : IAsyncDisposable
         Assert.Equal(RunState.Succeeded, (await _lab.RunAsync(Deleting)).State);
     }
 
-    [Theory]
-    [InlineData("lost+found", true)]
-    [InlineData("lost+found/#12/x", true)]
-    [InlineData("disk/lost+found", true)]
-    [InlineData("my-lost+found/lost+foundry", false)]
-    [InlineData("lost+found-2", false)]
-    public void Copies_of_lost_and_found_are_recognized(string path, bool expected) => Assert.Equal(expected, LostAndFound.Holds(TreePath.From(path)));
+    [Fact]
+    public async Task Only_the_copy_of_a_file_systems_own_lost_and_found_outlasts_its_absence()
+    {
+        TreeBuilder.Build(At("source", ""), "a = 1\ndisk/lost+found/ mode=700\ndisk/lost+found/x = 2\nwww/lost+found/y = 3");
+        await _lab.RunAsync(Deleting);
+        Directory.Delete(At("source", "disk/lost+found"), recursive: true);
+        File.Delete(At("source", "www/lost+found/y"));
+
+        await _lab.RunAsync(Deleting);
+
+        Assert.True(File.Exists(At("destination", "disk/lost+found/x")));
+        Assert.False(File.Exists(At("destination", "www/lost+found/y")));
+    }
 
     private string At(string store, string path) => Path.Combine(_lab.Root, store, path);
 

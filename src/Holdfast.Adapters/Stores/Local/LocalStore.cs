@@ -227,7 +227,7 @@ public sealed partial class LocalStore
         var reader = new DirectoryReader(root.Calls);
         reader.Begin(directory.Number);
         for (var name = reader.Next(TreePath.Root); !name.IsEmpty; name = reader.Next(TreePath.Root))
-            if (!LostAndFound.Holds(TreePath.Trusted(name.ToArray()))) return true;
+            if (!LostAndFound.MayBe(TreePath.Trusted(name.ToArray()), null)) return true;
         return false;
     }
 

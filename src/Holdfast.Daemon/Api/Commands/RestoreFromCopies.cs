@@ -54,7 +54,9 @@ internal static class RestoreFromCopies
                     At = copy.At,
                     Only = missing,
                     Expected = expected,
-                    Jobs = [.. services.Config.Jobs.Where(job => job.KindInfo.Effect == JobEffect.CopiesFiles && job.To.Contains(copy.Store))],
+                    Selections = [.. services.Config.Jobs
+                        .Where(job => job.KindInfo.Effect == JobEffect.CopiesFiles && job.To.Contains(copy.Store))
+                        .Select(job => new Selection(job.Filters, JobRules.Limits(job)))],
                     IsNewPlace = isNewPlace,
                     Created = created,
                     // At the wanted time a run may just have been saving a file that it had not recorded yet.

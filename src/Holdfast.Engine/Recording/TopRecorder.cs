@@ -1,39 +1,44 @@
 using System.Collections.Immutable;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
+using Holdfast.Engine.Running;
 
 namespace Holdfast.Engine.Recording;
 
 /// <summary>
-/// Records the names of the users and groups that occur in a source. They are part of the row of its top directory, so
-/// that each snapshot has the names of its time, and they are stored again only when that row changes.
+/// Records what holds for a whole source: the names of its users and groups, and what the job selects of it. These are
+/// part of the row of its top directory, so that each snapshot has those of its time.
 /// </summary>
-public sealed class AccountRecorder
+public sealed class TopRecorder
 {
     private static readonly Scope Top = Scope.Of([new ScopeItem(TreePath.Root, false)]);
     private readonly IBaselines _baselines;
     private readonly SyncPair _pair;
-    private readonly IAccountStore _accounts;
+    private readonly IAccountStore? _accounts;
     private readonly string _location;
+    private readonly Selection? _selection;
     private readonly HashSet<AccountId> _seen = [];
     private readonly HashSet<AccountId> _asked = [];
     private readonly bool _isFull;
     private bool _hasEarlierRows;
+    private bool _hasLooked;
 
-    private AccountRecorder(IBaselines baselines, SyncPair pair, IAccountStore accounts, string location, bool isFull)
+    private TopRecorder(IBaselines baselines, SyncPair pair, IStore source, Selection selection, bool isFull)
     {
-        (_baselines, _pair, _accounts, _location, _isFull) = (baselines, pair, accounts, location, isFull);
+        (_baselines, _pair, _location, _isFull) = (baselines, pair, source.Facts.Location, isFull);
+        _accounts = source.GetCapability<IAccountStore>();
+        _selection = selection.Equals(Selection.All) ? null : selection;
         _hasEarlierRows = pair.Entries > 0;
     }
 
-    /// <summary>The recorder of a run; null if its source has no names.</summary>
+    /// <summary>The recorder of a run; null if it records nothing of a source.</summary>
     /// <param name="baselines">The records.</param>
     /// <param name="pair">The pair of stores.</param>
-    /// <param name="source">The source.</param>
+    /// <param name="request">The run.</param>
     /// <param name="isFull">Whether all recorded names are looked up again, not only those of changed entries.</param>
-    public static AccountRecorder? For(IBaselines baselines, SyncPair? pair, IStore? source, bool isFull) =>
-        pair is not null && source?.GetCapability<IAccountStore>() is { } accounts
-            ? new AccountRecorder(baselines, pair, accounts, source.Facts.Location, isFull)
+    public static TopRecorder? For(IBaselines baselines, SyncPair? pair, RunRequest request, bool isFull) =>
+        pair is not null && request is { Source: { } source }
+            ? new TopRecorder(baselines, pair, source, new Selection(request.Filters, request.Limits), isFull)
             : null;
 
     /// <summary>Adds the names that some changes need to these changes, so that one transaction has both.</summary>
@@ -50,30 +55,43 @@ public sealed class AccountRecorder
         foreach (var row in changes.Select(change => change.Entry).OfType<BaselineEntry>().Concat(announced))
             See(row);
         var at = changes.FindLastIndex(change => change is { Path.IsRoot: true, Entry: not null, IsGoneOnly: false });
-        if (at < 0 && _seen.IsSubsetOf(_asked))
+        if (at < 0 && (_hasLooked || changes.Count == 0) && _seen.IsSubsetOf(_asked))
             return;
+        _hasLooked = true;
         var stored = await _baselines.ReadAsync(_pair, Top, cancellation).FirstOrDefaultAsync(cancellation);
         // A first run records the top directory last.
         if ((at < 0 ? stored : changes[at].Entry) is not { Path.IsRoot: true } top)
             return;
         var known = stored?.Extra?.Names;
-        if (known is null && _hasEarlierRows)
+        if (known is null && _hasEarlierRows && _accounts is not null)
         {
             _hasEarlierRows = false;
             await foreach (var row in _baselines.ReadAsync(_pair, Scope.All, cancellation))
                 See(row);
         }
 
-        var names = new AccountNames(_location, LookUp(known?.Names ?? ImmutableDictionary<AccountId, string>.Empty));
-        var named = top with { Extra = (top.Extra ?? new ExtraMetadata()) with { Names = names } };
+        var names = _accounts is null
+            ? null
+            : new AccountNames(
+                _location,
+                LookUp(_accounts, known?.Names ?? ImmutableDictionary<AccountId, string>.Empty)
+            );
+        if (names is null && _selection is null && top.Extra is null)
+            return;
+        var named = top with
+        {
+            Extra = (top.Extra ?? new ExtraMetadata()) with { Names = names, Selection = _selection },
+        };
         if (at >= 0)
             changes[at] = changes[at] with { Entry = named };
-        else if (!names.Equals(known))
+        else if (!named.Extra.Equals(top.Extra))
             changes.Add(new BaselineChange(TreePath.Root, true, named));
     }
 
     private void See(BaselineEntry row)
     {
+        if (_accounts is null)
+            return;
         if (row.Extra is { Xattrs.ContainsAcl: true } extra)
             _seen.UnionWith(AccountNames.In(row.Source.Uid, row.Source.Gid, extra.Xattrs));
         _seen.Add(new AccountId(false, row.Source.Uid));
@@ -81,13 +99,16 @@ public sealed class AccountRecorder
     }
 
     // A number keeps its last name when the account is deleted, or the name service is away.
-    private ImmutableDictionary<AccountId, string> LookUp(ImmutableDictionary<AccountId, string> names)
+    private ImmutableDictionary<AccountId, string> LookUp(
+        IAccountStore accounts,
+        ImmutableDictionary<AccountId, string> names
+    )
     {
         foreach (var account in _isFull ? _seen.Concat(names.Keys) : _seen)
         {
             try
             {
-                if (_asked.Add(account) && _accounts.NameOf(account.Id, account.IsGroup) is { } name)
+                if (_asked.Add(account) && accounts.NameOf(account.Id, account.IsGroup) is { } name)
                     names = names.SetItem(account, name);
             }
             catch (IOException)
