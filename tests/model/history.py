@@ -1,9 +1,10 @@
 """The model test of snapshots: random histories, each restored and compared with manifests taken at the time.
 
-usage: history.py PROGRAM STORE [--files DIR] [--seed N] [--count N] [--seconds N]
+usage: history.py PROGRAM STORE [--files DIR] [--untrusted] [--seed N] [--count N] [--seconds N]
 
 STORE is the destination's configuration, such as "kind: local, path: /mnt/disk/NAME". NAME stands for a name that each
 history gets. DIR, with NAME too, is where the files of that store are on this machine; some histories damage them.
+With --untrusted no file gets set-id bits: others than root can write such a store, so its catalog does not grant them.
 Needs root, rsync and setfacl.
 """
 
@@ -49,7 +50,7 @@ class History:
         os.makedirs(self.source)
         if self.files:
             os.makedirs(self.files)
-        self.tree = Tree(os.fsencode(self.source), self.chance)
+        self.tree = Tree(os.fsencode(self.source), self.chance, has_set_ids=not options.untrusted)
         with open(self.place("holdfast.yaml"), "w") as file:
             file.write(
                 f"stores:\n  source: {{ kind: local, path: source }}\n"
@@ -219,6 +220,7 @@ def main():
     parser.add_argument("program")
     parser.add_argument("store")
     parser.add_argument("--files")
+    parser.add_argument("--untrusted", action="store_true")
     parser.add_argument("--seed", type=int, default=random.randrange(10**9))
     parser.add_argument("--count", type=int, default=1)
     parser.add_argument("--seconds", type=int, default=0)

@@ -60,8 +60,9 @@ def differences(wanted, found):
 class Tree:
     """A directory that changes at random. Each method whose name begins with do_ is one kind of change."""
 
-    def __init__(self, top, chance):
+    def __init__(self, top, chance, has_set_ids):
         self.top, self.chance = top, chance
+        self.mode_bits = 0o7777 if has_set_ids else 0o1777
         self.earlier = []
         with open(os.path.join(top, ANCHOR), "xb"):
             pass
@@ -187,7 +188,7 @@ class Tree:
 
     def do_chmod(self):
         if path := self.file_or_directory():
-            os.chmod(path, self.chance.choice([0o600, 0o640, 0o700, 0o755, 0o1777, 0o2750, 0o4755]))
+            os.chmod(path, self.chance.choice([0o600, 0o640, 0o700, 0o755, 0o1777, 0o2750, 0o4755]) & self.mode_bits)
         return path
 
     def do_chown(self):

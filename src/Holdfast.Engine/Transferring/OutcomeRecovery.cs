@@ -8,7 +8,11 @@ namespace Holdfast.Engine.Transferring;
 /// <param name="run">The run of the operations, which has its own directory in the trash.</param>
 public sealed class OutcomeRecovery(IStore destination, string run)
 {
+    // More than are under way at a time. Operations begin in their order, and each look can be a request to a server.
+    private const int MaxUnbegun = 5000;
+
     private readonly ITrashStore? _trash = destination.GetCapability<ITrashStore>();
+    private int _unbegun;
 
     /// <summary>The outcome of an operation that took effect; null if it did not, or if that cannot be determined.</summary>
     public async ValueTask<Outcome?> FindAsync(Operation operation, CancellationToken cancellation) => operation.Kind switch
@@ -18,6 +22,7 @@ public sealed class OutcomeRecovery(IStore destination, string run)
         OperationKind.Move => await FoundAsync(operation, found => found.Inode == operation.Destination!.Inode && found.Kind == operation.Destination.Kind, cancellation),
         OperationKind.Link => await LinkedAsync(operation, cancellation),
         OperationKind.SetMetadata => await FoundAsync(operation, found => found.Inode == operation.Destination!.Inode && IsSet(found, operation), cancellation),
+        OperationKind.Replace => await ReplacedAsync(operation, cancellation),
         _ => null,
     };
 
@@ -30,6 +35,14 @@ public sealed class OutcomeRecovery(IStore destination, string run)
         var was = operation.Destination!;
         if (await destination.StatAsync(operation.Path, cancellation) is { } found && found.Inode == was.Inode) return null;
         return await TrashAsync(operation, cancellation) is { } place ? new Outcome(operation, OutcomeKind.Done, TrashPath: place) { Before = was } : null;
+    }
+
+    // Servers cannot announce their files. What has the name now is unknown, but the old file is a version.
+    private async ValueTask<Outcome?> ReplacedAsync(Operation operation, CancellationToken cancellation)
+    {
+        if (_unbegun++ >= MaxUnbegun || await TrashAsync(operation, cancellation) is not { } place) return null;
+        _unbegun = 0;
+        return new Outcome(operation, OutcomeKind.Done, TrashPath: place) { Before = operation.Destination };
     }
 
     private async ValueTask<Outcome?> LinkedAsync(Operation operation, CancellationToken cancellation)

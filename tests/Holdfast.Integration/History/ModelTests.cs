@@ -27,13 +27,21 @@ public sealed class ModelTests(NewCeph bucket) : IClassFixture<NewCeph>, IDispos
     public void Snapshots_on_a_disk_are_restored_as_they_were(bool isEncrypted) =>
         Check($"kind: local, path: {_directory.Path}/NAME{(isEncrypted ? Encryption() : "")}", _directory.Path);
 
+    // Histories that went wrong once. Other changes in tree.py give these seeds other histories.
     [Theory]
-    [InlineData("exfat")]
+    [InlineData("12")]
+    [InlineData("14")]
+    [InlineData("1300")]
+    public void Histories_that_found_faults_are_restored_as_they_were(string seed) =>
+        Check($"kind: local, path: {_directory.Path}/NAME", _directory.Path, "--seed", seed, "--seconds", "0");
+
+    [Theory]
+    [InlineData("exfat", "--untrusted")]
     [InlineData("btrfs")]
-    public void Snapshots_on_other_file_systems_are_restored_as_they_were(string kind)
+    public void Snapshots_on_other_file_systems_are_restored_as_they_were(string kind, params string[] options)
     {
         using var disk = new MountedDisk(kind);
-        Check($"kind: local, path: {disk.Path}/NAME", disk.Path);
+        Check($"kind: local, path: {disk.Path}/NAME", disk.Path, options);
     }
 
     [Fact]
@@ -41,7 +49,11 @@ public sealed class ModelTests(NewCeph bucket) : IClassFixture<NewCeph>, IDispos
     {
         await using var server = new SshServer();
         await server.StartAsync();
-        Check($"kind: sftp, host: direct, path: {server.Root}/NAME, ssh-config: {server.ConfigFile}", server.Root);
+        Check(
+            $"kind: sftp, host: direct, path: {server.Root}/NAME, ssh-config: {server.ConfigFile}",
+            server.Root,
+            "--untrusted"
+        );
     }
 
     [Fact]
@@ -51,11 +63,12 @@ public sealed class ModelTests(NewCeph bucket) : IClassFixture<NewCeph>, IDispos
         Check(
             $"kind: s3, endpoint: \"{bucket.Endpoint}\", bucket: {S3Place.Bucket}, prefix: NAME, path-style: true, "
                 + $"access-key: {S3Place.AccessKey}, secret-key: {S3Place.SecretKey}",
-            null
+            null,
+            "--untrusted"
         );
     }
 
-    private static void Check(string store, string? files)
+    private static void Check(string store, string? files, params string[] options)
     {
         Assert.SkipUnless(Posix.IsRoot, "needs root, to set owners and make devices");
         var seconds = Lanes.IsLong ? Environment.GetEnvironmentVariable("HOLDFAST_MODEL_SECONDS") ?? "600" : "0";
@@ -65,7 +78,7 @@ public sealed class ModelTests(NewCeph bucket) : IClassFixture<NewCeph>, IDispos
 
         var (code, output) = Shell.Try(
             "python3 -B \"$@\"",
-            [script, CliFixture.Executable, store, "--seed", seed, "--seconds", seconds, .. damaged]
+            [script, CliFixture.Executable, store, "--seed", seed, "--seconds", seconds, .. damaged, .. options]
         );
 
         Assert.True(code == 0, output);

@@ -2,6 +2,7 @@ using Holdfast.Adapters.Files;
 using Holdfast.Engine.Model;
 using Holdfast.Engine.Planning;
 using Holdfast.TestKit;
+using Holdfast.TestKit.Trees;
 using Holdfast.Tests.Adapters.Files;
 
 namespace Holdfast.Tests.Engine;
