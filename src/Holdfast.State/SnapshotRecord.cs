@@ -188,6 +188,16 @@ internal sealed class SnapshotRecord(Gate writer, Gate reader) : ISnapshots
         );
     }
 
+    public ValueTask<IReadOnlyList<EarlierName>> FindEarlierNamesAsync(
+        string storeUuid,
+        TreePath path,
+        CancellationToken cancellation
+    ) =>
+        reader.ReadAsync<IReadOnlyList<EarlierName>>(
+            connection => PurgedRows.FindEarlierNames(connection, storeUuid, path),
+            cancellation
+        );
+
     public ValueTask PurgeAsync(string storeUuid, TreePath path, CancellationToken cancellation) =>
         writer.ChangeAsync(connection => PurgedRows.Delete(connection, storeUuid, path), cancellation);
 

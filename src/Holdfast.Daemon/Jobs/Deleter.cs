@@ -220,37 +220,29 @@ internal sealed class Deleter(IStateDb state, IStore store, JobConfig job)
         return !outcomes[^1].IsLacking;
     }
 
-    /// <summary>Deletes a path with all its versions and records, whatever holds them. Somebody has approved that.</summary>
-    public async Task PurgeAsync(TreePath path, CancellationToken cancellation)
+    /// <summary>Deletes what the plan of a purge lists, whatever holds it. Somebody has approved that.</summary>
+    public async Task PurgeAsync(PurgePlan plan, CancellationToken cancellation)
     {
-        var (scope, uuid) = (Scope.Of([new ScopeItem(path, true)]), store.Facts.Uuid);
-        await foreach (
-            var version in state
-                .Versions.OfStoreAsync(uuid, scope, cancellation)
-                .Where(one => one.Was is not { IsDirectory: true })
-        )
-            await store.GetCapability<IVersionStore>()!.DropKeptAsync(version.Place, cancellation);
-        foreach (var copy in await state.Versions.CopiesToAsync(uuid, cancellation))
+        foreach (var place in plan.Places)
+            await store.GetCapability<IVersionStore>()!.DropKeptAsync(place, cancellation);
+        // Directories after what is in them. One that has files of others stays.
+        foreach (var (path, kind) in Enumerable.Reverse(plan.Copies))
         {
-            // Directories after what is in them. One that has files of others stays.
-            await foreach (var row in state.Baselines.ReadAsync(copy.Pair, scope, cancellation).Reverse())
+            if (await store.StatAsync(path, cancellation) is not { } there || there.Kind != kind)
+                continue;
+            try
             {
-                if (await store.StatAsync(row.Path, cancellation) is not { } there || there.Kind != row.Kind)
-                    continue;
-                try
-                {
-                    await store.DeleteAsync(there, cancellation);
-                }
-                catch (PreconditionFailedException) when (row.IsDirectory)
-                {
-                    continue;
-                }
+                await store.DeleteAsync(there, cancellation);
+            }
+            catch (PreconditionFailedException) when (there.IsDirectory)
+            {
+                continue;
             }
         }
         if (store.GetCapability<ICapacityStore>() is { } room)
             await room.ReleaseSpareAsync(cancellation);
         // Last, so that a purge that was interrupted can be planned again.
-        await state.Snapshots.PurgeAsync(uuid, path, cancellation);
+        await state.Snapshots.PurgeAsync(store.Facts.Uuid, plan.Path, cancellation);
     }
 
     private async Task<Outcome> RemoveAsync(Operation operation, string run, CancellationToken cancellation)

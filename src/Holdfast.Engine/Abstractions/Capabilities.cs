@@ -170,6 +170,10 @@ public interface ITrashStore
     /// <summary>Path in the trash of a run where an entry is; null if that same file is not there. For a directory, any directory at its place is returned.</summary>
     ValueTask<TreePath?> FindAsync(string run, Entry was, CancellationToken cancellation);
 
+    /// <summary>Paths in the trash where a run may have put the file of a name.</summary>
+    ValueTask<TreePath[]> PlacesOfAsync(string run, TreePath path, CancellationToken cancellation) =>
+        new([TreePath.From(run).Child(path.Bytes)]);
+
     /// <summary>Moves an entry from the trash to a name that must be free.</summary>
     ValueTask<Entry> RecoverAsync(TreePath trashPath, TreePath to, CancellationToken cancellation);
 

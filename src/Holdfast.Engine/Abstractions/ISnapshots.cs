@@ -7,6 +7,16 @@ namespace Holdfast.Engine.Abstractions;
 /// <param name="IsSubstitute">Whether it is only the nearest one, because the right one was forgotten.</param>
 public sealed record FoundSnapshot(Snapshot Snapshot, bool IsSubstitute = false);
 
+/// <summary>What a store keeps of a file from the time before it was renamed.</summary>
+/// <param name="Path">The name that it had. Other files that had it before or after are not included.</param>
+/// <param name="States">Its states, by the id of their pair.</param>
+/// <param name="Versions">Its versions.</param>
+public sealed record EarlierName(
+    TreePath Path,
+    IReadOnlyList<(long Pair, SavedState State)> States,
+    IReadOnlyList<TrashedVersion> Versions
+);
+
 /// <summary>Selects entries of a directory in a snapshot.</summary>
 /// <param name="Pair">The pair.</param>
 /// <param name="Snapshot">Number of the snapshot.</param>
@@ -80,8 +90,16 @@ public interface ISnapshots
         CancellationToken cancellation
     );
 
+    /// <summary>The names outside a path that the files in it had before.</summary>
+    ValueTask<IReadOnlyList<EarlierName>> FindEarlierNamesAsync(
+        string storeUuid,
+        TreePath path,
+        CancellationToken cancellation
+    );
+
     /// <summary>
-    /// Deletes all records of a path and of what is below it in a store. Its catalogs are written anew the next time.
+    /// Deletes all records of a path and of what is below it in a store, also those under their earlier names.
+    /// Its catalogs are written anew the next time.
     /// </summary>
     ValueTask PurgeAsync(string storeUuid, TreePath path, CancellationToken cancellation);
 

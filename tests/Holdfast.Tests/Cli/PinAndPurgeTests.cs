@@ -98,18 +98,101 @@ public sealed class PinAndPurgeTests : IDisposable
         await _stage.DayAsync();
     }
 
-    [Fact]
-    public async Task A_snapshot_that_had_a_purged_file_under_another_name_is_no_longer_called_exact()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_purge_names_and_removes_the_earlier_names_of_a_file_but_no_other_file_of_those_names(bool losesState)
     {
-        _stage.Write("data/before", "secret");
+        _stage.Configure("");
+        _stage.Write("data/a/key", "predecessor");
         await _stage.DayAsync();
-        File.Move(_stage.Place("data", "before"), _stage.Place("data", "after"));
+        File.Move(_stage.Place("data", "a", "key"), _stage.Place("data", "old"));
         await _stage.DayAsync();
+        foreach (var content in new[] { "secret 1", "secret 2" })
+        {
+            _stage.Write("data/a/key", content);
+            await _stage.DayAsync();
+        }
+        await _stage.RunAsync(ExitCode.Done, "pin", "one", "3");
+        foreach (var (from, to) in new[] { ("a", "b"), ("b", "c") })
+        {
+            Directory.Move(_stage.Place("data", from), _stage.Place("data", to));
+            await _stage.DayAsync();
+        }
+        _stage.Write("data/copy", "secret 2");
+        foreach (var content in new[] { "successor 1", "successor 2" })
+        {
+            _stage.Write("data/a/key", content);
+            await _stage.DayAsync();
+        }
+        if (losesState)
+        {
+            Directory.Delete(_stage.Place("state"), true);
+            await _stage.DayAsync();
+        }
 
-        await _stage.RunAsync(ExitCode.Done, "approve", Assert.Single(await PlanAsync("one:after")));
+        var plan = await _stage.RunAsync(ExitCode.Refused, "purge", "one:c");
+        Assert.Contains("earlier names: b/key, a/key.", plan, StringComparison.Ordinal);
+        Assert.Contains("pinned snapshots: 3 of job backup.", plan, StringComparison.Ordinal);
+        Assert.Contains("other names: copy.", plan, StringComparison.Ordinal);
+        await _stage.RunAsync(ExitCode.Done, "approve", Assert.Single(await PlanAsync("one:c")));
 
+        Assert.Equal(["successor 1"], Versions());
         var snapshots = BackupFixture.Rows(await _stage.RunAsync(ExitCode.Done, "snapshots", "one", "--json"));
-        Assert.Equal(["exact", "expired"], snapshots.Select(row => row.GetProperty("state").GetString()));
+        Assert.All(snapshots, row => Assert.Equal("exact", row.GetProperty("state").GetString()));
+        Assert.Equal([3, 3, 1, 1, 1, 1, 1, 1], snapshots.Select(row => row.GetProperty("files").GetInt32()));
+        Assert.Equal(["a/key=predecessor"], await RestoreAsync("1"));
+        Assert.Equal(["old=predecessor"], await RestoreAsync("3"));
+        Assert.Equal(["a/key=successor 1", "copy=secret 2", "old=predecessor"], await RestoreAsync("7"));
+    }
+
+    [Fact]
+    public async Task A_purge_is_refused_if_a_snapshot_that_it_changes_was_pinned_after_the_plan()
+    {
+        _stage.Write("data/file", "content");
+        await _stage.DayAsync();
+        var plan = Assert.Single(await PlanAsync("one:file"));
+        await _stage.RunAsync(ExitCode.Done, "pin", "one", "1");
+
+        await _stage.RunAsync(ExitCode.Usage, "approve", plan);
+    }
+
+    [Theory]
+    [InlineData("")]
+    [InlineData("encrypt: { key: \"file:key\" }")]
+    public async Task A_purge_finds_versions_whose_records_were_lost(string store)
+    {
+        await _stage.RunAsync(ExitCode.Done, "key", "create", _stage.Place("key"));
+        _stage.Configure("", store);
+        _stage.Write("data/public", "for all");
+        foreach (var content in new[] { "secret 1", "secret 2", "secret 3" })
+        {
+            _stage.Write("data/key", content + new string('x', 10_000));
+            await _stage.DayAsync();
+        }
+        await LoseSecondSegmentAndStateAsync();
+
+        await _stage.RunAsync(ExitCode.Done, "approve", Assert.Single(await PlanAsync("one:key")));
+
+        Assert.Empty(Versions());
+    }
+
+    [Fact]
+    public async Task A_purge_of_a_source_covers_what_a_restore_has_put_into_its_trash()
+    {
+        foreach (var content in new[] { "secret 1", "secret 2" })
+        {
+            _stage.Write("data/key", content);
+            await _stage.DayAsync();
+        }
+        await _stage.RunAsync(ExitCode.Done, "restore", "data:key", "--at", _stage.Time.GetUtcNow().AddHours(-36).ToString("O"), "--force");
+        Assert.Equal(["secret 2"], Versions("data"));
+
+        foreach (var plan in await PlanAsync("data:key"))
+            await _stage.RunAsync(ExitCode.Done, "approve", plan);
+
+        Assert.Empty(Versions("data"));
+        Assert.Equal(["key=secret 1"], _stage.Tree("data"));
     }
 
     [Fact]
@@ -139,10 +222,24 @@ public sealed class PinAndPurgeTests : IDisposable
                 .Select(row => row.GetProperty("id").GetString()!),
         ];
 
-    private string[] Versions() =>
+    private async Task<string[]> RestoreAsync(string snapshot)
+    {
+        await _stage.RunAsync(ExitCode.Done, "restore", "one:.", "--at", snapshot, "--to", $"./back{snapshot}");
+        return _stage.Tree($"back{snapshot}");
+    }
+
+    private async Task LoseSecondSegmentAndStateAsync()
+    {
+        var segment = Assert.Single(Directory.GetFiles(_stage.Place("one", ".holdfast", "catalog"), "*2-*2.*"));
+        File.Delete(segment);
+        Directory.Delete(_stage.Place("state"), true);
+        await _stage.DayAsync();
+    }
+
+    private string[] Versions(string store = "one") =>
         [
             .. Directory
-                .GetFiles(_stage.Place("one", ".holdfast", "trash"), "*", SearchOption.AllDirectories)
+                .GetFiles(_stage.Place(store, ".holdfast", "trash"), "*", SearchOption.AllDirectories)
                 .Select(File.ReadAllText)
                 .Order(StringComparer.Ordinal),
         ];

@@ -60,6 +60,15 @@ internal sealed partial class CompressedStore : IDirectoryStore, IMetadataStore,
     }
 
     /// <inheritdoc/>
+    public async ValueTask<TreePath[]> PlacesOfAsync(string run, TreePath path, CancellationToken cancellation) =>
+    [
+        .. await Inside<ITrashStore>().PlacesOfAsync(run, path, cancellation),
+        .. CompressedFormat.NameOf(path) is { } name
+            ? await Inside<ITrashStore>().PlacesOfAsync(run, name, cancellation)
+            : [],
+    ];
+
+    /// <inheritdoc/>
     public async ValueTask<TreePath?> FindAsync(string run, Entry was, CancellationToken cancellation)
     {
         if (was.IsFile && CompressedFormat.NameOf(was.Path) is { } name && await Inside<ITrashStore>().FindAsync(run, was with { Path = name, IsSizeUnknown = true }, cancellation) is { } place

@@ -85,6 +85,10 @@ internal sealed partial class EncryptedStore : IDirectoryStore, IMetadataStore, 
     }
 
     /// <inheritdoc/>
+    public ValueTask<TreePath[]> PlacesOfAsync(string run, TreePath path, CancellationToken cancellation) =>
+        Inside<ITrashStore>().PlacesOfAsync(run, _paths.Close(path), cancellation);
+
+    /// <inheritdoc/>
     public async ValueTask<TreePath?> FindAsync(string run, Entry was, CancellationToken cancellation) =>
         await Do(was.Path, () => Inside<ITrashStore>().FindAsync(run, _entries.Close(was), cancellation));
 

@@ -71,6 +71,17 @@ internal sealed partial class IncrementalStore : IMetadataStore, IMovingStore, I
     }
 
     /// <inheritdoc/>
+    public async ValueTask<TreePath[]> PlacesOfAsync(string run, TreePath path, CancellationToken cancellation) =>
+    [
+        .. await Inside<ITrashStore>().PlacesOfAsync(run, path, cancellation),
+        .. from chain in await _chains.AllAsync(cancellation)
+           where chain.Path == path
+           from state in Enumerable.Range(0, chain.States.Count)
+           where chain.States[state].Run == run
+           select FileChain.PlaceOf(run, chain.Id, state),
+    ];
+
+    /// <inheritdoc/>
     public async ValueTask<TreePath?> FindAsync(string run, Entry was, CancellationToken cancellation)
     {
         if (was.IsFile)

@@ -84,7 +84,7 @@ internal static class RecordHandler
         return worst;
     }
 
-    /// <summary>Plans to remove a path from a destination, or from all destinations of a source.</summary>
+    /// <summary>Plans to remove a path from a destination, or from all destinations of a source and its trash.</summary>
     /// <returns>A run for each store that has records of the path, or cannot be used.</returns>
     public static async Task<IReadOnlyList<RunRecord>> PlanPurgeAsync(
         Services services,
@@ -97,11 +97,14 @@ internal static class RecordHandler
             throw new UsageException("purge: name a file or directory inside the store, not all of it");
         var finder = new CopyFinder(services.Config, services.State);
         var runs = new List<RunRecord>();
-        foreach (var store in finder.IsSource(where.Store) ? finder.Destinations(where.Store) : [where.Store])
+        var isSource = finder.IsSource(where.Store);
+        foreach (var store in (isSource ? finder.Destinations(where.Store) : []).Append(where.Store))
         {
             var id = services.Ids.Next();
             try
             {
+                if (isSource && store == where.Store && (services.Config.FindStore(store) is null || !await EditorOf(services).HasTrashAsync(store, cancellation)))
+                    continue;
                 Task<RunRecord?> PlanAsync(CancellationToken token) =>
                     EditorOf(services).PlanPurgeAsync(id, store, where.Path, isDry, token);
                 if (await services.Gate.ReserveAsync([store], PlanAsync, cancellation) is { } run)

@@ -1,11 +1,9 @@
-using System.Runtime.CompilerServices;
 using Holdfast.Daemon.Configuration;
 using Holdfast.Daemon.Jobs.StoreAccess;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
 using Holdfast.Engine.Recording;
 using Holdfast.Engine.Running;
-using Holdfast.Formatting;
 
 namespace Holdfast.Daemon.Jobs.Running;
 
@@ -25,7 +23,8 @@ internal sealed class RecordEditor(IStateDb state, StoreOpener stores, TimeProvi
         CancellationToken cancellation
     )
     {
-        await using var store = await OpenAsync(name, null, writable: false, cancellation);
+        await using var store = await OpenAsync(name, null, cancellation);
+        var plan = await PurgePlan.ReadAsync(state, store, path, cancellation);
         var run = new RunRecord
         {
             Id = id,
@@ -38,14 +37,12 @@ internal sealed class RecordEditor(IStateDb state, StoreOpener stores, TimeProvi
             WasFull = false,
         };
         using var digest = new PlanDigest();
-        var isInSource = false;
-        await foreach (var some in ListAsync(store, path, cancellation).Chunk(1000))
+        foreach (var some in plan.Operations.Chunk(1000))
         {
             if (digest.Count == 0)
                 await state.Runs.BeginAsync(run, cancellation);
             foreach (var operation in some)
                 digest.Add(operation);
-            isInSource |= Array.Exists(some, operation => operation.Baseline is { GoneAt: 0 });
             await state.Runs.AddOperationsAsync(id, some, cancellation);
         }
         if (digest.Count == 0)
@@ -56,37 +53,40 @@ internal sealed class RecordEditor(IStateDb state, StoreOpener stores, TimeProvi
             Ended = time.GetUtcNow(),
             Tally = new Tally { Removes = digest.Count },
             PlanDigest = digest.Finish(),
-            Message =
-                $"removes {path} from all snapshots, also pinned ones; this cannot be undone"
-                + (
-                    isInSource
-                        ? ". The source had it at the last run: delete or exclude it there, or it is saved again"
-                        : ""
-                ),
+            Message = plan.Message,
         };
         await state.Runs.UpdateAsync(run, cancellation);
         return run;
+    }
+
+    /// <summary>Whether the trash of a source has anything. Restores put there what they replace.</summary>
+    public async Task<bool> HasTrashAsync(string name, CancellationToken cancellation)
+    {
+        await using var store = await stores.OpenAsync(name, null, writable: false, cancellation);
+        return await state.Versions.OfStoreAsync(store.Facts.Uuid, cancellation).AnyAsync(cancellation)
+            || store.GetCapability<IReadableTrashStore>()?.ReadTrash() is { } trash
+                && await trash.ListAsync(ListRequest.Everything, cancellation).AnyAsync(one => one.IsFile, cancellation);
     }
 
     /// <summary>Applies the plan of a purge, if the store still has exactly what it lists.</summary>
     /// <exception cref="JobException">It has not.</exception>
     public async Task<RunRecord> ApplyPurgeAsync(RunRecord run, CancellationToken cancellation)
     {
-        await using var store = await OpenAsync(run.Destination, run.DestinationUuid, writable: true, cancellation);
+        await using var store = await OpenAsync(run.Destination, run.DestinationUuid, cancellation);
         await using var held = await LockAsync(store, cancellation);
         var path = (await state.Runs.OutcomesAsync(run.Id, cancellation).FirstOrDefaultAsync(cancellation))
             ?.Operation
             .Path;
         using var digest = new PlanDigest();
-        if (path is not null)
-            await foreach (var operation in ListAsync(store, path.Value, cancellation))
-                digest.Add(operation);
+        var plan = path is null ? null : await PurgePlan.ReadAsync(state, store, path.Value, cancellation);
+        foreach (var operation in plan?.Operations ?? [])
+            digest.Add(operation);
         if (digest.Finish() != run.PlanDigest)
             throw new JobException(
                 $"{run.Destination}: {path} has changed since the plan of run {run.Id}; nothing was deleted. Run 'holdfast purge' again"
             );
         await new Deleter(state, store, new JobConfig { Name = Purge, Kind = JobKind.Backup }).PurgeAsync(
-            path!.Value,
+            plan!,
             cancellation
         );
         await foreach (var some in state.Runs.PendingAsync(run.Id, CancellationToken.None).Chunk(1000))
@@ -125,7 +125,7 @@ internal sealed class RecordEditor(IStateDb state, StoreOpener stores, TimeProvi
     /// <exception cref="StoreException">The store is absent, in use, or not the one with this marker.</exception>
     public async Task WriteCatalogsAsync(string name, string uuid, CancellationToken cancellation)
     {
-        await using var store = await OpenAsync(name, uuid, writable: true, cancellation);
+        await using var store = await OpenAsync(name, uuid, cancellation);
         await using var held = await LockAsync(store, cancellation);
         await WriteCatalogsAsync(store, cancellation);
     }
@@ -148,57 +148,10 @@ internal sealed class RecordEditor(IStateDb state, StoreOpener stores, TimeProvi
         }
     }
 
-    // The first operation has the path itself.
-    private async IAsyncEnumerable<Operation> ListAsync(
-        IStore store,
-        TreePath path,
-        [EnumeratorCancellation] CancellationToken cancellation
-    )
-    {
-        var scope = Scope.Of([new ScopeItem(path, true)]);
-        var pairs = (await state.Versions.CopiesToAsync(store.Facts.Uuid, cancellation))
-            .Select(copy => copy.Pair)
-            .OrderBy(pair => pair.Id)
-            .ToAsyncEnumerable();
-        var states = await pairs
-            .SelectMany(pair => state.Snapshots.ReadAllAsync(pair, scope, cancellation))
-            .CountAsync(cancellation);
-        var rows = pairs
-            .SelectMany(pair => state.Baselines.ReadAsync(pair, scope, cancellation))
-            .Select(row => new Operation
-            {
-                Kind = row.IsDirectory ? OperationKind.RemoveDirectory : OperationKind.Remove,
-                Path = row.Path,
-                Baseline = row,
-                Destination = row.AsSeen(row.Destination),
-                Reason = "current copy",
-            });
-        var versions = state
-            .Versions.OfStoreAsync(store.Facts.Uuid, scope, cancellation)
-            .Select(version => new Operation
-            {
-                Kind = OperationKind.Remove,
-                Path = version.Path,
-                Destination = version.Was,
-                Reason = $"version of run {version.Run}",
-            });
-        if (states == 0 && !await rows.Concat(versions).AnyAsync(cancellation))
-            yield break;
-        yield return new Operation
-        {
-            Seq = 1,
-            Kind = OperationKind.Forget,
-            Path = path,
-            Reason = HumanFormat.Of(states, "recorded state"),
-        };
-        await foreach (var operation in rows.Concat(versions).Select((one, i) => one with { Seq = i + 2 }))
-            yield return operation;
-    }
-
-    private async Task<IStore> OpenAsync(string name, string? uuid, bool writable, CancellationToken cancellation)
+    private async Task<IStore> OpenAsync(string name, string? uuid, CancellationToken cancellation)
     {
         var before = await StoresBefore.ReadAsync(state.Stores, cancellation);
-        var store = await stores.OpenAsync(name, null, writable, cancellation);
+        var store = await stores.OpenAsync(name, null, writable: true, cancellation);
         try
         {
             var problem =

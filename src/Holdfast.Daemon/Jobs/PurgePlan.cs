@@ -1,0 +1,220 @@
+using Holdfast.Engine.Abstractions;
+using Holdfast.Engine.Model;
+using Holdfast.Formatting;
+
+namespace Holdfast.Daemon.Jobs;
+
+/// <summary>All that a store has of a path: under that name and earlier ones, with and without records.</summary>
+internal sealed class PurgePlan(IStateDb state, IStore store, TreePath path)
+{
+    private const int MaxNamed = 10;
+    private readonly Scope _scope = Scope.Of([new ScopeItem(path, true)]);
+    private readonly List<Operation> _operations = [];
+    private readonly List<string> _notes = [];
+    private readonly HashSet<TreePath> _names = [];
+    private readonly HashSet<ContentHash> _contents = [];
+    private readonly Dictionary<SyncPair, IReadOnlyList<Snapshot>> _snapshots = [];
+
+    /// <summary>The path.</summary>
+    public TreePath Path => path;
+
+    /// <summary>What is removed; none if the store has nothing of the path. The first one has the path itself.</summary>
+    public IEnumerable<Operation> Operations => _operations.Select((one, i) => one with { Seq = i + 1 });
+
+    /// <summary>What people must know before they approve it.</summary>
+    public string Message => string.Join(". ", _notes);
+
+    /// <summary>The places in the trash that are deleted.</summary>
+    public List<TreePath> Places { get; } = [];
+
+    /// <summary>The entries of the store that are deleted, directories before what is in them.</summary>
+    public List<(TreePath Path, EntryKind Kind)> Copies { get; } = [];
+
+    private bool HasLostRecords => _snapshots.Values.Any(all => all.Any(one => one.IsDoubtful));
+
+    /// <summary>Makes the plan. The store must be open for writing, but is not changed.</summary>
+    public static async Task<PurgePlan> ReadAsync(IStateDb state, IStore store, TreePath path, CancellationToken cancellation)
+    {
+        var plan = new PurgePlan(state, store, path);
+        await plan.ReadAsync(cancellation);
+        return plan;
+    }
+
+    private async Task ReadAsync(CancellationToken cancellation)
+    {
+        var own = new List<(long Pair, SavedState State)>();
+        foreach (var copy in (await state.Versions.CopiesToAsync(store.Facts.Uuid, cancellation)).OrderBy(one => one.Pair.Id))
+        {
+            _snapshots[copy.Pair] = await state.Snapshots.ListAsync(copy.Pair, long.MaxValue, int.MaxValue, cancellation);
+            await foreach (var saved in state.Snapshots.ReadAllAsync(copy.Pair, _scope, cancellation))
+                own.Add((copy.Pair.Id, saved));
+        }
+        var earlier = await state.Snapshots.FindEarlierNamesAsync(store.Facts.Uuid, path, cancellation);
+        AddStates(path, own, "");
+        await AddCopiesAsync(cancellation);
+        await foreach (var version in state.Versions.OfStoreAsync(store.Facts.Uuid, _scope, cancellation))
+            AddVersion(version);
+        foreach (var name in earlier)
+        {
+            AddStates(name.Path, name.States, " from before it was renamed");
+            foreach (var version in name.Versions)
+                AddVersion(version);
+        }
+        var unsearched = await AddUnrecordedAsync([.. earlier.Select(name => name.Path)], cancellation);
+        if (own.Count == 0 && _operations.Count == 1)
+            _operations.Clear();
+
+        _notes.Add($"removes {path} from {(_snapshots.Count > 0 ? "all snapshots" : "the trash")}; this cannot be undone");
+        Note("It is also removed under its earlier names", earlier.Select(name => $"{name.Path}"));
+        AddPins([.. own, .. earlier.SelectMany(name => name.States)]);
+        Note("The same content stays under other names", await FindOtherNamesAsync(earlier, cancellation));
+        Note("It may stay in the trash of runs without complete records, which cannot be listed", unsearched);
+        if (_operations.Exists(operation => operation.Baseline is { GoneAt: 0 }))
+            _notes.Add("The source had it at the last run: delete or exclude it there, or it is saved again");
+    }
+
+    private void Note(string text, IEnumerable<string> items)
+    {
+        var all = items.Distinct().ToList();
+        var more = all.Count > MaxNamed ? $" and {all.Count - MaxNamed} more" : "";
+        if (all.Count > 0)
+            _notes.Add($"{text}: {string.Join(", ", all.Take(MaxNamed))}{more}");
+    }
+
+    private void Add(OperationKind kind, TreePath name, string reason, Entry? entry = null, BaselineEntry? row = null) =>
+        _operations.Add(new Operation { Kind = kind, Path = name, Reason = reason, Destination = entry, Baseline = row });
+
+    private void AddStates(TreePath name, IReadOnlyList<(long Pair, SavedState State)> states, string when)
+    {
+        Add(OperationKind.Forget, name, HumanFormat.Of(states.Count, "recorded state") + when);
+        var files = states.Select(one => one.State.Row).Where(row => !row.IsDirectory).ToList();
+        _names.UnionWith(files.Select(row => row.Path));
+        _contents.UnionWith(files.Where(row => row.Size > 0).Select(row => row.Hash).OfType<ContentHash>());
+    }
+
+    // They are operations, so that a plan is refused after a snapshot was pinned.
+    private void AddPins(List<(long Pair, SavedState State)> states)
+    {
+        var changed = _snapshots
+            .SelectMany(pair =>
+                pair.Value.Where(one => one.IsPinned && states.Exists(at => at.Pair == pair.Key.Id && at.State.Spans(one.Number)))
+                    .Select(one => $"{one.Number} of job {pair.Key.Job}")
+            )
+            .ToList();
+        foreach (var snapshot in changed)
+            Add(OperationKind.Forget, path, $"is part of the pinned snapshot {snapshot}");
+        Note("It changes pinned snapshots", changed);
+    }
+
+    private void AddVersion(TrashedVersion version)
+    {
+        Add(OperationKind.Remove, version.Path, $"version of run {version.Run}", version.Was);
+        if (version.Was is { IsDirectory: true })
+            return;
+        Places.Add(version.Place);
+        _names.Add(version.Path);
+    }
+
+    private async Task AddCopiesAsync(CancellationToken cancellation)
+    {
+        foreach (var pair in _snapshots.Keys)
+        {
+            await foreach (var row in state.Baselines.ReadAsync(pair, _scope, cancellation))
+            {
+                var kind = row.IsDirectory ? OperationKind.RemoveDirectory : OperationKind.Remove;
+                Add(kind, row.Path, "current copy", row.AsSeen(row.Destination), row);
+                Copies.Add((row.Path, row.Kind));
+            }
+        }
+        // Otherwise files without a record are those of others.
+        if (!HasLostRecords)
+            return;
+        var recorded = Copies.ToHashSet();
+        await foreach (var entry in store.ListAsync(new ListRequest(_scope, FilterSet.Empty), cancellation))
+        {
+            if (entry.IsDirectory || !IsWithin(entry.Path) || recorded.Contains((entry.Path, entry.Kind)))
+                continue;
+            Add(OperationKind.Remove, entry.Path, "file without a record", entry);
+            Copies.Add((entry.Path, entry.Kind));
+        }
+    }
+
+    // A damaged catalog or an interrupted run leaves versions that only the trash knows.
+    // Returns the runs that can have more of them.
+    private async Task<List<string>> AddUnrecordedAsync(HashSet<TreePath> earlier, CancellationToken cancellation)
+    {
+        if (store.GetCapability<ITrashStore>() is not { } trash || store.GetCapability<IVersionStore>() is not { } kept)
+            return [];
+        var (runs, hasLostRecords) = (new List<string>(), HasLostRecords);
+        foreach (var run in (await trash.ListTrashAsync(cancellation)).Select(one => one.Run).Order(StringComparer.Ordinal))
+        {
+            var ended = (await state.Runs.FindAsync(run, cancellation))?.State;
+            if (hasLostRecords || ended is not (RunState.Succeeded or RunState.Partial or RunState.Refused))
+                runs.Add(run);
+        }
+        var known = await state.Versions
+            .OfStoreAsync(store.Facts.Uuid, Scope.Of([.. _scope.Items!, .. earlier.Select(name => new ScopeItem(name, false))]), cancellation)
+            .Select(version => version.Place)
+            .ToHashSetAsync(null, cancellation);
+        var listed = store.GetCapability<IReadableTrashStore>()?.ReadTrash();
+        await foreach (var entry in listed?.ListAsync(ListRequest.Everything, cancellation) ?? AsyncEnumerable.Empty<Entry>())
+        {
+            if (!entry.IsDirectory && FormerPath(entry.Path) is { } name && IsWithin(name) && known.Add(entry.Path))
+                AddPlace(name, entry.Path);
+        }
+        // Versions that are stored as differences are in no listing.
+        List<TreePath> names = _names.Count == 0 ? [path] : [.. _names.Union(earlier)];
+        foreach (var (run, name) in runs.SelectMany(run => names.Select(name => (run, name))))
+        {
+            foreach (var place in await trash.PlacesOfAsync(run, name, cancellation))
+            {
+                if (known.Add(place) && await ExistsAsync(kept, place, listed is not null, cancellation))
+                    AddPlace(name, place);
+            }
+        }
+        var isFile = _names.Count == 0 || _names.Contains(path);
+        return listed is null && !isFile ? runs : [];
+
+        void AddPlace(TreePath name, TreePath place)
+        {
+            Add(OperationKind.Remove, name, $"version without a record, in the trash as {place}");
+            Places.Add(place);
+        }
+    }
+
+    private static async Task<bool> ExistsAsync(IVersionReader kept, TreePath place, bool isListed, CancellationToken cancellation)
+    {
+        try
+        {
+            await using var content = await kept.OpenKeptAsync(place, cancellation);
+            return true;
+        }
+        // A file that cannot be read is deleted too. One that a listing lacks is a directory.
+        catch (StoreException e) when (e.Fault != StoreFault.Unavailable)
+        {
+            return e.Fault != StoreFault.NotFound && !isListed;
+        }
+    }
+
+    // A place is RUN/PATH, or RUN/.again-N/PATH.
+    private static TreePath? FormerPath(TreePath place)
+    {
+        var rest = place.Bytes[place.Top.Length..];
+        if (rest.StartsWith("/.again-"u8) && rest[1..].IndexOf((byte)'/') is > 0 and var length)
+            rest = rest[(length + 1)..];
+        return rest.IsEmpty ? null : TreePath.Trusted(rest[1..].ToArray());
+    }
+
+    private bool IsWithin(TreePath name) => name == path || name.IsBelow(path);
+
+    // Later names, hard links and copies are files of their own, which the source may still need.
+    private async Task<List<string>> FindOtherNamesAsync(IReadOnlyList<EarlierName> earlier, CancellationToken cancellation)
+    {
+        var removed = earlier.SelectMany(name => name.States).Select(one => (one.Pair, one.State.Row.Path, one.State.Since)).ToHashSet();
+        return await _snapshots.Keys.Where(_ => _contents.Count > 0).ToAsyncEnumerable()
+            .SelectMany(pair => state.Snapshots.ReadAllAsync(pair, Scope.All, cancellation)
+                .Where(one => one.Row.Hash is { } hash && _contents.Contains(hash) && !IsWithin(one.Row.Path) && !removed.Contains((pair.Id, one.Row.Path, one.Since))))
+            .Select(one => $"{one.Row.Path}")
+            .ToListAsync(cancellation);
+    }
+}
