@@ -32,7 +32,8 @@ internal static class SteadyClock
     /// <param name="now">What the clock shows.</param>
     public static long Of(Connection connection, string run, DateTimeOffset since, DateTimeOffset now)
     {
-        if (Reading(connection.Prepare("SELECT started, steady_unix FROM runs WHERE id = ?1").Bind(1, run)) is { } known) return known.Steady;
+        if (Reading(connection.Prepare("SELECT started, steady_unix FROM runs WHERE id = ?1").Bind(1, run)) is { } known)
+            return known.Steady + Read(connection, now).UnsureOf(known.Steady - known.Clock.ToUnixTimeSeconds());
         if (Reading(connection.Prepare("SELECT started, steady_unix FROM runs ORDER BY number LIMIT 1")) is not { } first) return now.ToUnixTimeSeconds();
         var before = since > now ? null : Reading(connection.Prepare("SELECT started, steady_unix FROM runs INDEXED BY runs_started WHERE started <= ?1 ORDER BY started DESC LIMIT 1").Bind(1, Values.Text(since)));
         return before is { } last ? Math.Max(first.Steady, last.Steady + Math.Min((long)(since - last.Clock).TotalSeconds, Longest)) : first.Steady;

@@ -138,13 +138,14 @@ internal sealed class Versions(Gate writer, Gate reader) : IVersions
             },
             cancellation);
 
-    public ValueTask<IReadOnlyList<BaselineEntry>> GoneAsync(SyncPair pair, long before, int limit, CancellationToken cancellation) =>
+    public ValueTask<IReadOnlyList<BaselineEntry>> GoneAsync(SyncPair pair, long before, long ahead, int limit, CancellationToken cancellation) =>
         reader.RunAsync<IReadOnlyList<BaselineEntry>>(
             connection =>
             {
                 var found = new List<BaselineEntry>();
-                var row = connection.Prepare(BaselineRows.Select + "INDEXED BY baseline_gone WHERE leg = ?1 AND gone_unix > 0 AND gone_steady <= ?2 AND " + BaselineRows.IsNewest + "ORDER BY key LIMIT ?3")
-                    .Bind(1, pair.Id).Bind(2, before).Bind(3, limit);
+                var row = connection.Prepare(BaselineRows.Select + "INDEXED BY baseline_gone WHERE leg = ?1 AND gone_unix > 0 AND gone_steady <= ?2 AND "
+                    + "(gone_steady - gone_unix <= ?4 OR gone_steady <= ?2 - ?5) AND " + BaselineRows.IsNewest + "ORDER BY key LIMIT ?3")
+                    .Bind(1, pair.Id).Bind(2, before).Bind(3, limit).Bind(4, ahead).Bind(5, (long)SteadyTime.Longest.TotalSeconds);
                 while (row.Step()) found.Add(BaselineRows.Read(row));
                 return found;
             },

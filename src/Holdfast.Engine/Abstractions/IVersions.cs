@@ -59,9 +59,10 @@ public interface IVersions
     /// <summary>Files that were missing in the source of a pair at a given time, in order.</summary>
     /// <param name="pair">The pair of stores.</param>
     /// <param name="before">The moment, as <see cref="SteadyTime.Seconds"/>.</param>
+    /// <param name="ahead"><see cref="SteadyTime.AheadSinceJump"/>: that jump adds nothing to the time.</param>
     /// <param name="limit">At most this many.</param>
     /// <param name="cancellation">Cancels the call.</param>
-    ValueTask<IReadOnlyList<BaselineEntry>> GoneAsync(SyncPair pair, long before, int limit, CancellationToken cancellation);
+    ValueTask<IReadOnlyList<BaselineEntry>> GoneAsync(SyncPair pair, long before, long ahead, int limit, CancellationToken cancellation);
 
     /// <summary>Files with a given ending that are missing in the source of a pair.</summary>
     ValueTask<IReadOnlyList<BaselineEntry>> GoneAsync(SyncPair pair, ReadOnlyMemory<byte> ending, CancellationToken cancellation);

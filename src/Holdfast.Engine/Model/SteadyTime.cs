@@ -17,6 +17,18 @@ public readonly record struct SteadyTime(DateTimeOffset Clock, long Seconds)
     /// <summary>Seconds since the last run, by the clock, that do not count in <see cref="Seconds"/>.</summary>
     public long Uncounted { get; init; }
 
+    /// <summary>
+    /// The highest difference of sum and clock that was recorded since the clock last jumped ahead. Each such jump
+    /// lowers the difference, because only a part of it counts.
+    /// </summary>
+    public long AheadSinceJump => Seconds - Clock.ToUnixTimeSeconds() + 60;
+
+    /// <summary>
+    /// Seconds of an age that may not have passed: those counted for the last jump, which a wrong clock may have made.
+    /// </summary>
+    /// <param name="ahead">The difference of sum and clock when the age began.</param>
+    public long UnsureOf(long ahead) => ahead > AheadSinceJump ? (long)Longest.TotalSeconds : 0;
+
     /// <summary>A reading as the present clock would have shown it.</summary>
     public DateTimeOffset MomentOf(long steady) => Back(Seconds - steady);
 

@@ -167,11 +167,13 @@ public sealed class RetentionPlanner(KeepRules rules, SteadyTime now, TimeZoneIn
         if (_views.TryGetValue(ahead, out var view))
             return view;
         var seconds = now.Seconds - ahead;
-        var hours = Enumerable.Range(0, 25).Select(n => (((seconds / Hour) - n) * Hour) - 1);
+        // Nobody knows whether the last jump of the clock was a pause, so the rules hold with and without it.
+        var nows = new[] { seconds, seconds - now.UnsureOf(ahead) }.Distinct().ToArray();
+        var hours = nows.SelectMany(at => Enumerable.Range(0, 25).Select(n => (((at / Hour) - n) * Hour) - 1));
         return _views[ahead] = (
-            seconds,
-            Ends(rules, seconds),
-            [.. hours, .. Ends(WholeDays, seconds), .. Bursts.Select(one => one.End)]
+            nows[^1],
+            [.. nows.SelectMany(at => Ends(rules, at))],
+            [.. hours, .. nows.SelectMany(at => Ends(WholeDays, at)), .. Bursts.Select(one => one.End)]
         );
     }
 

@@ -37,6 +37,31 @@ public sealed class ClockTests : IDisposable
     }
 
     [Theory]
+    [InlineData("kind: backup, keep: { daily: 7, deleted: 5d }", 3650)]
+    [InlineData("kind: backup, keep: { days: 5, deleted: 5d }", 20)]
+    [InlineData("kind: mirror, trash: { keep: 5d }", 3650)]
+    public async Task Rules_of_less_than_a_week_lose_nothing_to_a_jump(string job, int days)
+    {
+        _stage.Write("holdfast.yaml", $$"""
+            stores: { data: { kind: local, path: data }, one: { kind: local, path: one } }
+            jobs: { backup: { from: data, to: one, {{job}} } }
+            """);
+        _stage.Write("data/deleted", "deleted");
+        foreach (var content in new[] { "1", "2", "3" })
+        {
+            _stage.Write("data/f.txt", content);
+            await _stage.DayAsync();
+            File.Delete(_stage.Place("data", "deleted"));
+        }
+        var before = Kept();
+        Assert.Equal(["1", "2"], before.Take(2));
+
+        await WrongAsync(days, _ => _stage.RunAsync(ExitCode.Done, "run"));
+
+        Assert.Equal(before, Kept());
+    }
+
+    [Theory]
     [InlineData(400)]
     [InlineData(-20_000)]
     public async Task What_the_source_lost_meanwhile_stays_for_its_time_and_no_longer(int days)

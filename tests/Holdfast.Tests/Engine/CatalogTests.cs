@@ -40,7 +40,7 @@ public sealed class CatalogTests : IAsyncDisposable
         Assert.Equal(["f=monday", "f=tuesday, more"], await _lab.VersionsAsync());
         Assert.Equal(("old", "new"), Assert.Single((await _lab.State.Versions.RenamedAsync(_lab.Destination.Facts.Uuid, 0, Cancellation)).Select(one => (one.From.ToString(), one.To.ToString()))));
         var pair = await _lab.State.Baselines.FindPairAsync("backup", _lab.Destination.Facts.Uuid, Cancellation);
-        Assert.Equal("gone", Assert.Single(await _lab.State.Versions.GoneAsync(pair!, long.MaxValue, 10, Cancellation)).Path.ToString());
+        Assert.Equal("gone", Assert.Single(await _lab.State.Versions.GoneAsync(pair!, long.MaxValue, long.MaxValue, 10, Cancellation)).Path.ToString());
         Assert.Equal(0, (await _lab.RunAsync()).Tally.Done);
     }
 

@@ -108,7 +108,7 @@ public sealed class BaselineTests : StateFixture
 
             Assert.Equal(links, (await Db.Baselines.NamesAsync(pair, 7, Cancellation)).Count);
             Assert.Equal(links, (await Db.Baselines.FindLinksAsync(pair, File("b"), false, Cancellation)).Count);
-            Assert.Equal(lost, (await Db.Versions.GoneAsync(pair, long.MaxValue, 10, Cancellation)).Count);
+            Assert.Equal(lost, (await Db.Versions.GoneAsync(pair, long.MaxValue, long.MaxValue, 10, Cancellation)).Count);
         }
         Assert.Equal(0, Beside());
     }

@@ -97,7 +97,7 @@ public sealed class MigrationTests : IDisposable
         Assert.Equal(["a"], await GoneAsync(passed - Day));
         Assert.Empty(await GoneAsync(passed - (9 * Day)));
 
-        async Task<string[]> GoneAsync(long before) => [.. (await db.Versions.GoneAsync(pair, before, 10, Cancellation)).Select(row => row.Path.ToString())];
+        async Task<string[]> GoneAsync(long before) => [.. (await db.Versions.GoneAsync(pair, before, long.MaxValue, 10, Cancellation)).Select(row => row.Path.ToString())];
     }
 
     [Fact]

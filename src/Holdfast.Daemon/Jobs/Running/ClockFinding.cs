@@ -15,7 +15,7 @@ internal static class ClockFinding
         if (time.Jump == TimeSpan.Zero) return [];
         var days = HumanFormat.Of((long)Math.Round(time.Jump.Duration().TotalDays), "day");
         var message = time.Jump > TimeSpan.Zero
-            ? $"the clock is {days} ahead of the last run; retention counts at most 7 days of it, so that a wrong clock does not delete versions early"
+            ? $"the clock is {days} ahead of the last run; retention does not count that time, so that a wrong clock does not delete versions early"
             : $"the clock is {days} behind the last run; retention continues as if no time had passed";
         var severity = time.Jump > TimeSpan.Zero && time.Jump < Default ? Severity.Info : Severity.Warning;
         return [new Finding("clock", severity, TreePath.Root, message, "check the clock and its synchronization by NTP: timedatectl")];
