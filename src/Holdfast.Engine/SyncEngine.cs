@@ -147,6 +147,9 @@ public sealed class SyncEngine(IStateDb state, TimeProvider time)
         }
         run = await log.WriteCatalogAsync(pair, run, isComplete: plan is { SawAll: true } && request.Scope.IsAll, cancellation);
         IReadOnlyList<Finding> findings = [.. plan?.Findings ?? [], .. recorder.Findings, .. log.Findings];
+        if (pair is not null && request is { HasPins: true, IsReadOnly: false }
+            && await state.Snapshots.FindUnknownPinsAsync(pair, cancellation) is not null)
+            findings = [.. findings, UnknownPins(request.Destination.Facts.Name)];
         if (pair is not null && request.CheckKept is { } checkKept) findings = await checkKept(pair, findings, cancellation);
         // A stored plan is applied without looking at the tree again, so nothing found before is over.
         return await ReportAsync(plan is null ? request with { Scope = Scope.Of([]) } : request, findings, run, cancellation);
@@ -224,6 +227,10 @@ public sealed class SyncEngine(IStateDb state, TimeProvider time)
         var mustCatchUp = request is { Scope.IsAll: false, HasBaseline: true } && (seemedEmpty || request.Before.IsExchanged(request.Destination.Facts) || StoreRefusal(request) is { MayBeApproved: true });
         return mustCatchUp ? request with { Run = run with { WasFull = true }, Scope = Scope.All } : request with { Run = run };
     }
+
+    private static Finding UnknownPins(string store) => new("pins-unknown", Severity.Warning, TreePath.Root,
+        "pins may have been lost with a damaged catalog, so no version from before the damage is deleted",
+        $"pin again what must stay, then run: holdfast pin {store} doubtful --remove");
 
     private static Finding LostMarker => new("marker-deleted", Severity.Warning, TreePath.Root,
         "another program deleted .holdfast, and with it earlier versions and the trash", "find that program, such as a cron entry with 'rsync --delete', and disable it");

@@ -76,7 +76,7 @@ internal static class CatalogImport
         else
             Reconstruction.Run(connection, leg);
         if (isDamaged)
-            connection.Prepare("UPDATE snapshots SET doubtful = 1 WHERE leg = ?1").Bind(1, leg).Run();
+            connection.Prepare("UPDATE snapshots SET doubtful = 2 WHERE leg = ?1").Bind(1, leg).Run();
     }
 
     // Makes a snapshot for rows that none has: newer ones, and those of snapshots in a lost part of the catalog.

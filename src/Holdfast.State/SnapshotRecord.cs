@@ -115,6 +115,26 @@ internal sealed class SnapshotRecord(Gate writer, Gate reader) : ISnapshots
             cancellation
         );
 
+    // They are the first snapshots. Lost ones can be as late as the one that follows them.
+    public ValueTask<DateTimeOffset?> FindUnknownPinsAsync(SyncPair pair, CancellationToken cancellation) =>
+        reader.RunAsync<DateTimeOffset?>(
+            connection =>
+                SnapshotRows.From(connection, pair.Id, 0) is not { MayLackPin: true }
+                    ? null
+                    : SnapshotRows.One(connection.Prepare(SnapshotRows.Select + "AND doubtful < 2 ORDER BY number LIMIT 1").Bind(1, pair.Id))?.Time ?? DateTimeOffset.MaxValue,
+            cancellation
+        );
+
+    public ValueTask ConfirmPinsAsync(SyncPair pair, CancellationToken cancellation) =>
+        writer.ChangeAsync(
+            connection =>
+                connection
+                    .Prepare($"UPDATE snapshots SET doubtful = 1, segment = {SnapshotRows.Unwritten} WHERE leg = ?1 AND doubtful = 2")
+                    .Bind(1, pair.Id)
+                    .Run(),
+            cancellation
+        );
+
     public ValueTask<IReadOnlySet<TrashedVersion>> FindPinnedAsync(
         string storeUuid,
         IReadOnlyList<TrashedVersion> versions,
@@ -149,7 +169,7 @@ internal sealed class SnapshotRecord(Gate writer, Gate reader) : ISnapshots
             foreach (var (one, next) in page.Zip(page.Skip(1)))
             {
                 if (
-                    one is { IsExpired: true, IsPinned: false }
+                    one is { IsExpired: true, IsPinned: false, MayLackPin: false }
                     && one.Time < before
                     && !IsOnlyWay(connection, places, pair.Id, kept, one.Number, next.Number)
                 )

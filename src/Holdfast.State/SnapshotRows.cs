@@ -45,7 +45,8 @@ internal static class SnapshotRows
         );
         insert.Bind(1, leg).Bind(2, snapshot.Number).Bind(3, snapshot.Run).Bind(4, Nanoseconds(snapshot.Time));
         insert.Bind(5, Bit(snapshot.IsComplete)).Bind(6, Bit(snapshot.IsReconstructed));
-        insert.Bind(7, Bit(snapshot.IsDoubtful)).Bind(8, Bit(snapshot.IsExpired)).Bind(9, Bit(snapshot.IsPinned));
+        insert.Bind(7, snapshot.MayLackPin ? 2 : Bit(snapshot.IsDoubtful));
+        insert.Bind(8, Bit(snapshot.IsExpired)).Bind(9, Bit(snapshot.IsPinned));
         insert.Bind(10, snapshot.Files).Bind(11, snapshot.Bytes);
         insert.Bind(12, snapshot.Added).Bind(13, snapshot.Changed).Bind(14, snapshot.Removed);
         insert.Bind(15, snapshot.Gap?.First).Bind(16, snapshot.Gap is { } gap ? Nanoseconds(gap.Time) : (long?)null);
@@ -92,6 +93,7 @@ internal static class SnapshotRows
             IsComplete = row.Int64(3) != 0,
             IsReconstructed = row.Int64(4) != 0,
             IsDoubtful = row.Int64(5) != 0,
+            MayLackPin = row.Int64(5) == 2,
             IsExpired = row.Int64(6) != 0,
             IsPinned = row.Int64(7) != 0,
             Files = row.Int64(8),

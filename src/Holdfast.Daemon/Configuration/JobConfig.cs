@@ -129,6 +129,9 @@ public sealed record JobConfig
     /// <summary>The part that this is; null for the whole job.</summary>
     public SharePart? Part { get; init; }
 
+    /// <summary>Whether its snapshots can be pinned. Those of parts and of the copies of a cluster cannot.</summary>
+    public bool HasPins { get => field && Part is null; init; } = true;
+
     /// <summary>How it divides its destinations; null if it does not.</summary>
     public StoreDivision? Division { get => Parts == 1 ? null : field ?? new StoreDivision(Name, Parts); init; }
 

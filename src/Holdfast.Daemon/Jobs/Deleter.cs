@@ -17,6 +17,9 @@ internal sealed class Deleter(IStateDb state, IStore store, JobConfig job)
     private const int Chunk = 500;
     private readonly List<(long Began, RetentionReason Reason)> _questions = [];
 
+    // What was in place until then may belong to a snapshot whose pin was lost with a damaged catalog.
+    private long _unknownPins = long.MinValue;
+
     /// <summary>Whether records are from a catalog, and no complete run has compared them with the store.</summary>
     public bool IsUnconfirmed { get; private set; }
 
@@ -41,6 +44,8 @@ internal sealed class Deleter(IStateDb state, IStore store, JobConfig job)
                 continue;
             deleter.Pairs.Add(pair);
             deleter.IsUnconfirmed |= await state.Catalogs.FindAsync(pair, cancellation) is { IsUnconfirmed: true };
+            if (writer.HasPins && await state.Snapshots.FindUnknownPinsAsync(pair, cancellation) is { } until)
+                deleter._unknownPins = Math.Max(deleter._unknownPins, until.ToUnixTimeSeconds());
             var open = await Questions.OpenAsync(state, writer.Name, store.Facts.Name, cancellation);
             var asked = open.Where(one => one.HasSaved && one.First.IsTo(store.Facts))
                 .Select(one => one.First)
@@ -100,6 +105,7 @@ internal sealed class Deleter(IStateDb state, IStore store, JobConfig job)
                 var span = one.Version.Span;
                 var held =
                     pinned.Contains(one.Version) ? RetentionReason.Pinned
+                    : span.From <= _unknownPins ? RetentionReason.Question
                     : IsUnconfirmed ? RetentionReason.Unconfirmed
                     : RetentionReason.None;
                 yield return _questions
@@ -119,6 +125,8 @@ internal sealed class Deleter(IStateDb state, IStore store, JobConfig job)
         return
         [
             .. runs.Select((run, i) => run with { Since = since[i] })
+                // Their versions may have no records.
+                .Where(run => run.Since.ToUnixTimeSeconds() > _unknownPins)
                 .OrderBy(run => run.Since)
                 .ThenBy(run => run.Run, StringComparer.Ordinal),
         ];

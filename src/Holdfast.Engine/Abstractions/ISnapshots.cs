@@ -76,6 +76,12 @@ public interface ISnapshots
     /// <summary>Records whether a snapshot is kept whatever the rules say.</summary>
     ValueTask PinAsync(SyncPair pair, long snapshot, bool isPinned, CancellationToken cancellation);
 
+    /// <summary>The time until which snapshots may have lost a pin with a damaged catalog; null if none has.</summary>
+    ValueTask<DateTimeOffset?> FindUnknownPinsAsync(SyncPair pair, CancellationToken cancellation);
+
+    /// <summary>Records that no pin is missing.</summary>
+    ValueTask ConfirmPinsAsync(SyncPair pair, CancellationToken cancellation);
+
     /// <summary>Those among some versions of a store that pinned snapshots need.</summary>
     ValueTask<IReadOnlySet<TrashedVersion>> FindPinnedAsync(
         string storeUuid,

@@ -21,6 +21,9 @@ public sealed record Snapshot
     /// <summary>Whether it was read from a damaged catalog, so that entries may be missing or wrong.</summary>
     public bool IsDoubtful { get; init; }
 
+    /// <summary>Whether that catalog may have lost pins, and nobody has said since that they are complete.</summary>
+    public bool MayLackPin { get; init; }
+
     /// <summary>Whether the content of one of its files is no longer kept.</summary>
     public bool IsExpired { get; init; }
 

@@ -16,6 +16,7 @@ internal static class SnapshotJson
         Flag("complete", snapshot.IsComplete);
         Flag("reconstructed", snapshot.IsReconstructed);
         Flag("doubtful", snapshot.IsDoubtful);
+        Flag("may_lack_pin", snapshot.MayLackPin);
         Flag("expired", snapshot.IsExpired);
         Flag("pinned", snapshot.IsPinned);
         Count("files", snapshot.Files);
@@ -63,6 +64,7 @@ internal static class SnapshotJson
                 "complete" => read with { IsComplete = ReadBoolean(ref reader) },
                 "reconstructed" => read with { IsReconstructed = ReadBoolean(ref reader) },
                 "doubtful" => read with { IsDoubtful = ReadBoolean(ref reader) },
+                "may_lack_pin" => read with { MayLackPin = ReadBoolean(ref reader) },
                 "expired" => read with { IsExpired = ReadBoolean(ref reader) },
                 "pinned" => read with { IsPinned = ReadBoolean(ref reader) },
                 "files" => read with { Files = ReadInt64(ref reader) },

@@ -55,6 +55,42 @@ public sealed class PinAndPurgeTests : IDisposable
         Assert.Empty(Versions());
     }
 
+    [Theory]
+    [InlineData("kind: backup, keep: { days: 1 }")]
+    [InlineData("kind: mirror, trash: { keep: 1d }")]
+    public async Task What_a_damaged_catalog_may_have_pinned_stays_until_somebody_releases_it(string job)
+    {
+        _stage.Write(
+            "holdfast.yaml",
+            $$"""
+            stores: { data: { kind: local, path: data }, one: { kind: local, path: one } }
+            jobs: { backup: { from: data, to: one, {{job}} } }
+            """
+        );
+        _stage.Write("data/file", "pinned");
+        await _stage.DayAsync();
+        await _stage.RunAsync(ExitCode.Done, "pin", "one", "1");
+        _stage.Write("data/other", "makes a third segment");
+        await _stage.DayAsync();
+        await LoseSecondSegmentAndStateAsync();
+        foreach (var content in new[] { "passing", "last" })
+        {
+            _stage.Write("data/file", content);
+            await _stage.DayAsync();
+        }
+        Directory.Delete(_stage.Place("state"), true);
+        for (var day = 0; day < 3; day++)
+            await _stage.DayAsync();
+
+        Assert.Equal(["pinned"], Versions());
+        Assert.Contains("pins-unknown", await _stage.RunAsync(null, "findings", "--json"), StringComparison.Ordinal);
+
+        await _stage.RunAsync(ExitCode.Done, "pin", "one", "doubtful", "--remove");
+        await _stage.DayAsync();
+        Assert.Empty(Versions());
+        Assert.DoesNotContain("pins-unknown", await _stage.RunAsync(null, "findings", "--json"), StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task A_purged_directory_is_in_no_snapshot_and_not_in_the_catalog()
     {

@@ -43,10 +43,12 @@ internal static class RecordHandler
         if (services.Config.FindStore(store) is null)
             throw new JobException($"unknown store '{store}' (configuration: {services.Config.File})");
         await using var catalogs = await services.CatalogsOfAsync(store, cancellation);
-        var (copy, snapshot) = await new SnapshotNames(catalogs?.State ?? services.State, store).FindAsync(
-            name,
-            cancellation
-        );
+        var names = new SnapshotNames(catalogs?.State ?? services.State, store);
+        var isAnswer = name == "doubtful" && !isPinned;
+        var (copy, snapshot) = !isAnswer
+            ? await names.FindAsync(name, cancellation)
+            : await (await names.ListAsync(cancellation)).FirstOrDefaultAsync(one => one.Snapshot.MayLackPin, cancellation)
+                ?? throw new JobException($"{store}: no versions are kept because of a damaged catalog");
         // The next node that does a part would not know of the pin.
         if (SharePart.ShareOf(copy.Pair.Job) is not null)
             throw new JobException(
@@ -56,10 +58,14 @@ internal static class RecordHandler
             throw new JobException(
                 $"{copy.Destination}: only its catalog has snapshot {name}; first run: holdfast run {copy.Pair.Job}"
             );
-        var row = SnapshotsHandler.Row(new StoredSnapshot(copy, snapshot with { IsPinned = isPinned }));
+        var row = SnapshotsHandler.Row(new StoredSnapshot(copy, isAnswer ? snapshot : snapshot with { IsPinned = isPinned }));
         if (isDry)
             return (row, "Nothing was changed");
-        await services.State.Snapshots.PinAsync(copy.Pair, snapshot.Number, isPinned, cancellation);
+        await (
+            isAnswer
+                ? services.State.Snapshots.ConfirmPinsAsync(copy.Pair, cancellation)
+                : services.State.Snapshots.PinAsync(copy.Pair, snapshot.Number, isPinned, cancellation)
+        );
         try
         {
             await EditorOf(services).WriteCatalogsAsync(copy.Destination, copy.Pair.DestinationUuid, cancellation);

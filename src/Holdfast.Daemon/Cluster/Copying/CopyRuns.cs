@@ -145,6 +145,7 @@ internal sealed class CopyRuns(HoldfastConfig config, StoreOpener stores, Create
             From = source,
             To = [store.Name],
             Keep = keep,
+            HasPins = false,
             Conflict = ConflictRule.Overwrite,
             // A copy removes nothing for good, so no run needs approval.
             Guards = new GuardRules { MaxDelete = MassLimit.None, MaxOverwrite = MassLimit.None, AllowsEmptySource = true, MinFreePercent = store.MinFree },

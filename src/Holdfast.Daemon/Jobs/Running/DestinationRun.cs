@@ -269,6 +269,7 @@ internal sealed class DestinationRun(RunParts parts, RunOrder order)
         {
             Overlapping = order.IsPlanOnly ? [] : await parts.OverlappingJobs.FindAsync(_job, run.Destination, cancellation),
             Claim = order.Claim,
+            HasPins = _job.HasPins,
             Room = _job.WritesDestinations ? parts.RoomMakers(_job, run, stores.Destination) : null,
         };
     }
