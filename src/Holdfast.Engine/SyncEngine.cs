@@ -150,7 +150,12 @@ public sealed class SyncEngine(IStateDb state, TimeProvider time)
         if (pair is not null && request is { HasPins: true, IsReadOnly: false }
             && await state.Snapshots.FindUnknownPinsAsync(pair, cancellation) is not null)
             findings = [.. findings, UnknownPins(request.Destination.Facts.Name)];
-        if (pair is not null && request.CheckKept is { } checkKept) findings = await checkKept(pair, findings, cancellation);
+        if (pair is not null && request.CheckKept is { } checkKept)
+        {
+            findings = await checkKept(pair, findings, cancellation);
+            if (run.State == RunState.Succeeded && findings.Count(one => one.Code == Finding.Version) is > 0 and var files)
+                run = run with { State = RunState.Partial, Message = $"damaged or missing versions of {HumanFormat.Of(files, "file")}" };
+        }
         // A stored plan is applied without looking at the tree again, so nothing found before is over.
         return await ReportAsync(plan is null ? request with { Scope = Scope.Of([]) } : request, findings, run, cancellation);
     }

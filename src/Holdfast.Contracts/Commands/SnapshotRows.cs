@@ -22,8 +22,8 @@ public sealed record SnapshotRow
     public required string Store { get; init; }
 
     /// <summary>
-    /// <c>exact</c> if a restore gives the source as it was. Otherwise why not: <c>doubtful</c>, <c>expired</c>,
-    /// <c>reconstructed</c> or <c>incomplete</c>.
+    /// <c>exact</c> if a restore gives the source as it was. Otherwise why not: <c>damaged</c>, <c>doubtful</c>,
+    /// <c>expired</c>, <c>reconstructed</c> or <c>incomplete</c>.
     /// </summary>
     public required string State { get; init; }
 

@@ -1,3 +1,4 @@
+using Holdfast.Daemon.Jobs.Running;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
 
@@ -64,6 +65,7 @@ internal sealed class ContentNeeds(IStateDb state, SyncPair pair, ILookup<Conten
             : damage.Finding with
             {
                 Message = $"{damage.Finding.Message}; it is part of {Describe(ranges)}",
+                Subject = CheckFindings.SubjectOf(ranges),
             };
     }
 

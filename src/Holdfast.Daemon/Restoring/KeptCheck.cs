@@ -76,6 +76,7 @@ internal sealed class KeptCheck(IStateDb state, CheckedRun check, SyncPair pair,
         first with
         {
             Message = $"{first.Message}. Also {next.Message}",
+            Subject = first.Subject + next.Subject is { Length: > 0 } both ? both : null,
         };
 
     private async ValueTask<Damage?> FindDamageAsync(Finding finding, CancellationToken cancellation)

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
+using Holdfast.Daemon.Jobs.Running;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
 
@@ -8,6 +9,9 @@ namespace Holdfast.Daemon.Restoring;
 /// <summary>A snapshot, with its job and store.</summary>
 internal sealed record StoredSnapshot(RecordedCopy Copy, Snapshot Snapshot)
 {
+    /// <summary>Whether a check has found one of its contents damaged or missing, and it is not repaired yet.</summary>
+    public bool IsDamaged { get; init; }
+
     /// <summary>The moment that stands for just this snapshot.</summary>
     public Moment Moment =>
         new(Snapshot.Time, new SnapshotId(Copy.Pair.Job, Copy.Pair.DestinationUuid, Snapshot.Number));
@@ -48,7 +52,7 @@ internal sealed partial class SnapshotNames(IStateDb state, string store)
         foreach (var copy in await RecordedTree.CopiesAsync(state, store, cancellation))
         {
             if (await state.Snapshots.FindAsync(copy.Pair, name, cancellation) is { } snapshot)
-                found.Add(new StoredSnapshot(copy, snapshot));
+                found.Add(Stored(copy, snapshot, await DamagedAsync(copy, cancellation)));
         }
         var ids = string.Join(
             ", ",
@@ -86,6 +90,7 @@ internal sealed partial class SnapshotNames(IStateDb state, string store)
         [System.Runtime.CompilerServices.EnumeratorCancellation] CancellationToken cancellation
     )
     {
+        var damaged = await DamagedAsync(copy, cancellation);
         for (
             var before = long.MaxValue;
             await state.Snapshots.ListAsync(copy.Pair, before, PageSize, cancellation) is { Count: > 0 } page;
@@ -93,7 +98,13 @@ internal sealed partial class SnapshotNames(IStateDb state, string store)
         )
         {
             foreach (var snapshot in page)
-                yield return new StoredSnapshot(copy, snapshot);
+                yield return Stored(copy, snapshot, damaged);
         }
     }
+
+    private ValueTask<IReadOnlyList<(long First, long Last)>> DamagedAsync(RecordedCopy copy, CancellationToken cancellation) =>
+        new CheckFindings(state).DamagedAsync(copy.Pair.Job, copy.Destination, cancellation);
+
+    private static StoredSnapshot Stored(RecordedCopy copy, Snapshot snapshot, IReadOnlyList<(long First, long Last)> damaged) =>
+        new(copy, snapshot) { IsDamaged = damaged.Any(range => range.First <= snapshot.Number && snapshot.Number <= range.Last) };
 }

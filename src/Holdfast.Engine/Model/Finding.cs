@@ -33,6 +33,9 @@ public sealed record Finding(string Code, Severity Severity, TreePath Path, stri
     /// <summary>The code of deleted or archived files whose copy is missing or has other content.</summary>
     public const string LostCopy = "lost-copy";
 
+    /// <summary>The code of a damaged or missing version.</summary>
+    public const string Version = "version";
+
     /// <summary>A file that was compared by reading it on both sides, and differs.</summary>
     public static Finding SameSizeConflict(TreePath path) => new(
         Conflict, Severity.Warning, path, "skipped: a different file of the same size already exists",

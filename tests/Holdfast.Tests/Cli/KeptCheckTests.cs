@@ -42,6 +42,30 @@ public sealed class KeptCheckTests : IDisposable
         await _stage.RunAsync(ExitCode.Failed, "verify", "backup", "--read");
     }
 
+    [Fact]
+    public async Task Snapshots_are_damaged_and_checks_incomplete_until_the_content_is_back()
+    {
+        await SaveAsync();
+        var version = VersionIn("one");
+        var content = await File.ReadAllBytesAsync(version, TestContext.Current.CancellationToken);
+        foreach (var store in new[] { "one", "two" })
+            Damage(VersionIn(store), isMissing: true);
+
+        var told = BackupFixture.Rows(await _stage.RunAsync(ExitCode.Failed, "verify", "backup", "--json"));
+        await _stage.DayAsync();
+
+        Assert.Equal("partial", told[0].GetProperty("state").GetString());
+        Assert.Equal(["exact", "damaged", "damaged"], await StatesAsync());
+        await File.WriteAllBytesAsync(version, content, TestContext.Current.CancellationToken);
+        await _stage.RunAsync(null, "verify", "backup");
+        Assert.Equal(["exact", "exact", "exact"], await StatesAsync());
+
+        async Task<IEnumerable<string?>> StatesAsync() =>
+            BackupFixture
+                .Rows(await _stage.RunAsync(ExitCode.Done, "snapshots", "one", "--json"))
+                .Select(row => row.GetProperty("state").GetString());
+    }
+
     [Theory]
     [InlineData("two:d/a", "")]
     [InlineData("two:d/a", "encrypt: { key: \"file:key\" }")]

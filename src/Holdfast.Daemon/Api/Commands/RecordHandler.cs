@@ -45,10 +45,11 @@ internal static class RecordHandler
         await using var catalogs = await services.CatalogsOfAsync(store, cancellation);
         var names = new SnapshotNames(catalogs?.State ?? services.State, store);
         var isAnswer = name == "doubtful" && !isPinned;
-        var (copy, snapshot) = !isAnswer
+        var stored = !isAnswer
             ? await names.FindAsync(name, cancellation)
             : await (await names.ListAsync(cancellation)).FirstOrDefaultAsync(one => one.Snapshot.MayLackPin, cancellation)
                 ?? throw new JobException($"{store}: no versions are kept because of a damaged catalog");
+        var (copy, snapshot) = stored;
         // The next node that does a part would not know of the pin.
         if (SharePart.ShareOf(copy.Pair.Job) is not null)
             throw new JobException(
@@ -58,7 +59,7 @@ internal static class RecordHandler
             throw new JobException(
                 $"{copy.Destination}: only its catalog has snapshot {name}; first run: holdfast run {copy.Pair.Job}"
             );
-        var row = SnapshotsHandler.Row(new StoredSnapshot(copy, isAnswer ? snapshot : snapshot with { IsPinned = isPinned }));
+        var row = SnapshotsHandler.Row(isAnswer ? stored : stored with { Snapshot = snapshot with { IsPinned = isPinned } });
         if (isDry)
             return (row, "Nothing was changed");
         await (

@@ -64,6 +64,7 @@ internal static class SnapshotsHandler
             Store = copy.Destination,
             State = snapshot switch
             {
+                _ when stored.IsDamaged => "damaged",
                 { IsExact: true } => "exact",
                 { IsDoubtful: true } => "doubtful",
                 { IsExpired: true } => "expired",

@@ -1,3 +1,4 @@
+using System.Globalization;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
 
@@ -10,7 +11,7 @@ namespace Holdfast.Daemon.Jobs.Running;
 public sealed class CheckFindings(IStateDb state)
 {
     /// <summary>Code of the finding about a damaged or missing version.</summary>
-    public const string Version = "version";
+    public const string Version = Finding.Version;
 
     /// <summary>Code of the finding about damage that the check has repaired.</summary>
     public const string Repaired = "repaired";
@@ -33,6 +34,21 @@ public sealed class CheckFindings(IStateDb state)
     public async ValueTask<IReadOnlyList<(string Job, Finding Finding, DateTimeOffset Since)>> OpenAsync(string writer, string destination, CancellationToken cancellation) =>
         [.. (await state.Findings.OpenAsync(KeyOf(writer), Maximum, cancellation)).Where(open => open.Finding.Store == destination)];
 
+    /// <summary>The <see cref="Finding.Subject"/> of damage to some snapshots. Subjects can be concatenated.</summary>
+    public static string SubjectOf(IEnumerable<(long First, long Last)> snapshots) =>
+        string.Concat(snapshots.Select(range => FormattableString.Invariant($"{range.First}-{range.Last},")));
+
+    /// <summary>The snapshots in which checks have found damage that is not repaired yet.</summary>
+    public async ValueTask<IReadOnlyList<(long First, long Last)>> DamagedAsync(
+        string writer, string destination, CancellationToken cancellation) =>
+    [
+        .. (await OpenAsync(writer, destination, cancellation))
+            .SelectMany(open => open.Finding.Subject?.Split(',', StringSplitOptions.RemoveEmptyEntries) ?? [])
+            .Distinct()
+            .Select(range => Array.ConvertAll(range.Split('-'), end => long.Parse(end, CultureInfo.InvariantCulture)))
+            .Select(ends => (ends[0], ends[1])),
+    ];
+
     /// <summary>Paths whose content differed from the record when it was last read.</summary>
     public async ValueTask<IReadOnlySet<TreePath>> DoubtfulAsync(string writer, string destination, CancellationToken cancellation) =>
         (await OpenAsync(writer, destination, cancellation)).Where(open => IsOfContent(open.Finding)).Select(open => open.Finding.Path).ToHashSet();
@@ -46,13 +62,18 @@ public sealed class CheckFindings(IStateDb state)
         ArgumentNullException.ThrowIfNull(ended);
         var open = await OpenAsync(ended.Job, ended.Destination, cancellation);
         if (open.Count == 0) return;
-        var left = open.Select(one => one.Finding).Where(finding => IsOfContent(finding) || finding.Code == Repaired).ToList();
+        var left = open.Select(one => one.Finding)
+            .Where(finding => IsOfContent(finding) || finding.Code == Repaired || finding.Subject is not null).ToList();
         if (left.Count > 0)
         {
             var written = new HashSet<TreePath>();
             await foreach (var outcome in state.Runs.OutcomesAsync(ended.Id, cancellation))
                 if (outcome is { Kind: OutcomeKind.Done, Operation.Kind: OperationKind.Create or OperationKind.Replace }) written.Add(outcome.Operation.Path);
             left.RemoveAll(finding => finding.Code == "content" && written.Contains(finding.Path));
+            // The snapshots of a copy that the run could not write again stay damaged.
+            var lost = (await state.Findings.OpenAsync(ended.Job, Maximum, cancellation)).Select(one => one.Finding)
+                .Where(one => one.Code == Finding.LostCopy && one.Store == ended.Destination).Select(one => one.Path).ToHashSet();
+            left.RemoveAll(finding => finding.Code == "differs" && !lost.Contains(finding.Path));
         }
         await state.Findings.ReplaceAsync(KeyOf(ended.Job), ended.Destination, scope, left, ended.Ended ?? ended.Started, cancellation);
     }
