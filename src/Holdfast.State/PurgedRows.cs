@@ -55,14 +55,21 @@ internal static class PurgedRows
         foreach (var use in uses)
         {
             connection
-                .Prepare($"DELETE FROM operations WHERE {OfStore} AND outcome <> 0 AND key = ?2 AND run >= ?3 AND run < ?4")
+                .Prepare(
+                    $"DELETE FROM operations WHERE {OfStore} AND outcome <> 0 AND key = ?2 AND run >= ?3 AND run < ?4"
+                )
                 .Bind(1, storeUuid)
                 .Bind(2, use.Name.Bytes)
                 .Bind(3, use.First)
                 .Bind(4, use.End)
                 .Run();
             foreach (var leg in legs)
-                DeleteStates(connection, leg, ScopeRanges.Between(use.Name, use.Name), SnapshotsOf(connection, leg, use));
+                DeleteStates(
+                    connection,
+                    leg,
+                    ScopeRanges.Between(use.Name, use.Name),
+                    SnapshotsOf(connection, leg, use)
+                );
         }
         foreach (var range in ScopeRanges.Of(Scope.Of([new ScopeItem(path, true)])))
         {

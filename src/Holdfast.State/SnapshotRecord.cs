@@ -121,7 +121,14 @@ internal sealed class SnapshotRecord(Gate writer, Gate reader) : ISnapshots
             connection =>
                 SnapshotRows.From(connection, pair.Id, 0) is not { MayLackPin: true }
                     ? null
-                    : SnapshotRows.One(connection.Prepare(SnapshotRows.Select + "AND doubtful < 2 ORDER BY number LIMIT 1").Bind(1, pair.Id))?.Time ?? DateTimeOffset.MaxValue,
+                    : SnapshotRows
+                        .One(
+                            connection
+                                .Prepare(SnapshotRows.Select + "AND doubtful < 2 ORDER BY number LIMIT 1")
+                                .Bind(1, pair.Id)
+                        )
+                        ?.Time
+                        ?? DateTimeOffset.MaxValue,
             cancellation
         );
 
@@ -129,7 +136,9 @@ internal sealed class SnapshotRecord(Gate writer, Gate reader) : ISnapshots
         writer.ChangeAsync(
             connection =>
                 connection
-                    .Prepare($"UPDATE snapshots SET doubtful = 1, segment = {SnapshotRows.Unwritten} WHERE leg = ?1 AND doubtful = 2")
+                    .Prepare(
+                        $"UPDATE snapshots SET doubtful = 1, segment = {SnapshotRows.Unwritten} WHERE leg = ?1 AND doubtful = 2"
+                    )
                     .Bind(1, pair.Id)
                     .Run(),
             cancellation

@@ -33,7 +33,12 @@ internal sealed class PurgePlan(IStateDb state, IStore store, TreePath path)
     private bool HasLostRecords => _snapshots.Values.Any(all => all.Any(one => one.IsDoubtful));
 
     /// <summary>Makes the plan. The store must be open for writing, but is not changed.</summary>
-    public static async Task<PurgePlan> ReadAsync(IStateDb state, IStore store, TreePath path, CancellationToken cancellation)
+    public static async Task<PurgePlan> ReadAsync(
+        IStateDb state,
+        IStore store,
+        TreePath path,
+        CancellationToken cancellation
+    )
     {
         var plan = new PurgePlan(state, store, path);
         await plan.ReadAsync(cancellation);
@@ -43,9 +48,16 @@ internal sealed class PurgePlan(IStateDb state, IStore store, TreePath path)
     private async Task ReadAsync(CancellationToken cancellation)
     {
         var own = new List<(long Pair, SavedState State)>();
-        foreach (var copy in (await state.Versions.CopiesToAsync(store.Facts.Uuid, cancellation)).OrderBy(one => one.Pair.Id))
+        foreach (
+            var copy in (await state.Versions.CopiesToAsync(store.Facts.Uuid, cancellation)).OrderBy(one => one.Pair.Id)
+        )
         {
-            _snapshots[copy.Pair] = await state.Snapshots.ListAsync(copy.Pair, long.MaxValue, int.MaxValue, cancellation);
+            _snapshots[copy.Pair] = await state.Snapshots.ListAsync(
+                copy.Pair,
+                long.MaxValue,
+                int.MaxValue,
+                cancellation
+            );
             await foreach (var saved in state.Snapshots.ReadAllAsync(copy.Pair, _scope, cancellation))
                 own.Add((copy.Pair.Id, saved));
         }
@@ -64,7 +76,9 @@ internal sealed class PurgePlan(IStateDb state, IStore store, TreePath path)
         if (own.Count == 0 && _operations.Count == 1)
             _operations.Clear();
 
-        _notes.Add($"removes {path} from {(_snapshots.Count > 0 ? "all snapshots" : "the trash")}; this cannot be undone");
+        _notes.Add(
+            $"removes {path} from {(_snapshots.Count > 0 ? "all snapshots" : "the trash")}; this cannot be undone"
+        );
         Note("It is also removed under its earlier names", earlier.Select(name => $"{name.Path}"));
         AddPins([.. own, .. earlier.SelectMany(name => name.States)]);
         Note("The same content stays under other names", await FindOtherNamesAsync(earlier, cancellation));
@@ -81,8 +95,23 @@ internal sealed class PurgePlan(IStateDb state, IStore store, TreePath path)
             _notes.Add($"{text}: {string.Join(", ", all.Take(MaxNamed))}{more}");
     }
 
-    private void Add(OperationKind kind, TreePath name, string reason, Entry? entry = null, BaselineEntry? row = null) =>
-        _operations.Add(new Operation { Kind = kind, Path = name, Reason = reason, Destination = entry, Baseline = row });
+    private void Add(
+        OperationKind kind,
+        TreePath name,
+        string reason,
+        Entry? entry = null,
+        BaselineEntry? row = null
+    ) =>
+        _operations.Add(
+            new Operation
+            {
+                Kind = kind,
+                Path = name,
+                Reason = reason,
+                Destination = entry,
+                Baseline = row,
+            }
+        );
 
     private void AddStates(TreePath name, IReadOnlyList<(long Pair, SavedState State)> states, string when)
     {
@@ -97,7 +126,9 @@ internal sealed class PurgePlan(IStateDb state, IStore store, TreePath path)
     {
         var changed = _snapshots
             .SelectMany(pair =>
-                pair.Value.Where(one => one.IsPinned && states.Exists(at => at.Pair == pair.Key.Id && at.State.Spans(one.Number)))
+                pair.Value.Where(one =>
+                        one.IsPinned && states.Exists(at => at.Pair == pair.Key.Id && at.State.Spans(one.Number))
+                    )
                     .Select(one => $"{one.Number} of job {pair.Key.Job}")
             )
             .ToList();
@@ -146,18 +177,26 @@ internal sealed class PurgePlan(IStateDb state, IStore store, TreePath path)
         if (store.GetCapability<ITrashStore>() is not { } trash || store.GetCapability<IVersionStore>() is not { } kept)
             return [];
         var (runs, hasLostRecords) = (new List<string>(), HasLostRecords);
-        foreach (var run in (await trash.ListTrashAsync(cancellation)).Select(one => one.Run).Order(StringComparer.Ordinal))
+        foreach (
+            var run in (await trash.ListTrashAsync(cancellation)).Select(one => one.Run).Order(StringComparer.Ordinal)
+        )
         {
             var ended = (await state.Runs.FindAsync(run, cancellation))?.State;
             if (hasLostRecords || ended is not (RunState.Succeeded or RunState.Partial or RunState.Refused))
                 runs.Add(run);
         }
-        var known = await state.Versions
-            .OfStoreAsync(store.Facts.Uuid, Scope.Of([.. _scope.Items!, .. earlier.Select(name => new ScopeItem(name, false))]), cancellation)
+        var known = await state
+            .Versions.OfStoreAsync(
+                store.Facts.Uuid,
+                Scope.Of([.. _scope.Items!, .. earlier.Select(name => new ScopeItem(name, false))]),
+                cancellation
+            )
             .Select(version => version.Place)
             .ToHashSetAsync(null, cancellation);
         var listed = store.GetCapability<IReadableTrashStore>()?.ReadTrash();
-        await foreach (var entry in listed?.ListAsync(ListRequest.Everything, cancellation) ?? AsyncEnumerable.Empty<Entry>())
+        await foreach (
+            var entry in listed?.ListAsync(ListRequest.Everything, cancellation) ?? AsyncEnumerable.Empty<Entry>()
+        )
         {
             if (!entry.IsDirectory && FormerPath(entry.Path) is { } name && IsWithin(name) && known.Add(entry.Path))
                 AddPlace(name, entry.Path);
@@ -182,7 +221,12 @@ internal sealed class PurgePlan(IStateDb state, IStore store, TreePath path)
         }
     }
 
-    private static async Task<bool> ExistsAsync(IVersionReader kept, TreePath place, bool isListed, CancellationToken cancellation)
+    private static async Task<bool> ExistsAsync(
+        IVersionReader kept,
+        TreePath place,
+        bool isListed,
+        CancellationToken cancellation
+    )
     {
         try
         {
@@ -208,12 +252,28 @@ internal sealed class PurgePlan(IStateDb state, IStore store, TreePath path)
     private bool IsWithin(TreePath name) => name == path || name.IsBelow(path);
 
     // Later names, hard links and copies are files of their own, which the source may still need.
-    private async Task<List<string>> FindOtherNamesAsync(IReadOnlyList<EarlierName> earlier, CancellationToken cancellation)
+    private async Task<List<string>> FindOtherNamesAsync(
+        IReadOnlyList<EarlierName> earlier,
+        CancellationToken cancellation
+    )
     {
-        var removed = earlier.SelectMany(name => name.States).Select(one => (one.Pair, one.State.Row.Path, one.State.Since)).ToHashSet();
-        return await _snapshots.Keys.Where(_ => _contents.Count > 0).ToAsyncEnumerable()
-            .SelectMany(pair => state.Snapshots.ReadAllAsync(pair, Scope.All, cancellation)
-                .Where(one => one.Row.Hash is { } hash && _contents.Contains(hash) && !IsWithin(one.Row.Path) && !removed.Contains((pair.Id, one.Row.Path, one.Since))))
+        var removed = earlier
+            .SelectMany(name => name.States)
+            .Select(one => (one.Pair, one.State.Row.Path, one.State.Since))
+            .ToHashSet();
+        return await _snapshots
+            .Keys.Where(_ => _contents.Count > 0)
+            .ToAsyncEnumerable()
+            .SelectMany(pair =>
+                state
+                    .Snapshots.ReadAllAsync(pair, Scope.All, cancellation)
+                    .Where(one =>
+                        one.Row.Hash is { } hash
+                        && _contents.Contains(hash)
+                        && !IsWithin(one.Row.Path)
+                        && !removed.Contains((pair.Id, one.Row.Path, one.Since))
+                    )
+            )
             .Select(one => $"{one.Row.Path}")
             .ToListAsync(cancellation);
     }

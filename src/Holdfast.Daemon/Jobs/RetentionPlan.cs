@@ -127,7 +127,13 @@ internal sealed record RetentionPlan(
     ) =>
         time is null || Deleter.Own is not { } pair
             ? []
-            : await State.Versions.GoneAsync(pair, Now.Seconds - (long)time.Value.TotalSeconds, Now.AheadSinceJump, limit, cancellation);
+            : await State.Versions.GoneAsync(
+                pair,
+                Now.Seconds - (long)time.Value.TotalSeconds,
+                Now.AheadSinceJump,
+                limit,
+                cancellation
+            );
 
     /// <summary>Those files among them that would expire at once as versions, and that a run does not work on.</summary>
     public async Task<List<BaselineEntry>> ListExpiredGoneAsync(

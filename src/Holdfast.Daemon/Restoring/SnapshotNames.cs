@@ -102,9 +102,18 @@ internal sealed partial class SnapshotNames(IStateDb state, string store)
         }
     }
 
-    private ValueTask<IReadOnlyList<(long First, long Last)>> DamagedAsync(RecordedCopy copy, CancellationToken cancellation) =>
-        new CheckFindings(state).DamagedAsync(copy.Pair.Job, copy.Destination, cancellation);
+    private ValueTask<IReadOnlyList<(long First, long Last)>> DamagedAsync(
+        RecordedCopy copy,
+        CancellationToken cancellation
+    ) => new CheckFindings(state).DamagedAsync(copy.Pair.Job, copy.Destination, cancellation);
 
-    private static StoredSnapshot Stored(RecordedCopy copy, Snapshot snapshot, IReadOnlyList<(long First, long Last)> damaged) =>
-        new(copy, snapshot) { IsDamaged = damaged.Any(range => range.First <= snapshot.Number && snapshot.Number <= range.Last) };
+    private static StoredSnapshot Stored(
+        RecordedCopy copy,
+        Snapshot snapshot,
+        IReadOnlyList<(long First, long Last)> damaged
+    ) =>
+        new(copy, snapshot)
+        {
+            IsDamaged = damaged.Any(range => range.First <= snapshot.Number && snapshot.Number <= range.Last),
+        };
 }

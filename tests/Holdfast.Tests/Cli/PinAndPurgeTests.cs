@@ -88,7 +88,11 @@ public sealed class PinAndPurgeTests : IDisposable
         await _stage.RunAsync(ExitCode.Done, "pin", "one", "doubtful", "--remove");
         await _stage.DayAsync();
         Assert.Empty(Versions());
-        Assert.DoesNotContain("pins-unknown", await _stage.RunAsync(null, "findings", "--json"), StringComparison.Ordinal);
+        Assert.DoesNotContain(
+            "pins-unknown",
+            await _stage.RunAsync(null, "findings", "--json"),
+            StringComparison.Ordinal
+        );
     }
 
     [Fact]
@@ -137,7 +141,9 @@ public sealed class PinAndPurgeTests : IDisposable
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task A_purge_names_and_removes_the_earlier_names_of_a_file_but_no_other_file_of_those_names(bool losesState)
+    public async Task A_purge_names_and_removes_the_earlier_names_of_a_file_but_no_other_file_of_those_names(
+        bool losesState
+    )
     {
         _stage.Configure("");
         _stage.Write("data/a/key", "predecessor");
@@ -221,7 +227,14 @@ public sealed class PinAndPurgeTests : IDisposable
             _stage.Write("data/key", content);
             await _stage.DayAsync();
         }
-        await _stage.RunAsync(ExitCode.Done, "restore", "data:key", "--at", _stage.Time.GetUtcNow().AddHours(-36).ToString("O"), "--force");
+        await _stage.RunAsync(
+            ExitCode.Done,
+            "restore",
+            "data:key",
+            "--at",
+            _stage.Time.GetUtcNow().AddHours(-36).ToString("O"),
+            "--force"
+        );
         Assert.Equal(["secret 2"], Versions("data"));
 
         foreach (var plan in await PlanAsync("data:key"))

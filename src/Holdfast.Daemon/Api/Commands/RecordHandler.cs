@@ -47,8 +47,10 @@ internal static class RecordHandler
         var isAnswer = name == "doubtful" && !isPinned;
         var stored = !isAnswer
             ? await names.FindAsync(name, cancellation)
-            : await (await names.ListAsync(cancellation)).FirstOrDefaultAsync(one => one.Snapshot.MayLackPin, cancellation)
-                ?? throw new JobException($"{store}: no versions are kept because of a damaged catalog");
+            : await (await names.ListAsync(cancellation)).FirstOrDefaultAsync(
+                one => one.Snapshot.MayLackPin,
+                cancellation
+            ) ?? throw new JobException($"{store}: no versions are kept because of a damaged catalog");
         var (copy, snapshot) = stored;
         // The next node that does a part would not know of the pin.
         if (SharePart.ShareOf(copy.Pair.Job) is not null)
@@ -59,7 +61,9 @@ internal static class RecordHandler
             throw new JobException(
                 $"{copy.Destination}: only its catalog has snapshot {name}; first run: holdfast run {copy.Pair.Job}"
             );
-        var row = SnapshotsHandler.Row(isAnswer ? stored : stored with { Snapshot = snapshot with { IsPinned = isPinned } });
+        var row = SnapshotsHandler.Row(
+            isAnswer ? stored : stored with { Snapshot = snapshot with { IsPinned = isPinned } }
+        );
         if (isDry)
             return (row, "Nothing was changed");
         await (
@@ -110,7 +114,14 @@ internal static class RecordHandler
             var id = services.Ids.Next();
             try
             {
-                if (isSource && store == where.Store && (services.Config.FindStore(store) is null || !await EditorOf(services).HasTrashAsync(store, cancellation)))
+                if (
+                    isSource
+                    && store == where.Store
+                    && (
+                        services.Config.FindStore(store) is null
+                        || !await EditorOf(services).HasTrashAsync(store, cancellation)
+                    )
+                )
                     continue;
                 Task<RunRecord?> PlanAsync(CancellationToken token) =>
                     EditorOf(services).PlanPurgeAsync(id, store, where.Path, isDry, token);

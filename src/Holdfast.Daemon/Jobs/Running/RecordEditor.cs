@@ -65,7 +65,9 @@ internal sealed class RecordEditor(IStateDb state, StoreOpener stores, TimeProvi
         await using var store = await stores.OpenAsync(name, null, writable: false, cancellation);
         return await state.Versions.OfStoreAsync(store.Facts.Uuid, cancellation).AnyAsync(cancellation)
             || store.GetCapability<IReadableTrashStore>()?.ReadTrash() is { } trash
-                && await trash.ListAsync(ListRequest.Everything, cancellation).AnyAsync(one => one.IsFile, cancellation);
+                && await trash
+                    .ListAsync(ListRequest.Everything, cancellation)
+                    .AnyAsync(one => one.IsFile, cancellation);
     }
 
     /// <summary>Applies the plan of a purge, if the store still has exactly what it lists.</summary>
