@@ -197,6 +197,27 @@ internal sealed class Baselines(Gate writer, Gate reader) : IBaselines
             },
             cancellation);
 
+    // An index of all inodes would slow down every run, and few runs meet a new hard link.
+    public ValueTask<IReadOnlyList<TreePath>> FindSingleNamesAsync(
+        SyncPair pair, IReadOnlySet<ulong> sourceInodes, CancellationToken cancellation) =>
+        reader.RunAsync<IReadOnlyList<TreePath>>(
+            connection =>
+            {
+                const string Files = "WHERE leg = ?1 AND kind = 1 AND links = 1 AND gone_unix = 0";
+                var names = new List<TreePath>();
+                var row = connection.Prepare(
+                    $"SELECT inode, key FROM baseline {Files} "
+                    + $"UNION ALL SELECT inode, key FROM baseline_updates {Files}");
+                row.Bind(1, pair.Id);
+                while (row.Step())
+                {
+                    var inode = unchecked((ulong)row.Int64(0));
+                    if (sourceInodes.Contains(inode)) names.Add(Values.Path(row.Bytes(1)));
+                }
+                return names;
+            },
+            cancellation);
+
     public ValueTask<PartHashes?> PartsAsync(ContentHash hash, CancellationToken cancellation) =>
         reader.RunAsync(
             connection =>

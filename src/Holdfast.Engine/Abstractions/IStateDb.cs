@@ -124,6 +124,10 @@ public interface IBaselines
 
     /// <summary>Recorded names whose source file had this inode and more than one name, in canonical order.</summary>
     ValueTask<IReadOnlyList<BaselineEntry>> NamesAsync(SyncPair pair, ulong sourceInode, CancellationToken cancellation);
+
+    /// <summary>Finds files that had one name when they were recorded, by their inodes. Reads all rows.</summary>
+    ValueTask<IReadOnlyList<TreePath>> FindSingleNamesAsync(
+        SyncPair pair, IReadOnlySet<ulong> sourceInodes, CancellationToken cancellation);
 }
 
 /// <summary>What was deleted from a source since some moment, and what it still has.</summary>

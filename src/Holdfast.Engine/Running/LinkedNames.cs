@@ -21,19 +21,47 @@ internal sealed class LinkedNames(IStateDb state, RunRequest request)
 
     /// <summary>
     /// Adds the other names of hard-linked files to the scope of a run over a few paths: a watcher reports a change under one name only, and the
-    /// others would keep the old content until the next full scan.
+    /// others would keep the old content and links until the next full scan.
     /// </summary>
     public async ValueTask<Scope> WidenAsync(SyncPair? pair, CancellationToken cancellation)
     {
         if (pair is not { Entries: > 0 } || !request.Pairs || request.Scope.Items is not { } items) return request.Scope;
         if (request.Source is not { Facts.Fidelity.HardLinks: true } source) return request.Scope;
-        var names = new List<ScopeItem>();
+        var files = await FindLinkedAsync(source, items, cancellation);
+        // A name that is gone, or is another file now, may have been written to before.
+        var inodes = await state.Baselines.ReadAsync(pair, request.Scope, cancellation)
+            .Where(row => row is { Kind: EntryKind.File, Links: > 1, GoneAt: 0 })
+            .Select(row => row.Source.Inode)
+            .ToHashSetAsync(cancellationToken: cancellation);
+        var (names, unknown) = (new List<TreePath>(), new HashSet<ulong>());
+        foreach (var inode in inodes.Union(files.Select(file => file.Key)))
+        {
+            var rows = await state.Baselines.NamesAsync(pair, inode, cancellation);
+            var recorded = rows.Where(row => row.GoneAt == 0).Select(row => row.Path).ToArray();
+            names.AddRange(recorded);
+            var known = files[inode].Select(file => file.Path).Union(recorded).Count();
+            if (files[inode].Any(file => file.Links > known)) unknown.Add(inode);
+        }
+        if (unknown.Count > 0) names.AddRange(await state.Baselines.FindSingleNamesAsync(pair, unknown, cancellation));
+        if (names.Count == 0) return request.Scope;
+        return Scope.Of(items.Concat(Scope.Of(names.Select(name => new ScopeItem(name, false))).WithParents().Items!));
+    }
+
+    // The files of a scope that have several names, by their inodes.
+    private async ValueTask<ILookup<ulong, Entry>> FindLinkedAsync(
+        IStore source, IReadOnlyList<ScopeItem> items, CancellationToken cancellation)
+    {
+        var files = new List<Entry>();
         foreach (var item in items.Where(item => !item.Deep && !item.Path.IsRoot))
         {
-            if (await LookAsync(source, item.Path, cancellation) is not { IsFile: true, Links: > 1 } file) continue;
-            names.AddRange((await state.Baselines.NamesAsync(pair, file.Inode, cancellation)).Select(row => new ScopeItem(row.Path, false)));
+            if (await LookAsync(source, item.Path, cancellation) is { IsFile: true, Links: > 1 } file) files.Add(file);
         }
-        return names.Count == 0 ? request.Scope : Scope.Of(items.Concat(Scope.Of(names).WithParents().Items!));
+        if (Scope.Of(items.Where(item => item.Deep)) is { Items.Count: > 0 } directories)
+        {
+            await foreach (var entry in source.ListAsync(new ListRequest(directories, request.Filters), cancellation))
+                if (entry is { IsFile: true, Links: > 1 }) files.Add(entry);
+        }
+        return files.ToLookup(file => file.Inode);
     }
 
     /// <summary>Compares the hard links of a changed file in the destination with those in the source.</summary>

@@ -98,6 +98,39 @@ public sealed class LinkedNamesTests : IAsyncDisposable
         }
     }
 
+    [Theory]
+    [InlineData("d/b", false)]
+    [InlineData("d", true)]
+    public async Task What_was_written_through_a_name_that_is_gone_is_saved_under_the_others(string told, bool isDeep)
+    {
+        await LayAsync();
+        Write("d/b");
+        File.Delete(Path.Combine(_lab.Source.Facts.Location, "d/b"));
+
+        await RunAsync(scope: Scope.Of([new ScopeItem(TreePath.From(told), isDeep)]).WithParents());
+
+        Assert.Equal(("and then this", "and then this"), (Text(_lab.Destination, "a"), Text(_lab.Destination, "z")));
+    }
+
+    [Theory]
+    [InlineData("d/new", false)]
+    [InlineData("d", true)]
+    public async Task The_first_name_of_a_file_is_recorded_as_linked_when_it_gets_a_second(string told, bool isDeep)
+    {
+        await LayAsync();
+        Posix.Link(Place(_lab.Source, "other"), Place(_lab.Source, "d/new"));
+
+        await RunAsync(scope: Scope.Of([new ScopeItem(TreePath.From(told), isDeep)]).WithParents());
+
+        var inode = (await _lab.Source.StatAsync(TreePath.From("other"), Cancellation))!.Inode;
+        var names = await _lab.State.Baselines.NamesAsync(await PairAsync(), inode, Cancellation);
+        Assert.Equal(["d/new", "other"], names.Select(row => row.Path.ToString()));
+    }
+
+    private async Task<SyncPair> PairAsync() =>
+        (await _lab.State.Baselines.FindPairAsync(
+            _lab.Request(new MirrorRules()).BaselineJob, _lab.Destination.Facts.Uuid, Cancellation))!;
+
     private async Task LayAsync()
     {
         await _lab.BuildAsync(_lab.Source, "a = first\nd/b => a\nz => a\nother = o");
