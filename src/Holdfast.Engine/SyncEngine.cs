@@ -143,7 +143,9 @@ public sealed class SyncEngine(IStateDb state, TimeProvider time)
         {
             var savedAll = run.State == RunState.Succeeded && held is null or { Count: 0 } && plan is null or { SawAll: true }
                 && !await LeavesOutdatedAsync(pair, [.. plan?.Findings ?? [], .. recorder.Findings], cancellation);
-            await state.Snapshots.EndAsync(pair, run.Id, savedAll, isFull: plan is not null && request.Scope.IsAll, cancellation);
+            var isFull = plan is not null && request.Scope.IsAll;
+            var isBehind = !isFull && request.IsBehind?.Invoke() == true;
+            await state.Snapshots.EndAsync(pair, run.Id, savedAll, isFull, isBehind, cancellation);
         }
         run = await log.WriteCatalogAsync(pair, run, isComplete: plan is { SawAll: true } && request.Scope.IsAll, cancellation);
         IReadOnlyList<Finding> findings = [.. plan?.Findings ?? [], .. recorder.Findings, .. log.Findings];

@@ -22,9 +22,16 @@ internal sealed class SnapshotRecord(Gate writer, Gate reader) : ISnapshots
         + $"UNION ALL SELECT key FROM baseline_updates WHERE {Within} AND since > ?2 AND since <= ?3 LIMIT ?6";
 
     // The record of how the run ended follows, and makes this durable.
-    public ValueTask EndAsync(SyncPair pair, string run, bool savedAll, bool isFull, CancellationToken cancellation) =>
+    public ValueTask EndAsync(
+        SyncPair pair,
+        string run,
+        bool savedAll,
+        bool isFull,
+        bool isBehind,
+        CancellationToken cancellation
+    ) =>
         writer.ChangeLazilyAsync(
-            connection => new StateTracker(connection, pair.Id, run).End(savedAll, isFull),
+            connection => new StateTracker(connection, pair.Id, run).End(savedAll, isFull, isBehind),
             cancellation
         );
 

@@ -90,7 +90,7 @@ internal sealed class StateTracker
     }
 
     /// <summary>Ends the snapshot. Without changes, one is made only to say that the source is now saved completely.</summary>
-    public void End(bool savedAll, bool isFull)
+    public void End(bool savedAll, bool isFull, bool isBehind)
     {
         if (_snapshot is null)
             return;
@@ -101,15 +101,19 @@ internal sealed class StateTracker
                 .Bind(2, Number)
         );
         var wasSure = before is { IsComplete: true, IsDoubtful: false, IsReconstructed: false };
-        var isComplete = savedAll && (isFull || before is { IsComplete: true, IsDoubtful: false });
-        var isNews =
-            SnapshotRows.IsOpen(_connection, _leg, Number) || HasPendingStates() || (savedAll && isFull && !wasSure);
-        if (isNews)
-            SnapshotRows.Put(
-                _connection,
-                _leg,
-                WithTotals(_snapshot with { IsComplete = isComplete, IsDoubtful = _snapshot.IsDoubtful && !isComplete })
-            );
+        var wasBehind = before is { IsDoubtful: false } && SnapshotRows.IsBehind(_connection, _leg, before.Number);
+        var missedNothing = savedAll && (isFull || wasBehind || before is { IsComplete: true, IsDoubtful: false });
+        var isComplete = missedNothing && !isBehind;
+        var completes = isComplete && (isFull ? !wasSure : wasBehind);
+        if (!SnapshotRows.IsOpen(_connection, _leg, Number) && !HasPendingStates() && !completes)
+            return;
+        SnapshotRows.Put(
+            _connection,
+            _leg,
+            WithTotals(_snapshot with { IsComplete = isComplete, IsDoubtful = _snapshot.IsDoubtful && !isComplete })
+        );
+        if (missedNothing && isBehind)
+            SnapshotRows.SetBehind(_connection, _leg, Number);
     }
 
     private bool HasPendingStates() =>

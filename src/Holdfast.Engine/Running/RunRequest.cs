@@ -128,6 +128,9 @@ public sealed record RunRequest
     /// <summary>Returns a run over what has changed since this one began; null for nothing. Null when nobody watches the source.</summary>
     public Func<CancellationToken, ValueTask<RunRequest?>>? FindChanges { get; init; }
 
+    /// <summary>Tells whether the source has changes that the run did not take; null when nobody knows.</summary>
+    public Func<bool>? IsBehind { get; init; }
+
     /// <summary>Continues a check after the current files; takes the findings so far and returns all. Optional.</summary>
     public Func<SyncPair, IReadOnlyList<Finding>, CancellationToken, Task<IReadOnlyList<Finding>>>? CheckKept { get; init; }
 

@@ -29,6 +29,9 @@ internal sealed record RunOrder(JobConfig Job, string Destination, RunTrigger Tr
     /// <summary>Returns what has changed since the run began; null when nobody watches the source.</summary>
     public Func<DateTimeOffset, Scope?>? FindChanges { get; init; }
 
+    /// <summary>Tells whether the source has changes that the run did not take; null when nobody knows.</summary>
+    public Func<bool>? IsBehind { get; init; }
+
     /// <summary>Called when the run starts; optional.</summary>
     public RunBegun? Begun { get; init; }
 
@@ -164,6 +167,7 @@ internal sealed class DestinationRun(RunParts parts, RunOrder order)
             MountsAreGone = order.MountsAreGone,
             MayEmptyRecent = order.MakesRoom,
             FindChanges = order.FindChanges is null || _job.KindInfo.RemovesSource ? null : token => FindChangesAsync(run, stores, token),
+            IsBehind = order.IsBehind,
             MayBeEmpty = await MayBeEmptyAsync(run, cancellation),
             Question = order.IsPlanOnly || _job.IsReadOnly ? null : await Questions.FindLatestAsync(parts.State, run.Job, stores.Destination.Facts, cancellation),
             Noted = [.. clock, .. await WholeFileRenewal.FindAsync(_job, stores.Destination, run.Started, cancellation)],

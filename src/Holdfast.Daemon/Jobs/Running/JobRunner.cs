@@ -100,7 +100,13 @@ public sealed class JobRunner
         var job = Find(start.Job);
         if (start.Destination is null) return await RunAsync(job, start.Trigger, start.Scope, planOnly: false, null, cancellation);
         await using var source = start.Group?.Share(parties => Share(job, parties)).Take();
-        return [await RunOnceAsync(new RunOrder(job, start.Destination, start.Trigger, start.Scope) { Source = source, FindChanges = start.FindChanges }, cancellation)];
+        var order = new RunOrder(job, start.Destination, start.Trigger, start.Scope)
+        {
+            Source = source,
+            FindChanges = start.FindChanges,
+            IsBehind = start.IsBehind,
+        };
+        return [await RunOnceAsync(order, cancellation)];
     }
 
     /// <summary>Finds a run that needs approval: one that was refused or only planned, or that found file systems of its source missing.</summary>

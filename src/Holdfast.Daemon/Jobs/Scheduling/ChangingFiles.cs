@@ -109,6 +109,13 @@ internal sealed class ChangingFiles(Func<long, TimeSpan> longest, Func<long, Tim
     /// <summary>Takes the waiting files that are due.</summary>
     public Scope TakeDue(DateTimeOffset now) => Take([.. _waiting.Where(file => DueOf(file.Key, file.Value) <= now).Select(file => file.Key)], now);
 
+    /// <summary>Takes the files that are due, and small ones: they may belong to the other changes of a run.</summary>
+    public Scope TakeForRun(DateTimeOffset now) =>
+        Take(
+            [.. _waiting.Where(file => file.Value.Size < SmallSize || DueOf(file.Key, file.Value) <= now)
+                .Select(file => file.Key)],
+            now);
+
     /// <summary>Takes all waiting files.</summary>
     public Scope TakeAll(DateTimeOffset now) => Take([.. _waiting.Keys], now);
 

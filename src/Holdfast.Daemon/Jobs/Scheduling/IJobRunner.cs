@@ -15,6 +15,9 @@ internal sealed record JobStart(string Job, RunTrigger Trigger, Scope Scope)
     /// <summary>Returns what has changed since the run began, once it is quiet; null for nothing. The next run looks at it again.</summary>
     public Func<DateTimeOffset, Scope?>? FindChanges { get; init; }
 
+    /// <summary>Tells whether the source has changes that the run did not take; null when nobody knows.</summary>
+    public Func<bool>? IsBehind { get; init; }
+
     /// <summary>The destinations of the job that start at the same moment; null when it is only one.</summary>
     public StartGroup? Group { get; init; }
 }

@@ -26,6 +26,8 @@ internal sealed class JobSlot(ScheduledJob job, DateTimeOffset since, JobHold ho
     // Consecutive runs that failed as a whole. Those in which only some files failed do not lengthen the backoff.
     private int _setbacks;
     private int _attempts;
+    // Whether files failed that are not tried again before the next full run.
+    private bool _hasFailedFiles;
 
     public ScheduledJob Job => job;
 
@@ -63,6 +65,11 @@ internal sealed class JobSlot(ScheduledJob job, DateTimeOffset since, JobHold ho
 
     /// <summary>Whether all its stores are watched and nothing was missed.</summary>
     public bool IsWatched => Watches.Count > 0 && Watches.All(watch => watch.IsHealthy);
+
+    /// <summary>Whether there are changes that no run has saved or is saving, or some may have been missed.</summary>
+    public bool IsBehind =>
+        Changes is not null || _retry is not null || _changing is { Count: > 0 } || _hasFailedFiles
+        || Watches.Any(watch => !watch.IsHealthy);
 
     /// <summary>Whether a run is running or due, for which the jobs after this one wait.</summary>
     public bool IsBusy(DateTimeOffset now) =>
@@ -120,7 +127,7 @@ internal sealed class JobSlot(ScheduledJob job, DateTimeOffset since, JobHold ho
 
     public ActiveRun Begin(Due due, DateTimeOffset now, StartGroup? group, CancellationTokenSource cancel)
     {
-        if (_changing?.TakeDue(now) is { Items.Count: > 0 } quiet) Changes = PendingChanges.Add(Changes, quiet, now);
+        if (_changing?.TakeForRun(now) is { Items.Count: > 0 } quiet) Changes = PendingChanges.Add(Changes, quiet, now);
         var scope = ScopeOf(due, now);
         var taken = Changes;
         Changes = null;
@@ -169,6 +176,8 @@ internal sealed class JobSlot(ScheduledJob job, DateTimeOffset since, JobHold ho
             return;
         }
         _awaits = null;
+        if (end is { Succeeded: false, KeepsPace: true, Retry: null }) _hasFailedFiles = true;
+        else if (end is { Succeeded: true } && run.Start.Scope.IsAll) _hasFailedFiles = false;
         if (end is { Succeeded: true } or { KeepsPace: true }) _changing?.Copied(now);
         // The end of the time window is not a failure: the job continues in the next one.
         if (end is { WasClosed: true }) end = null;
@@ -217,7 +226,11 @@ internal sealed class JobSlot(ScheduledJob job, DateTimeOffset since, JobHold ho
         _asksAgain = end.NeedsApproval;
         _attempts = retried is null ? 1 : _attempts + 1;
         // A destination that cannot be used is tried again without end, a file only until the next full run.
-        if (end.KeepsPace && _attempts >= job.MaxAttempts) return;
+        if (end.KeepsPace && _attempts >= job.MaxAttempts)
+        {
+            _hasFailedFiles = true;
+            return;
+        }
         _retry = (failed, now + DueRule.Backoff(_attempts, job.Backoff));
         LeaveToRetry();
     }

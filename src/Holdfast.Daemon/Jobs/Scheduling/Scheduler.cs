@@ -336,9 +336,10 @@ internal sealed class Scheduler : IJobControl
     {
         JobEnd? end = null;
         Exception? error = null;
+        var start = run.Start with { IsBehind = () => { lock (_lock) return slot.IsBehind; } };
         try
         {
-            end = await (run.Request?.Body ?? _parts.Runner.RunAsync)(run.Start, run.Token);
+            end = await (run.Request?.Body ?? _parts.Runner.RunAsync)(start, run.Token);
         }
         catch (OperationCanceledException e) when (run.Token.IsCancellationRequested)
         {

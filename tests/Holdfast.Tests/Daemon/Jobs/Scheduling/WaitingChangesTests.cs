@@ -1,0 +1,76 @@
+using Holdfast.Daemon.Jobs.Scheduling;
+using Holdfast.Engine.Abstractions;
+
+namespace Holdfast.Tests.Daemon.Jobs.Scheduling;
+
+public sealed class WaitingChangesTests : IDisposable
+{
+    private readonly SchedulerFixture _stage = new(
+        new ScheduledJob
+        {
+            Name = "a",
+            Watches = ["lab"],
+            LongestWait = TimeSpan.FromMinutes(5),
+        }
+    );
+
+    public WaitingChangesTests()
+    {
+        _stage.Begin().Succeed("a");
+        _stage.Fresh();
+    }
+
+    private bool IsBehind => _stage.Of("a").Start.IsBehind!();
+
+    public void Dispose() => _stage.Dispose();
+
+    [Fact]
+    public void A_small_file_that_waits_is_saved_together_with_other_changes()
+    {
+        _stage.Change("lab", "object", new FileActivity(100, IsOpen: true));
+        ChangeQuietFile();
+
+        Assert.Equal(["a Watch object,quiet"], _stage.Fresh());
+        Assert.False(IsBehind);
+    }
+
+    [Fact]
+    public void A_large_file_that_waits_delays_no_other_and_their_run_is_behind()
+    {
+        _stage.Change("lab", "upload", new FileActivity(50_000_000, IsOpen: true));
+        ChangeQuietFile();
+
+        Assert.Equal(["a Watch quiet"], _stage.Fresh());
+        Assert.True(IsBehind);
+
+        _stage.Succeed("a");
+        _stage.Advance(2);
+        Assert.Equal(["a Watch upload"], _stage.Fresh());
+        Assert.False(IsBehind);
+    }
+
+    [Fact]
+    public void A_run_is_behind_when_the_source_changes_meanwhile()
+    {
+        ChangeQuietFile();
+        _stage.Change("lab", "later");
+
+        Assert.True(IsBehind);
+    }
+
+    [Fact]
+    public void A_run_is_behind_when_an_earlier_one_failed_for_a_file()
+    {
+        ChangeQuietFile();
+        _stage.Do(() => _stage.Of("a").End.SetResult(new JobEnd(false, false, "denied") { KeepsPace = true }));
+        ChangeQuietFile();
+
+        Assert.True(IsBehind);
+    }
+
+    private void ChangeQuietFile()
+    {
+        _stage.Change("lab", "quiet");
+        _stage.Advance(1);
+    }
+}
