@@ -297,6 +297,10 @@ internal sealed class RestoreElsewhere(IStateDb state, IStateDb record, Func<str
             }
             var isThere = change is { Source.IsDirectory: true, Destination.IsDirectory: true };
             if (isThere && Stays(change, sink)) return;
+            // Names that were joined since share one owner and mode, even if their contents are right.
+            if (change is { Source: { IsFile: true } saved, Destination: { IsFile: true, Links: > 1 } file }
+                && request.IsExact && file.Links > saved.Links)
+                change = change with { HardLinks = HardLinkState.Separated };
             // What is overwritten, or was created for the restore, does not keep an ACL that the original did not have.
             var isOverwritten = request.Force || (change.Path.IsRoot && takesTop);
             planner.Take(change with { ReplacesAcl = isOverwritten && change.Source is { LacksAcl: false } }, Wrap(sink));

@@ -142,6 +142,28 @@ public sealed class MetadataRestoreTests
     }
 
     [Fact]
+    public async Task An_exact_restore_separates_files_that_were_linked_since_and_keeps_the_links_of_the_snapshot()
+    {
+        await using var lab = new MetadataFixture();
+        lab.Shell("data", "for f in a b c e g; do echo 1 > $f; done; chmod 600 a c; ln c d; ln e f; ln g h");
+        var at = (await lab.BackUpAsync()).Started;
+        await lab.RestoreAsync("back");
+        lab.Shell("back", "ln -f b a; ln -f e c; ln -f e d");
+        var untouched = lab.Shell("back", "stat -c %i g h");
+        var exact = new RestoreRequest
+        {
+            At = at,
+            Force = true,
+            IsExact = true,
+        };
+
+        Assert.Empty(await lab.RestoreAsync("back", exact));
+
+        Assert.Equal(lab.Shell("data", "stat -c '%n %a %h' *"), lab.Shell("back", "stat -c '%n %a %h' *"));
+        Assert.Equal(untouched, lab.Shell("back", "stat -c %i g h"));
+    }
+
+    [Fact]
     public async Task An_exact_restore_corrects_replaces_and_removes_FIFOs()
     {
         await using var lab = new MetadataFixture();
