@@ -98,7 +98,7 @@ public sealed class SyncEngine(IStateDb state, TimeProvider time)
         {
             Recorded = log.Recorded,
             ListsOnlyProblems = request.IsReadOnly,
-            Top = request.IsReadOnly ? null : TopRecorder.For(state.Baselines, pair, request, request.Scope.IsAll),
+            Top = request.IsReadOnly ? null : TopRecorder.For(state.Baselines, pair, request.Source, request.Selection, request.Scope.IsAll),
         };
 
     private async Task<RunRecord> ApplyAsync(

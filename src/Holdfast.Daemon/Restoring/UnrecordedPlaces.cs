@@ -15,7 +15,7 @@ internal sealed class UnrecordedPlaces(IStore store, IStateDb state)
     private const int MaxCandidates = 8;
 
     private readonly Lock _gate = new();
-    private Task<TreePath?>? _trash;
+    private Task<string?>? _run;
     private Task<ILookup<long, Entry>>? _files;
 
     /// <summary>The last run that changed a store, if the records do not have all that it did; otherwise null.</summary>
@@ -31,21 +31,18 @@ internal sealed class UnrecordedPlaces(IStore store, IStateDb state)
         return run?.State is RunState.Succeeded or RunState.Partial or RunState.Refused ? null : last.Run;
     }
 
-    /// <summary>Where the file of a name is if such a run has replaced it; null if there is no such run.</summary>
-    public async ValueTask<ContentPlace?> FindReplacedAsync(TreePath name, CancellationToken cancellation)
+    /// <summary>Where a recorded copy is if such a run has replaced it; null if there is no such run.</summary>
+    public async ValueTask<ContentPlace?> FindReplacedAsync(TreePath path, CancellationToken cancellation)
     {
-        Task<TreePath?> search;
+        Task<string?> search;
         lock (_gate)
-            search = _trash ??= FindTrashAsync(cancellation);
-        return await search is { } trash ? new ContentPlace(trash.Child(name.Bytes), null) : null;
+            search = _run ??= FindRunAsync(cancellation);
+        var name = store.GetCapability<IEncryptedStore>()?.StoredPath(path) ?? path;
+        return await search is { } run ? new ContentPlace(TreePath.From(run).Child(name.Bytes), null) : null;
     }
 
     /// <summary>Where a content may be that had some names. Only its hash can tell.</summary>
-    public async ValueTask<List<ContentPlace>> FindAsync(
-        BaselineEntry row,
-        IEnumerable<TreePath> names,
-        CancellationToken cancellation
-    )
+    public async ValueTask<List<ContentPlace>> FindAsync(BaselineEntry row, IEnumerable<TreePath> names, CancellationToken cancellation)
     {
         if (row.Hash is null || await FindReplacedAsync(row.Path, cancellation) is not { } own)
             return [];
@@ -71,12 +68,12 @@ internal sealed class UnrecordedPlaces(IStore store, IStateDb state)
         return places;
     }
 
-    private async Task<TreePath?> FindTrashAsync(CancellationToken cancellation)
+    private async Task<string?> FindRunAsync(CancellationToken cancellation)
     {
         try
         {
             var run = await FindUnfinishedAsync(store, state, cancellation);
-            return run is not null && TreePath.IsValid(Encoding.UTF8.GetBytes(run)) ? TreePath.From(run) : null;
+            return run is not null && TreePath.IsValid(Encoding.UTF8.GetBytes(run)) ? run : null;
         }
         // Who may not read the record of the run may not read its trash either.
         catch (StoreException e) when (e.Fault == StoreFault.Denied)

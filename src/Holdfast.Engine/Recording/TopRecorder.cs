@@ -1,7 +1,6 @@
 using System.Collections.Immutable;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
-using Holdfast.Engine.Running;
 
 namespace Holdfast.Engine.Recording;
 
@@ -34,11 +33,12 @@ public sealed class TopRecorder
     /// <summary>The recorder of a run; null if it records nothing of a source.</summary>
     /// <param name="baselines">The records.</param>
     /// <param name="pair">The pair of stores.</param>
-    /// <param name="request">The run.</param>
+    /// <param name="source">The source.</param>
+    /// <param name="selection">What the job saves of it.</param>
     /// <param name="isFull">Whether all recorded names are looked up again, not only those of changed entries.</param>
-    public static TopRecorder? For(IBaselines baselines, SyncPair? pair, RunRequest request, bool isFull) =>
-        pair is not null && request is { Source: { } source }
-            ? new TopRecorder(baselines, pair, source, new Selection(request.Filters, request.Limits), isFull)
+    public static TopRecorder? For(IBaselines baselines, SyncPair? pair, IStore? source, Selection selection, bool isFull) =>
+        pair is not null && source is not null
+            ? new TopRecorder(baselines, pair, source, selection, isFull)
             : null;
 
     /// <summary>Adds the names that some changes need to these changes, so that one transaction has both.</summary>

@@ -60,7 +60,7 @@ internal sealed class PlanBuilder : IPlanSink
         _missingMounts = [.. missing.Select(mount => mount.Path)];
         _common = request.CommonFidelity;
         _keepsHardLinks = request.KeepsHardLinks;
-        _top = request.IsReadOnly ? null : TopRecorder.For(state.Baselines, pair, request, isFull: false);
+        _top = request.IsReadOnly ? null : TopRecorder.For(state.Baselines, pair, request.Source, request.Selection, isFull: false);
         _linkedNames = new LinkedNames(state, request);
         if (request is { Pairs: true, HasBaseline: true, Scope.IsAll: true, Source.Facts.IsPart: false }) _sourceNames = new SourceNames();
         if (pair is not null && request is { PlanOnly: false, IsReadOnly: false } && request.Source?.GetCapability<IMountStore>() is { } mounts)

@@ -53,6 +53,9 @@ public sealed record RunRequest
     /// <summary>The limits that the planner applies to files, for the record.</summary>
     public FileBounds Limits { get; init; }
 
+    /// <summary>What the run saves of its source.</summary>
+    public Selection Selection => new(Filters, Limits);
+
     /// <summary>Whether somebody approved that the source is empty, and the last full run found it so.</summary>
     public bool MayBeEmpty { get; init; }
 

@@ -23,6 +23,9 @@ public sealed class StoreWriter(IStateDb state, RunRequest request, TimeProvider
     /// <summary>Whether the store is as an earlier run left it, and not the last one: it is a copy of the disk, or was restored from one.</summary>
     public bool IsOutdated { get; private set; }
 
+    /// <summary>The last writer before this run, if the state did not know it.</summary>
+    public WriterRecord? Unknown { get; private set; }
+
     private ISystemFileStore? Files => request.Installation is null ? null : request.Destination.GetCapability<ISystemFileStore>();
 
     private string Source => request.Source?.Facts.Location ?? "";
@@ -76,6 +79,7 @@ public sealed class StoreWriter(IStateDb state, RunRequest request, TimeProvider
         _takesOver = known.TakesOver || known.IsResumed;
         // Sources of another installation are not recorded as ours: they would be trusted if this state were lost.
         if (last is not null && (known.Run || !known.TakesOver)) _sources = last.Sources;
+        Unknown = known.Run ? null : last;
         IsOutdated = isThere && known is { Run: true, IsOutdated: true };
         // Recorded even when there is nothing to change, so that other installations see that the store is in use.
         if (!request.PlanOnly && (!known.Run || _takesOver || IsOutdated)) await SignAsync(cancellation);

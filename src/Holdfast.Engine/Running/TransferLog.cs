@@ -53,7 +53,9 @@ internal sealed class TransferLog(IStateDb state, RunRequest request, TimeProvid
             pair = await OpenPairAsync(cancellation);
         }
         var cut = await state.Transfers.FindAsync(request.BaselineJob, request.Destination.Facts.Uuid, cancellation);
-        if (cut.Count == 0) return pair;
+        var wasLost = pair is not null && request is { HasCatalog: true, PlanOnly: false, IsReadOnly: false } && Writer.Unknown is { } last
+            && await new LostRun(state, request, last).RecordAsync(pair, cancellation);
+        if (cut.Count == 0 && !wasLost) return pair;
         request.Progress.Phase = "recover";
         foreach (var one in cut)
         {

@@ -20,6 +20,7 @@ public sealed partial class RestoreGuideTests : IDisposable
     {
         { "holdfast restore /srv/photos/sub/b.txt", "data/sub/b.txt=22" },
         { "holdfast restore /srv/photos/sub/b.txt --at yesterday --force", "data/sub/b.txt=21" },
+        { "holdfast restore /srv/photos/sub --at yesterday --exact", "data/sub/b.txt=21" },
         { "holdfast versions /srv/photos/sub/b.txt", "" },
         { "holdfast ls /srv/photos --deleted", "" },
         { "holdfast ls /srv/photos --at 7d", "" },

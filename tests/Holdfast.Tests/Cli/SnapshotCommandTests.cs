@@ -323,9 +323,13 @@ public sealed class SnapshotCommandTests : IDisposable
         );
     }
 
-    [Fact]
-    public async Task The_last_snapshot_is_whole_although_the_machine_was_lost_before_a_run_wrote_its_catalog()
+    [Theory]
+    [InlineData("")]
+    [InlineData("encrypt: { key: \"file:key\" }")]
+    public async Task The_last_snapshot_is_whole_although_the_machine_was_lost_before_a_run_wrote_its_catalog(string store)
     {
+        await _stage.RunAsync(ExitCode.Done, "key", "create", _stage.Place("key"));
+        _stage.Configure("", store);
         _stage.Write("data/edited", "first");
         _stage.Write("data/moved", "same");
         await _stage.DayAsync();
@@ -335,10 +339,22 @@ public sealed class SnapshotCommandTests : IDisposable
         await _stage.DayAsync();
         File.Delete(Directory.GetFiles(_stage.Place("one/.holdfast/catalog")).Except(written).Single());
 
-        var output = await _stage.RunAsync(ExitCode.Done, "restore", "--backup", "one", "--to", "./back");
+        string[] restore = ["restore", "--backup", "one", .. store.Length > 0 ? ["--key", "key"] : Array.Empty<string>()];
+
+        var output = await _stage.RunAsync(ExitCode.Done, [.. restore, "--to", "./back"]);
 
         Assert.Equal(["edited=first", "moved=same"], _stage.Tree("back"));
         Assert.Contains("did not end", output, StringComparison.Ordinal);
+
+        LoseState();
+        File.Move(_stage.Place("data/there"), _stage.Place("data/moved"));
+        _stage.Write("data/edited", "third");
+        await _stage.DayAsync();
+        foreach (var (number, content) in new[] { ("1", "first"), ("2", "second"), ("3", "third") })
+        {
+            await _stage.RunAsync(ExitCode.Done, [.. restore, "edited", "--at", number, "--to", $"./{number}"]);
+            Assert.Equal(content, _stage.Read($"{number}/edited"));
+        }
     }
 
     [Fact]

@@ -14,7 +14,7 @@ public sealed class CommandTableTests
 
     [Fact]
     public void Only_administrators_change_accounts_and_the_configuration() => Assert.Equal(
-        [CommandNames.Cluster, CommandNames.Login, CommandNames.Reload, CommandNames.Token, CommandNames.User],
+        [CommandNames.Cluster, CommandNames.Login, CommandNames.Purge, CommandNames.Reload, CommandNames.Token, CommandNames.User],
         CommandTable.All.Where(command => command.Role == Role.Admin).Select(command => command.Name).Order(StringComparer.Ordinal));
 
     [Fact]

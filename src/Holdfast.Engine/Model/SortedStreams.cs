@@ -1,9 +1,9 @@
 using System.Runtime.CompilerServices;
 
-namespace Holdfast.Daemon.Restoring;
+namespace Holdfast.Engine.Model;
 
 /// <summary>Merges two sorted streams.</summary>
-internal static class SortedStreams
+public static class SortedStreams
 {
     /// <summary>Pairs the items that compare as equal. An item without a partner comes with null.</summary>
     public static async IAsyncEnumerable<(TLeft? Left, TRight? Right)> JoinAsync<TLeft, TRight>(
