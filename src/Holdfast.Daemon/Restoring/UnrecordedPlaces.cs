@@ -42,7 +42,11 @@ internal sealed class UnrecordedPlaces(IStore store, IStateDb state)
     }
 
     /// <summary>Where a content may be that had some names. Only its hash can tell.</summary>
-    public async ValueTask<List<ContentPlace>> FindAsync(BaselineEntry row, IEnumerable<TreePath> names, CancellationToken cancellation)
+    public async ValueTask<List<ContentPlace>> FindAsync(
+        BaselineEntry row,
+        IEnumerable<TreePath> names,
+        CancellationToken cancellation
+    )
     {
         if (row.Hash is null || await FindReplacedAsync(row.Path, cancellation) is not { } own)
             return [];

@@ -36,10 +36,13 @@ public sealed class TopRecorder
     /// <param name="source">The source.</param>
     /// <param name="selection">What the job saves of it.</param>
     /// <param name="isFull">Whether all recorded names are looked up again, not only those of changed entries.</param>
-    public static TopRecorder? For(IBaselines baselines, SyncPair? pair, IStore? source, Selection selection, bool isFull) =>
-        pair is not null && source is not null
-            ? new TopRecorder(baselines, pair, source, selection, isFull)
-            : null;
+    public static TopRecorder? For(
+        IBaselines baselines,
+        SyncPair? pair,
+        IStore? source,
+        Selection selection,
+        bool isFull
+    ) => pair is not null && source is not null ? new TopRecorder(baselines, pair, source, selection, isFull) : null;
 
     /// <summary>Adds the names that some changes need to these changes, so that one transaction has both.</summary>
     /// <param name="changes">The changes of the baseline.</param>

@@ -37,10 +37,11 @@ public sealed class CatalogKeeper(IStateDb state, TimeProvider time, string fold
         var isWhole = store.Facts.Division is null;
         var (catalog, header) = (await NewestFirstAsync(await CatalogsAsync(files, cancellation), store, files, cancellation))
             .Find(one => one.Header?.Job == job && (isWhole || one.Header.Source == source));
-        if (header is null) await state.Catalogs.EndReadingAsync(pair, CatalogFile.NameOf(job, source), null, [], isDamaged: false, cancellation);
         var own = header is null ? [] : await ReadAsync(pair, header, catalog, store, files, cancellation);
         // So may the job, and the snapshots of its earlier name need files that it is going to replace.
-        return isWhole ? [.. own, .. await ReadAllAsync(store, cancellation)] : own;
+        var others = isWhole ? await ReadAllAsync(store, cancellation) : [];
+        if (header is null) await state.Catalogs.EndReadingAsync(pair, CatalogFile.NameOf(job, source), null, [], isDamaged: false, cancellation);
+        return [.. own, .. others];
     }
 
     /// <summary>Whether another machine has written a job's catalog since this one last did, or read it.</summary>
@@ -220,7 +221,8 @@ public sealed class CatalogKeeper(IStateDb state, TimeProvider time, string fold
     /// <returns>What is wrong with it; null when nothing is.</returns>
     private async Task<string?> TakeAsync(SyncPair pair, CatalogFile file, IStore store, ISystemFileStore files, CancellationToken cancellation)
     {
-        if (await files.ReadSystemFileAsync(folder, file.Name, cancellation) is not { } content) return "it is missing";
+        var (read, damage) = await TryReadAsync(file, files, cancellation);
+        if (read is not { } content) return damage ?? "it is missing";
         using var reader = Open(content, file, store);
         var lines = new List<CatalogLine>(ChunkSize);
         while (reader.Next() is { } line)
@@ -242,12 +244,19 @@ public sealed class CatalogKeeper(IStateDb state, TimeProvider time, string fold
         return [.. found.OrderByDescending(one => one.Header?.Written)];
     }
 
+    private async Task<(ReadOnlyMemory<byte>? Content, string? Damage)> TryReadAsync(
+        CatalogFile file, ISystemFileStore files, CancellationToken cancellation)
+    {
+        try { return (await files.ReadSystemFileAsync(folder, file.Name, cancellation), null); }
+        catch (StoreException e) when (e.IsDamage) { return (null, e.Cause); }
+    }
+
     // The newest file that can be read tells whose catalog it is.
     private async Task<CatalogHeader?> HeaderAsync(IReadOnlyList<CatalogFile> catalog, IStore store, ISystemFileStore files, CancellationToken cancellation)
     {
         foreach (var file in catalog.OrderByDescending(file => file.Last))
         {
-            if (await files.ReadSystemFileAsync(folder, file.Name, cancellation) is not { } content) continue;
+            if ((await TryReadAsync(file, files, cancellation)).Content is not { } content) continue;
             using var reader = Open(content, file, store);
             if (reader.Header is { } header) return header;
         }

@@ -1,7 +1,6 @@
 using System.Runtime.CompilerServices;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
-using Holdfast.Engine.Recording;
 
 namespace Holdfast.Engine.Running;
 
@@ -68,7 +67,8 @@ internal sealed class LostRun(IStateDb state, RunRequest request, WriterRecord l
         var both = SortedStreams.JoinAsync(
             state.Baselines.ReadAsync(pair, Scope.All, cancellation),
             request.Destination.ListAsync(ListRequest.Everything, cancellation),
-            (row, entry) => CanonicalOrder.Compare(row.Path.Bytes, row.IsDirectory, entry.Path.Bytes, entry.IsDirectory),
+            (row, entry) =>
+                CanonicalOrder.Compare(row.Path.Bytes, row.IsDirectory, entry.Path.Bytes, entry.IsDirectory),
             cancellation
         );
         var seq = 0L;

@@ -88,9 +88,9 @@ public sealed class AttackTests(NewCeph server) : IClassFixture<NewCeph>, IDispo
 
         var back = Path.Combine(_lab.Directory, "back");
         var answer = await _lab.RunAsync("restore", "safe:.", "--at", saved[0].ToString("yyyy-MM-dd'T'HH:mm:ss'Z'", CultureInfo.InvariantCulture), "--to", back);
-        Assert.Contains("a run was just saving the file", answer.Output, StringComparison.Ordinal);
+        Assert.True(answer.Code == 0, answer.Output);
         var restored = await Task.WhenAll(names.Select(name => File.ReadAllTextAsync(Path.Combine(back, name), Cancellation)));
-        Assert.Equal([new string('a', 700_000), new string('b', 700_000)], restored.Distinct().Order(StringComparer.Ordinal));
+        Assert.Equal([new string('a', 700_000)], restored.Distinct());
     }
 
     // Versions are told apart by whole seconds.

@@ -21,6 +21,7 @@ public sealed partial class RestoreGuideTests : IDisposable
         { "holdfast restore /srv/photos/sub/b.txt", "data/sub/b.txt=22" },
         { "holdfast restore /srv/photos/sub/b.txt --at yesterday --force", "data/sub/b.txt=21" },
         { "holdfast restore /srv/photos/sub --at yesterday --exact", "data/sub/b.txt=21" },
+        { "holdfast restore --backup /mnt/disk --to ./back", "back/sub/b.txt=22" },
         { "holdfast versions /srv/photos/sub/b.txt", "" },
         { "holdfast ls /srv/photos --deleted", "" },
         { "holdfast ls /srv/photos --at 7d", "" },
@@ -65,7 +66,7 @@ public sealed partial class RestoreGuideTests : IDisposable
         // Without --force, the file of the table is lost.
         if (restored.StartsWith("data/", StringComparison.Ordinal) && !command.Contains("--force", StringComparison.Ordinal)) File.Delete(_stage.Place("data", "sub", "b.txt"));
 
-        var told = await _stage.RunAsync(ExitCode.Done, [.. command.Split(' ')[1..].Select(word => word == "RUN" ? run : word.Replace(Photos, _stage.Place("data"), StringComparison.Ordinal))]);
+        var told = await _stage.RunAsync(ExitCode.Done, [.. command.Split(' ')[1..].Select(word => word == "RUN" ? run : word == "/mnt/disk" ? _stage.Place("one") : word.Replace(Photos, _stage.Place("data"), StringComparison.Ordinal))]);
 
         if (restored.Split('=') is [var place, var expected]) Assert.Equal(Content(int.Parse(expected, null)), _stage.Read(place));
         else Assert.Contains(command.Contains("versions", StringComparison.Ordinal) ? "b.txt" : "early.txt", told, StringComparison.Ordinal);

@@ -326,7 +326,9 @@ public sealed class SnapshotCommandTests : IDisposable
     [Theory]
     [InlineData("")]
     [InlineData("encrypt: { key: \"file:key\" }")]
-    public async Task The_last_snapshot_is_whole_although_the_machine_was_lost_before_a_run_wrote_its_catalog(string store)
+    public async Task The_last_snapshot_is_whole_although_the_machine_was_lost_before_a_run_wrote_its_catalog(
+        string store
+    )
     {
         await _stage.RunAsync(ExitCode.Done, "key", "create", _stage.Place("key"));
         _stage.Configure("", store);
@@ -339,7 +341,13 @@ public sealed class SnapshotCommandTests : IDisposable
         await _stage.DayAsync();
         File.Delete(Directory.GetFiles(_stage.Place("one/.holdfast/catalog")).Except(written).Single());
 
-        string[] restore = ["restore", "--backup", "one", .. store.Length > 0 ? ["--key", "key"] : Array.Empty<string>()];
+        string[] restore =
+        [
+            "restore",
+            "--backup",
+            "one",
+            .. store.Length > 0 ? ["--key", "key"] : Array.Empty<string>(),
+        ];
 
         var output = await _stage.RunAsync(ExitCode.Done, [.. restore, "--to", "./back"]);
 
@@ -355,6 +363,24 @@ public sealed class SnapshotCommandTests : IDisposable
             await _stage.RunAsync(ExitCode.Done, [.. restore, "edited", "--at", number, "--to", $"./{number}"]);
             Assert.Equal(content, _stage.Read($"{number}/edited"));
         }
+    }
+
+    [Fact]
+    public async Task A_new_installation_saves_to_an_encrypted_store_whose_catalog_is_damaged()
+    {
+        await _stage.RunAsync(ExitCode.Done, "key", "create", _stage.Place("key"));
+        _stage.Configure("", "encrypt: { key: \"file:key\" }");
+        _stage.Write("data/file", "first");
+        await _stage.DayAsync();
+        File.WriteAllText(Directory.GetFiles(_stage.Place("one/.holdfast/catalog")).Single(), "damaged");
+        LoseState();
+        _stage.Write("data/file", "second");
+
+        await _stage.DayAsync();
+
+        Assert.Contains("damaged", await _stage.RunAsync(null, "findings"), StringComparison.Ordinal);
+        await _stage.RunAsync(ExitCode.Done, "restore", "one:.", "--at", "last", "--to", "./back");
+        Assert.Equal(["file=second"], _stage.Tree("back"));
     }
 
     [Fact]
