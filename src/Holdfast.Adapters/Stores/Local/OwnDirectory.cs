@@ -322,7 +322,7 @@ internal sealed class OwnDirectory(string store, string location, TreeRoot root,
     private Engine.Abstractions.StoreException Foreign(ReadOnlySpan<byte> name, string cause) => new(
         store, Shown, Engine.Abstractions.StoreFault.Refused,
         string.Create(CultureInfo.InvariantCulture,
-            $"'{TreePath.Show(name)}' cannot be used as the store's own directory: {cause}. Look at {Place}. If Holdfast made it, repair it with: find {Place} -maxdepth 1 -type d -exec chown {root.Calls.GetEuid()} {{}} + -exec chmod 700 {{}} + ; if not, remove it"));
+            $"'{TreePath.Show(name)}' cannot be used as the store's own directory: {cause}. Look at {Place}. If Holdfast made it, repair it with: find {Place} -maxdepth 1 -type d -exec chown {root.Calls.GetEuid()} {{}} + -exec chmod 700 {{}} + ; otherwise move it elsewhere"));
 
     private string Place => ShellWord.Of($"{location.TrimEnd('/')}/{Shown}");
 }
