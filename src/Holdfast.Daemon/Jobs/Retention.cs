@@ -3,6 +3,7 @@ using Holdfast.Daemon.Configuration;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
 using Holdfast.Engine.Planning;
+using Holdfast.Engine.Running;
 
 namespace Holdfast.Daemon.Jobs;
 
@@ -119,6 +120,9 @@ internal sealed class Retention(HoldfastConfig config, IStateDb state, Func<stri
                         await state.Snapshots.ForgetAsync(pair, some, cancellation);
                 }
                 await state.Stores.SaveTrashAsync(store.Facts.Uuid, key, new KnownTrash(now, 0), cancellation);
+                // Snapshots still need these files, and a new machine would not find them.
+                if (run.HasMoved && store.Facts.Division is null)
+                    await new CatalogKeeper(state, time).WriteAllAsync(store, cancellation);
             },
             cancellation
         );

@@ -19,6 +19,9 @@ internal sealed class CopyFinder(HoldfastConfig config, IStateDb state)
     private const int RunsAtATime = 100;
     private static readonly TimeSpan SameRound = TimeSpan.FromMinutes(1);
 
+    /// <summary>Records of stores that the state does not know; null for none.</summary>
+    public CatalogRecords? Catalogs { get; init; }
+
     /// <summary>Whether jobs copy from a store and none changes its files.</summary>
     public bool IsSource(string store) => Copying(store).Any() && !config.Jobs.Any(job => job.KindInfo.Effect == JobEffect.CopiesFiles && job.To.Contains(store));
 
@@ -32,17 +35,18 @@ internal sealed class CopyFinder(HoldfastConfig config, IStateDb state)
         var (standing, trashed, unknown) = (new List<Copy>(), new List<(string Store, long Until)>(), new List<string>());
         foreach (var job in Copying(store))
         {
-            var pairs = await state.Baselines.PairsAsync(job.Name, cancellation);
             foreach (var destination in job.To.Where(to => to != store))
             {
+                var records = Catalogs?.Stores.Contains(destination) == true ? Catalogs.State : state;
+                var pairs = await records.Baselines.PairsAsync(job.Name, cancellation);
                 if (pairs.LastOrDefault(known => known.Store == destination).Pair is not { } pair)
                 {
                     unknown.Add(destination);
                     continue;
                 }
-                var content = at is null ? await ContentAsync(pair, path, cancellation) : 0;
-                if (content is { } copied) standing.Add(new Copy(destination, at is { } time ? await RunAtAsync(pair, time, cancellation) : await LastCompleteAsync(job.Name, destination, path, cancellation), copied));
-                else if (await UntilAsync(pair.DestinationUuid, path, cancellation) is { } until) trashed.Add((destination, until));
+                var content = at is null ? await ContentAsync(records, pair, path, cancellation) : 0;
+                if (content is { } copied) standing.Add(new Copy(destination, at is { } time ? await RunAtAsync(records, pair, time, cancellation) : await LastCompleteAsync(records, job.Name, destination, path, cancellation), copied));
+                else if (await UntilAsync(records, pair.DestinationUuid, path, cancellation) is { } until) trashed.Add((destination, until));
             }
         }
         return
@@ -74,38 +78,38 @@ internal sealed class CopyFinder(HoldfastConfig config, IStateDb state)
         copy == newest || (copy.Content == newest.Content && copy.Run is { } run && newest.Run!.Started <= (run.Ended ?? run.Started) + SameRound);
 
     /// <summary>The run that made the snapshot of a time; null if that lacks files or their contents.</summary>
-    private async ValueTask<RunRecord?> RunAtAsync(SyncPair pair, DateTimeOffset at, CancellationToken cancellation) =>
-        await state.Snapshots.FindAsync(pair, at, cancellation) is { IsSubstitute: false, Snapshot: { IsComplete: true, IsExpired: false, IsDoubtful: false } snapshot }
-            ? await state.Runs.FindAsync(snapshot.Run, cancellation)
+    private static async ValueTask<RunRecord?> RunAtAsync(IStateDb records, SyncPair pair, DateTimeOffset at, CancellationToken cancellation) =>
+        await records.Snapshots.FindAsync(pair, at, cancellation) is { IsSubstitute: false, Snapshot: { IsComplete: true, IsExpired: false, IsDoubtful: false } snapshot }
+            ? await records.Runs.FindAsync(snapshot.Run, cancellation)
             : null;
 
     /// <summary>The last run that copied all of a path.</summary>
-    private async ValueTask<RunRecord?> LastCompleteAsync(string job, string destination, TreePath path, CancellationToken cancellation)
+    private static async ValueTask<RunRecord?> LastCompleteAsync(IStateDb records, string job, string destination, TreePath path, CancellationToken cancellation)
     {
         var query = new RunQuery(job, null, null, RunsAtATime) { Destination = destination, WithoutPlans = true, Ended = true };
-        await foreach (var run in state.Views.AllRunsAsync(query, cancellation))
+        await foreach (var run in records.Views.AllRunsAsync(query, cancellation))
         {
-            if (run.State == RunState.Succeeded || !await HasFailedAsync(run, path, cancellation)) return run;
+            if (run.State == RunState.Succeeded || !await HasFailedAsync(records, run, path, cancellation)) return run;
         }
         return null;
     }
 
-    private async ValueTask<bool> HasFailedAsync(RunRecord run, TreePath path, CancellationToken cancellation) =>
-        await state.Runs.OutcomesAsync(run.Id, cancellation).AnyAsync(outcome => outcome.Kind is OutcomeKind.Failed or OutcomeKind.Changed && (path.IsRoot || outcome.Operation.Path == path || outcome.Operation.Path.IsBelow(path)), cancellation);
+    private static async ValueTask<bool> HasFailedAsync(IStateDb records, RunRecord run, TreePath path, CancellationToken cancellation) =>
+        await records.Runs.OutcomesAsync(run.Id, cancellation).AnyAsync(outcome => outcome.Kind is OutcomeKind.Failed or OutcomeKind.Changed && (path.IsRoot || outcome.Operation.Path == path || outcome.Operation.Path.IsBelow(path)), cancellation);
 
     /// <summary>Stands for the content of a path as it was copied: equal where copies are; null when there is none.</summary>
-    private async ValueTask<int?> ContentAsync(SyncPair pair, TreePath path, CancellationToken cancellation)
+    private static async ValueTask<int?> ContentAsync(IStateDb records, SyncPair pair, TreePath path, CancellationToken cancellation)
     {
         int? content = null;
-        await foreach (var row in state.Baselines.ReadAsync(pair, Scope.Of([new ScopeItem(path, true)]), cancellation))
+        await foreach (var row in records.Baselines.ReadAsync(pair, Scope.Of([new ScopeItem(path, true)]), cancellation))
             if (row.Path == path || row.Path.IsBelow(path) || path.IsRoot) content = HashCode.Combine(content ?? 0, row.Path, row.Size, row.Source.Mtime);
         return content;
     }
 
-    private async ValueTask<long?> UntilAsync(string storeUuid, TreePath path, CancellationToken cancellation)
+    private static async ValueTask<long?> UntilAsync(IStateDb records, string storeUuid, TreePath path, CancellationToken cancellation)
     {
         long? newest = null;
-        await foreach (var version in state.Versions.OfStoreAsync(storeUuid, cancellation))
+        await foreach (var version in records.Versions.OfStoreAsync(storeUuid, cancellation))
         {
             if (version.Path == path || version.Path.IsBelow(path)) newest = Math.Max(newest ?? 0, version.Span.Until);
         }

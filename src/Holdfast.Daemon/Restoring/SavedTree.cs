@@ -1,5 +1,8 @@
+using System.Collections.Concurrent;
 using System.Runtime.CompilerServices;
+using Holdfast.Daemon.Configuration;
 using Holdfast.Engine.Abstractions;
+using Holdfast.Engine.Cluster;
 using Holdfast.Engine.Model;
 
 namespace Holdfast.Daemon.Restoring;
@@ -23,6 +26,8 @@ internal sealed record SavedEntry(SavedPart Part, SavedState State)
 /// <summary>The record of a store at one moment: the snapshots of all jobs that write to it, as one tree.</summary>
 internal sealed class SavedTree(IStateDb state, IReadOnlyList<SavedPart> parts)
 {
+    private readonly ConcurrentDictionary<SavedPart, Selection> _selections = new();
+
     /// <summary>The jobs, those with the newest snapshots first.</summary>
     public IReadOnlyList<SavedPart> Parts => parts;
 
@@ -111,11 +116,7 @@ internal sealed class SavedTree(IStateDb state, IReadOnlyList<SavedPart> parts)
 
     /// <summary>What each of the jobs saved at that moment.</summary>
     public async ValueTask<List<Selection>> FindSelectionsAsync(CancellationToken cancellation) =>
-        await parts
-            .ToAsyncEnumerable()
-            .SelectMany(part => ReadAsync(part, Scope.Of([new ScopeItem(TreePath.Root, false)]), cancellation))
-            .Select(top => top.Row.Extra?.Selection ?? Selection.All)
-            .ToListAsync(cancellation);
+        await parts.ToAsyncEnumerable().Select(FindSelectionAsync).ToListAsync(cancellation);
 
     /// <summary>The entry with a path; null if there is none.</summary>
     public ValueTask<SavedEntry?> FindAsync(TreePath path, CancellationToken cancellation) =>
@@ -129,6 +130,22 @@ internal sealed class SavedTree(IStateDb state, IReadOnlyList<SavedPart> parts)
     public static int Compare(SavedEntry saved, Entry entry) =>
         CanonicalOrder.Compare(saved.Row.Path.Bytes, saved.Row.IsDirectory, entry.Path.Bytes, entry.IsDirectory);
 
+    // A part has only some directories, and an archive has files that its source no longer has.
+    private async ValueTask<bool> IsOfWholeSourceAsync(SavedPart part, CancellationToken cancellation) =>
+        part.Found is { } found
+        && SharePart.Parse(part.Copy.Pair.Job) is null
+        && await state.Runs.FindAsync(found.Snapshot.Run, cancellation) is { } run
+        && JobKinds.Find(run.Kind) is { RemovesSource: false };
+
+    private async ValueTask<Selection> FindSelectionAsync(SavedPart part, CancellationToken cancellation)
+    {
+        if (_selections.TryGetValue(part, out var known))
+            return known;
+        var top = await ReadAsync(part, Scope.Of([new ScopeItem(TreePath.Root, false)]), cancellation)
+            .FirstOrDefaultAsync(cancellation);
+        return _selections[part] = top?.Row.Extra?.Selection ?? Selection.All;
+    }
+
     private IAsyncEnumerable<SavedEntry> ReadAsync(SavedPart part, Scope scope, CancellationToken cancellation) =>
         part.Found is { } found
             ? state
@@ -139,11 +156,24 @@ internal sealed class SavedTree(IStateDb state, IReadOnlyList<SavedPart> parts)
                 .Select(row => new SavedEntry(part, new SavedState(row, 0, 0)));
 
     // A job that got another name has taken over the files of the earlier one, and knows when they were deleted.
+    // Its complete snapshot of the same source also has all that it selects.
     private async ValueTask<bool> IsOutdatedAsync(SavedEntry entry, CancellationToken cancellation)
     {
         var scope = Scope.Of([new ScopeItem(entry.Row.Path, false)]);
         foreach (var later in parts.Where(entry.Part.IsFollowedBy))
         {
+            if (
+                later.Found is { Snapshot: { IsComplete: true, IsDoubtful: false, IsReconstructed: false } snapshot }
+                && later.Copy.Source == entry.Part.Copy.Source
+                && await IsOfWholeSourceAsync(later, cancellation)
+                && await IsOfWholeSourceAsync(entry.Part, cancellation)
+                && (await FindSelectionAsync(later, cancellation)).Includes(
+                    entry.Row.Path,
+                    entry.Row.AsSaved(),
+                    snapshot.Time
+                )
+            )
+                return true;
             var last = later.Found?.Snapshot.Number ?? long.MaxValue;
             var states = state.Snapshots.ReadAllAsync(later.Copy.Pair, scope, cancellation);
             if (await states.AnyAsync(one => one.Since <= last, cancellation))

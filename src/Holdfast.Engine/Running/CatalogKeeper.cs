@@ -165,6 +165,18 @@ public sealed class CatalogKeeper(IStateDb state, TimeProvider time, string fold
         await DeleteObsoleteAsync(pair, known.Name, files, cancellation);
     }
 
+    /// <summary>Writes the catalogs of all jobs of a store, after a change that none of their runs made. Needs its lock.</summary>
+    public async Task WriteAllAsync(IStore store, CancellationToken cancellation)
+    {
+        ArgumentNullException.ThrowIfNull(store);
+        foreach (var copy in await state.Versions.CopiesToAsync(store.Facts.Uuid, cancellation))
+        {
+            // A catalog names the last run of its job as its writer.
+            if ((await state.Runs.PastAsync(copy.Pair.Job, copy.Destination, cancellation)).Latest is { } last)
+                await WriteAsync(copy.Pair, last with { Source = copy.Source }, store, cancellation);
+        }
+    }
+
     // Null if the state knows all that a catalog tells, or follows another one of the same job.
     private async ValueTask<CatalogHeader?> FindNewsAsync(IReadOnlyList<CatalogFile> catalog, IStore store, ISystemFileStore files, CancellationToken cancellation)
     {

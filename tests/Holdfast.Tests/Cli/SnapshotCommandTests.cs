@@ -384,6 +384,71 @@ public sealed class SnapshotCommandTests : IDisposable
     }
 
     [Fact]
+    public async Task Without_the_state_a_restore_takes_the_destination_with_the_newest_snapshot()
+    {
+        _stage.Write("data/file", "old");
+        await _stage.DayAsync();
+        Directory.Move(_stage.Place("one"), _stage.Place("away"));
+        _stage.Write("data/file", "newer");
+        await _stage.RunAsync(null, "run");
+        Directory.Move(_stage.Place("away"), _stage.Place("one"));
+        File.Delete(_stage.Place("data/file"));
+        LoseState();
+
+        await _stage.RunAsync(ExitCode.Done, "restore", "data:.", "--at", "last");
+
+        Assert.Equal(["file=newer"], _stage.Tree("data"));
+    }
+
+    [Fact]
+    public async Task A_deleted_file_that_retention_has_just_moved_is_found_without_the_state()
+    {
+        _stage.Configure("keep: { days: 300, deleted: 2d }");
+        _stage.Write("data/kept", "1");
+        _stage.Write("data/deleted", "2");
+        await _stage.DayAsync();
+        File.Delete(_stage.Place("data/deleted"));
+        for (var day = 0; day < 10 && File.Exists(_stage.Place("one/deleted")); day++)
+            await _stage.DayAsync();
+        Assert.Equal(["kept=1"], _stage.Tree("one"));
+
+        await _stage.RunAsync(ExitCode.Done, "restore", "--backup", "one", "--at", "1", "--to", "./back");
+
+        Assert.Equal(["deleted=2", "kept=1"], _stage.Tree("back"));
+    }
+
+    [Fact]
+    public async Task A_backup_without_a_catalog_is_restored_but_not_called_a_success()
+    {
+        _stage.Write("data/file", "1");
+        await _stage.DayAsync();
+        Directory.Delete(_stage.Place("one/.holdfast/catalog"), recursive: true);
+
+        await _stage.RunAsync(ExitCode.Failed, "restore", "--backup", "one", "--to", "./back");
+
+        Assert.Equal(["file=1"], _stage.Tree("back"));
+    }
+
+    [Fact]
+    public async Task A_file_that_was_deleted_before_a_job_got_another_name_is_not_in_its_snapshots()
+    {
+        _stage.Write("data/kept", "1");
+        _stage.Write("data/deleted", "2");
+        await _stage.DayAsync();
+        File.Delete(_stage.Place("data/deleted"));
+        LoseState();
+        File.WriteAllText(
+            _stage.Place("holdfast.yaml"),
+            _stage.Read("holdfast.yaml").Replace("  backup:", "  save:", StringComparison.Ordinal)
+        );
+        await _stage.RunAsync(ExitCode.Done, "run");
+
+        await _stage.RunAsync(ExitCode.Done, "restore", "--backup", "one", "--to", "./back");
+
+        Assert.Equal(["kept=1"], _stage.Tree("back"));
+    }
+
+    [Fact]
     public async Task Another_version_that_the_next_copy_has_is_named()
     {
         _stage.Write("data/report", "first");

@@ -192,7 +192,13 @@ internal sealed partial class SftpStore
     {
         if (await session.LStatAsync(directory, cancellation) is not { } there)
         {
-            await session.MakeDirectoryAsync(directory, Private, cancellation);
+            try { await session.MakeDirectoryAsync(directory, Private, cancellation); }
+            catch (SftpStatusException)
+            {
+                // Another transfer may have made it meanwhile.
+                if (await session.LStatAsync(directory, cancellation) is not { } made) throw;
+                CheckDirectory(made, directory);
+            }
             // The server's umask or defaults may have changed the mode.
             await session.SetAsync(directory, new SftpAttributes { Mode = Private }, cancellation);
             return await session.LStatAsync(directory, cancellation) ?? throw new SftpStatusException(StatusCode.NoSuchFile, "");

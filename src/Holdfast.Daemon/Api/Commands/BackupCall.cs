@@ -1,4 +1,5 @@
 using Holdfast.Contracts;
+using Holdfast.Contracts.Commands;
 using Holdfast.Daemon.Restoring;
 using Holdfast.Engine.Abstractions;
 
@@ -34,10 +35,15 @@ internal static class BackupCall
         )
         {
             await call.Sink.ErrorAsync(
-                $"Run {run} did not end, so what it saved is in no snapshot; 'holdfast restore --everything' includes that",
+                $"Run {run} did not end, or its part of the catalog is lost, so what it saved is in no snapshot; "
+                    + "'holdfast restore --everything' includes that",
                 cancellation
             );
         }
-        return problems.Count == 0;
+        var lacksCatalog =
+            call.Request.Command == CommandNames.Restore
+            && !call.Has("everything")
+            && (await services.State.Versions.CopiesToAsync(store.Facts.Uuid, cancellation)).Count == 0;
+        return problems.Count == 0 && !lacksCatalog;
     }
 }

@@ -23,7 +23,8 @@ internal static class RestoreToOriginHandler
 
     private static async Task<IReadOnlyList<FoundCopy>> CopiesAsync(CommandCall call, RestoreRequest request, string store, CancellationToken cancellation)
     {
-        var finder = new CopyFinder(call.Services.Config, call.Services.State);
+        await using var catalogs = await call.Services.CatalogsToChooseAsync(store, cancellation);
+        var finder = new CopyFinder(call.Services.Config, call.Services.State) { Catalogs = catalogs };
         var copies = await finder.FindAsync(store, request.Path, request.At, cancellation);
         return [.. copies, .. await UnrecordedAsync(call, request, finder.Destinations(store).Except(copies.Select(copy => copy.Store)), cancellation)];
     }

@@ -162,6 +162,12 @@ internal sealed record Services
         return isKnown ? null : await CatalogRecords.ReadAsync(State, OpenAsync, stores, Divided, Time, cancellation);
     }
 
+    /// <summary>Records from catalogs that tell which of several copies of a store is the newest; null if none are needed.</summary>
+    public async Task<CatalogRecords?> CatalogsToChooseAsync(string store, CancellationToken cancellation) =>
+        WithCopies(store)[1..] is { Length: > 1 } copies
+            ? await CatalogRecords.ReadAsync(State, OpenAsync, copies, Divided, Time, cancellation)
+            : null;
+
     /// <summary>Whether other nodes write parts of a job to a store, or to copies of it.</summary>
     public bool IsDivided(string store) => Divided.Overlaps(WithCopies(store));
 

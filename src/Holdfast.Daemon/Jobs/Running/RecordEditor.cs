@@ -107,7 +107,7 @@ internal sealed class RecordEditor(IStateDb state, StoreOpener stores, TimeProvi
         };
         try
         {
-            await WriteCatalogsAsync(store, cancellation);
+            await new CatalogKeeper(state, time).WriteAllAsync(store, cancellation);
         }
         catch (StoreException e)
         {
@@ -129,25 +129,7 @@ internal sealed class RecordEditor(IStateDb state, StoreOpener stores, TimeProvi
     {
         await using var store = await OpenAsync(name, uuid, cancellation);
         await using var held = await LockAsync(store, cancellation);
-        await WriteCatalogsAsync(store, cancellation);
-    }
-
-    // A catalog names the last run of its job as its writer.
-    private async Task WriteCatalogsAsync(IStore store, CancellationToken cancellation)
-    {
-        foreach (var copy in await state.Versions.CopiesToAsync(store.Facts.Uuid, cancellation))
-        {
-            if ((await state.Runs.PastAsync(copy.Pair.Job, copy.Destination, cancellation)).Latest is { } last)
-                await new CatalogKeeper(state, time).WriteAsync(
-                    copy.Pair,
-                    last with
-                    {
-                        Source = copy.Source,
-                    },
-                    store,
-                    cancellation
-                );
-        }
+        await new CatalogKeeper(state, time).WriteAllAsync(store, cancellation);
     }
 
     private async Task<IStore> OpenAsync(string name, string? uuid, CancellationToken cancellation)
