@@ -96,7 +96,9 @@ class History:
                 self.log.append("the state is lost")
                 shutil.rmtree(self.place("state"))
             began = time.monotonic()
-            self.run("run")
+            # A server can complete a request of the killed run during the next one, which then skips that file.
+            if fate >= 0.2 or self.run("run", must_succeed=False)[0] != 0:
+                self.run("run")
             duration = time.monotonic() - began
             self.note_snapshot()
         # The machine can be lost in the middle of a run.

@@ -183,6 +183,7 @@ internal sealed class RestoreElsewhere(IStateDb state, IStateDb record, Func<str
             // Whoever brings something back over what stands there has said so.
             Guards = new GuardRules { MaxOverwrite = MassLimit.None, MaxDelete = MassLimit.None, AllowsEmptySource = true },
             Scope = scope,
+            Filters = request.Filters,
             Pairs = true,
             MayStream = !request.Force && past is RestoredView,
             HasBaseline = false,

@@ -33,6 +33,9 @@ public sealed record RestoreRequest
     /// <summary>What the jobs that copy to the store save now; none if they are not known.</summary>
     public IReadOnlyList<Selection> Selections { get; init; } = [];
 
+    /// <summary>Leaves out what the store has besides the copies.</summary>
+    public FilterSet Filters { get; init; } = FilterSet.Empty;
+
     /// <summary>Whether deleted files that only the trash has come back too; not used with a moment.</summary>
     public bool WithDeleted { get; init; }
 

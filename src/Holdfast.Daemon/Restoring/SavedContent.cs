@@ -124,8 +124,8 @@ internal sealed class SavedContent(IStore store, IStateDb state)
                 await CheckedReader.ReadToEndAsync(content, cancellation);
             return content is not null;
         }
-        // If no other place has the content, the restore reports that.
-        catch (StoreException e) when (e.Fault == StoreFault.Other)
+        // It is damaged, or no file. If no other place has the content, the restore reports that.
+        catch (StoreException e) when (e.Fault is StoreFault.Other or StoreFault.Refused)
         {
             return false;
         }

@@ -154,6 +154,8 @@ internal sealed class ChangeInspector(RunRequest request, Fidelity common, TimeP
         }
         if (change.SourceState is SideState.Suspect or SideState.Metadata) return true;
         if (change is { SourceState: SideState.Added, Destination: not null }) return true;
+        // An interrupted run may have copied it. Then it is adopted, and its content is not read.
+        if (change is { SourceState: SideState.Content, DestinationState: SideState.Content }) return true;
         if (change.SourceState is not (SideState.Added or SideState.Same) || source.Unlisted is not null) return false;
         // Attributes of files are read with their content. Some stores give a directory its mode when they create it.
         if (change.Destination is not { } copy) return change.IsDirectory && _readsAclsEarly && !request.IsReadOnly;

@@ -449,6 +449,20 @@ public sealed class SnapshotCommandTests : IDisposable
     }
 
     [Fact]
+    public async Task The_archives_of_the_own_state_are_not_restored_into_a_source()
+    {
+        _stage.Configure("", jobs: "  own: { kind: self-backup, to: [one], passphrase: \"file:words\" }");
+        _stage.Write("data/file", "1");
+        _stage.Write("one/holdfast-own-state/machine.holdfast", "sealed");
+        await _stage.DayAsync();
+        File.Delete(_stage.Place("data/file"));
+
+        await _stage.RunAsync(ExitCode.Done, "restore", "data:.", "--from", "one");
+
+        Assert.Equal(["file=1"], _stage.Tree("data"));
+    }
+
+    [Fact]
     public async Task Another_version_that_the_next_copy_has_is_named()
     {
         _stage.Write("data/report", "first");

@@ -1,6 +1,7 @@
 using System.Runtime.ExceptionServices;
 using Holdfast.Contracts;
 using Holdfast.Daemon.Configuration;
+using Holdfast.Daemon.Jobs;
 using Holdfast.Daemon.Restoring;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
@@ -57,6 +58,7 @@ internal static class RestoreFromCopies
                     Selections = [.. services.Config.Jobs
                         .Where(job => job.KindInfo.Effect == JobEffect.CopiesFiles && job.To.Contains(copy.Store))
                         .Select(job => new Selection(job.Filters, JobRules.Limits(job)))],
+                    Filters = request.KeepsPath ? SelfBackupArchives.LeaveOut(services.Config, FilterSet.Empty, copy.Store) : FilterSet.Empty,
                     IsNewPlace = isNewPlace,
                     Created = created,
                     // At the wanted time a run may just have been saving a file that it had not recorded yet.
