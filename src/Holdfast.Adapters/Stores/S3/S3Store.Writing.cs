@@ -163,7 +163,9 @@ internal sealed partial class S3Store
         var head = await _service.HeadAsync(_keys.Of(path), path, cancellation) ?? throw StoreErrors.Gone(_name, path);
         var there = ObjectMetadata.ToEntry(path, false, head.Size, head.ETag, head.Modified, head.Metadata);
         if (there.Kind is not (EntryKind.File or EntryKind.Symlink)) throw StoreErrors.SpecialFile(_name, path);
-        return there.Kind == expected.Kind && (expected.Inode == 0 || expected.Inode == there.Inode) && there.Size == expected.Size && there.Mtime == expected.Mtime ? head
+        // Listings take the time of an object from the record while its ETag is the same, so only that can be compared.
+        var isSame = expected.Inode == 0 ? there.Mtime == expected.Mtime : there.Inode == expected.Inode;
+        return isSame && there.Kind == expected.Kind && there.Size == expected.Size ? head
             : throw StoreErrors.Changed(_name, path);
     }
 

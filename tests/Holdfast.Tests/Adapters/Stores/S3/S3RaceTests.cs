@@ -73,6 +73,20 @@ public sealed class S3RaceTests
         Assert.False(_bench.Server.Contents.ContainsKey("lab/old"));
     }
 
+    // A killed run can set the time without recording it. Listings then show the recorded one, as the ETag is the same.
+    [Fact]
+    public async Task An_object_with_the_listed_content_and_another_time_can_be_changed()
+    {
+        await using var store = await _bench.OpenAsync();
+        var listed = (await Write(store, "f", "ours")).Entry;
+        var time = new Metadata { Parts = MetadataParts.Mtime, Mtime = 7 };
+        await store.SetMetadataAsync(listed, time, AclRule.Skip, Cancellation);
+
+        await store.SetMetadataAsync(listed, time with { Mtime = 9 }, AclRule.Skip, Cancellation);
+
+        Assert.Equal(9, (await store.StatAsync(listed.Path, Cancellation))!.Mtime);
+    }
+
     private static async Task<Written> Write(S3Store store, string name, string content) => await store.WriteAsync(new WriteRequest
     {
         Wanted = new Entry { Path = TreePath.From(name), Kind = EntryKind.File, Mode = Modes.O644, Mtime = 5 },
