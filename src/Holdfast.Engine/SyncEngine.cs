@@ -144,8 +144,9 @@ public sealed class SyncEngine(IStateDb state, TimeProvider time)
             var savedAll = run.State == RunState.Succeeded && held is null or { Count: 0 } && plan is null or { SawAll: true }
                 && !await LeavesOutdatedAsync(pair, [.. plan?.Findings ?? [], .. recorder.Findings], cancellation);
             var isFull = plan is not null && request.Scope.IsAll;
-            var isBehind = !isFull && request.IsBehind?.Invoke() == true;
-            await state.Snapshots.EndAsync(pair, run.Id, savedAll, isFull, isBehind, cancellation);
+            // A full scan that met no later change has the source as it was when the run began.
+            var isChanging = isFull ? plan!.SawChanges || recorder.SawChanges : request.IsBehind?.Invoke() == true;
+            await state.Snapshots.EndAsync(pair, run.Id, savedAll, isFull, isChanging, cancellation);
         }
         run = await log.WriteCatalogAsync(pair, run, isComplete: plan is { SawAll: true } && request.Scope.IsAll, cancellation);
         IReadOnlyList<Finding> findings = [.. plan?.Findings ?? [], .. recorder.Findings, .. log.Findings];

@@ -27,11 +27,11 @@ internal sealed class SnapshotRecord(Gate writer, Gate reader) : ISnapshots
         string run,
         bool savedAll,
         bool isFull,
-        bool isBehind,
+        bool isChanging,
         CancellationToken cancellation
     ) =>
         writer.ChangeLazilyAsync(
-            connection => new StateTracker(connection, pair.Id, run).End(savedAll, isFull, isBehind),
+            connection => new StateTracker(connection, pair.Id, run).End(savedAll, isFull, isChanging),
             cancellation
         );
 

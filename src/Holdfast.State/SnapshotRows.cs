@@ -34,22 +34,6 @@ internal static class SnapshotRows
             .Bind(2, number)
             .First() == 1;
 
-    /// <summary>Whether a snapshot is incomplete only because changes waited for a later run.</summary>
-    public static bool IsBehind(Connection connection, long leg, long number) =>
-        connection
-            .Prepare("SELECT 1 FROM snapshots WHERE leg = ?1 AND number = ?2 AND complete = 2")
-            .Bind(1, leg)
-            .Bind(2, number)
-            .First() == 1;
-
-    /// <summary>Records that a snapshot is incomplete only because changes wait for a later run.</summary>
-    public static void SetBehind(Connection connection, long leg, long number) =>
-        connection
-            .Prepare("UPDATE snapshots SET complete = 2 WHERE leg = ?1 AND number = ?2")
-            .Bind(1, leg)
-            .Bind(2, number)
-            .Run();
-
     /// <summary>Adds a snapshot, or replaces the one with its number.</summary>
     public static void Put(Connection connection, long leg, Snapshot snapshot, bool hasEnded = true)
     {
@@ -60,7 +44,7 @@ internal static class SnapshotRows
                 + $", 0), {Unwritten})"
         );
         insert.Bind(1, leg).Bind(2, snapshot.Number).Bind(3, snapshot.Run).Bind(4, Nanoseconds(snapshot.Time));
-        insert.Bind(5, Bit(snapshot.IsComplete)).Bind(6, Bit(snapshot.IsReconstructed));
+        insert.Bind(5, snapshot.IsChanging ? 2 : Bit(snapshot.IsComplete)).Bind(6, Bit(snapshot.IsReconstructed));
         insert.Bind(7, snapshot.MayLackPin ? 2 : Bit(snapshot.IsDoubtful));
         insert.Bind(8, Bit(snapshot.IsExpired)).Bind(9, Bit(snapshot.IsPinned));
         insert.Bind(10, snapshot.Files).Bind(11, snapshot.Bytes);
@@ -106,7 +90,8 @@ internal static class SnapshotRows
             Number = row.Int64(0),
             Run = row.Text(1),
             Time = Time(row.Int64(2)),
-            IsComplete = row.Int64(3) == 1,
+            IsComplete = row.Int64(3) != 0,
+            IsChanging = row.Int64(3) == 2,
             IsReconstructed = row.Int64(4) != 0,
             IsDoubtful = row.Int64(5) != 0,
             MayLackPin = row.Int64(5) == 2,

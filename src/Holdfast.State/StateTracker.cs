@@ -90,7 +90,7 @@ internal sealed class StateTracker
     }
 
     /// <summary>Ends the snapshot. Without changes, one is made only to say that the source is now saved completely.</summary>
-    public void End(bool savedAll, bool isFull, bool isBehind)
+    public void End(bool savedAll, bool isFull, bool isChanging)
     {
         if (_snapshot is null)
             return;
@@ -100,20 +100,18 @@ internal sealed class StateTracker
                 .Bind(1, _leg)
                 .Bind(2, Number)
         );
+        var isComplete = savedAll && (isFull || before is { IsComplete: true, IsDoubtful: false });
         var wasSure = before is { IsComplete: true, IsDoubtful: false, IsReconstructed: false };
-        var wasBehind = before is { IsDoubtful: false } && SnapshotRows.IsBehind(_connection, _leg, before.Number);
-        var missedNothing = savedAll && (isFull || wasBehind || before is { IsComplete: true, IsDoubtful: false });
-        var isComplete = missedNothing && !isBehind;
-        var completes = isComplete && (isFull ? !wasSure : wasBehind);
+        var completes = isComplete && ((isFull && !wasSure) || (!isChanging && before is { IsChanging: true }));
         if (!SnapshotRows.IsOpen(_connection, _leg, Number) && !HasPendingStates() && !completes)
             return;
-        SnapshotRows.Put(
-            _connection,
-            _leg,
-            WithTotals(_snapshot with { IsComplete = isComplete, IsDoubtful = _snapshot.IsDoubtful && !isComplete })
-        );
-        if (missedNothing && isBehind)
-            SnapshotRows.SetBehind(_connection, _leg, Number);
+        var ended = _snapshot with
+        {
+            IsComplete = isComplete,
+            IsChanging = isComplete && isChanging,
+            IsDoubtful = _snapshot.IsDoubtful && !isComplete,
+        };
+        SnapshotRows.Put(_connection, _leg, WithTotals(ended));
     }
 
     private bool HasPendingStates() =>

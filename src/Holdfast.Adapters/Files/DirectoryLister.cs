@@ -30,6 +30,7 @@ internal sealed class DirectoryLister(WalkSettings settings)
             var error = Read(directory.Number, path, found, ref spill);
             // What was read before an error is there. It proves nothing of what was not read.
             if (error != 0) Refuse(listing, "getdents64", error, hasNames: found.Count + _packer.Count > 0 || spill is not null);
+            listing.Entry = WithLatestTimes(listing.Entry, directory.Number);
             if (spill is null) listing.Fill(found, _packer);
             else listing.Fill(spill, found);
         }
@@ -39,6 +40,13 @@ internal sealed class DirectoryLister(WalkSettings settings)
             Refuse(listing, failure.Call, failure.Error);
         }
     }
+
+    // A directory is examined when its parent is listed. Only its times tell that names were removed since.
+    private Entry WithLatestTimes(Entry entry, int directory) =>
+        _root.Calls.StatX(directory, [], At.EmptyPath, EntryStat.Mask, out var now) >= 0
+        && now.Inode == entry.Inode && (now.Changed.Total != entry.Ctime || now.Modified.Total != entry.Mtime)
+            ? EntryStat.Make(entry.Path, now, entry.IsMountPoint)
+            : entry;
 
     /// <summary>Reads the names in a directory and examines each.</summary>
     /// <returns>The error number that ended the reading early; 0 for none.</returns>

@@ -10,7 +10,7 @@ internal sealed class WalkedDirectory(Entry entry) : IDisposable
     private EntrySpill? _spill;
 
     /// <summary>The directory as it was seen from above.</summary>
-    public Entry Entry { get; } = entry;
+    public Entry Entry { get; set; } = entry;
 
     /// <summary>Whether somebody has begun to list it; guarded by the walk's lock.</summary>
     public bool IsTaken { get; set; }

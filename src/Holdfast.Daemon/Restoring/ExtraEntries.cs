@@ -21,12 +21,12 @@ internal sealed class ExtraEntries(
     ulong backup
 )
 {
-    // A snapshot that is not complete lacks files that were there. They are older than it is.
+    // A snapshot that is not exact can lack files that were there. They are older than it is.
     // One that is reconstructed does not tell what its job left out.
     private readonly long _olderStay = tree
         .Parts.Select(part => part.Found?.Snapshot)
         .Where(snapshot =>
-            snapshot is { IsComplete: false } or { IsDoubtful: true }
+            snapshot is { IsComplete: false } or { IsChanging: true } or { IsDoubtful: true }
             || (snapshot is { IsReconstructed: true } && request.Selections.Count == 0)
         )
         .Select(snapshot => (snapshot!.Time - DateTimeOffset.UnixEpoch).Ticks * 100)

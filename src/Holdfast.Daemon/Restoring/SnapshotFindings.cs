@@ -41,6 +41,12 @@ internal static class SnapshotFindings
                     $"the snapshot of that time has expired; this is {name}",
                     "see: holdfast snapshots"
                 );
+            if (snapshot.IsChanging)
+                yield return Of(
+                    Note,
+                    $"the source changed while {name} was made, so the files that changed are of different moments",
+                    "'holdfast snapshots' shows which ones are exact"
+                );
             if (snapshot.IsDoubtful)
                 yield return Of(
                     Doubtful,

@@ -42,14 +42,14 @@ public interface ISnapshots
     /// <param name="run">The run.</param>
     /// <param name="savedAll">Whether it saved all changes that it looked at.</param>
     /// <param name="isFull">Whether it looked at the whole source.</param>
-    /// <param name="isBehind">Whether other changes wait. The run that saves the last one is complete.</param>
+    /// <param name="isChanging">See <see cref="Snapshot.IsChanging"/>.</param>
     /// <param name="cancellation">Cancels the call.</param>
     ValueTask EndAsync(
         SyncPair pair,
         string run,
         bool savedAll,
         bool isFull,
-        bool isBehind,
+        bool isChanging,
         CancellationToken cancellation
     );
 

@@ -12,8 +12,11 @@ public sealed record Snapshot
     /// <summary>When that run began.</summary>
     public required DateTimeOffset Time { get; init; }
 
-    /// <summary>Whether the run saved every change. Otherwise some entries are missing, or as they were before.</summary>
+    /// <summary>Whether the run saved all that it found. Otherwise entries are missing, or as they were before.</summary>
     public bool IsComplete { get; init; }
+
+    /// <summary>Whether it is complete, but the source changed meanwhile: its entries are of different moments.</summary>
+    public bool IsChanging { get; init; }
 
     /// <summary>Whether it was inferred from the records of a release without snapshots.</summary>
     public bool IsReconstructed { get; init; }
@@ -31,7 +34,7 @@ public sealed record Snapshot
     public bool IsPinned { get; init; }
 
     /// <summary>Whether a restore gives the source as it was.</summary>
-    public bool IsExact => IsComplete && !IsReconstructed && !IsDoubtful && !IsExpired;
+    public bool IsExact => IsComplete && !IsChanging && !IsReconstructed && !IsDoubtful && !IsExpired;
 
     /// <summary>Number of its entries other than directories.</summary>
     public long Files { get; init; }

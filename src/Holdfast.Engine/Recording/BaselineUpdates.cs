@@ -6,9 +6,6 @@ namespace Holdfast.Engine.Recording;
 /// <summary>What an outcome makes of the baseline.</summary>
 public static class BaselineUpdates
 {
-    // A server's clock may be ahead of ours by so much; a time further ahead was set by somebody, and says nothing of when the file was written.
-    private const long Skew = 60_000_000_000;
-
     // One call can write for minutes under the time of its beginning, and a page mapped into memory changes unnoticed until it was written to disk (after 30 s by default).
     private const long Writing = 120_000_000_000;
 
@@ -120,13 +117,10 @@ public static class BaselineUpdates
     private static bool MayChangeUnnoticed(Entry source, long now, long began)
     {
         if (source.HasNoWriters) return false;
-        if (now - LastWritten(source) is < FileTimes.Tick and > -Skew) return true;
+        if (now - FileTimes.LastChange(source) is < FileTimes.Tick and > -FileTimes.Skew) return true;
         // It was read after the run began. Programs that set a date have finished writing, so what is unpacked or copied with its date is not read again.
-        return source.Ctime != 0 && source.Size >= FileTimes.LongWriteFrom && began * 1_000_000_000 - source.Mtime < Writing && now - source.Mtime > -Skew;
+        return source.Ctime != 0 && source.Size >= FileTimes.LongWriteFrom && began * 1_000_000_000 - source.Mtime < Writing && now - source.Mtime > -FileTimes.Skew;
     }
-
-    // Users set modification times as they like; the status time is the clock's alone.
-    private static long LastWritten(Entry source) => source.Ctime != 0 ? source.Ctime : source.Mtime;
 
     // A file that was only compared was not put there anew.
     private static bool IsNewContent(Outcome outcome) => outcome.Operation.Kind switch

@@ -57,6 +57,9 @@ public sealed class RunRecorder(IStateDb state, RunRecord run, SyncPair? pair, b
     /// <summary>Names that failed or changed, for whatever reason.</summary>
     public IReadOnlyList<TreePath> Missed => _missed;
 
+    /// <summary>Whether a file was read, or found missing, that changed after the run began.</summary>
+    public bool SawChanges { get; private set; }
+
     /// <summary>Whether another attempt may succeed soon.</summary>
     public bool MayPass { get; private set; }
 
@@ -127,6 +130,7 @@ public sealed class RunRecorder(IStateDb state, RunRecord run, SyncPair? pair, b
 
     private void Count(Outcome outcome)
     {
+        SawChanges |= outcome.HasVanished || FileTimes.HasChanged(outcome.SourceRead, run.Started, time.GetUtcNow());
         if (outcome.HasVanished)
         {
             _undone.Add(outcome.Operation);

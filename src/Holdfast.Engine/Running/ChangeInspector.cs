@@ -31,6 +31,10 @@ internal sealed class ChangeInspector(RunRequest request, Fidelity common, TimeP
         && (_readsAclsEarly || !row.KnowsOwner || !row.XattrDigest.IsEmpty || row.HasPrivileges
             || (row.Uncopied & ~UncopiedAttributes.OfRecord) != 0);
 
+    /// <summary>Whether the source of a change was changed after the run began.</summary>
+    public bool IsOfLaterMoment(Change change) =>
+        FileTimes.HasChanged(change.Source, request.Run.Started, time.GetUtcNow());
+
     /// <summary>Whether content must be read to decide on a change. Remote stores have version numbers, or are compared during the transfer.</summary>
     public bool Reads(Change change) => !request.IsReadOnly && (ReadsSource(change) || ReadsDestination(change));
 

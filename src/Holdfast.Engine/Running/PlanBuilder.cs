@@ -74,6 +74,9 @@ internal sealed class PlanBuilder : IPlanSink
     /// <summary>What the scan read.</summary>
     public ScanCounts Counts { get; } = new();
 
+    /// <summary>Whether an entry of the source was listed, or found missing, that changed after the run began.</summary>
+    public bool SawChanges { get; private set; }
+
     /// <summary>What the planner reported.</summary>
     public IReadOnlyList<Finding> Findings => _findings;
 
@@ -169,6 +172,7 @@ internal sealed class PlanBuilder : IPlanSink
     {
         if (entry.Unlisted is not null) _isSourceUnknown = true;
         if (entry.IsUnexamined) ReportUnexamined(entry, _request.Source!);
+        SawChanges |= entry is { IsUnexamined: true, Unlisted: null };
         _sourceNames?.Saw(entry);
         if (entry is not { IsMountPoint: true, Path.IsRoot: false }) return ValueTask.CompletedTask;
         _fileSystems.Add(entry.Path);
@@ -193,6 +197,7 @@ internal sealed class PlanBuilder : IPlanSink
     private void Decide(Change change, Inspection inspection)
     {
         if (inspection.Trouble is { } trouble) Miss(change.Path, trouble);
+        SawChanges |= inspection is { Change: null, Trouble: null } || _inspector.IsOfLaterMoment(change);
         if (inspection.Change is not { } seen) return;
         var hasAcl = seen.Source?.Xattrs is { HasAcl: true } || seen.Baseline is { HasAcl: true };
         if (!hasAcl && seen is { SourceState: SideState.Same, DestinationState: SideState.Same, Source.Xattrs: not null }

@@ -37,6 +37,9 @@ internal sealed class RunPlan(IStateDb state, RunRequest request, SyncPair? pair
     /// <summary>Whether all of both stores could be examined.</summary>
     public bool SawAll => _builder?.Counts.IsComplete ?? true;
 
+    /// <summary>See <see cref="PlanBuilder.SawChanges"/>.</summary>
+    public bool SawChanges => _builder?.SawChanges ?? false;
+
     /// <summary>Names that could not be inspected for a reason that may pass.</summary>
     public IReadOnlyList<TreePath> Failing => _builder?.Failing ?? [];
 

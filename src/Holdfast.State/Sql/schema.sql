@@ -464,7 +464,7 @@ END;
 -- The source of a leg as a run saved it. run: its id, which outlives its row. time_ns: when it began.
 -- ended: 0 while the run can add to it. files and bytes: of all entries but directories, like those of legs.
 -- gap_first, gap_time_ns: the first of the snapshots directly before this one that were forgotten.
--- complete: 1 if every change was saved; 2 if it is incomplete only because changes waited for a later run.
+-- complete: 1 if all that the run found was saved; 2 if the source also changed meanwhile.
 -- doubtful: 1 if it was read from a damaged catalog; 2 while a pin may have been lost with that.
 -- set_back: 1 if the clock showed a much later time in the snapshot before.
 -- segment: the catalog segment that first had the row as it is; the largest integer while none has.

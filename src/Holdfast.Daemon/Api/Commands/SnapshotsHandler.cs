@@ -69,6 +69,7 @@ internal static class SnapshotsHandler
                 { IsDoubtful: true } => "doubtful",
                 { IsExpired: true } => "expired",
                 { IsReconstructed: true } => "reconstructed",
+                { IsChanging: true } => "changing",
                 _ => "incomplete",
             },
             Pinned = snapshot.IsPinned,

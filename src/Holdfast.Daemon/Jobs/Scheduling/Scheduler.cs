@@ -332,11 +332,17 @@ internal sealed class Scheduler : IJobControl
         };
     }
 
+    private bool IsBehind(JobSlot slot)
+    {
+        foreach (var watch in slot.Watches) watch.Flush();
+        lock (_lock) return slot.IsBehind;
+    }
+
     private async Task ExecuteAsync(JobSlot slot, ActiveRun run)
     {
         JobEnd? end = null;
         Exception? error = null;
-        var start = run.Start with { IsBehind = () => { lock (_lock) return slot.IsBehind; } };
+        var start = run.Start with { IsBehind = () => IsBehind(slot) };
         try
         {
             end = await (run.Request?.Body ?? _parts.Runner.RunAsync)(start, run.Token);

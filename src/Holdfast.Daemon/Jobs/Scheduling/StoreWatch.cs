@@ -16,6 +16,7 @@ internal sealed class StoreWatch(string store, IWatchSource source, TimeProvider
     private static readonly TimeSpan Pace = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan Reopen = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan ReopenUnhealthy = TimeSpan.FromMinutes(10);
+    private readonly Lock _lock = new();
     private volatile IStoreWatcher? _watcher;
     private volatile string? _trouble;
     private bool _hasWarned;
@@ -45,6 +46,15 @@ internal sealed class StoreWatch(string store, IWatchSource source, TimeProvider
         }
     }
 
+    /// <summary>Reports what has changed until now.</summary>
+    public void Flush()
+    {
+        lock (_lock)
+        {
+            if (_watcher is { } watcher) Report(StoreChanges.Take(watcher));
+        }
+    }
+
     private async Task<bool> WatchOnceAsync(CancellationToken cancellation)
     {
         try
@@ -56,26 +66,34 @@ internal sealed class StoreWatch(string store, IWatchSource source, TimeProvider
                 Report(null);
                 return false;
             }
-            _watcher = watcher;
-            // Changes made between two attempts were missed.
-            Report(WasTried ? StoreChanges.Of(Scope.All) : null);
-            while (await WaitAsync(watcher, cancellation))
-            {
-                Report(StoreChanges.Take(watcher));
-                await Task.Delay(Pace, time, cancellation);
-            }
-            _trouble = watcher.Trouble ?? "restarting the watch";
+            await FollowAsync(watcher, cancellation);
         }
         catch (Exception e) when (e is not OperationCanceledException || !cancellation.IsCancellationRequested)
         {
             _trouble = e.Message;
         }
-        finally
-        {
-            _watcher = null;
-        }
         Report(null);
         return true;
+    }
+
+    private async Task FollowAsync(IStoreWatcher watcher, CancellationToken cancellation)
+    {
+        _watcher = watcher;
+        try
+        {
+            // Changes made between two attempts were missed.
+            Report(WasTried ? StoreChanges.Of(Scope.All) : null);
+            while (await WaitAsync(watcher, cancellation))
+            {
+                Flush();
+                await Task.Delay(Pace, time, cancellation);
+            }
+            _trouble = watcher.Trouble ?? "restarting the watch";
+        }
+        finally
+        {
+            lock (_lock) _watcher = null;
+        }
     }
 
     // False when the watcher has been unhealthy for long: a new one may work, for example after a limit was raised or a disk was mounted.

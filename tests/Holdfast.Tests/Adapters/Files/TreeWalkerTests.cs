@@ -32,6 +32,26 @@ public sealed class TreeWalkerTests : IDisposable
     }
 
     [Fact]
+    public async Task A_directory_has_the_time_that_it_had_when_its_names_were_read()
+    {
+        var later = _directory.Make("later");
+        await File.WriteAllTextAsync(Path.Combine(later, "file"), "", Cancellation);
+        Directory.SetLastWriteTimeUtc(later, DateTime.UnixEpoch);
+        var calls = new InterposedCalls
+        {
+            Opened = (_, descriptor) =>
+            {
+                if (new FileInfo($"/proc/self/fd/{descriptor}").LinkTarget == later) File.Delete(Path.Combine(later, "file"));
+            },
+        };
+
+        var listed = await List(new LocalStoreOptions { Calls = calls });
+
+        Assert.Equal(TreePath.From("later"), listed[^1].Path);
+        Assert.NotEqual(0, listed[^1].Mtime);
+    }
+
+    [Fact]
     public async Task A_walk_that_is_given_up_early_ends_and_closes_its_files()
     {
         TreeBuilder.Build(_directory.Path, RandomTree.Make(7, 500));

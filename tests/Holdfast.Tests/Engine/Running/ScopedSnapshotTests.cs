@@ -9,7 +9,7 @@ public sealed class ScopedSnapshotTests
     [Theory]
     [InlineData("c = 3")]
     [InlineData(null)]
-    public async Task Snapshots_are_incomplete_while_changes_wait_and_exact_when_none_is_left(string? last)
+    public async Task Snapshots_are_changing_while_changes_wait_and_exact_when_none_is_left(string? last)
     {
         await using var lab = new EngineFixture();
         await lab.BuildAsync(lab.Source, "first = 0");
@@ -22,6 +22,7 @@ public sealed class ScopedSnapshotTests
         var pair = await lab.State.Baselines.FindPairAsync(job, lab.Destination.Facts.Uuid, Cancellation);
         var snapshots = await lab.State.Snapshots.ListAsync(pair!, long.MaxValue, 10, Cancellation);
         Assert.Equal([true, false, false, true], snapshots.Select(snapshot => snapshot.IsExact));
+        Assert.All(snapshots, snapshot => Assert.True(snapshot.IsComplete));
 
         async Task RunAsync(string name, string? tree, bool isBehind)
         {

@@ -59,6 +59,16 @@ public sealed class WaitingChangesTests : IDisposable
     }
 
     [Fact]
+    public void A_run_is_behind_when_a_change_is_still_being_collected()
+    {
+        ChangeQuietFile();
+        _stage.Change("lab");
+        _stage.Change("lab", "later");
+
+        Assert.True(IsBehind);
+    }
+
+    [Fact]
     public void A_run_is_behind_when_an_earlier_one_failed_for_a_file()
     {
         ChangeQuietFile();
