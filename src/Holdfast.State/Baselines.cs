@@ -23,6 +23,19 @@ internal sealed class Baselines(Gate writer, Gate reader) : IBaselines
     public ValueTask<SyncPair?> FindPairAsync(string job, string destinationUuid, CancellationToken cancellation) =>
         reader.RunAsync(connection => Find(connection, job, destinationUuid), cancellation);
 
+    public ValueTask RenameAsync(SyncPair pair, string job, CancellationToken cancellation) =>
+        writer.ChangeAsync(
+            connection =>
+            {
+                const string OfPair = " SET job = ?1 WHERE destination_uuid = ?2 AND job = ?3";
+                connection.Prepare("DELETE FROM legs WHERE job = ?1 AND destination_uuid = ?2").Bind(1, job).Bind(2, pair.DestinationUuid).Run();
+                foreach (var table in (string[])["legs", "runs", "transfers"])
+                    connection.Prepare("UPDATE " + table + OfPair).Bind(1, job).Bind(2, pair.DestinationUuid).Bind(3, pair.Job).Run();
+                // The next segment has all runs, under the new name.
+                connection.Prepare("UPDATE catalogs SET through_run = 0 WHERE leg = ?1").Bind(1, pair.Id).Run();
+            },
+            cancellation);
+
     public ValueTask<long> BytesAsync(SyncPair pair, CancellationToken cancellation) =>
         reader.RunAsync(
             connection =>

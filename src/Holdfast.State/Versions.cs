@@ -26,7 +26,7 @@ internal sealed class Versions(Gate writer, Gate reader) : IVersions
     // The latest run of a job that was more than a plan, by the index of its runs.
     private const string AllCopies =
         "SELECT l.id, l.job, l.destination_uuid, l.source_file_system, l.destination_file_system, l.entries, r.source, r.destination, r.started, "
-        + "(SELECT f.started FROM runs f INDEXED BY runs_job WHERE f.job = l.job AND f.destination_uuid = l.destination_uuid AND f.trigger <> 'plan' AND f.state <> 'planned' ORDER BY f.number LIMIT 1) "
+        + "(SELECT f.started FROM runs f INDEXED BY runs_job WHERE f.job = l.job AND f.destination_uuid = l.destination_uuid AND f.trigger <> 'plan' AND f.state <> 'planned' ORDER BY f.number LIMIT 1), r.kind "
         + "FROM legs l JOIN runs r ON r.number = (SELECT n.number FROM runs n INDEXED BY runs_job WHERE n.job = l.job AND n.trigger <> 'plan' AND n.state <> 'planned' AND n.kind IN ('mirror', 'copy', 'backup', 'archive') "
         + "AND n.destination_uuid = l.destination_uuid ORDER BY n.number DESC LIMIT 1) "
         + "WHERE ";
@@ -47,7 +47,7 @@ internal sealed class Versions(Gate writer, Gate reader) : IVersions
                 while (row.Step())
                 {
                     var pair = new SyncPair(row.Int64(0), row.Text(1), row.Text(2), row.Text(3), row.Text(4), row.Int64(5));
-                    found.Add(new RecordedCopy(pair, row.Text(6), row.Text(7), Values.Moment(row.Text(9)), Values.Moment(row.Text(8))));
+                    found.Add(new RecordedCopy(pair, row.Text(6), row.Text(7), Values.Moment(row.Text(9)), Values.Moment(row.Text(8))) { Kind = row.Text(10) });
                 }
                 return found;
             },

@@ -22,6 +22,9 @@ internal sealed class CatalogRecords : IAsyncDisposable
     /// <summary>The stores whose records these are.</summary>
     public HashSet<string> Stores { get; } = new(StringComparer.Ordinal);
 
+    /// <summary>Why other stores could not be read.</summary>
+    public List<StoreException> Unread { get; } = [];
+
     /// <summary>Reads the catalogs of those stores that the state does not know, or to which other nodes have written parts of a job. Stores that cannot be opened are left out.</summary>
     /// <param name="state">The state.</param>
     /// <param name="open">Opens stores.</param>
@@ -49,9 +52,10 @@ internal sealed class CatalogRecords : IAsyncDisposable
                     await new CatalogKeeper(records.State, time).ReadAllAsync(store, cancellation);
                     records.Stores.Add(name);
                 }
-                catch (StoreException)
+                catch (StoreException e)
                 {
                     // What the other stores tell is of use all the same.
+                    records.Unread.Add(e);
                 }
             }
             if ((await records.State.Runs.ListAsync(null, 1, cancellation)).Count > 0) return records;

@@ -38,14 +38,13 @@ internal sealed class CopyFinder(HoldfastConfig config, IStateDb state)
             foreach (var destination in job.To.Where(to => to != store))
             {
                 var records = Catalogs?.Stores.Contains(destination) == true ? Catalogs.State : state;
-                var pairs = await records.Baselines.PairsAsync(job.Name, cancellation);
-                if (pairs.LastOrDefault(known => known.Store == destination).Pair is not { } pair)
+                if (await FindPairAsync(records, job.Name, destination, cancellation) is not { } pair)
                 {
                     unknown.Add(destination);
                     continue;
                 }
                 var content = at is null ? await ContentAsync(records, pair, path, cancellation) : 0;
-                if (content is { } copied) standing.Add(new Copy(destination, at is { } time ? await RunAtAsync(records, pair, time, cancellation) : await LastCompleteAsync(records, job.Name, destination, path, cancellation), copied));
+                if (content is { } copied) standing.Add(new Copy(destination, at is { } time ? await RunAtAsync(records, pair, time, cancellation) : await LastCompleteAsync(records, pair.Job, destination, path, cancellation), copied));
                 else if (await UntilAsync(records, pair.DestinationUuid, path, cancellation) is { } until) trashed.Add((destination, until));
             }
         }
@@ -64,6 +63,12 @@ internal sealed class CopyFinder(HoldfastConfig config, IStateDb state)
     /// <summary>Other stores with copies of what jobs copy to a store.</summary>
     public IEnumerable<string> Siblings(string store) =>
         config.Jobs.Where(job => job.KindInfo.Effect == JobEffect.CopiesFiles && job.To.Contains(store)).SelectMany(job => job.To).Where(to => to != store).Distinct(StringComparer.Ordinal);
+
+    // Until its first run, the records of a renamed job have its earlier name.
+    private async ValueTask<SyncPair?> FindPairAsync(IStateDb records, string job, string destination, CancellationToken cancellation) =>
+        (await records.Baselines.PairsAsync(job, cancellation)).LastOrDefault(known => known.Store == destination).Pair
+        ?? (await records.Versions.CopiesAsync(destination, cancellation))
+            .FirstOrDefault(copy => copy.Destination == destination && config.FindJob(copy.Pair.Job) is null)?.Pair;
 
     private IEnumerable<JobConfig> Copying(string store) => config.Jobs.Where(job => job.From == store && job.KindInfo.Effect == JobEffect.CopiesFiles);
 

@@ -66,6 +66,9 @@ public interface IBaselines
     /// <summary>Returns the pair of a job and a destination. Creates it if necessary.</summary>
     ValueTask<SyncPair> OpenPairAsync(string job, string destinationUuid, CancellationToken cancellation);
 
+    /// <summary>Gives the records and runs of a pair to another job, in place of those that it has of that destination.</summary>
+    ValueTask RenameAsync(SyncPair pair, string job, CancellationToken cancellation);
+
     /// <summary>Total size of all recorded files.</summary>
     ValueTask<long> BytesAsync(SyncPair pair, CancellationToken cancellation);
 

@@ -14,7 +14,11 @@ public sealed record Renamed(TreePath From, TreePath To, long At);
 /// <param name="Destination">Name of the store that has the copy.</param>
 /// <param name="First">When the first run began. Nothing is known about the time before.</param>
 /// <param name="Latest">When the latest run began.</param>
-public sealed record RecordedCopy(SyncPair Pair, string Source, string Destination, DateTimeOffset First, DateTimeOffset Latest);
+public sealed record RecordedCopy(SyncPair Pair, string Source, string Destination, DateTimeOffset First, DateTimeOffset Latest)
+{
+    /// <summary>The kind of the job in its latest run.</summary>
+    public string Kind { get; init; } = "";
+}
 
 /// <summary>A recorded entry of a directory.</summary>
 /// <param name="Path">Its path.</param>

@@ -89,7 +89,7 @@ public static class PlanGuard
         ArgumentNullException.ThrowIfNull(rules);
         var refusals = new List<Refusal>();
         if (plan.IsEmptied && !rules.AllowsEmptySource) refusals.Add(new Refusal(RunReasons.EmptySource, "the source is empty, but had files at the last run; is it mounted?", true) { Doubts = new Doubts { Everything = true } });
-        if (CheckFirstRun(plan) is { } lacking && !rules.AllowsEmptySource) refusals.Add(lacking);
+        if (CheckFirstRun(plan, rules) is { } lacking && !rules.AllowsEmptySource) refusals.Add(lacking);
         else if (plan is { IsFull: true, SourceFiles: 0, BaselineFiles: > 0, MayBeEmpty: false } && !rules.AllowsEmptySource)
             refusals.Add(new Refusal(RunReasons.EmptySource, $"the source is empty, but had {HumanFormat.Of(plan.BaselineFiles, "file")} at the last run; is it mounted?", true) { Doubts = new Doubts { Everything = true } });
         if (plan.RemovedFiles > 0 && Exceeds(rules.MaxDelete, plan.RemovedFiles + plan.RemovedBefore, plan.DestinationEntries + plan.RemovedBefore))
@@ -179,10 +179,13 @@ public static class PlanGuard
     private static long FreeFilesOf(Capacity room) => room.FreeFiles - Math.Min(OwnFiles, room.TotalFiles / 10);
 
     // On a machine that was installed again, the default files of the system would replace the saved ones.
-    private static Refusal? CheckFirstRun(PlanFacts plan)
+    private static Refusal? CheckFirstRun(PlanFacts plan, GuardRules rules)
     {
         var found = plan.SourceFiles - plan.Tally.Creates - plan.Tally.Links;
-        if (plan is not { IsFull: true, FirstRestore: { } command } || plan.VanishedFiles <= Math.Max(found, 0)) return null;
+        if (plan is not { IsFull: true, FirstRestore: { } command }) return null;
+        // A restore may have brought back only a part so far.
+        var lacksMany = Exceeds(rules.MaxDelete, plan.VanishedFiles, plan.VanishedFiles + Math.Max(found, 0));
+        if (plan.VanishedFiles <= Math.Max(found, 0) && !lacksMany) return null;
         var message = $"this is the first run to an existing backup, and the source lacks {HumanFormat.Count(plan.VanishedFiles)} "
             + $"of its {HumanFormat.Of(plan.VanishedFiles + found, "file")}; nothing was changed. To get them back, run: {command}";
         return new Refusal(RunReasons.EmptySource, message, true) { Doubts = new Doubts { Everything = true } };

@@ -32,11 +32,12 @@ public sealed class CatalogKeeper(IStateDb state, TimeProvider time, string fold
         ArgumentNullException.ThrowIfNull(store);
         if (store.GetCapability<ISystemFileStore>() is not { } files) return [];
         if (await state.Baselines.FindPairAsync(job, store.Facts.Uuid, cancellation) is { } known && await state.Catalogs.FindAsync(known, cancellation) is not null) return [];
-        var pair = await state.Baselines.OpenPairAsync(job, store.Facts.Uuid, cancellation);
         // The source may have got another name with the new state. Parts are found by both names.
         var isWhole = store.Facts.Division is null;
         var (catalog, header) = (await NewestFirstAsync(await CatalogsAsync(files, cancellation), store, files, cancellation))
             .Find(one => one.Header?.Job == job && (isWhole || one.Header.Source == source));
+        if (header is not null) await FollowNameAsync(job, catalog[0].Catalog, store, cancellation);
+        var pair = await state.Baselines.OpenPairAsync(job, store.Facts.Uuid, cancellation);
         var own = header is null ? [] : await ReadAsync(pair, header, catalog, store, files, cancellation);
         // So may the job, and the snapshots of its earlier name need files that it is going to replace.
         var others = isWhole ? await ReadAllAsync(store, cancellation) : [];
@@ -75,6 +76,7 @@ public sealed class CatalogKeeper(IStateDb state, TimeProvider time, string fold
                     findings.Add(new Finding(Unreadable, Severity.Warning, TreePath.Root, $"the catalog .holdfast/{Folder}/{catalog[0].Name} is damaged, and nothing of it can be read"));
                 continue;
             }
+            await FollowNameAsync(header.Job, catalog[0].Catalog, store, cancellation);
             findings.AddRange(await ReadAsync(await state.Baselines.OpenPairAsync(header.Job, store.Facts.Uuid, cancellation), header, catalog, store, files, cancellation));
         }
         return findings;
@@ -174,6 +176,17 @@ public sealed class CatalogKeeper(IStateDb state, TimeProvider time, string fold
             // A catalog names the last run of its job as its writer.
             if ((await state.Runs.PastAsync(copy.Pair.Job, copy.Destination, cancellation)).Latest is { } last)
                 await WriteAsync(copy.Pair, last with { Source = copy.Source }, store, cancellation);
+        }
+    }
+
+    // An older copy of the state knows the catalog under the name that its job had then.
+    private async Task FollowNameAsync(string job, string catalog, IStore store, CancellationToken cancellation)
+    {
+        if (await state.Baselines.FindPairAsync(job, store.Facts.Uuid, cancellation) is { Entries: > 0 }) return;
+        foreach (var copy in await state.Versions.CopiesToAsync(store.Facts.Uuid, cancellation))
+        {
+            if (copy.Pair.Job != job && (await state.Catalogs.FindAsync(copy.Pair, cancellation))?.Name == catalog)
+                await state.Baselines.RenameAsync(copy.Pair, job, cancellation);
         }
     }
 

@@ -14,6 +14,12 @@ public sealed record RunRequest
     /// <summary>The job whose baseline is used: the run's own, or the job that copied the files which a verify job checks.</summary>
     public string BaselineJob { get => field ?? Run.Job; init; }
 
+    /// <summary>
+    /// The configured jobs that write to the destination. A job without records continues those of another one that saved
+    /// its source; null if it never does.
+    /// </summary>
+    public IReadOnlyList<string>? Writers { get; init; }
+
     /// <summary>The name under which findings are kept: the run's own job, or a name that all checks of the same files share.</summary>
     public string FindingsJob { get => field ?? Run.Job; init; }
 

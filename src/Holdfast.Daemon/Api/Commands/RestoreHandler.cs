@@ -5,6 +5,7 @@ using Holdfast.Daemon.Jobs;
 using Holdfast.Daemon.Jobs.Running;
 using Holdfast.Daemon.Restoring;
 using Holdfast.Engine.Abstractions;
+using Holdfast.Formatting;
 
 namespace Holdfast.Daemon.Api.Commands;
 
@@ -79,6 +80,9 @@ internal static class RestoreHandler
             return (request, from);
         }
         var found = await names.FindAsync(text ?? SnapshotNames.Last, cancellation);
+        if (text is null && request is { IsExact: false, Path.IsRoot: true }
+            && await (catalogs?.State ?? call.Services.State).Baselines.GoneAsync(found.Copy.Pair, DateTimeOffset.FromUnixTimeSeconds(1), cancellation) is { } gone)
+            await call.Sink.OutputAsync($"The backup also has {HumanFormat.Of(gone.Files, "file")} that had been deleted in the source. To restore those too, add: --everything", cancellation);
         // The copies of a source are tried in their usual order, unless a snapshot of one of them was named.
         var isNamed = found.Copy.Destination != store && text is not (null or SnapshotNames.Last);
         return (request.Of(found.Moment), isNamed ? found.Copy.Destination : from);

@@ -24,6 +24,8 @@ internal static class RestoreToOriginHandler
     private static async Task<IReadOnlyList<FoundCopy>> CopiesAsync(CommandCall call, RestoreRequest request, string store, CancellationToken cancellation)
     {
         await using var catalogs = await call.Services.CatalogsToChooseAsync(store, cancellation);
+        foreach (var unread in catalogs?.Unread ?? [])
+            await call.Sink.ErrorAsync($"warning: {unread.Store} could not be read, and may have a newer copy: {unread.Cause}", cancellation);
         var finder = new CopyFinder(call.Services.Config, call.Services.State) { Catalogs = catalogs };
         var copies = await finder.FindAsync(store, request.Path, request.At, cancellation);
         return [.. copies, .. await UnrecordedAsync(call, request, finder.Destinations(store).Except(copies.Select(copy => copy.Store)), cancellation)];

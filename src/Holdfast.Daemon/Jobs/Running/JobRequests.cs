@@ -94,6 +94,9 @@ public sealed class JobRequests(HoldfastConfig config, IAccounts accounts, TimeP
             {
                 Scope = scope.WithParents(),
                 Installation = installation,
+                Writers = config.Jobs.Any(own => own.Name == job.Name)
+                    ? [.. config.Jobs.Where(other => other.To.Contains(run.Destination)).Select(other => other.Name)]
+                    : null,
                 Pairs = true,
                 HasCatalog = true,
                 KeepsVersions = job.KindInfo.KeepsVersions,

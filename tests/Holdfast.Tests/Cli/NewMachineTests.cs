@@ -1,0 +1,149 @@
+using Holdfast.Contracts;
+
+namespace Holdfast.Tests.Cli;
+
+/// <summary>A backup goes on with a configuration that was written again.</summary>
+[Trait("row", "L13")]
+public sealed class NewMachineTests : IDisposable
+{
+    private readonly BackupFixture _stage = new("keep: { days: 300 }");
+
+    public void Dispose() => _stage.Dispose();
+
+    [Theory]
+    [InlineData(false, "data", "data")]
+    [InlineData(true, "data", "data")]
+    [InlineData(true, "files", "data")]
+    [InlineData(true, "files", "moved")]
+    public async Task A_renamed_job_continues_its_history(bool isStateLost, string source, string place)
+    {
+        _stage.Write("data/d/file", "1");
+        _stage.Write("data/kept", "2");
+        _stage.Write("data/other", "3");
+        await _stage.DayAsync();
+        if (isStateLost)
+            LoseState();
+        Directory.Move(_stage.Place("data/d"), _stage.Place("data/e"));
+        if (place != "data")
+            Directory.Move(_stage.Place("data"), _stage.Place(place));
+        Configure("save", source, place);
+        if (place != "data")
+            await _stage.RunAsync(ExitCode.Done, "stores", "take-over", "one");
+
+        await _stage.RunAsync(ExitCode.Done, "run");
+
+        Assert.Equal(["save 2", "save 1"], await SnapshotsAsync());
+        await _stage.RunAsync(ExitCode.Done, "restore", "--backup", "one", "--at", "1", "--to", "./first");
+        await _stage.RunAsync(ExitCode.Done, "restore", "--backup", "one", "--to", "./last");
+        Assert.Equal(["d/file=1", "kept=2", "other=3"], _stage.Tree("first"));
+        Assert.Equal(["e/file=1", "kept=2", "other=3"], _stage.Tree("last"));
+    }
+
+    [Fact]
+    public async Task A_job_of_another_source_begins_a_history_of_its_own()
+    {
+        _stage.Write("data/file", "1");
+        await _stage.DayAsync();
+        _stage.Write("photos/picture", "2");
+        Configure("save", "photos", "photos");
+
+        await _stage.RunAsync(ExitCode.Done, "run");
+
+        Assert.Equal(["save 1", "backup 1"], await SnapshotsAsync());
+    }
+
+    [Fact]
+    public async Task An_older_copy_of_the_state_follows_the_new_name()
+    {
+        _stage.Write("data/file", "1");
+        await _stage.DayAsync();
+        Directory.CreateDirectory(
+            _stage.Place("older"),
+            UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute
+        );
+        foreach (var file in Directory.GetFiles(_stage.Place("state")))
+            File.Copy(file, _stage.Place("older", Path.GetFileName(file)));
+        Configure("save", "data", "data");
+        _stage.Write("data/second", "2");
+        await _stage.RunAsync(ExitCode.Done, "run");
+        _stage.Time.Advance(TimeSpan.FromDays(1));
+        LoseState();
+        Directory.Move(_stage.Place("older"), _stage.Place("state"));
+        await _stage.RunAsync(ExitCode.Done, "stores", "take-over", "one");
+        _stage.Write("data/third", "3");
+
+        await _stage.RunAsync(ExitCode.Done, "run");
+
+        Assert.Equal(["save 3", "save 2", "save 1"], await SnapshotsAsync());
+    }
+
+    [Fact]
+    public async Task The_first_run_asks_when_only_a_part_of_the_source_was_restored()
+    {
+        for (var i = 0; i < 130; i++)
+            _stage.Write($"data/{(i < 70 ? "urgent" : "later")}/{i}", "");
+        await _stage.DayAsync();
+        LoseState();
+        Directory.Delete(_stage.Place("data/later"), recursive: true);
+        Configure("save", "data", "data");
+
+        var told = await _stage.RunAsync(ExitCode.Refused, "run");
+
+        Assert.Contains("the source lacks 60 of its 130 files", told, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_restore_of_the_last_snapshot_counts_the_deleted_files_that_it_leaves_out()
+    {
+        _stage.Write("data/kept", "1");
+        _stage.Write("data/deleted", "2");
+        await _stage.DayAsync();
+        File.Delete(_stage.Place("data/deleted"));
+        await _stage.DayAsync();
+
+        var told = await _stage.RunAsync(ExitCode.Done, "restore", "--backup", "one", "--to", "./back");
+
+        Assert.Contains("also has 1 file that had been deleted", told, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_restore_takes_the_newest_copy_whatever_the_job_is_called_and_names_one_that_it_cannot_read()
+    {
+        _stage.Write("data/file", "old");
+        await _stage.DayAsync();
+        _stage.Write("data/file", "newer");
+        Directory.Move(_stage.Place("one"), _stage.Place("away"));
+        await _stage.TryAsync("run");
+        Directory.Move(_stage.Place("away"), _stage.Place("one"));
+        LoseState();
+        File.Delete(_stage.Place("data/file"));
+        Configure("save", "data", "data", "[one, two]");
+
+        await _stage.RunAsync(ExitCode.Done, "restore", "data:.", "--to", "./both");
+        Directory.Move(_stage.Place("two"), _stage.Place("away"));
+        var told = await _stage.RunAsync(ExitCode.Done, "restore", "data:.", "--to", "./first");
+
+        Assert.Equal(["file=newer"], _stage.Tree("both"));
+        Assert.Contains("two could not be read, and may have a newer copy", told, StringComparison.Ordinal);
+    }
+
+    private void Configure(string job, string source, string place, string to = "one") =>
+        File.WriteAllText(
+            _stage.Place("holdfast.yaml"),
+            $$"""
+            stores:
+              {{source}}: { kind: local, path: {{_stage.Place(place)}} }
+              one: { kind: local, path: {{_stage.Place("one")}} }
+              two: { kind: local, path: {{_stage.Place("two")}} }
+            jobs:
+              {{job}}: { kind: backup, from: {{source}}, to: {{to}}, keep: { days: 300 } }
+            """
+        );
+
+    private void LoseState() => Directory.Delete(_stage.Place("state"), recursive: true);
+
+    private async Task<IEnumerable<string>> SnapshotsAsync() =>
+        BackupFixture
+            .Rows(await _stage.RunAsync(ExitCode.Done, "snapshots", "one", "--json"))
+            .Select(row => $"{row.GetProperty("job")} {row.GetProperty("number")}");
+}
