@@ -87,6 +87,7 @@ internal sealed class StoppedContainer : IAsyncDisposable
         {
             // Interrupted before it stopped anything.
             File.Delete(note.Name);
+            FileLock.Release(note);
             return null;
         }
         await using var left = new StoppedContainer(containers, name, note, null, time);
@@ -105,7 +106,7 @@ internal sealed class StoppedContainer : IAsyncDisposable
                 await _switch.StartAsync(_name, CancellationToken.None);
                 File.Delete(_note.Name);
                 _guard?.Dispose();
-                await _note.DisposeAsync();
+                FileLock.Release(_note);
                 return;
             }
             catch (EnvironmentException) when (attempt < Tries) { await Task.Delay(Pause, _time, CancellationToken.None); }
@@ -113,7 +114,7 @@ internal sealed class StoppedContainer : IAsyncDisposable
             {
                 // One that was removed since is nobody's to start.
                 if (e.Status == HttpStatusCode.NotFound) File.Delete(_note.Name);
-                await _note.DisposeAsync();
+                FileLock.Release(_note);
                 throw new EnvironmentException($"{_name} is stopped and could not be started again: {e.Message}. Start it with: docker start {_name}");
             }
         }
@@ -135,9 +136,12 @@ internal sealed class StoppedContainer : IAsyncDisposable
     // Held as long as the process that stopped the container is at work, so that no other one starts it meanwhile. Null when it is.
     private static FileStream? Hold(string path, FileMode mode, FileAccess access)
     {
-        try { return new FileStream(path, mode, access, FileShare.None, bufferSize: 0); }
-        catch (IOException e) when (e.GetType() == typeof(IOException)) { return null; }
+        FileStream note;
+        try { note = new FileStream(path, mode, access, FileShare.ReadWrite, bufferSize: 0); }
         catch (FileNotFoundException) { return null; }
+        if (FileLock.TryAcquire(note)) return note;
+        note.Dispose();
+        return null;
     }
 
     // A runtime goes on stopping a container after whoever asked for it is gone, and until then takes it for one that need not be started.

@@ -16,11 +16,12 @@ public sealed class StoppedContainerTests : IDisposable
     [Fact]
     public async Task One_that_an_interrupted_process_left_stopped_is_started_by_the_next()
     {
-        await StopAsync();
+        var first = await StopAsync();
         // Nobody interferes as long as the first one is at work.
         Assert.Null(await StoppedContainer.RecoverAsync(_switch, _directory.Path, _time, TestContext.Current.CancellationToken));
         await Assert.ThrowsAsync<EnvironmentException>(StopAsync);
         Assert.Equal(["stop backend"], _switch.Done);
+        GC.KeepAlive(first);
 
         Kill();
         Assert.Equal("backend", await StoppedContainer.RecoverAsync(_switch, _directory.Path, _time, TestContext.Current.CancellationToken));
