@@ -353,8 +353,8 @@ public sealed class WatchdogTests : IAsyncDisposable
             var looking = look.LookAsync(Cancellation);
             await _lab.Time.TimersChanged.UntilAsync(() => _lab.Time.NextDue is not null || looking.IsCompleted, "the look to wait");
             await begun.Task;
-            // The last look reports. The other store answers on another thread, and must do so before the timeout.
-            if (i == 2) await Eventually.PollAsync(EventsAsync, events => events.Count > 0, _ => "the store that is gone");
+            // The other store answers on another thread, and must do so before the timeout.
+            await Eventually.PollAsync(EventsAsync, events => events.Count > 0, _ => "the store that is gone");
             _lab.Time.Advance(TimeSpan.FromSeconds(31));
             await looking;
         }
