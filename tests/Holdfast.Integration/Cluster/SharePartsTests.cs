@@ -55,20 +55,27 @@ public sealed class SharePartsTests : IDisposable
         spot.Configure(spot.Configuration.Replace("share: games", "share: games, parts: 8", StringComparison.Ordinal));
         await spot.StartAsync();
         await hub.UntilAsync(row => row.Trees.Count == 8 && row.Trees.All(tree => tree is { State: "safe", Current: 1 }), "copies of all parts");
-        Assert.All(holders, holder => Assert.NotEmpty(Directory.GetDirectories(holder.At("copies"), "games.*-of-8", SearchOption.AllDirectories)));
+        // Parts are placed by a hash of random node ids: each is in one store, but a store may get none.
+        Assert.Equal(8, holders.SelectMany(PartsIn).Select(Path.GetFileName).Distinct().Count());
+        var used = holders.Where(holder => PartsIn(holder).Any()).ToArray();
+        Assert.InRange(used.Length, 2, 3);
 
         // A change reaches its part, and what one holder had is copied to the others when it is gone.
-        var (lost, left) = (holders[2], holders[..2]);
+        var lost = used[^1];
         spot.Write("games/0/0.npz", "changed");
         await lost.Daemon!.KillAsync();
         await hub.UntilAsync(row => row.Trees.Count == 8 && row.Trees.All(tree => tree.State == "safe" && tree.Holders.Any(copy => copy.Current && copy.Node != lost.Name)), "the lost copies to be made again");
-        foreach (var part in left.SelectMany(holder => Directory.GetDirectories(holder.At("copies"), "games.*-of-8", SearchOption.AllDirectories)).Where(part => !part.Contains("/.holdfast/", StringComparison.Ordinal)))
+        foreach (var part in holders.Where(holder => holder != lost).SelectMany(PartsIn))
             ClusterMachine.Run("cp", "-a", $"{part}/.", _restored.Path);
         Assert.Equal(1000, CountGames(Path.Combine(_restored.Path, "selfplay.db")));
         File.Delete(Path.Combine(_restored.Path, "selfplay.db"));
         Directory.Delete(Path.Combine(_restored.Path, ".holdfast"), recursive: true);
         ClusterMachine.Run("diff", "-r", "--exclude=selfplay.db*", "--exclude=.holdfast", spot.At("games"), _restored.Path);
     }
+
+    private static IEnumerable<string> PartsIn(ClusterMachine holder) =>
+        Directory.GetDirectories(holder.At("copies"), "games.*-of-8", SearchOption.AllDirectories)
+            .Where(part => !part.Contains("/.holdfast/", StringComparison.Ordinal));
 
     private ClusterMachine Holder(string name)
     {
