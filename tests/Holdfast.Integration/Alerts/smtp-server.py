@@ -7,8 +7,10 @@ import argparse
 import asyncio
 import base64
 import json
+import logging
 import os
 import ssl
+import warnings
 
 from aiosmtpd.smtp import SMTP, AuthResult, LoginPassword
 
@@ -21,6 +23,10 @@ parser.add_argument("--password")
 parser.add_argument("--token")
 parser.add_argument("--answer", action="append", default=[])
 options = parser.parse_args()
+
+# Tests sign in without TLS on purpose, and aiosmtpd warns of its own use of a deprecated field.
+warnings.filterwarnings("ignore", "Requiring AUTH while not requiring TLS")
+logging.getLogger("mail.log").setLevel(logging.ERROR)
 
 
 def keep(what, **facts):

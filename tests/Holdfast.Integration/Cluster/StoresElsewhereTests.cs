@@ -1,4 +1,3 @@
-using Holdfast.Integration.Cli;
 using Holdfast.Integration.Drive;
 using Holdfast.Integration.Sftp;
 using Holdfast.TestKit;
@@ -31,7 +30,7 @@ public sealed class StoresElsewhereTests : IAsyncLifetime
         var hub = _scene.Make("hub", Configuration(server, drive, shares: true));
         hub.Write("games/selfplay.txt", "first");
         hub.Write("games/below/model.pth", "a model");
-        ClusterMachine.Run(CliFixture.Executable, "key", "create", hub.At("key"));
+        (await hub.RunAsync("key", "create", hub.At("key"))).Ended(0);
         Assert.Equal(0, (await hub.RunAsync("cluster", "init", "--name", "hub")).Code);
         await hub.StartAsync();
 
