@@ -1,9 +1,12 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, inject, it } from "vitest";
-import { TestDaemon } from "./support/TestDaemon";
+import { TestDaemon, until } from "./support/TestDaemon";
 import { dashboardPerFile, dashboardPerTest } from "./support/dashboards";
 import { password } from "./support/sampleDaemon";
+
+// For so many milliseconds after CodeMirror has opened a list of completions, Enter still begins a new line.
+const interactionDelay = 75;
 
 const dashboard = dashboardPerFile();
 const openDashboard = dashboardPerTest();
@@ -67,15 +70,14 @@ it("the editor completes fields, and names of stores [D6]", async () => {
   const { page, browserErrors } = dashboard();
   await dashboard().open("/settings?show=file");
   const editor = page.getByRole("textbox", { name: "Configuration file (YAML)" });
-  await editor.press("Control+Home");
-  await page.keyboard.type("x");
-  await editor.getByText("carry").waitFor();
-  await page.keyboard.press("Backspace");
-  await page.keyboard.press("Control+End");
+  // The editor has this attribute when the schema has arrived.
+  await editor.and(page.locator("[aria-autocomplete]")).press("Control+End");
   await page.keyboard.type("time");
   await page.getByRole("option", { name: "timezone" }).waitFor();
+  const opened = Date.now();
   await page.getByText("Time zone of cron expressions").waitFor();
   await dashboard().screenshot("settings-completion-light-wide");
+  await until(() => Date.now() > opened + interactionDelay, () => "the list to accept keys");
   await page.keyboard.press("Enter");
   await editor.getByText("timezone: ").waitFor();
   expect(browserErrors).toEqual([]);

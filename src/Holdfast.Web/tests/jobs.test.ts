@@ -1,6 +1,7 @@
 import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, inject, it, onTestFinished } from "vitest";
+import type { Run } from "../src/api/model";
 import type { Dashboard } from "./support/Dashboard";
 import { dashboardPerFile } from "./support/dashboards";
 import { until } from "./support/TestDaemon";
@@ -214,10 +215,17 @@ async function open(path: string): Promise<Dashboard> {
 async function endedRunOf(job: string): Promise<string> {
   const { url, admin } = inject("holdfast");
   const headers = { Cookie: `session=${admin}` };
-  const { run } = (await (await fetch(`${url}/api/v1/jobs/${job}/run`, { method: "POST", headers })).json()) as { run: string };
+  const newest = async (): Promise<Run | undefined> => {
+    const answer = await fetch(`${url}/api/v1/runs?job=${job}&limit=1`, { headers });
+    return ((await answer.json()) as { items: Run[] }).items[0];
+  };
+  const before = await newest();
+  // The answer has no number if the run waits for its store.
+  await fetch(`${url}/api/v1/jobs/${job}/run`, { method: "POST", headers });
+  let run = before;
   await until(
-    async () => ((await (await fetch(`${url}/api/v1/runs/${run}`, { headers })).json()) as { state: string }).state !== "running",
-    () => `run ${run} to end`,
+    async () => (run = await newest())?.id !== before?.id && run?.state !== "running",
+    () => `a run of ${job} to end`,
   );
-  return run;
+  return run?.id ?? "";
 }

@@ -38,6 +38,7 @@ it("buttons in messages do what has to be done, and each message is shown once [
   await page.keyboard.press("Enter");
   await page.getByRole("button", { name: "Run now save" }).click();
   await page.getByText("is not the store used before").first().waitFor();
+  await page.getByText("not signed in").first().waitFor();
   await dashboard.screenshot("messages-light-wide");
   expect(await page.getByText("is not the store used before").count()).toBe(1);
   expect(await page.getByText("not signed in").count()).toBe(1);

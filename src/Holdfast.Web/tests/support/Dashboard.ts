@@ -83,6 +83,8 @@ export class Dashboard {
     // Each of the two computes all styles again.
     if (scheme !== this.scheme) await this.page.emulateMedia({ colorScheme: scheme, reducedMotion: "reduce" });
     if (screen !== this.screen) await this.page.setViewportSize(screens[screen]);
+    // The page learns of both with its next frame, and then renders again.
+    if (this.scheme !== undefined) await this.page.waitForFunction(isShown, { scheme, width: screens[screen].width });
     this.scheme = scheme;
     this.screen = screen;
   }
@@ -126,6 +128,11 @@ export class Dashboard {
       if (origin !== this.url && protocol !== "data:" && protocol !== "blob:") this.browserErrors.push(`another host: ${request.url()}`);
     });
   }
+}
+
+function isShown({ scheme, width }: { readonly scheme: Scheme; readonly width: number }): boolean {
+  const shown = document.documentElement.dataset.mantineColorScheme;
+  return location.href === "about:blank" || (shown === scheme && innerWidth === width);
 }
 
 function sharedContext(as: "admin" | "viewer" | "nobody"): Promise<BrowserContext> {

@@ -157,9 +157,19 @@ function cookieOf(answer: Response): string {
   return cookie;
 }
 
+/** A port that no other test gets while this process lives, also while nothing listens on it. */
 export async function freePort(): Promise<number> {
-  for (let port = firstPort + (process.pid % 1000); port < lastPort; port++) if (await isFree(port)) return port;
+  for (let port = firstPort; port < lastPort; port++) if ((await reserve(port)) && (await isFree(port))) return port;
   throw new Error("no port is free");
+}
+
+// The name of an abstract socket belongs to one process, and is free again when that ends.
+function reserve(port: number): Promise<boolean> {
+  return new Promise((resolve) => {
+    const server = createServer().unref();
+    server.once("error", () => resolve(false));
+    server.listen(`\0holdfast-test-port-${port}`, () => resolve(true));
+  });
 }
 
 function isFree(port: number): Promise<boolean> {
