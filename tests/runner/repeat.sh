@@ -1,15 +1,16 @@
 # shellcheck shell=bash
 # Part of ./test: repeats at the end, once and alone, what failed. On a busy machine tests fail that wait for something.
 #
-# What passes then is listed as unstable, with both outputs, and counts as passed. What fails again, or could not be repeated,
-# has failed. Files of repetitions are in artifacts/test/repeat/.
+# What passed in one of the two runs is listed as unstable, with its outputs, and counts as passed. What fails again,
+# or could not be repeated, has failed, and is listed last with its reason.
+# Files of repetitions are in artifacts/test/repeat/.
 
 # More failures than this are no accident: they are not repeated.
 most_repeated=25
 # Repetitions end this many seconds after the start of the script, and take no longer than the second number.
 case $mode in long) repeat_until=360000 repeat_limit=7200 ;; *) repeat_until=4800 repeat_limit=900 ;; esac
 
-failed_suites=() failed_scripts=() unstable=()
+failed_suites=() failed_scripts=() unstable=() failures=()
 
 # Names are escaped differently in reports, logs and lists of tests. Their letters and digits are the same.
 key_function='function key(name) { gsub(/&[#A-Za-z0-9]+;|\\u[0-9A-Fa-f][0-9A-Fa-f][0-9A-Fa-f][0-9A-Fa-f]/, "", name); gsub(/[^A-Za-z0-9.-]/, "", name); return name }
@@ -42,16 +43,19 @@ failure_output() {
             name = $0; sub(/ \[FAIL\]$/, "", name); sub(/^    \[Test Class Cleanup Failure \(/, "", name); sub(/\)\] .*/, "", name)
             shown = key(name) == wanted
         }
-        shown' "$1" | head -40
+        shown && /^ /' "$1" | shorten
 }
 
-# add_unstable NAME FIRST-OUTPUT SECOND-OUTPUT
-add_unstable() { unstable+=("$1"$'\n'"$(printf 'failed:\n%s\npassed:\n%s\n' "$2" "$3" | sed -e '/^ *$/d; s/^/    /')"); }
+# add_unstable NAME FAILED-OUTPUT [PASSED-OUTPUT]
+add_unstable() { unstable+=("$1"$'\n'"$(printf '%s\n' "$2" "${3:+passed:}" "${3:-}" | sed -e '/^ *$/d; s/^/    /')"); }
+
+# add_failure HEADING OUTPUT
+add_failure() { failures+=("$1"$'\n'"$2"); }
 
 # What a test wrote, from the log of a runner that shows it.
 test_output() {
     LC_ALL=C awk -v wanted="$2" "$key_function"'
-        / \[OUTPUT\] / { name = $0; sub(/ \[OUTPUT\] .*/, "", name); if (key(name) == wanted) { sub(/.* \[OUTPUT\] /, "      "); print } }' "$1" | tail -20
+        / \[OUTPUT\] / { name = $0; sub(/ \[OUTPUT\] .*/, "", name); if (key(name) == wanted) { sub(/.* \[OUTPUT\] /, "      "); print } }' "$1" | shorten
 }
 
 # Seconds that repetitions may still take.
@@ -76,9 +80,9 @@ repeat_suite() {
     while IFS=$'\t' read -r key class method shown; do
         shown=$(sed -e 's/\\*&quot;/"/g; s/&lt;/</g; s/&gt;/>/g; s/&amp;/\&/g' <<<"$shown")
         if grep -qxF -e "$key" <<<"$again"; then
-            echo "failed again: $name: $shown"
+            add_failure "failed again: $name" "$(failure_output "$artifacts/$name.log" "$key")"
         elif ! has_passed "$artifacts/$name.xml" "$key" "$class" "$method"; then
-            echo "could not be repeated: $name: $shown"
+            add_failure "could not be repeated: $name: $shown" "$(failure_output "$first.log" "$key")"
         else
             passed=$((passed + 1)) failed=$((failed - 1))
             add_unstable "$name: $shown" "$(failure_output "$first.log" "$key")" "$(test_output "$artifacts/$name.log" "$key")"
@@ -92,23 +96,54 @@ has_passed() {
         LC_ALL=C awk -v wanted="$2" -v class="$3" -v method="$4" "$key_function"' method == "-" ? attribute("type") == class : key(attribute("name")) == wanted { found = 1 } END { exit !found }'
 }
 
+# compare_checks FIRST-LOG SECOND-LOG: a line for each check that failed in one of two runs of a script. It has the
+# verdict, the number of the run and the "not ok" line. A failure without a counterpart in the second run, such as an
+# early end, is unstable only if that run has no failure and no further skip.
+compare_checks() {
+    awk '{ run = FILENAME == ARGV[1] ? 1 : 2 }
+        /^skip / { skips[run]++ }
+        match($0, /^(not )?ok ([0-9]+ - )?/) {
+            name = substr($0, RLENGTH + 1)
+            sub(/ # time=[0-9.]+ms$/, "", name)
+            # Checks without a number have their reason behind a colon.
+            if (!/^(not )?ok [0-9]+ - /) sub(/: .*/, "", name)
+            name = name SUBSEP (++seen[run, name])
+            if (/^ok /) { good[run, name]; next }
+            if (!(name in line)) order[++count] = name
+            bad[run, name]; has_failed[run] = 1; line[name] = run "\t" $0
+        }
+        END {
+            for (at = 1; at <= count; at++) {
+                name = order[at]
+                has_passed = (1, name) in good || (2, name) in good || (!has_failed[2] && skips[2] <= skips[1])
+                print (has_passed ? "unstable" : "failed") "\t" line[name]
+            }
+        }' "$1" "$2"
+}
+
 repeat_script() {
-    local name first=$artifacts artifacts=$artifacts/repeat good bad skips code seconds line output
+    local name first=$artifacts artifacts=$artifacts/repeat good bad skips code seconds
+    local checks skips_before verdict run line log
     name=$(script_name "$1")
-    run_script "$1" "$(repeat_left)"
-    # All checks of the script were repeated: they count now, and not what they were before.
-    count_script "$first/$name"
+    FAILED_CHECKS=$(grep '^not ok ' "$first/$name.log") run_script "$1" "$(repeat_left)"
+    read -r good bad skips < <(count_checks "$first/$name.log")
     passed=$((passed - good)) failed=$((failed - bad)) skipped=$((skipped - skips))
-    output=$(tail -20 "$first/$name.log.err")
+    checks=$((good + bad + skips)) skips_before=$skips
     count_script "$artifacts/$name"
-    passed=$((passed + good)) failed=$((failed + bad)) skipped=$((skipped + skips))
-    if [ "$bad" -gt 0 ]; then
-        grep '^not ok ' "$artifacts/$name.log"
-        tail -20 "$artifacts/$name.log.err"
-        echo "failed again: ${name/-/ }"
-        return
-    fi
-    add_unstable "${name/-/ }" "$(grep '^not ok ' "$first/$name.log")"$'\n'"$output" "$good checks in $seconds s"$'\n'"$(tail -20 "$artifacts/$name.log.err")"
+    # The second run has fewer checks if it left out what had passed, and more if the first one ended early.
+    if [ $((good + bad + skips)) -ge "$checks" ]; then checks=$((good + bad + skips)); else skips=$skips_before; fi
+    bad=0
+    while IFS=$'\t' read -r verdict run line; do
+        if [ "$run" = 1 ]; then log=$first/$name.log; else log=$artifacts/$name.log; fi
+        if [ "$verdict" = unstable ]; then
+            add_unstable "${name/-/ }, in run $run" "$(check_output "$log" "$line" | sed '1s/^not ok //')"
+        else
+            bad=$((bad + 1))
+            add_failure "failed: ${name/-/ }" "$(check_output "$log" "$line")"
+        fi
+    done < <(compare_checks "$first/$name.log" "$artifacts/$name.log")
+    passed=$((passed + (checks > bad + skips ? checks - bad - skips : 0)))
+    failed=$((failed + bad)) skipped=$((skipped + skips))
 }
 
 repeat_failed() {
@@ -121,13 +156,14 @@ repeat_failed() {
         return
     fi
     mkdir -p "$artifacts/repeat"
-    echo "repeating what failed:"
+    echo "repeating what failed"
     for name in "${failed_suites[@]}"; do can_repeat "$name" && repeat_suite "$name"; done
     for name in "${failed_scripts[@]}"; do can_repeat "$name" && repeat_script "$name"; done
-    [ ${#unstable[@]} -gt 0 ] || return 0
-    echo
-    echo "unstable: failed, and passed when repeated alone:"
-    printf '  %s\n' "${unstable[@]}"
+    if [ ${#unstable[@]} -gt 0 ]; then
+        printf '\nunstable: failed in one run, and passed in the other:\n'
+        printf '  %s\n' "${unstable[@]}"
+    fi
+    [ ${#failures[@]} -eq 0 ] || printf '\n%s\n' "${failures[@]}"
 }
 
 can_repeat() {

@@ -1,6 +1,15 @@
 # shellcheck shell=bash
 # Part of ./test: reads the logs and reports of its parts, and adds and prints their results.
 
+longest_line=400
+
+# Keeps the beginning and the end of a long text: one has the kind of a failure, the other its cause and place.
+shorten() {
+    sed '/^ *$/d; /--- End of stack trace/d' | cut -c "-$longest_line" | uniq |
+        awk 'NR <= 8 { print; next } { rest[NR] = $0 }
+            END { if (NR > 14) print "      …"; for (at = NR > 14 ? NR - 5 : 9; at <= NR; at++) print rest[at] }'
+}
+
 # Sets code and seconds from NAME.end; a part without this file has failed.
 read_end() { read -r code seconds <"${2:-$artifacts}/$1.end" 2>/dev/null || code=none seconds=0; }
 
@@ -29,35 +38,47 @@ take_suite() {
     if [ "$bad" -gt 0 ]; then
         failed_suites+=("$name")
         # Blocks of failures alone: from a line with [FAIL] to the next line of another block.
-        awk '/ \[FAIL\]$/ { show = 1 } / \[SKIP\]$/ || /^  (Finished|Starting|Discover)/ || /^===/ { show = 0 } show' "$log" | head -400
+        awk '/ \[FAIL\]$/ { show = 1 } / \[SKIP\]$/ || /^  (Finished|Starting|Discover)/ || /^===/ { show = 0 } show' "$log" |
+            head -400 | cut -c "-$longest_line"
     fi
     awk '/ \[SKIP\]$/ { getline; sub(/^ +/, ""); reasons[$0]++ } END { for (r in reasons) print "  " reasons[r] " skipped: " r }' "$log"
     passed=$((passed + total - bad - skips)) failed=$((failed + bad)) skipped=$((skipped + skips))
     echo "$name: $((total - bad - skips)) passed, $bad failed, $skips skipped in $seconds s"
 }
 
+count_checks() { echo "$(grep -c '^ok ' "$1") $(grep -c '^not ok ' "$1") $(grep -c '^skip ' "$1")"; }
+
 # Sets good, bad and skips from the files of a script, and code and seconds. One that ended early has failed.
 count_script() {
     local log=$1.log
     read_end "$(basename "$1")" "$(dirname "$1")"
-    good=$(grep -c '^ok ' "$log") bad=$(grep -c '^not ok ' "$log") skips=$(grep -c '^skip ' "$log")
-    if [ "$bad" -eq 0 ] && { [ "$code" != 0 ] || [ $((good + skips)) -eq 0 ]; }; then
-        echo "not ok $(basename "$1"): ended with $code after $good checks" >>"$log"
-        bad=1
-    fi
+    read -r good bad skips < <(count_checks "$log")
+    case $code:$bad:$((good + skips)) in
+        [01]:[1-9]* | 0:0:[1-9]*) ;;
+        *)
+            echo "not ok $(basename "$1"): ended with $code after $good checks" >>"$log"
+            bad=$((bad + 1))
+            ;;
+    esac
+}
+
+# check_output LOG LINE: a "not ok" line of a script with its reason, which is indented below it or in the errors.
+check_output() {
+    local reason
+    reason=$(LINE=$2 awk '!/^ / { shown = $0 == ENVIRON["LINE"]; next } shown' "$1")
+    echo "$2" | cut -c -1000
+    if [ -n "$reason" ]; then echo "$reason"; else tail -20 "$1.err" | sed 's/^/    /'; fi | shorten
 }
 
 # Adds the results of a script.
 take_script() {
-    local name log code seconds good bad skips
+    local name log code seconds good bad skips line
     name=$(script_name "$1")
     log=$artifacts/$name.log
     count_script "$artifacts/$name"
-    grep -E '^(not ok|skip) ' "$log"
-    if [ "$bad" -gt 0 ]; then
-        failed_scripts+=("$1")
-        tail -20 "$log.err"
-    fi
+    grep '^skip ' "$log"
+    grep '^not ok ' "$log" | while IFS= read -r line; do check_output "$log" "$line"; done | head -400
+    [ "$bad" -eq 0 ] || failed_scripts+=("$1")
     passed=$((passed + good)) failed=$((failed + bad)) skipped=$((skipped + skips))
     echo "${name/-/ }: $good passed, $bad failed, $skips skipped in $seconds s"
 }

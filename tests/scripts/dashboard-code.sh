@@ -41,5 +41,5 @@ names_are_current() {
 node build/check.js | sed 's/ok /&dashboard /' || status=1
 check "dashboard schema matches docs/openapi.json" schema_is_current
 check "dashboard lists all event names" names_are_current
-npx vitest run --reporter tap-flat || status=1
+npx vitest run --reporter ./build/checkReporter.ts || status=1
 exit $status

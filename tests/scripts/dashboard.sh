@@ -21,8 +21,24 @@ fi
 [ "${TEST_MODE:-}" != long ] || export SCREENS=${SCREENS:-$root/artifacts/test/screens}
 export CHROMIUM EMULATOR=$root/tests/Holdfast.Integration/bin/Release/net10.0/Holdfast.Integration
 if [ "${TEST_MODE:-}" = long ] && traefik=$(bash "$root/tests/servers/conda-forge.sh" traefik); then PATH+=:${traefik%/*}; fi
-# TAP reports a skipped test as "ok … # SKIP", which would count as passed.
-browser() { npx vitest run --config tests/vitest.config.ts "$@" | sed -uE 's/^ok [0-9]+ - (.*) # SKIP/skip \1/'; }
+
+browser() {
+    local output code
+    output=$(mktemp)
+    node_modules/.bin/vitest run --config tests/vitest.config.ts "$@" | tee "$output"
+    code=$?
+    [ "$code" -eq 0 ] || grep -q '^not ok ' "$output" || echo "not ok the browser tests ended with $code"
+    rm -f "$output"
+    return "$code"
+}
+
+# If all failures of an earlier run name their files, only these are repeated.
+failure='^not ok [0-9]+ - ([a-z]+\.test\.ts) > .*'
+if [ -n "${FAILED_CHECKS:-}" ] && ! grep -qvE "$failure" <<<"$FAILED_CHECKS"; then
+    mapfile -t files < <(sed -E "s/$failure/\\1/" <<<"$FAILED_CHECKS" | sort -u)
+    browser "${files[@]}"
+    exit
+fi
 
 # Tests that only read run beside those that change data. Both parts have a daemon and a browser of their own.
 reading=(pages.test.ts environments.test.ts cluster.test.ts keyboard.test.ts size.test.ts broken.test.ts)

@@ -1,7 +1,8 @@
 import { basename } from "node:path";
 import { defineConfig } from "vitest/config";
 import { BaseSequencer, type TestSpecification } from "vitest/node";
-import { isLong } from "./support/lanes";
+import CheckReporter from "../build/checkReporter.ts";
+import { isLong } from "./support/lanes.ts";
 
 // They share one daemon: tests that change its data run after those that only read.
 const order = ["pages", "environments", "cluster", "keyboard", "size", "broken", "signin", "proxies", "room", "newcomer", "folders", "messages", "connect", "files", "data", "accounts", "jobs", "configuration"];
@@ -25,6 +26,6 @@ export default defineConfig({
     isolate: false,
     testTimeout: 240_000,
     hookTimeout: 240_000,
-    reporters: ["tap-flat"],
+    reporters: [new CheckReporter()],
   },
 });
