@@ -11,8 +11,8 @@ public sealed class SimulatedWeekTests(ITestOutputHelper output)
 
     [Theory]
     [InlineData(2)]
-    [InlineData(3, Traits = ["lane", "long"])]
-    [Trait("lane", "slow")]
+    [InlineData(3)]
+    [Trait("lane", "long")]
     public Task Trouble_with_several_destinations_at_once_delays_none_that_works(int destinations) => SimulateAsync(destinations, FaultCases.Seed(isLong: false));
 
     [Fact]
@@ -56,7 +56,7 @@ public sealed class SimulatedWeekTests(ITestOutputHelper output)
     }
 
     [Fact]
-    [Trait("lane", "slow")]
+    [Trait("lane", "long")]
     public async Task Each_moment_can_be_restored_after_renames_and_deletions()
     {
         await using var week = new SimulatedWeek(FaultCases.Seed(isLong: false), new WeekPlan { Moments = Moments });

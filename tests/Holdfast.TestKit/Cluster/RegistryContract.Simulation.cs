@@ -10,6 +10,7 @@ public abstract partial class RegistryContract
         Environment.GetEnvironmentVariable("HOLDFAST_SEED") is { Length: > 0 } text ? int.Parse(text, CultureInfo.InvariantCulture) : isLong ? Random.Shared.Next(1_000_000) : 20_260_101;
 
     [Fact]
+    [Trait("lane", "slow")]
     public virtual Task Promises_hold_in_a_cluster_where_everything_happens() =>
         SimulateAsync(Seed(isLong: false), clusters: IsShared ? 3 : 6, steps: 1000);
 

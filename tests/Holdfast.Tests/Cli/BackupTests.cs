@@ -217,6 +217,7 @@ public sealed class BackupTests : IDisposable
 
     [Fact]
     [Trait("row", "D2")]
+    [Trait("lane", "slow")]
     public async Task What_the_source_lost_stays_until_retention_lets_it_go_and_versions_outlive_the_trash()
     {
         _stage.Configure("keep: { last: 2, days: 40, deleted: 30d }", "trash: { keep: 1d }");
@@ -274,6 +275,7 @@ public sealed class BackupTests : IDisposable
 
     [Fact]
     [Trait("row", "D2")]
+    [Trait("lane", "slow")]
     public async Task Calendar_rules_keep_what_stood_at_the_end_of_each_day()
     {
         _stage.Configure("keep: { daily: 3 }");

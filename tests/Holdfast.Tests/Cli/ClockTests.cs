@@ -13,6 +13,7 @@ public sealed class ClockTests : IDisposable
     [InlineData(400)]
     [InlineData(-400)]
     [InlineData(-20_000)]
+    [Trait("lane", "slow")]
     public async Task Versions_outlive_it_and_go_when_their_time_has_come(int days)
     {
         foreach (var content in new[] { "one", "second", "the third" })

@@ -224,6 +224,7 @@ public sealed class DamagedCopyTests : IDisposable
     [InlineData(true, false)]
     [InlineData(false, false)]
     [InlineData(true, true)]
+    [Trait("lane", "slow")]
     public async Task The_lost_copy_of_a_deleted_file_fails_one_run_and_is_named_until_it_expires(bool wasNoted, bool isCut)
     {
         foreach (var file in new[] { "k/a", "k/b", "c" }) _stage.Write($"data/{file}", $"content of {file}");

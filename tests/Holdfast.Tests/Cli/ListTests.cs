@@ -61,6 +61,7 @@ public sealed class ListTests : IDisposable
     [Theory]
     [InlineData("kind: backup, keep: { last: 50, days: 300 }")]
     [InlineData("kind: mirror, extraneous: delete, max-delete: none")]
+    [Trait("lane", "slow")]
     public async Task What_is_listed_of_a_time_is_what_a_restore_brings_back(string job)
     {
         _stage.Write("holdfast.yaml", $$"""

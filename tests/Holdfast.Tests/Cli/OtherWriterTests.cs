@@ -96,6 +96,7 @@ public sealed class OtherWriterTests : IDisposable
     }
 
     [Fact]
+    [Trait("lane", "slow")]
     public async Task Jobs_that_place_no_files_of_a_source_go_on_beside_another_writer()
     {
         await RunAsync("one", ExitCode.Done, "run", "backup");

@@ -11,6 +11,7 @@ public sealed class RecoverElsewhereTests : IDisposable
     public void Dispose() => _directory.Dispose();
 
     [Fact]
+    [Trait("lane", "slow")]
     public async Task What_the_configuration_names_by_relative_paths_is_restored_beside_it()
     {
         foreach (var store in new[] { "lab", "disk" }) _directory.Make(store);

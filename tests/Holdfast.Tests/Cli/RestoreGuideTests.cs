@@ -39,6 +39,7 @@ public sealed partial class RestoreGuideTests : IDisposable
 
     [Theory]
     [MemberData(nameof(Commands))]
+    [Trait("lane", "slow")]
     public async Task A_command_of_the_table_does_what_it_says(string command, string restored)
     {
         foreach (var store in new[] { "office", "aws", "lab" }) Directory.CreateDirectory(_stage.Place(store));

@@ -113,6 +113,7 @@ public sealed class RestoredStateTests : IDisposable
     [Theory]
     [InlineData("2026-11-04 18:00", "the snapshot of that time has expired; this is snapshot 1 ")]
     [InlineData("2026-11-12 18:00", "proj/budget: its version of 2026-11-12 18:00:00 +00:00 is no longer kept")]
+    [Trait("lane", "slow")]
     public async Task The_nearest_version_is_restored_and_named_where_that_of_the_time_is_no_longer_kept(string at, string named)
     {
         _stage.Configure("keep: { weekly: 8 }");

@@ -49,6 +49,7 @@ public sealed class ProgramRunnerTests
     }
 
     [Fact]
+    [Trait("lane", "slow")]
     public async Task A_program_that_takes_too_long_is_ended_with_all_it_started()
     {
         var mark = $"3{Environment.ProcessId}.25";

@@ -48,6 +48,7 @@ public sealed class JobsOnStoresTests : IAsyncDisposable
 
     [Theory]
     [MemberData(nameof(Kinds))]
+    [Trait("lane", "slow")]
     public async Task Whatever_takes_the_place_of_something_of_another_kind_arrives(string kind, string job)
     {
         var open = Opener(kind);

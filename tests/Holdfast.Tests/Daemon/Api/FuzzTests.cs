@@ -26,6 +26,7 @@ public sealed class FuzzTests(ITestOutputHelper output)
 
     [Theory]
     [MemberData(nameof(Seeds))]
+    [Trait("lane", "slow")]
     public async Task Nothing_that_is_sent_breaks_anything(int seed)
     {
         await using var stage = await ApiFixture.OpenAsync();

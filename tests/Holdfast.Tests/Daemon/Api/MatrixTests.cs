@@ -17,6 +17,7 @@ public sealed class MatrixTests
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     [Theory, MemberData(nameof(Comers))]
+    [Trait("lane", "slow")]
     public async Task A_route_lets_in_who_has_its_role_and_nobody_else(string comer)
     {
         await using var stage = await ApiFixture.OpenAsync();

@@ -98,6 +98,7 @@ public sealed class PeerNetworkTests
     }
 
     [Fact]
+    [Trait("lane", "slow")]
     public async Task A_suspended_node_is_cut_off_and_connects_again_when_it_may()
     {
         await using var cluster = await TestCluster.StartAsync(Cancellation);
@@ -112,6 +113,7 @@ public sealed class PeerNetworkTests
     }
 
     [Fact]
+    [Trait("lane", "slow")]
     public async Task Holders_go_on_reading_while_no_coordinator_answers()
     {
         await using var cluster = await TestCluster.StartAsync(Cancellation);

@@ -39,6 +39,7 @@ public sealed class PeerRoutesTests
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     [Fact]
+    [Trait("lane", "slow")]
     public async Task Every_route_lets_in_whom_it_should()
     {
         var time = new TestTime(TimeProvider.System.GetUtcNow());

@@ -55,6 +55,7 @@ public sealed class VersionThinningTests : IAsyncDisposable
     [InlineData(JobKind.Backup)]
     [InlineData(JobKind.Mirror)]
     [InlineData(JobKind.Copy)]
+    [Trait("lane", "slow")]
     public async Task A_file_that_changes_each_second_has_versions_at_a_distance_and_the_one_before_the_last_change(JobKind kind)
     {
         Configure(job => job with { Kind = kind });

@@ -19,6 +19,7 @@ public sealed class LateFileTests : IAsyncDisposable
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
+    [Trait("lane", "slow")]
     public async Task New_files_reach_the_destination_while_a_large_one_is_being_copied(bool isFirstRun)
     {
         await _lab.BuildAsync(_lab.Source, "known = known");
@@ -46,6 +47,7 @@ public sealed class LateFileTests : IAsyncDisposable
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
+    [Trait("lane", "slow")]
     public async Task A_backup_also_copies_changed_files_while_a_large_one_is_being_copied(bool keepsVersions)
     {
         await _lab.BuildAsync(_lab.Source, "changed = monday\nplanned = monday\nforeign = monday\nthere = there");

@@ -12,6 +12,7 @@ public sealed class MergePropertyTests
 
     [Theory]
     [MemberData(nameof(Seeds))]
+    [Trait("lane", "slow")]
     public void No_game_is_lost_or_doubled_or_without_moves_and_all_mergers_come_to_the_same_result(int seed)
     {
         var random = new Random(seed);

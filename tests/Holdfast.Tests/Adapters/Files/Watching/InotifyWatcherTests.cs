@@ -272,6 +272,7 @@ public sealed class InotifyWatcherTests : IAsyncDisposable
 
     [Fact]
     [Trait("row", "L18")]
+    [Trait("lane", "slow")]
     public async Task While_nothing_happens_it_sleeps_and_many_directories_cost_little()
     {
         // 30,000 directories may cost 10 MB.

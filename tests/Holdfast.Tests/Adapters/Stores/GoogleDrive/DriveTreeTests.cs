@@ -11,6 +11,7 @@ public sealed class DriveTreeTests
     private const int Files = 50_000;
 
     [Fact]
+    [Trait("lane", "slow")]
     public void A_tree_takes_some_hundred_bytes_a_file()
     {
         // The middle of three: what tests before have left may be let go in between.

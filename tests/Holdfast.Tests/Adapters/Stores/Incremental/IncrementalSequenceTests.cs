@@ -20,6 +20,7 @@ public sealed class IncrementalSequenceTests : IDisposable
     public void Dispose() => _directory.Dispose();
 
     [Fact]
+    [Trait("lane", "slow")]
     public async Task Every_content_that_was_saved_can_be_read_whatever_happens()
     {
         var first = Environment.GetEnvironmentVariable("HOLDFAST_SEED") is { Length: > 0 } text ? int.Parse(text, CultureInfo.InvariantCulture) : 20_260_101;

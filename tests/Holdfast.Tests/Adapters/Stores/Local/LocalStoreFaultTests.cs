@@ -26,6 +26,7 @@ public sealed class LocalStoreFaultTests : IDisposable
     [Theory]
     [MemberData(nameof(Calls))]
     [Trait("row", "N7")]
+    [Trait("lane", "slow")]
     public async Task A_replacement_in_which_any_call_fails_tears_and_loses_nothing(string call)
     {
         foreach (var (error, forEver) in new[] { (Errno.EIO, false), (Errno.ENOSPC, true), (Errno.EINTR, true) })

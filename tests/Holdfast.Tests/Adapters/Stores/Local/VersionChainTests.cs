@@ -93,6 +93,7 @@ public sealed class VersionChainTests : IDisposable
     [InlineData(2)]
     [InlineData(3)]
     [InlineData(4)]
+    [Trait("lane", "slow")]
     public async Task No_version_is_lost_when_the_process_is_killed_at_any_call(int kind)
     {
         var ended = false;
@@ -131,6 +132,7 @@ public sealed class VersionChainTests : IDisposable
     [InlineData(2)]
     [InlineData(3)]
     [InlineData(4)]
+    [Trait("lane", "slow")]
     public async Task No_version_is_lost_when_any_call_fails(int kind)
     {
         var prepared = await PrepareAsync(kind);

@@ -137,6 +137,7 @@ public sealed class PeerStoreTests : IDisposable
     [InlineData(2)]
     [InlineData(3)]
     [InlineData(4)]
+    [Trait("lane", "slow")]
     public async Task A_file_is_put_together_from_an_earlier_copy_and_what_changed(int seed)
     {
         var chance = new Random(seed);

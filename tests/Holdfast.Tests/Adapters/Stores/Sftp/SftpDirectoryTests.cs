@@ -139,6 +139,7 @@ public sealed class SftpDirectoryTests : IAsyncDisposable
 
     [Fact]
     [Trait("row", "N7")]
+    [Trait("lane", "slow")]
     public async Task Wherever_a_run_is_cut_off_no_file_is_torn_and_the_next_run_completes_the_copy()
     {
         await _lab.BuildAsync(_lab.Source, Tree);

@@ -10,6 +10,14 @@ namespace Holdfast.Tests.Daemon.Restoring.SelfBackup;
 public sealed class ArchiveTests : IDisposable
 {
     private const string Words = "correct horse battery";
+
+    // Made once, because deriving a key is slow on purpose.
+    private static readonly Lazy<Task<byte[]>> Intact = new(async () =>
+    {
+        using var maker = new ArchiveTests();
+        return await File.ReadAllBytesAsync(await maker.MakeAsync(), Cancellation);
+    });
+
     private readonly TempDirectory _place = new();
 
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
@@ -59,10 +67,10 @@ public sealed class ArchiveTests : IDisposable
     [InlineData(20, "\nsealed ")]
     [InlineData(-1)]
     [InlineData(-200)]
+    [Trait("lane", "slow")]
     public async Task A_changed_byte_anywhere_but_in_a_remark_is_seen(int at, string after = "")
     {
-        var archive = await MakeAsync();
-        var bytes = await File.ReadAllBytesAsync(archive, Cancellation);
+        var (archive, bytes) = (In("archive"), (await Intact.Value).ToArray());
         bytes[bytes.AsSpan().IndexOf(Encoding.ASCII.GetBytes(after)) + (at < 0 ? bytes.Length + at : at)] ^= 0x55;
         await File.WriteAllBytesAsync(archive, bytes, Cancellation);
         await Assert.ThrowsAsync<EncryptionException>(() => OpenAsync(archive, Words));
@@ -74,8 +82,7 @@ public sealed class ArchiveTests : IDisposable
     [InlineData(-1)]
     public async Task One_that_was_cut_off_is_seen(int length)
     {
-        var archive = await MakeAsync();
-        var bytes = await File.ReadAllBytesAsync(archive, Cancellation);
+        var (archive, bytes) = (In("archive"), (await Intact.Value).ToArray());
         await File.WriteAllBytesAsync(archive, bytes[..(length < 0 ? bytes.Length + length : length)], Cancellation);
         await Assert.ThrowsAsync<EncryptionException>(() => OpenAsync(archive, Words));
     }
