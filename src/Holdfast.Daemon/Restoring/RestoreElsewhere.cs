@@ -107,6 +107,7 @@ internal sealed class RestoreElsewhere(IStateDb state, IStateDb record, Func<str
                 .. changed.Distinct().Take(MaxLeft).Select(path => ChangedSince(past.Outside(path), from.Facts.Name, request.IsServerVersion)),
                 .. past.HasHeaders && !to.Facts.Fidelity.Headers ? [WithoutHeaders(request)] : Array.Empty<Finding>(),
                 .. SnapshotFindings.Of(saved.Tree, request, past.Deleted, await saved.Tree.IsPresentDoubtfulAsync(cancellation)),
+                .. await SnapshotFindings.OfUnfinishedRunAsync(saved.Tree, request, from, state, cancellation),
                 .. extra.Findings(),
             ],
         };

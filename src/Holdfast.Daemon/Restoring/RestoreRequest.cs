@@ -27,6 +27,9 @@ public sealed record RestoreRequest
     /// <summary>The same request for a point in the past.</summary>
     internal RestoreRequest Of(Moment moment) => this with { At = moment.Time, Snapshot = moment.Snapshot };
 
+    /// <summary>Whether <see cref="Snapshot"/> was chosen because it is the newest, and not by its name.</summary>
+    internal bool WantsLatest { get; init; }
+
     /// <summary>Whether what the snapshot does not have is moved to the trash.</summary>
     public bool IsExact { get; init; }
 

@@ -1,3 +1,4 @@
+using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
 using Holdfast.Formatting;
 
@@ -11,6 +12,30 @@ internal static class SnapshotFindings
 
     /// <summary>Code of the finding that the restored tree may not be that of the wanted time.</summary>
     public const string Doubtful = "doubtful-snapshot";
+
+    /// <summary>Names a run that saved something newer than the restored snapshots, and left no snapshot.</summary>
+    public static async Task<IEnumerable<Finding>> OfUnfinishedRunAsync(
+        SavedTree tree,
+        RestoreRequest request,
+        IStore store,
+        IStateDb state,
+        CancellationToken cancellation
+    )
+    {
+        var snapshots = tree.Parts.Select(part => part.Found?.Snapshot).OfType<Snapshot>();
+        if (
+            request is { Snapshot: not null, WantsLatest: false }
+            || snapshots.MaxBy(snapshot => snapshot.Time) is not { IsDoubtful: false } newest
+            || await UnrecordedPlaces.FindUnfinishedAsync(store, state, cancellation) is not { IsSaving: true } last
+            || (!request.WantsLatest && request.At < last.Started)
+            // A state that has the run also has a snapshot of whatever it saved.
+            || await state.Runs.FindAsync(last.Run, cancellation) is not null
+        )
+            return [];
+        var message = $"run {last.Run} did not end, so what it saved after snapshot {newest.Number} is in no snapshot";
+        var advice = $"add --everything to include that, or --at {newest.Number} for this snapshot alone";
+        return [new Finding(Doubtful, Severity.Warning, request.Path, message, advice)];
+    }
 
     /// <param name="tree">What was read.</param>
     /// <param name="request">What was asked for.</param>
@@ -30,7 +55,7 @@ internal static class SnapshotFindings
                 $"{HumanFormat.Of(deleted, "file")} had been deleted in the source before",
                 "for the last snapshot alone, add: --at last"
             );
-        foreach (var found in tree.Parts.Select(part => part.Found).OfType<Engine.Abstractions.FoundSnapshot>())
+        foreach (var found in tree.Parts.Select(part => part.Found).OfType<FoundSnapshot>())
         {
             var snapshot = found.Snapshot;
             var name =
@@ -55,7 +80,7 @@ internal static class SnapshotFindings
                 );
             else if (!snapshot.IsComplete && !snapshot.IsReconstructed)
                 yield return Of(
-                    Note,
+                    Doubtful,
                     $"{name} is incomplete: its run did not save every change",
                     $"see: holdfast history {snapshot.Run}"
                 );

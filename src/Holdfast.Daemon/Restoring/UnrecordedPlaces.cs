@@ -19,16 +19,24 @@ internal sealed class UnrecordedPlaces(IStore store, IStateDb state)
     private Task<ILookup<long, Entry>>? _files;
 
     /// <summary>The last run that changed a store, if the records do not have all that it did; otherwise null.</summary>
-    public static async ValueTask<string?> FindUnfinishedAsync(
+    public static async ValueTask<WriterRecord?> FindUnfinishedAsync(
         IStore store,
         IStateDb state,
         CancellationToken cancellation
     )
     {
-        if ((await StoreWriter.ReadAsync(store, cancellation)).Record is not { } last)
+        try
+        {
+            if ((await StoreWriter.ReadAsync(store, cancellation)).Record is not { } last)
+                return null;
+            var run = await state.Runs.FindAsync(last.Run, cancellation);
+            return run?.State is RunState.Succeeded or RunState.Partial or RunState.Refused ? null : last;
+        }
+        // Who may not read the record of the run may not read its trash or the catalog either.
+        catch (StoreException e) when (e.Fault == StoreFault.Denied)
+        {
             return null;
-        var run = await state.Runs.FindAsync(last.Run, cancellation);
-        return run?.State is RunState.Succeeded or RunState.Partial or RunState.Refused ? null : last.Run;
+        }
     }
 
     /// <summary>Where a recorded copy is if such a run has replaced it; null if there is no such run.</summary>
@@ -74,16 +82,8 @@ internal sealed class UnrecordedPlaces(IStore store, IStateDb state)
 
     private async Task<string?> FindRunAsync(CancellationToken cancellation)
     {
-        try
-        {
-            var run = await FindUnfinishedAsync(store, state, cancellation);
-            return run is not null && TreePath.IsValid(Encoding.UTF8.GetBytes(run)) ? run : null;
-        }
-        // Who may not read the record of the run may not read its trash either.
-        catch (StoreException e) when (e.Fault == StoreFault.Denied)
-        {
-            return null;
-        }
+        var run = (await FindUnfinishedAsync(store, state, cancellation))?.Run;
+        return run is not null && TreePath.IsValid(Encoding.UTF8.GetBytes(run)) ? run : null;
     }
 
     private async Task<ILookup<long, Entry>> ListUnknownAsync(CancellationToken cancellation)

@@ -21,6 +21,9 @@ public sealed record WriterRecord
     /// <summary>Where what it carried comes from, and what runs before it on the same machine carried; the newest first.</summary>
     public required IReadOnlyList<string> Sources { get; init; }
 
+    /// <summary>Whether it began to save changes. Its snapshot is then in the catalog, unless it did not end.</summary>
+    public bool IsSaving { get; init; }
+
     /// <summary>For a part of a job, the number of the lease with which it was written; 0 for others.</summary>
     public long Number { get; init; }
 
@@ -38,6 +41,7 @@ public sealed record WriterRecord
         json.WriteStartArray("sources");
         foreach (var source in Sources) json.WriteStringValue(source);
         json.WriteEndArray();
+        if (IsSaving) json.WriteBoolean("saving", true);
         if (Number == 0) return;
         json.WriteNumber("number", Number);
         json.WriteString("cluster", Cluster);
@@ -66,6 +70,7 @@ public sealed record WriterRecord
         Started = record.GetProperty("started").GetDateTimeOffset(),
         Installation = new Installation(record.GetProperty("machine").GetString()!, record.GetProperty("host").GetString()!),
         Sources = [.. record.GetProperty("sources").EnumerateArray().Select(source => source.GetString()!)],
+        IsSaving = record.TryGetProperty("saving", out var saving) && saving.GetBoolean(),
         Number = record.TryGetProperty("number", out var number) ? number.GetInt64() : 0,
         Cluster = record.TryGetProperty("cluster", out var cluster) ? cluster.GetString()! : "",
     };

@@ -79,7 +79,30 @@ public sealed class CatalogKeeper(IStateDb state, TimeProvider time, string fold
             await FollowNameAsync(header.Job, catalog[0].Catalog, store, cancellation);
             findings.AddRange(await ReadAsync(await state.Baselines.OpenPairAsync(header.Job, store.Facts.Uuid, cancellation), header, catalog, store, files, cancellation));
         }
+        // Without any catalog a restore says that it has no records. Beside another one it would leave a job out.
+        if (catalogs.Count == 0 || folder != Folder) return findings;
+        var heads = await StoreWriter.ListHeadsAsync(files, cancellation);
+        foreach (var name in heads.Except(catalogs.Select(catalog => catalog[0].Catalog), StringComparer.Ordinal))
+        {
+            if (await state.Catalogs.FindLastSegmentAsync(store.Facts.Uuid, name, cancellation) is not null
+                || await FindLostEndAsync(name, [], files, cancellation) is not { } lost) continue;
+            var message = $"the catalog of one job is lost, so its files are in no snapshot (missing: {lost})";
+            findings.Add(new Finding(Unreadable, Severity.Warning, TreePath.Root, message));
+        }
         return findings;
+    }
+
+    // The path of the newest file that was written of a catalog, if the catalog ends before it.
+    private async Task<string?> FindLostEndAsync(
+        string name, IEnumerable<CatalogFile> catalog, ISystemFileStore files, CancellationToken cancellation)
+    {
+        if (folder != Folder || await StoreWriter.ReadHeadAsync(files, name, cancellation) is not { } head) return null;
+        // A run may have added it since the files were listed.
+        return catalog.Any(Reaches) || (await CatalogsAsync(files, cancellation)).SelectMany(all => all).Any(Reaches)
+            ? null
+            : $".holdfast/{Folder}/{head.Name}";
+
+        bool Reaches(CatalogFile file) => file.Catalog == name && file.IsLast && file.Last >= head.Last;
     }
 
     /// <summary>Whether the catalogs in a store tell more than the state knows: it was lost, or an older copy of it was restored.</summary>
@@ -162,7 +185,9 @@ public sealed class CatalogKeeper(IStateDb state, TimeProvider time, string fold
             lines++;
             await recorded.AdvanceAsync(cancellation);
         }
-        await files.WriteSystemFileAsync(folder, (file with { IsLast = true }).Name, writer.Take(), cancellation);
+        file = file with { IsLast = true };
+        await files.WriteSystemFileAsync(folder, file.Name, writer.Take(), cancellation);
+        if (folder == Folder) await StoreWriter.WriteHeadAsync(files, file, cancellation);
         await state.Catalogs.EndAsync(draft, file.Part, lines, cancellation);
         await DeleteObsoleteAsync(pair, known.Name, files, cancellation);
     }
@@ -225,6 +250,8 @@ public sealed class CatalogKeeper(IStateDb state, TimeProvider time, string fold
         SyncPair pair, CatalogHeader header, IReadOnlyList<CatalogFile> catalog, IStore store, ISystemFileStore files, CancellationToken cancellation)
     {
         var (segments, missing) = CatalogFile.Choose(catalog);
+        if (await FindLostEndAsync(catalog[0].Catalog, catalog, files, cancellation) is { } lost)
+            missing = missing is null ? lost : $"{missing}, {lost}";
         var damage = missing is null ? new List<string>() : [$"missing: {missing}"];
         // The clocks of two machines cannot tell which records are newer.
         if (store.Facts.Division is not null) await state.Catalogs.ForgetPairAsync(pair, cancellation);

@@ -41,6 +41,24 @@ public sealed class StoreWriter(IStateDb state, RunRequest request, TimeProvider
     public static async ValueTask<WriterRecord?> FindLastAsync(IStore store, string job, string source, CancellationToken cancellation) =>
         (await ReadAsync(store, FileOf(job, source), cancellation)).Record;
 
+    /// <summary>Records the newest file of a catalog, once it is written.</summary>
+    internal static ValueTask WriteHeadAsync(ISystemFileStore files, CatalogFile file, CancellationToken cancellation) =>
+        files.WriteSystemFileAsync(Folder, file.Catalog + CatalogHead.Suffix, CatalogHead.Write(file), cancellation);
+
+    /// <summary>The newest file that was written of a catalog; null if that is not recorded.</summary>
+    internal static async ValueTask<CatalogFile?> ReadHeadAsync(
+        ISystemFileStore files, string catalog, CancellationToken cancellation) =>
+        await ReadTextAsync(files, catalog + CatalogHead.Suffix, cancellation) is { } text
+            ? CatalogHead.Read(text)
+            : null;
+
+    /// <summary>The names of the catalogs whose newest file is recorded.</summary>
+    internal static async ValueTask<IEnumerable<string>> ListHeadsAsync(
+        ISystemFileStore files, CancellationToken cancellation) =>
+        (await files.ListSystemFilesAsync(Folder, cancellation))
+            .Where(file => file.Name.EndsWith(CatalogHead.Suffix, StringComparison.Ordinal))
+            .Select(file => file.Name[..^CatalogHead.Suffix.Length]);
+
     private static string FileOf(string job, string source) => CatalogFile.NameOf(job, source) + ".json";
 
     private static async ValueTask<(bool IsThere, WriterRecord? Record)> ReadAsync(IStore store, string file, CancellationToken cancellation)
@@ -82,7 +100,8 @@ public sealed class StoreWriter(IStateDb state, RunRequest request, TimeProvider
         Unknown = known.Run ? null : last;
         IsOutdated = isThere && known is { Run: true, IsOutdated: true };
         // Recorded even when there is nothing to change, so that other installations see that the store is in use.
-        if (!request.PlanOnly && (!known.Run || _takesOver || IsOutdated)) await SignAsync(cancellation);
+        if (!request.PlanOnly && (!known.Run || _takesOver || IsOutdated))
+            await SignAsync(isFinal: _store.MarkerIsNew, cancellation);
         return null;
     }
 
@@ -114,8 +133,11 @@ public sealed class StoreWriter(IStateDb state, RunRequest request, TimeProvider
 
     private StoreException TakenOver(WriterRecord last) => new(_store.Name, TreePath.Root, StoreFault.Unavailable, $"{last.Installation.Host} has taken over {request.BaselineJob}");
 
-    /// <summary>Records this run as the last writer, unless it was done before.</summary>
-    public async ValueTask SignAsync(CancellationToken cancellation)
+    /// <summary>Records this run as the last writer before its first change, unless it was done before.</summary>
+    public ValueTask SignAsync(CancellationToken cancellation) => SignAsync(isFinal: true, cancellation);
+
+    // A run that may yet have nothing to change signs again if it has. A new store has no snapshot that it outdates.
+    private async ValueTask SignAsync(bool isFinal, CancellationToken cancellation)
     {
         if (_isSigned || Files is not { } files) return;
         var record = new WriterRecord
@@ -124,11 +146,12 @@ public sealed class StoreWriter(IStateDb state, RunRequest request, TimeProvider
             Started = request.Run.Started,
             Installation = request.Installation!,
             Sources = [.. _sources.Where(source => source != Source).Prepend(Source).Take(MaxSources)],
+            IsSaving = isFinal && request.HasCatalog && !_store.MarkerIsNew,
             Number = request.Claim?.Number ?? 0,
             Cluster = request.Claim?.Cluster ?? "",
         };
         await files.WriteSystemFileAsync(Folder, _file, record.Write(), cancellation);
         if (_takesOver) await state.Stores.TakeOverAsync(_store.Name, false, cancellation);
-        _isSigned = true;
+        _isSigned = isFinal;
     }
 }

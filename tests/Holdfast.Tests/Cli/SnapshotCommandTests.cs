@@ -340,6 +340,7 @@ public sealed class SnapshotCommandTests : IDisposable
         File.Move(_stage.Place("data/moved"), _stage.Place("data/there"));
         await _stage.DayAsync();
         File.Delete(Directory.GetFiles(_stage.Place("one/.holdfast/catalog")).Except(written).Single());
+        File.Delete(Directory.GetFiles(_stage.Place("one/.holdfast/writers"), "*.newest").Single());
 
         string[] restore =
         [
@@ -349,10 +350,11 @@ public sealed class SnapshotCommandTests : IDisposable
             .. store.Length > 0 ? ["--key", "key"] : Array.Empty<string>(),
         ];
 
-        var output = await _stage.RunAsync(ExitCode.Done, [.. restore, "--to", "./back"]);
+        var output = await _stage.RunAsync(ExitCode.Failed, [.. restore, "--to", "./back"]);
 
         Assert.Equal(["edited=first", "moved=same"], _stage.Tree("back"));
         Assert.Contains("did not end", output, StringComparison.Ordinal);
+        await _stage.RunAsync(ExitCode.Done, [.. restore, "--at", "1", "--to", "./named"]);
 
         LoseState();
         File.Move(_stage.Place("data/there"), _stage.Place("data/moved"));
@@ -360,7 +362,9 @@ public sealed class SnapshotCommandTests : IDisposable
         await _stage.DayAsync();
         foreach (var (number, content) in new[] { ("1", "first"), ("2", "second"), ("3", "third") })
         {
-            await _stage.RunAsync(ExitCode.Done, [.. restore, "edited", "--at", number, "--to", $"./{number}"]);
+            // The snapshot that is made of the trash of the lost run is incomplete.
+            var code = number == "2" ? ExitCode.Failed : ExitCode.Done;
+            await _stage.RunAsync(code, [.. restore, "edited", "--at", number, "--to", $"./{number}"]);
             Assert.Equal(content, _stage.Read($"{number}/edited"));
         }
     }

@@ -31,11 +31,13 @@ internal static class BackupCall
             await call.Sink.ErrorAsync(problem.Message, cancellation);
         if (
             problems.Count == 0
-            && await UnrecordedPlaces.FindUnfinishedAsync(store, services.State, cancellation) is { } run
+            && call.Request.Command != CommandNames.Restore
+            && await UnrecordedPlaces.FindUnfinishedAsync(store, services.State, cancellation)
+                is { IsSaving: true } last
         )
         {
             await call.Sink.ErrorAsync(
-                $"Run {run} did not end, or its part of the catalog is lost, so what it saved is in no snapshot; "
+                $"Run {last.Run} did not end, so what it saved is in no snapshot; "
                     + "'holdfast restore --everything' includes that",
                 cancellation
             );

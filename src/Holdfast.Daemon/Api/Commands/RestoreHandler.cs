@@ -84,8 +84,9 @@ internal static class RestoreHandler
             && await (catalogs?.State ?? call.Services.State).Baselines.GoneAsync(found.Copy.Pair, DateTimeOffset.FromUnixTimeSeconds(1), cancellation) is { } gone)
             await call.Sink.OutputAsync($"The backup also has {HumanFormat.Of(gone.Files, "file")} that had been deleted in the source. To restore those too, add: --everything", cancellation);
         // The copies of a source are tried in their usual order, unless a snapshot of one of them was named.
-        var isNamed = found.Copy.Destination != store && text is not (null or SnapshotNames.Last);
-        return (request.Of(found.Moment), isNamed ? found.Copy.Destination : from);
+        var isLatest = text is null or SnapshotNames.Last;
+        var isNamed = found.Copy.Destination != store && !isLatest;
+        return (request.Of(found.Moment) with { WantsLatest = isLatest }, isNamed ? found.Copy.Destination : from);
     }
 
     private static RestoreRequest Request(CommandCall call)
