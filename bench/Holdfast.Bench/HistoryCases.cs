@@ -43,10 +43,10 @@ internal static class HistoryCases
         Shell.Run($"rm -rf {place} && mkdir -p {place}/a {place}/b && echo words > {place}/a/real");
         var flags = lab.Config("history", Backup($"{place}/a", $"{place}/b"));
         Shell.Run($"{lab.Holdfast} run {flags}");
-        Fill(lab, Files(lab.Options.Files));
+        Fill(lab, flags, Files(lab.Options.Files));
         foreach (var (first, last) in new[] { (2, Snapshots), (Snapshots + 1, 10 * Snapshots) })
         {
-            Fill(lab, Changes(first, last, lab.Options.Files));
+            Fill(lab, flags, Changes(first, last, lab.Options.Files));
             var middle = DateTimeOffset.UtcNow.AddSeconds(last / 2).UtcDateTime.ToString("s") + "Z";
             string[] commands =
             [
@@ -75,11 +75,21 @@ internal static class HistoryCases
     private static string Backup(string source, string destination) =>
         BenchFixture.Mirror(source, destination).Replace("kind: mirror", "kind: backup", StringComparison.Ordinal);
 
-    private static void Fill(BenchFixture lab, string sql)
+    private static void Fill(BenchFixture lab, string flags, string sql)
     {
         var script = Path.Combine(lab.Options.Work, "fill.sql");
         File.WriteAllText(script, $"PRAGMA synchronous = OFF; PRAGMA cache_size = -1000000; {sql}");
-        Shell.Run($"sqlite3 -bail {lab.Options.Work}/cfg-history/state/state.db < {script}");
+        // sqlite3 does not update the checksums of pages, so it fills a copy that has none.
+        var state = $"{lab.Options.Work}/cfg-history/state/state.db";
+        const string Header =
+            "SELECT 'PRAGMA user_version = ' || user_version || '; PRAGMA application_id = ' || application_id "
+            + "|| '; PRAGMA journal_mode = WAL;' FROM pragma_user_version, pragma_application_id";
+        Shell.Run(
+            $"sqlite3 {state} .dump \"{Header}\" | sqlite3 -bail {state}.plain && rm -f {state}-* && mv {state}.plain {state}"
+        );
+        Shell.Run($"sqlite3 -bail {state} < {script}");
+        // A command that writes adds them again.
+        Shell.Run($"{lab.Holdfast} pin b 1 {flags}");
     }
 
     private const string Columns =

@@ -38,7 +38,7 @@ internal sealed class BaselineCursor(long leg, IReadOnlyList<KeyRange> ranges, i
         }
         finally
         {
-            connection.Prepare("COMMIT").Run();
+            if (connection.IsInTransaction) connection.Prepare("COMMIT").Run();
         }
         return _rows;
     }

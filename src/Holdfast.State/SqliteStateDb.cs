@@ -179,9 +179,11 @@ public sealed class SqliteStateDb : IStateDb
             writer =>
             {
                 var migrator = new Migrator(path, schema, migrations);
-                migrator.Check(writer);
+                if (migrator.Check(writer) == 0) writer.ReserveBytes(PageChecksums.Reserved);
                 SetUp(writer, path);
                 migrator.Migrate(writer);
+                // Only now: earlier programs would write without checksums, and refuse the database by its version.
+                DatabaseCopy.AddChecksums(path);
             },
             path);
     }

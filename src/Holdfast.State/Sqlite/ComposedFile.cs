@@ -15,7 +15,7 @@ internal static unsafe class ComposedFile
     public const string Placeholder = "/dev/null";
 
     private static readonly byte[] Name = Encoding.UTF8.GetBytes(Placeholder);
-    private static readonly Methods* Table = (Methods*)NativeMemory.AllocZeroed((nuint)sizeof(Methods));
+    private static readonly FileMethods* Table = (FileMethods*)NativeMemory.AllocZeroed((nuint)sizeof(FileMethods));
     private static (long Size, Func<Span<byte>, long, int> Read)? _defined;
 
     /// <summary>Defines the content.</summary>
@@ -28,7 +28,7 @@ internal static unsafe class ComposedFile
     {
         if (_defined is null || !MemoryMarshal.CreateReadOnlySpanFromNullTerminated(name).SequenceEqual(Name))
             return;
-        var methods = (Methods**)file;
+        var methods = (FileMethods**)file;
         *Table = **methods;
         // Later versions can map the file into memory, which would bypass the function.
         Table->Version = 1;
@@ -58,24 +58,5 @@ internal static unsafe class ComposedFile
     {
         *size = _defined!.Value.Size;
         return raw.SQLITE_OK;
-    }
-
-    // Version 1 of struct sqlite3_io_methods.
-    [StructLayout(LayoutKind.Sequential)]
-    private struct Methods
-    {
-        public int Version;
-        public nint Close;
-        public delegate* unmanaged[Cdecl]<nint, byte*, int, long, int> Read;
-        public nint Write;
-        public nint Truncate;
-        public nint Sync;
-        public delegate* unmanaged[Cdecl]<nint, long*, int> Size;
-        public nint Lock;
-        public nint Unlock;
-        public nint CheckReservedLock;
-        public nint FileControl;
-        public nint SectorSize;
-        public nint DeviceCharacteristics;
     }
 }

@@ -27,7 +27,7 @@ internal sealed class Connection : IDisposable
     {
         Library.Use();
         var flags = (readOnly ? raw.SQLITE_OPEN_READONLY : raw.SQLITE_OPEN_READWRITE) | raw.SQLITE_OPEN_NOMUTEX;
-        var code = raw.sqlite3_open_v2(path, out var handle, flags, null);
+        var code = raw.sqlite3_open_v2(path, out var handle, flags, ChecksumVfs.Name);
         var connection = new Connection(handle, path);
         try
         {
@@ -81,6 +81,25 @@ internal sealed class Connection : IDisposable
         return problems;
     }
 
+    /// <summary>Reserves bytes in each page of a database that is still empty, and in copies of any.</summary>
+    /// <returns>The number that was reserved before.</returns>
+    public int ReserveBytes(int count)
+    {
+        const int reserveBytes = 38;
+        Check(Native.sqlite3_file_control(_handle.DangerousGetHandle(), 0, reserveBytes, ref count));
+        return count;
+    }
+
+    /// <summary>Replaces all pages of the database by those of another, in one transaction.</summary>
+    public void ReplaceWith(Connection source)
+    {
+        using var backup = raw.sqlite3_backup_init(_handle, "main", source._handle, "main");
+        if (backup.IsInvalid) throw Error(raw.sqlite3_extended_errcode(_handle));
+        var code = raw.sqlite3_backup_step(backup, -1);
+        Check(raw.sqlite3_backup_finish(backup));
+        if (code != raw.SQLITE_DONE) throw Error(code);
+    }
+
     /// <summary>Runs a script of statements that yield nothing.</summary>
     public void Execute(string sql) => Check(raw.sqlite3_exec(_handle, sql));
 
@@ -130,16 +149,20 @@ internal sealed class Connection : IDisposable
     public StateException Error(int code)
     {
         if (_path is null) return new StateException(raw.sqlite3_errmsg(_handle).utf8_to_string()) { Code = code };
-        var advice = (code & 0xff) switch
+        var isChecksum = code == ChecksumVfs.WrongChecksum;
+        var cause = isChecksum ? "a page has a wrong checksum" : raw.sqlite3_errmsg(_handle).utf8_to_string();
+        var advice = (isChecksum ? raw.SQLITE_CORRUPT : code & 0xff) switch
         {
-            raw.SQLITE_CORRUPT or raw.SQLITE_NOTADB => " The database is damaged: stop Holdfast, move its state directory away and start it again. The next runs continue from the records in the stores.",
+            raw.SQLITE_CORRUPT or raw.SQLITE_NOTADB =>
+                " The database is damaged: stop Holdfast, move this file away with its -wal and -shm files, and start "
+                + "it again. The next runs continue from the records in the stores.",
             raw.SQLITE_IOERR => " Its disk is full or has errors.",
             raw.SQLITE_CANTOPEN or raw.SQLITE_READONLY or raw.SQLITE_PERM => " The state directory must be writable: check the file system and the owner.",
             raw.SQLITE_FULL => " The disk is full.",
             raw.SQLITE_BUSY => " Another program has locked it.",
             _ => "",
         };
-        return new StateException($"{_path}: {raw.sqlite3_errmsg(_handle).utf8_to_string()} (SQLite error {code}).{advice}") { Code = code };
+        return new StateException($"{_path}: {cause} (SQLite error {code}).{advice}") { Code = code };
     }
 
     public void Dispose()

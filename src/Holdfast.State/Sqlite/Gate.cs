@@ -26,7 +26,8 @@ internal sealed class Gate(Connection connection) : IAsyncDisposable
             {
                 one.Prepare("BEGIN").Run();
                 try { return work(one); }
-                finally { one.Prepare("COMMIT").Run(); }
+                // SQLite ends the transaction itself after some errors, which another one must not hide.
+                finally { if (one.IsInTransaction) one.Prepare("COMMIT").Run(); }
             },
             cancellation);
 

@@ -17,7 +17,6 @@ internal static unsafe class HeldVfs
     private const int ReadOnly = 1;
     private const int Changing = 2 | 4 | 8 | 16; // to write, to make, to remove at the end, to make alone
     private const int CannotDelete = 2570;
-    private const int CommonSize = 136;
     private static readonly Lazy<bool> Registered = new(Register);
     private static byte[][] _ours = [];
     private static delegate* unmanaged[Cdecl]<nint, byte*, nint, int, int*, int> _open;
@@ -31,23 +30,14 @@ internal static unsafe class HeldVfs
 
     private static bool Register()
     {
-        Library.Use();
-        nint usual;
-        fixed (byte* unix = "unix\0"u8) usual = Native.sqlite3_vfs_find(unix);
-        if (usual == 0) throw new StateException("this SQLite has no Unix VFS");
-        // Each version of the table is longer than the one before; it lives as long as the process.
-        var version = *(int*)usual;
-        var size = version >= 3 ? CommonSize + 32 : version == 2 ? CommonSize + 8 : CommonSize;
-        var own = (Table*)NativeMemory.AllocZeroed((nuint)size);
-        Buffer.MemoryCopy((void*)usual, own, size, size);
-        own->Next = 0;
-        own->Name = Marshal.StringToCoTaskMemUTF8(Name);
+        var own = VfsTable.CopyOfUnix(Name);
         _open = own->Open;
         _delete = own->Delete;
         own->Open = &Open;
         own->Delete = &Delete;
         own->FullName = &FullName;
-        return Native.sqlite3_vfs_register((nint)own, 0) == 0 ? true : throw new StateException("SQLite could not register a VFS");
+        VfsTable.Register(own);
+        return true;
     }
 
     [UnmanagedCallersOnly(CallConvs = [typeof(CallConvCdecl)])]
@@ -78,21 +68,5 @@ internal static unsafe class HeldVfs
         foreach (var directory in _ours)
             if (text.StartsWith(directory)) return true;
         return false;
-    }
-
-    // struct sqlite3_vfs as far as it is changed here.
-    [StructLayout(LayoutKind.Sequential)]
-    private struct Table
-    {
-        public int Version;
-        public int FileSize;
-        public int LongestName;
-        public nint Next;
-        public nint Name;
-        public nint Data;
-        public delegate* unmanaged[Cdecl]<nint, byte*, nint, int, int*, int> Open;
-        public delegate* unmanaged[Cdecl]<nint, byte*, int, int> Delete;
-        public nint Access;
-        public delegate* unmanaged[Cdecl]<nint, byte*, int, byte*, int> FullName;
     }
 }

@@ -50,6 +50,12 @@ internal static unsafe partial class Native
     public static partial int sqlite3_vfs_register(nint table, int asDefault);
 
     [LibraryImport(Name)]
+    public static partial nint sqlite3_database_file_object(byte* name);
+
+    [LibraryImport(Name)]
+    public static partial int sqlite3_file_control(nint database, nint schema, int operation, ref int value);
+
+    [LibraryImport(Name)]
     public static partial int sqlite3_create_collation(
         nint database, byte* name, int encoding, nint data,
         delegate* unmanaged[Cdecl]<nint, int, nint, int, nint, int> compare);

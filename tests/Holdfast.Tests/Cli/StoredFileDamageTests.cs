@@ -123,7 +123,7 @@ public sealed class StoredFileDamageTests : IDisposable
         isNamed |= !await CommandAsync(file, "run", "backup");
         // The message about the state database says to start without it.
         if (isNamed && Path.GetFileName(file) == "state.db")
-            Directory.Delete(_stage.Place("state"), true);
+            Array.ForEach(Directory.GetFiles(_stage.Place("state"), "state.db*"), File.Delete);
         var (code, told) = await _stage.TryAsync("run", "backup");
         if (code != ExitCode.Done)
             _faults.Add($"{file} still fails a run: {told}");

@@ -23,7 +23,7 @@ internal sealed class StateCheck : IHealthCheck
         {
             var wrong = await context.Integrity(cancellation);
             results.Add(wrong.Count == 0 ? HealthResult.Ok(directory, $"intact{size}{holder}")
-                : HealthResult.Error(directory, $"damaged: {wrong[0]}{(wrong.Count > 1 ? string.Create(CultureInfo.InvariantCulture, $" and {wrong.Count - 1} more") : "")}", "stop Holdfast, move the state directory away and run again: files that are identical on both sides are adopted without copying"));
+                : HealthResult.Error(directory, $"damaged: {wrong[0]}{(wrong.Count > 1 ? string.Create(CultureInfo.InvariantCulture, $" and {wrong.Count - 1} more") : "")}", "stop Holdfast, move the files state.db* away and run again: runs continue from the catalogs in the stores"));
         }
         results.Add(context.Sqlite.Warning is { } warning ? HealthResult.Ok("SQLite", warning) : HealthResult.Ok("SQLite", $"version {context.Sqlite.Text}"));
         if (context.Paths.Resolve(directory).End is { } end && (end.Mode & 0b111_111) != 0)
