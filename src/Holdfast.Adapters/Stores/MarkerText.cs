@@ -15,6 +15,9 @@ internal readonly record struct StoreMarker(Guid Uuid, bool HasChanges, bool Has
     /// <summary>See <see cref="StoreFacts.Division"/>.</summary>
     public StoreDivision? Division { get; init; }
 
+    /// <summary>The content of its file on a server, which may be damaged or missing if the copy was read.</summary>
+    public byte[]? Stored { get; init; }
+
     /// <inheritdoc/>
     public override string ToString() => Uuid.ToString("D");
 }
@@ -22,14 +25,17 @@ internal readonly record struct StoreMarker(Guid Uuid, bool HasChanges, bool Has
 /// <summary>The content of <c>.holdfast/marker</c>, which identifies a store however it is accessed: JSON with a version and a UUID.</summary>
 internal static class MarkerText
 {
-    /// <summary>The version of markers without encryption.</summary>
-    public const int Version = 1;
-
     /// <summary>The version of markers with encryption, which older programs refuse.</summary>
     public const int EncryptedVersion = 2;
 
     /// <summary>The version of markers of stores in which versions are stored as changes, which older programs refuse.</summary>
     public const int ChainsVersion = 3;
+
+    /// <summary>
+    /// The version that each store gets when it is written. Programs that know only earlier ones would change it without
+    /// recording snapshots. Those that know it refuse a catalog that is too new for them instead.
+    /// </summary>
+    public const int LeastVersion = ChainsVersion;
 
     /// <summary>
     /// The version of markers of stores in which newer contents of files are stored as changes to them, which older programs refuse: they would take outdated files
@@ -64,12 +70,16 @@ internal static class MarkerText
     /// <param name="uuid">The UUID of the store.</param>
     /// <param name="now">The current time.</param>
     /// <param name="encryption">The encryption of the store; null for none.</param>
-    public static byte[] Write(Guid uuid, DateTimeOffset now, StoreEncryption? encryption = null) => JsonRecord.Write(encryption is null ? Version : EncryptedVersion, json =>
+    public static byte[] Write(Guid uuid, DateTimeOffset now, StoreEncryption? encryption = null) => JsonRecord.Write(LeastVersion, json =>
     {
         json.WriteString("uuid", uuid);
         json.WriteString("made", now);
         json.WriteString("checksum", ChecksumOf(uuid, encryption));
-        if (encryption is null) return;
+        if (encryption is null)
+        {
+            json.WriteNull("encryption");
+            return;
+        }
         json.WriteStartObject("encryption");
         json.WriteNumber("format", StoreEncryption.Format);
         json.WriteString("key", encryption.Key);

@@ -38,7 +38,7 @@ public sealed class RcloneEndTests : IDisposable
         await WriteAsync(store, "f", new byte[8 << 20], old);
         await using (await store.TryLockAsync(Cancellation)) { }
         Assert.Equal(8 << 20, new FileInfo(Path.Combine(_place.Root, "f")).Length);
-        Assert.Equal(["marker"], Directory.GetFiles(Path.Combine(_place.Root, ".holdfast"), "*", SearchOption.AllDirectories).Select(Path.GetFileName));
+        Assert.Equal(["marker", "marker.copy"], Directory.GetFiles(Path.Combine(_place.Root, ".holdfast"), "*", SearchOption.AllDirectories).Select(Path.GetFileName).Order(StringComparer.Ordinal));
     }
 
     [Fact]

@@ -37,6 +37,7 @@ internal static class Marker
     {
         if (ReadIntact(calls, directory) is not { } text)
             return;
+        text = MarkerText.Raise(text, MarkerText.LeastVersion) ?? text;
         try
         {
             if (!text.AsSpan().SequenceEqual(ReadFile(calls, directory, Name)))

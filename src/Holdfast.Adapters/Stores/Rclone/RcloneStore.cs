@@ -12,7 +12,6 @@ namespace Holdfast.Adapters.Stores.Rclone;
 internal sealed partial class RcloneStore : IStore, IDirectoryStore, IMovingStore, ITrashStore, IDirectoryDeletingStore, IVersionStore, ICapacityStore, ILockingStore, IRemoteStore, IProbingStore, IMarkedStore
 {
     private const int Stripes = 64;
-    private const string NextMarker = RclonePaths.Marker + ".next";
     private readonly string _name;
     private readonly RcloneStoreOptions _options;
     private readonly IRcloneLine _line;
@@ -26,6 +25,7 @@ internal sealed partial class RcloneStore : IStore, IDirectoryStore, IMovingStor
     private readonly string _instance;
     private readonly SemaphoreSlim[] _stripes = [.. Enumerable.Range(0, Stripes).Select(_ => new SemaphoreSlim(1, 1))];
     private RemoteLease? _lock;
+    private StoreMarker? _marker;
     private long _temporaries;
 
     private RcloneStore(string name, RcloneStoreOptions options, IRcloneLine line, RcloneService service, RcloneFeatures features, ContentServer server)
@@ -124,6 +124,7 @@ internal sealed partial class RcloneStore : IStore, IDirectoryStore, IMovingStor
                 else await _files.MakeAsync(RclonePaths.Marker,
                     MarkerText.Write(Guid.Parse(Facts.Uuid), _options.Time.GetUtcNow(), _options.ClientEncryption), _features, cancellation);
             }
+            await Marker.RepairAsync(_marker, cancellation);
         }
         catch
         {
@@ -137,8 +138,7 @@ internal sealed partial class RcloneStore : IStore, IDirectoryStore, IMovingStor
     public async ValueTask MarkAsync(int version, CancellationToken cancellation)
     {
         CheckWritable(MarkerText.Shown);
-        if (await ReadMarkerTextAsync(cancellation) is { } text && MarkerText.Raise(text, version) is { } content)
-            await _files.ReplaceAsync(RclonePaths.Marker, NextMarker, content, _features, cancellation);
+        await Marker.RaiseAsync(version, null, cancellation);
         Facts = MarkerText.Marked(Facts, version);
     }
 
@@ -156,7 +156,7 @@ internal sealed partial class RcloneStore : IStore, IDirectoryStore, IMovingStor
     private async ValueTask<StoreFacts> LookAsync(CancellationToken cancellation)
     {
         var remote = _options.Remote;
-        var marker = await ReadMarkerAsync(cancellation);
+        var marker = _marker = await ReadMarkerAsync(cancellation);
         // In a bucket, a folder exists only after something was written to it.
         if (marker is null && await _service.ListAsync("", TreePath.Root, cancellation) is null && !(_options.Writable && _features.HasObjects))
             throw new StoreException(_name, TreePath.Root, StoreFault.Unavailable, $"there is no folder {remote}") { IsMissing = true };
@@ -165,12 +165,15 @@ internal sealed partial class RcloneStore : IStore, IDirectoryStore, IMovingStor
         return new StoreFacts(_name, "rclone", uuid, id, _features.Fidelity, _options.Writable && marker is null, _options.Location) { HasChanges = marker?.HasChanges == true, HasCompressed = marker?.HasCompressed == true };
     }
 
-    private async ValueTask<StoreMarker?> ReadMarkerAsync(CancellationToken cancellation) =>
-        await ReadMarkerTextAsync(cancellation) is { Length: <= MarkerText.MaxBytes } text ? MarkerText.Read(_name, text, _options.ClientEncryption) : null;
+    private ValueTask<StoreMarker?> ReadMarkerAsync(CancellationToken cancellation) =>
+        Marker.ReadAsync(_name, _options.ClientEncryption, cancellation);
 
     // Where a file cannot be replaced in one step, the process may have ended when the old marker was deleted.
-    private async ValueTask<byte[]?> ReadMarkerTextAsync(CancellationToken cancellation) =>
-        await _files.ReadAsync(RclonePaths.Marker, cancellation) ?? await _files.ReadAsync(NextMarker, cancellation);
+    private RemoteMarker Marker => new(
+        async (name, token) => await _files.ReadAsync($"{RclonePaths.Own}/{name}", token)
+            ?? (name == RemoteMarker.Name ? await _files.ReadAsync($"{RclonePaths.Marker}.next", token) : null),
+        (name, content, token) =>
+            _files.ReplaceAsync($"{RclonePaths.Own}/{name}", $"{RclonePaths.Own}/{name}.next", content, _features, token));
 
     private StoreException Fail(TreePath path, StoreFault fault, string cause) => new(_name, path, fault, cause);
 

@@ -20,6 +20,7 @@ internal sealed partial class S3Store
     private readonly MemoryBudget _memory;
     private readonly S3Trash _trash;
     private RemoteLease? _lock;
+    private StoreMarker? _marker;
 
     private S3Store(string name, S3StoreOptions options, S3Service service, ObjectKeys keys)
     {
@@ -73,6 +74,7 @@ internal sealed partial class S3Store
             if (options.VersionAt is { } moment) uuid = string.Create(CultureInfo.InvariantCulture, $"{uuid}@{moment.ToUnixTimeSeconds()}");
             return new S3Store(name, options, service, keys)
             {
+                _marker = marker,
                 Facts = new StoreFacts(name, "s3", uuid, id, Fidelity.Full with { HardLinks = false, Xattrs = false, Headers = true }, options.Writable && marker is null, location) { HasChanges = marker?.HasChanges == true, HasCompressed = marker?.HasCompressed == true, Division = marker?.Division },
             };
         }
@@ -99,6 +101,8 @@ internal sealed partial class S3Store
                 var uuid = await S3Marker.WriteAsync(_name, _service, _keys, Guid.Parse(Facts.Uuid), _options.Time.GetUtcNow(), _options.ClientEncryption, cancellation);
                 Facts = Facts with { Uuid = uuid.ToString("D") };
             }
+            // The lock of a part does not keep others from the marker.
+            if (_options.Part is null) await S3Marker.Of(_service, _keys).RepairAsync(_marker, cancellation);
             await _service.Unfinished.AbortOlderThanAsync(_options.UploadsKeptFor, cancellation);
         }
         catch
@@ -113,7 +117,7 @@ internal sealed partial class S3Store
     public async ValueTask MarkAsync(int version, CancellationToken cancellation)
     {
         CheckWritable(MarkerText.Shown);
-        await S3Marker.RaiseAsync(_service, _keys, version, cancellation);
+        await S3Marker.Of(_service, _keys).RaiseAsync(version, null, cancellation);
         Facts = MarkerText.Marked(Facts, version);
     }
 
@@ -121,7 +125,7 @@ internal sealed partial class S3Store
     public async ValueTask DivideAsync(StoreDivision division, CancellationToken cancellation)
     {
         CheckWritable(MarkerText.Shown);
-        await S3Marker.RaiseAsync(_service, _keys, MarkerText.DividedVersion, cancellation, division);
+        await S3Marker.Of(_service, _keys).RaiseAsync(MarkerText.DividedVersion, division, cancellation);
         Facts = Facts with { Division = division };
     }
 
@@ -167,28 +171,27 @@ internal sealed partial class S3Store
 internal static class S3Marker
 {
     /// <summary>The marker; null when there is none.</summary>
-    public static async ValueTask<StoreMarker?> ReadAsync(string store, S3Service service, ObjectKeys keys, StoreEncryption? encryption, CancellationToken cancellation) =>
-        await ReadTextAsync(service, keys, cancellation) is { } text ? MarkerText.Read(store, text, encryption) : null;
-
-    /// <summary>Makes programs refuse the store that do not know what is in it.</summary>
-    public static async ValueTask RaiseAsync(S3Service service, ObjectKeys keys, int version, CancellationToken cancellation, StoreDivision? division = null)
+    public static async ValueTask<StoreMarker?> ReadAsync(string store, S3Service service, ObjectKeys keys, StoreEncryption? encryption, CancellationToken cancellation)
     {
-        if (await ReadTextAsync(service, keys, cancellation) is not { } text || MarkerText.Raise(text, version, division) is not { } content) return;
-        await service.PutAsync(keys.InOwn("marker"), MarkerText.Shown, content, ContentParts.Sha256(content), new Dictionary<string, string>(), null, cancellation);
+        if (await Of(service, keys).ReadAsync(store, encryption, cancellation) is { } marker) return marker;
+        // A missing marker and a missing bucket look the same here; a listing fails only without a bucket.
+        await service.ListAsync(keys.OwnPrefix, "", 1, cancellation);
+        return null;
     }
 
-    private static async ValueTask<ReadOnlyMemory<byte>?> ReadTextAsync(S3Service service, ObjectKeys keys, CancellationToken cancellation)
+    /// <summary>The marker and its copy.</summary>
+    public static RemoteMarker Of(S3Service service, ObjectKeys keys) => new(
+        (name, token) => ReadTextAsync(service, keys.InOwn(name), token),
+        async (name, content, token) => await service.PutAsync(
+            keys.InOwn(name), MarkerText.Shown, content, ContentParts.Sha256(content), new Dictionary<string, string>(), null, token));
+
+    private static async ValueTask<byte[]?> ReadTextAsync(S3Service service, string key, CancellationToken cancellation)
     {
-        if (await service.OpenAsync(keys.InOwn("marker"), MarkerText.Shown, 0, null, cancellation) is not { } opened)
-        {
-            // A missing marker and a missing bucket look the same here; a listing fails only without a bucket.
-            await service.ListAsync(keys.OwnPrefix, "", 1, cancellation);
-            return null;
-        }
+        if (await service.OpenAsync(key, MarkerText.Shown, 0, null, cancellation) is not { } opened) return null;
         await using var content = opened.Content;
         var text = new byte[MarkerText.MaxBytes];
         var length = await content.ReadAtLeastAsync(text, text.Length, throwOnEndOfStream: false, cancellation);
-        return text.AsMemory(0, length);
+        return text[..length];
     }
 
     /// <summary>Writes the marker, unless there is one by now.</summary>

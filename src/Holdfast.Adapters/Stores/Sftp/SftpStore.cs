@@ -26,6 +26,7 @@ internal sealed partial class SftpStore
     private readonly SftpDatabases? _databases;
     private readonly SftpAcls? _acls;
     private RemoteLease? _lock;
+    private StoreMarker? _marker;
     private long _temporaries;
 
     /// <summary>Whether the server reports free space.</summary>
@@ -106,6 +107,7 @@ internal sealed partial class SftpStore
                 if (await SftpMarker.ReadAsync(_name, session, _places, _options.ClientEncryption, token) is { } there) Facts = Facts with { Uuid = there.ToString() };
                 else await SftpMarker.WriteAsync(session, _places, Guid.Parse(Facts.Uuid), _options.Time.GetUtcNow(), _options.ClientEncryption, token);
             }, cancellation);
+            await SftpMarker.Of(_service, _places).RepairAsync(_marker, cancellation);
             _uploads.Reset();
         }
         catch
@@ -125,7 +127,7 @@ internal sealed partial class SftpStore
     public async ValueTask MarkAsync(int version, CancellationToken cancellation)
     {
         CheckWritable(MarkerText.Shown);
-        await _service.CallAsync("write", MarkerText.Shown, async (session, _, token) => await SftpMarker.RaiseAsync(session, _places, version, token), cancellation);
+        await SftpMarker.Of(_service, _places).RaiseAsync(version, null, cancellation);
         Facts = MarkerText.Marked(Facts, version);
     }
 
@@ -167,7 +169,7 @@ internal sealed partial class SftpStore
             Xattrs = options is { IsSource: true, Writable: false, ClientEncryption: null, Command: not null },
         };
         return new SftpStore(name, options, service, places,
-            new StoreFacts(name, "sftp", uuid, id, fidelity, options.Writable && marker is null, location) { HasChanges = marker?.HasChanges == true, HasCompressed = marker?.HasCompressed == true }, metadata.SetsOpenFiles) { ReportsSpace = room is not null };
+            new StoreFacts(name, "sftp", uuid, id, fidelity, options.Writable && marker is null, location) { HasChanges = marker?.HasChanges == true, HasCompressed = marker?.HasCompressed == true }, metadata.SetsOpenFiles) { ReportsSpace = room is not null, _marker = marker };
     }
 
     /// <summary>Creates <c>.holdfast</c> if it is missing, and detects which metadata the server supports.</summary>

@@ -83,19 +83,30 @@ internal static class Renames
 internal static class SftpMarker
 {
     /// <summary>The marker; null when there is none.</summary>
-    public static async ValueTask<StoreMarker?> ReadAsync(string store, SftpSession session, SftpPaths places, StoreEncryption? encryption, CancellationToken cancellation) =>
-        await ReadTextAsync(session, places, cancellation) is { } text ? MarkerText.Read(store, text, encryption) : null;
+    public static ValueTask<StoreMarker?> ReadAsync(string store, SftpSession session, SftpPaths places, StoreEncryption? encryption, CancellationToken cancellation) =>
+        new RemoteMarker(
+            (name, token) => ReadTextAsync(session, places, name, token),
+            (name, content, token) => WriteTextAsync(session, places, name, content, token))
+        .ReadAsync(store, encryption, cancellation);
 
-    /// <summary>Makes programs refuse the store that do not know changes to files.</summary>
-    public static async ValueTask RaiseAsync(SftpSession session, SftpPaths places, int version, CancellationToken cancellation)
-    {
-        if (await ReadTextAsync(session, places, cancellation) is not { } text || MarkerText.Raise(text, version) is not { } content) return;
-        await SmallFiles.WriteAsync(session, places.InOwn("marker.next"u8), places.InOwn("marker"u8), content, cancellation);
-    }
+    /// <summary>The marker and its copy.</summary>
+    public static RemoteMarker Of(SftpService service, SftpPaths places) => new(
+        async (name, token) => await service.CallAsync(
+            "read", MarkerText.Shown, 0, async (session, _, call) => await ReadTextAsync(session, places, name, call), token),
+        async (name, content, token) => await service.CallAsync(
+            "write", MarkerText.Shown, async (session, _, call) => await WriteTextAsync(session, places, name, content, call), token));
 
     // Where a file cannot be replaced in one step, the connection may have ended when the old marker was deleted.
-    private static async ValueTask<byte[]?> ReadTextAsync(SftpSession session, SftpPaths places, CancellationToken cancellation) =>
-        await SmallFiles.ReadAsync(session, places.InOwn("marker"u8), cancellation) ?? await SmallFiles.ReadAsync(session, places.InOwn("marker.next"u8), cancellation);
+    private static async ValueTask<byte[]?> ReadTextAsync(
+        SftpSession session, SftpPaths places, string name, CancellationToken cancellation) =>
+        await SmallFiles.ReadAsync(session, PlaceOf(places, name), cancellation)
+        ?? (name == RemoteMarker.Name ? await SmallFiles.ReadAsync(session, PlaceOf(places, name + ".next"), cancellation) : null);
+
+    private static ValueTask WriteTextAsync(
+        SftpSession session, SftpPaths places, string name, byte[] content, CancellationToken cancellation) =>
+        SmallFiles.WriteAsync(session, PlaceOf(places, name + ".next"), PlaceOf(places, name), content, cancellation);
+
+    private static byte[] PlaceOf(SftpPaths places, string name) => places.InOwn(System.Text.Encoding.ASCII.GetBytes(name));
 
     /// <summary>Whether a directory <c>.holdfast</c> below the root belongs to another store inside this one. Users can also create directories with this name.</summary>
     public static async ValueTask<bool> IsOfInnerStoreAsync(SftpSession session, byte[] directory, CancellationToken cancellation)

@@ -208,13 +208,12 @@ public sealed class VersionChainTests : IDisposable
     }
 
     [Fact]
-    public async Task Earlier_programs_refuse_a_store_from_the_first_reduced_version_on()
+    public async Task Earlier_programs_refuse_a_store_with_reduced_versions()
     {
         var directory = _directory.Make("a");
         await using var lab = await Fixture.OpenAsync(directory);
         await lab.ReplaceAsync(Database);
         await lab.ReduceAsync(Database);
-        Assert.Contains("\"version\": 1", File.ReadAllText(Path.Combine(directory, ".holdfast/marker")), StringComparison.Ordinal);
         await lab.ReplaceAsync(Database);
         await lab.ReduceAsync(Database);
         Assert.Contains("\"version\": 3", File.ReadAllText(Path.Combine(directory, ".holdfast/marker")), StringComparison.Ordinal);

@@ -122,6 +122,7 @@ public sealed class SftpResumeTests
         Server.Offers = [];
         await using var store = await _bench.OpenAsync(_bench.Options with { Rules = SftpFixture.Hasty with { TryLimit = TimeSpan.FromHours(1) } });
         await using var held = await store.TryLockAsync(Cancellation);
+        Server.Read = 0;
         At(SftpAct.Write, 10, (line, _) => line.Break());
         Server.Before += (_, request) => { if (request.Act == SftpAct.Write) _bench.Time.Advance(TimeSpan.FromSeconds(15)); };
 

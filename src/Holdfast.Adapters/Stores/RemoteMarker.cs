@@ -1,0 +1,72 @@
+using Holdfast.Engine.Abstractions;
+using Holdfast.Engine.Model;
+
+namespace Holdfast.Adapters.Stores;
+
+/// <summary>The marker of a store on a server, and its copy, which is read if the marker is damaged or lost.</summary>
+/// <param name="read">Reads a file in <c>.holdfast</c>; null if it does not exist.</param>
+/// <param name="write">Creates or replaces one.</param>
+internal sealed class RemoteMarker(
+    Func<string, CancellationToken, ValueTask<byte[]?>> read,
+    Func<string, byte[], CancellationToken, ValueTask> write
+)
+{
+    /// <summary>The name of the marker.</summary>
+    public const string Name = "marker";
+
+    private const string CopyName = "marker.copy";
+
+    /// <summary>Reads the marker; null if the store has none.</summary>
+    /// <exception cref="StoreException">See <see cref="MarkerText.Read"/>.</exception>
+    public async ValueTask<StoreMarker?> ReadAsync(
+        string store,
+        StoreEncryption? encryption,
+        CancellationToken cancellation
+    )
+    {
+        var text = await read(Name, cancellation);
+        if ((IsIntact(text) ? text : Choose(text, await read(CopyName, cancellation))) is not { } chosen)
+            return null;
+        return MarkerText.Read(store, chosen, encryption) with { Stored = text };
+    }
+
+    /// <summary>Raises the version of the marker and its copy, see <see cref="MarkerText.Raise"/>.</summary>
+    public async ValueTask RaiseAsync(int version, StoreDivision? division, CancellationToken cancellation)
+    {
+        var (text, copy) = (await read(Name, cancellation), await read(CopyName, cancellation));
+        if (Choose(text, copy) is not { } chosen || !IsIntact(chosen))
+            return;
+        chosen = MarkerText.Raise(chosen, version, division) ?? chosen;
+        if (!chosen.AsSpan().SequenceEqual(text))
+            await write(Name, chosen, cancellation);
+        if (!chosen.AsSpan().SequenceEqual(copy))
+            await write(CopyName, chosen, cancellation);
+    }
+
+    /// <summary>Rebuilds each of the two files from the other. Needs the lock of the store.</summary>
+    /// <param name="opened">The marker when the store was opened, which saves a request if all is well.</param>
+    /// <param name="cancellation">Cancels the call.</param>
+    public async ValueTask RepairAsync(StoreMarker? opened, CancellationToken cancellation)
+    {
+        if (
+            opened?.Stored is { } text
+            && IsIntact(text)
+            && MarkerText.Raise(text, MarkerText.LeastVersion) is null
+            && await read(CopyName, cancellation) is { } copy
+            && text.AsSpan().SequenceEqual(copy)
+        )
+            return;
+        try
+        {
+            await RaiseAsync(MarkerText.LeastVersion, null, cancellation);
+        }
+        catch (StoreException e) when (e.Fault is StoreFault.Full or StoreFault.Other)
+        {
+            // A full store must be locked to make room in it, and SFTP has no code for it. The next lock tries again.
+        }
+    }
+
+    private static bool IsIntact(byte[]? text) => text is not null && !MarkerText.IsDamaged(text);
+
+    private static byte[]? Choose(byte[]? text, byte[]? copy) => !IsIntact(text) && IsIntact(copy) ? copy : text;
+}
