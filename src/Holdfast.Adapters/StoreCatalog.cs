@@ -40,7 +40,7 @@ public static class StoreCatalog
         if (settings.Open is { } injected) return injected(settings);
         var kind = Find(settings.Kind) ?? throw new ArgumentException(
             $"store '{settings.Name}': unknown kind '{settings.Kind}', expected one of {string.Join(", ", Kinds.Select(known => known.Name))}", nameof(settings));
-        var store = await OpenAsync(kind, settings, time, cancellation);
+        var store = await EncryptionOpener.OpenAsync(kind, settings, time, cancellation);
         if (settings.WholeEvery is not null || store.Facts.HasChanges)
         {
             var lists = new BlockLists(settings.Calls, settings.BlockLists, settings.Note);
@@ -52,12 +52,4 @@ public static class StoreCatalog
     /// <summary>Opens a tree of another node of the cluster, for reading alone.</summary>
     /// <exception cref="StoreException">The node cannot be reached, or does not have the tree.</exception>
     public static async ValueTask<IStore> OpenPeerAsync(PeerStoreOptions options, CancellationToken cancellation) => await PeerStore.OpenAsync(options, cancellation);
-
-    private static async ValueTask<IStore> OpenAsync(StoreKind kind, StoreSettings settings, TimeProvider time, CancellationToken cancellation)
-    {
-        if (settings.Encrypt is not { } encrypt) return await kind.OpenAsync(settings, time, cancellation);
-        var keys = await encrypt.ReadKeysAsync(settings.Name, settings.Secrets!, cancellation);
-        var inner = await kind.OpenAsync(settings with { ClientEncryption = new StoreEncryption(keys[^1].Id, encrypt.Names) }, time, cancellation);
-        return new EncryptedStore(inner, keys, encrypt with { SpillDirectory = settings.TemporaryDirectory });
-    }
 }

@@ -47,6 +47,12 @@ public static class EncryptionFormat
         chance(header.Slice(8 + EncryptionKey.IdSize, SaltSize));
     }
 
+    /// <summary>The id of the key of a content; null if it is not encrypted.</summary>
+    internal static string? KeyIdOf(ReadOnlySpan<byte> content) =>
+        content.Length >= HeaderSize && content.StartsWith(Magic)
+            ? Convert.ToHexStringLower(content.Slice(8, EncryptionKey.IdSize))
+            : null;
+
     /// <summary>The key of a header, out of those there are.</summary>
     /// <exception cref="EncryptionException">It is no header, a newer one, or of a key that is not there.</exception>
     internal static EncryptionKey KeyOf(ReadOnlySpan<byte> header, IReadOnlyList<EncryptionKey> keys)

@@ -14,6 +14,9 @@ public sealed record StoreEncryption(string Key, bool Names)
 /// <summary>The encryption of a store differs from the configuration; nothing was changed.</summary>
 internal sealed class EncryptionMismatchException(string store, string cause) : StoreException(store, MarkerText.Shown, StoreFault.Refused, cause)
 {
+    /// <summary>The encryption in the marker; null for none.</summary>
+    public StoreEncryption? Marked { get; private init; }
+
     /// <summary>Compares the marker of a store with the configuration.</summary>
     /// <param name="store">Name of the store.</param>
     /// <param name="marked">The encryption in the marker; null for none.</param>
@@ -24,11 +27,12 @@ internal sealed class EncryptionMismatchException(string store, string cause) : 
         if (marked == wanted) return;
         throw new EncryptionMismatchException(store, (marked, wanted) switch
         {
-            ({ } there, null) => $"the store is encrypted with key {there.Key}, but the configuration has no key: set encrypt.key",
+            ({ } there, null) => $"the store is encrypted with key {there.Key}, but the configuration has no key: set encrypt.key, or use --key with --backup",
             (null, _) => "the configuration says encrypt, but the store has unencrypted data: use an empty directory or prefix, and delete the old data when the new copy is complete",
             ({ } there, { } here) when there.Key != here.Key =>
                 $"the store was created with key {there.Key}, but the configuration has {here.Key}: set that key, or add it as the last one of old-keys",
             _ => $"the store was created with {(marked!.Names ? "encrypted" : "plain")} names, but encrypt.names in the configuration says otherwise",
-        });
+        })
+        { Marked = marked };
     }
 }

@@ -20,7 +20,7 @@ internal sealed class BackupOptions
 
     private readonly Option<string[]> _keys = new("--key")
     {
-        Description = "Key file of an encrypted backup; repeat it for older keys.",
+        Description = "Key file of an encrypted backup; repeat it for older keys, in any order.",
         HelpName = "FILE",
     };
 

@@ -7,6 +7,12 @@ namespace Holdfast.Engine.Model;
 /// <summary>Who changed a store last: what each run that changes one leaves there, so that two machines never write to one place unnoticed.</summary>
 public sealed record WriterRecord
 {
+    /// <summary>Its folder in <c>.holdfast</c>.</summary>
+    public const string Folder = "writers";
+
+    /// <summary>Its name in a store that is written as a whole.</summary>
+    public const string FileName = "last.json";
+
     private const int Version = 1;
 
     /// <summary>Id of the run.</summary>

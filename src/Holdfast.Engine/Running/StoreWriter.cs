@@ -11,8 +11,8 @@ namespace Holdfast.Engine.Running;
 /// </summary>
 public sealed class StoreWriter(IStateDb state, RunRequest request, TimeProvider time)
 {
-    private const string Folder = "writers";
-    private const string FileName = "last.json";
+    private const string Folder = WriterRecord.Folder;
+    private const string FileName = WriterRecord.FileName;
     private const int MaxSources = 20;
     private readonly StoreFacts _store = request.Destination.Facts;
     private readonly string _file = request.Claim is null ? FileName : FileOf(request.BaselineJob, request.Source?.Facts.Name ?? "");

@@ -1,0 +1,40 @@
+using Holdfast.Contracts;
+
+namespace Holdfast.Tests.Cli;
+
+[Trait("row", "N15")]
+public sealed class EncryptedBackupTests : IDisposable
+{
+    private readonly BackupFixture _stage = new("");
+
+    public void Dispose() => _stage.Dispose();
+
+    [Theory]
+    [InlineData("on", false)]
+    [InlineData("off", false)]
+    [InlineData("on", true)]
+    [InlineData("off", true)]
+    public async Task A_restore_needs_only_the_keys_in_any_order(string names, bool areMarkersLost)
+    {
+        await _stage.RunAsync(ExitCode.Done, "key", "create", _stage.Place("old"));
+        await _stage.RunAsync(ExitCode.Done, "key", "create", _stage.Place("new"));
+        _stage.Configure("", $"encrypt: {{ key: \"file:old\", names: {names} }}");
+        _stage.Write("data/first", "with the old key");
+        await _stage.DayAsync();
+        _stage.Configure("", $"encrypt: {{ key: \"file:new\", old-keys: [\"file:old\"], names: {names} }}");
+        _stage.Write("data/d/second", "with the new key");
+        await _stage.DayAsync();
+        if (areMarkersLost)
+            Array.ForEach(Directory.GetFiles(_stage.Place("one/.holdfast"), "marker*"), File.Delete);
+        string[] restore = ["restore", "--backup", "one", "--to"];
+
+        await _stage.RunAsync(ExitCode.Done, [.. restore, "./a", "--key", "old", "--key", "new"]);
+        await _stage.RunAsync(ExitCode.Done, [.. restore, "./b", "--key", "new", "--key", "old"]);
+        var withoutKey = await _stage.RunAsync(ExitCode.Failed, [.. restore, "./c"]);
+
+        Assert.Equal(_stage.Tree("data"), _stage.Tree("a"));
+        Assert.Equal(_stage.Tree("data"), _stage.Tree("b"));
+        Assert.Contains("is encrypted with key", withoutKey, StringComparison.Ordinal);
+        Assert.Empty(_stage.Tree("c"));
+    }
+}
