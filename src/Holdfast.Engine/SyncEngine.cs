@@ -201,7 +201,7 @@ public sealed class SyncEngine(IStateDb state, TimeProvider time)
         if (!request.IsReadOnly && request.Destination.GetCapability<ILockingStore>() is { } locking)
         {
             held = await locking.TryLockAsync(cancellation)
-                ?? throw new StoreException(request.Destination.Facts.Name, TreePath.Root, StoreFault.Unavailable, "another run is changing this store");
+                ?? throw StoreException.Locked(request.Destination);
         }
         try
         {

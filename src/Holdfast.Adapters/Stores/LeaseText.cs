@@ -1,3 +1,4 @@
+using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
 
 namespace Holdfast.Adapters.Stores;
@@ -26,6 +27,9 @@ internal sealed record LeaseText(string Holder, DateTimeOffset Until, string? To
         if (Epoch is { } epoch) json.WriteNumber("epoch", epoch);
         json.WriteString("until", Until);
     });
+
+    /// <summary>What others are told of it. The name of a holder ends with its machine.</summary>
+    public ForeignLock Describe() => new(Holder.Split('@') is [_, var host] ? host : "", Until);
 
     /// <summary>Whether the lock can be taken: it has expired, or an earlier process with the same name left it.</summary>
     public bool IsFree(string holder, DateTimeOffset now) => (holder.Length > 0 && Holder == holder) || Until <= now;

@@ -45,7 +45,7 @@ internal sealed class OrphansJob(
             await using var store = await stores.OpenAsync(run.Destination, job, writable: !isPlan, cancellation);
             StorePresence.Check(before, store.Facts);
             await using var held = isPlan || store.GetCapability<ILockingStore>() is not { } locking ? null
-                : await locking.TryLockAsync(cancellation) ?? throw new StoreException(store.Facts.Name, TreePath.Root, StoreFault.Unavailable, "another run is changing this store");
+                : await locking.TryLockAsync(cancellation) ?? throw StoreException.Locked(store);
             if (!isPlan) await state.Stores.SaveAsync(KnownStore.Of(store.Facts, time.GetUtcNow()), cancellation);
             run = await CheckAsync(job, run, store, isPlan, progress, cancellation);
         }

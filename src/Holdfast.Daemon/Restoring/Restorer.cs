@@ -179,7 +179,7 @@ public sealed class Restorer(IStateDb state, StoreOpening open, Func<string> nex
 
     private static async ValueTask<IAsyncDisposable?> HoldAsync(IStore store, CancellationToken cancellation) =>
         store.GetCapability<ILockingStore>() is not { } locking ? null
-        : await locking.TryLockAsync(cancellation) ?? throw new StoreException(store.Facts.Name, TreePath.Root, StoreFault.Unavailable, "another run is changing this store");
+        : await locking.TryLockAsync(cancellation) ?? throw StoreException.Locked(store);
 
     private static string? Unfinished(Tally tally)
     {

@@ -93,7 +93,15 @@ public interface IRemoteStore
 
     /// <summary>Whether listings contain every name. Some servers leave out files that they cannot examine, which then seem to be deleted.</summary>
     bool ListsEveryName => true;
+
+    /// <summary>The lock of another process that was met last; null if none was, or the store cannot tell.</summary>
+    ForeignLock? ForeignLock => null;
 }
+
+/// <summary>The lock that another process has on a server.</summary>
+/// <param name="Host">Its machine; empty if that is not known.</param>
+/// <param name="Until">When it expires unless it is renewed.</param>
+public sealed record ForeignLock(string Host, DateTimeOffset Until);
 
 /// <summary>Directories that exist independently of files, with metadata of their own.</summary>
 public interface IDirectoryStore

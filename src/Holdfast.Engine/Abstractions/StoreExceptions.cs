@@ -58,6 +58,20 @@ public class StoreException : IOException
     /// <summary>The cause as text.</summary>
     public string Cause { get; }
 
+    /// <summary>The error for a store whose lock another process has.</summary>
+    public static StoreException Locked(IStore store)
+    {
+        ArgumentNullException.ThrowIfNull(store);
+        var cause = "another run is changing this store";
+        if (store.GetCapability<IRemoteStore>()?.ForeignLock is var (host, until))
+        {
+            var time = until.UtcDateTime.ToString("u", System.Globalization.CultureInfo.InvariantCulture);
+            cause += $"{(host.Length > 0 ? $" from {host}" : "")}, or was killed there. In that case its lock expires "
+                + $"by itself at {time}, and runs work again. Restoring from the store does not need the lock";
+        }
+        return new StoreException(store.Facts.Name, TreePath.Root, StoreFault.Unavailable, cause);
+    }
+
     /// <summary>What the user can do about it; null if there is nothing.</summary>
     public string? Advice { get; init; }
 

@@ -8,7 +8,7 @@ namespace Holdfast.Adapters.Stores.S3;
 /// The lock of a store: an object with its holder and expiry, renewed while it is held. It is written under the condition that it has not changed
 /// since it was read. Each holder increments the epoch, so that a write that came too late can be recognized.
 /// </summary>
-internal sealed class S3Lock(S3Service service, S3StoreOptions options, RemoteLease lease, string key) : IRemoteLock
+internal sealed class S3Lock(S3Service service, S3StoreOptions options, RemoteLease lease, string key, Action<LeaseText> met) : IRemoteLock
 {
     /// <summary>The path that requests for the lock are made with.</summary>
     public static readonly TreePath Shown = TreePath.From(".holdfast/lock");
@@ -19,11 +19,12 @@ internal sealed class S3Lock(S3Service service, S3StoreOptions options, RemoteLe
     private string _etag = "";
 
     /// <summary>Takes the lock; null when another run holds it. Finds out on the way whether the server honours conditions.</summary>
-    public static ValueTask<RemoteLease?> TryTakeAsync(string store, S3Service service, ObjectKeys keys, S3StoreOptions options, CancellationToken cancellation)
+    public static ValueTask<RemoteLease?> TryTakeAsync(string store, S3Service service, ObjectKeys keys, S3StoreOptions options,
+        Action<LeaseText> met, CancellationToken cancellation)
     {
         var key = keys.InOwn(options.Part is { } part ? $"parts/{part}/lock" : "lock");
         return RemoteLease.TryTakeAsync(store, $"{options.Server}/{options.Bucket}/{key}",
-            options.Time, options.Lease, lease => new S3Lock(service, options, lease, key), cancellation);
+            options.Time, options.Lease, lease => new S3Lock(service, options, lease, key, met), cancellation);
     }
 
     /// <inheritdoc/>
@@ -32,7 +33,11 @@ internal sealed class S3Lock(S3Service service, S3StoreOptions options, RemoteLe
         var condition = WriteCondition.Absent;
         if (await ReadAsync(cancellation) is var (there, etag))
         {
-            if (!there.IsFree(options.Holder, options.Time.GetUtcNow())) return false;
+            if (!there.IsFree(options.Holder, options.Time.GetUtcNow()))
+            {
+                met(there);
+                return false;
+            }
             (_epoch, condition) = ((there.Epoch ?? 0) + 1, WriteCondition.Match(etag));
         }
         if (!await TryWriteAsync(condition, cancellation)) return false;

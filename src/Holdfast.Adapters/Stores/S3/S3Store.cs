@@ -38,6 +38,9 @@ internal sealed partial class S3Store
     public int Parallel => _options.Parallel;
 
     /// <inheritdoc/>
+    public ForeignLock? ForeignLock { get; private set; }
+
+    /// <inheritdoc/>
     public bool AreIndependent => true;
 
     /// <inheritdoc/>
@@ -92,7 +95,8 @@ internal sealed partial class S3Store
     /// <inheritdoc/>
     public async ValueTask<IAsyncDisposable?> TryLockAsync(CancellationToken cancellation)
     {
-        var held = await S3Lock.TryTakeAsync(_name, _service, _keys, _options, cancellation);
+        var held = await S3Lock.TryTakeAsync(
+            _name, _service, _keys, _options, other => ForeignLock = other.Describe(), cancellation);
         if (held is null) return null;
         try
         {

@@ -7,7 +7,7 @@ namespace Holdfast.Adapters.Stores.Sftp;
 /// The lock of a store: a file with its holder and expiry, created under a name that must not exist and renewed while it is held. Expired locks are
 /// deleted by one process at a time, which a second file of the same kind ensures.
 /// </summary>
-internal sealed class SftpLock(SftpService service, SftpPaths places, SftpStoreOptions options, RemoteLease lease) : IRemoteLock
+internal sealed class SftpLock(SftpService service, SftpPaths places, SftpStoreOptions options, RemoteLease lease, Action<LeaseText> met) : IRemoteLock
 {
     private static readonly TreePath Shown = TreePath.From(".holdfast/lock-remote");
     private readonly string _token = options.NewId().ToString("N");
@@ -17,9 +17,10 @@ internal sealed class SftpLock(SftpService service, SftpPaths places, SftpStoreO
     private byte[] Turn => places.InOwn("lock-remote.turn"u8);
 
     /// <summary>Takes the lock; null when another run holds it.</summary>
-    public static ValueTask<RemoteLease?> TryTakeAsync(string store, SftpService service, SftpPaths places, SftpStoreOptions options, CancellationToken cancellation) =>
+    public static ValueTask<RemoteLease?> TryTakeAsync(string store, SftpService service, SftpPaths places, SftpStoreOptions options,
+        Action<LeaseText> met, CancellationToken cancellation) =>
         RemoteLease.TryTakeAsync(store, $"{options.Server}:{TreePath.Show(places.Root)}",
-            options.Time, options.Lease, lease => new SftpLock(service, places, options, lease), cancellation);
+            options.Time, options.Lease, lease => new SftpLock(service, places, options, lease, met), cancellation);
 
     /// <inheritdoc/>
     public Task<bool> TryTakeAsync(CancellationToken cancellation) =>
@@ -40,7 +41,11 @@ internal sealed class SftpLock(SftpService service, SftpPaths places, SftpStoreO
             if (await ReadAsync(session, File, cancellation) is not { } there) continue;
             // Created by an earlier attempt whose response was lost.
             if (there.Token == _token) return true;
-            if (!there.IsFree(options.Holder, options.Time.GetUtcNow())) return false;
+            if (!there.IsFree(options.Holder, options.Time.GetUtcNow()))
+            {
+                met(there);
+                return false;
+            }
             if (!await TryTakeAwayAsync(session, there.Token, cancellation)) return false;
         }
     }

@@ -55,6 +55,9 @@ internal sealed partial class SftpStore
     public int Parallel => _options.Parallel;
 
     /// <inheritdoc/>
+    public ForeignLock? ForeignLock { get; private set; }
+
+    /// <inheritdoc/>
     /// <remarks>OpenSSH leaves out files that it cannot examine.</remarks>
     public bool ListsEveryName => false;
 
@@ -95,7 +98,8 @@ internal sealed partial class SftpStore
     {
         CheckWritable(TreePath.Root);
         await _service.CallAsync("make ready", TreePath.Root, (session, _, token) => MakeOwnAsync(session, token), cancellation);
-        var held = await SftpLock.TryTakeAsync(_name, _service, _places, _options, cancellation);
+        var held = await SftpLock.TryTakeAsync(
+            _name, _service, _places, _options, other => ForeignLock = other.Describe(), cancellation);
         if (held is null) return null;
         try
         {

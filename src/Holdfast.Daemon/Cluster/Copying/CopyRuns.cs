@@ -124,7 +124,7 @@ internal sealed class CopyRuns(HoldfastConfig config, StoreOpener stores, Create
     /// <summary>Locks a store; null for one that has no locks.</summary>
     /// <exception cref="StoreException">It is in use.</exception>
     public static async ValueTask<IAsyncDisposable?> LockAsync(IStore store, CancellationToken cancellation) => store.GetCapability<ILockingStore>() is not { } locking ? null
-        : await locking.TryLockAsync(cancellation) ?? throw new StoreException(store.Facts.Name, TreePath.Root, StoreFault.Unavailable, "another run is changing this store");
+        : await locking.TryLockAsync(cancellation) ?? throw StoreException.Locked(store);
 
     /// <summary>Copies what changed.</summary>
     /// <param name="copy">The copy.</param>

@@ -134,5 +134,5 @@ internal sealed class SetCopier(HoldfastConfig config, IStateDb state, StoreOpen
     }
 
     private static async ValueTask<IAsyncDisposable?> LockAsync(IStore store, CancellationToken cancellation) => store.GetCapability<ILockingStore>() is not { } locking ? null
-        : await locking.TryLockAsync(cancellation) ?? throw new StoreException(store.Facts.Name, TreePath.Root, StoreFault.Unavailable, "another run is changing this store");
+        : await locking.TryLockAsync(cancellation) ?? throw StoreException.Locked(store);
 }

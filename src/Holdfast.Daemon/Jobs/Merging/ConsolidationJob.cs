@@ -35,7 +35,7 @@ internal sealed class ConsolidationJob(HoldfastConfig config, IStateDb state, St
             await using var to = await stores.OpenAsync(run.Destination, job, writable: !isPlan, cancellation);
             StorePresence.Check(before, to.Facts);
             await using var held = isPlan || to.GetCapability<ILockingStore>() is not { } locking ? null
-                : await locking.TryLockAsync(cancellation) ?? throw new StoreException(to.Facts.Name, TreePath.Root, StoreFault.Unavailable, "another run is changing this store");
+                : await locking.TryLockAsync(cancellation) ?? throw StoreException.Locked(to);
             if (!isPlan) await state.Stores.SaveAsync(KnownStore.Of(to.Facts, time.GetUtcNow()), cancellation);
             run = await MergeAsync(job, run, before, to, progress, cancellation);
         }

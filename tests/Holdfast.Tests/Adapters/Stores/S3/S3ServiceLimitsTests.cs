@@ -66,7 +66,7 @@ public sealed class S3ServiceLimitsTests
         using var service = new S3Service("bucket", options);
         S3Lock? ours = null;
         await using var lease = await RemoteLease.TryTakeAsync("bucket", nameof(S3ServiceLimitsTests), TimeProvider.System, bench.Options.Lease,
-            lease => ours = new S3Lock(service, options, lease, "lab/.holdfast/lock"), Cancellation);
+            lease => ours = new S3Lock(service, options, lease, "lab/.holdfast/lock", _ => { }), Cancellation);
         Assert.True(await ours!.RenewAsync(Cancellation));
         bench.Server.Plant("lab/.holdfast/lock", "another run"u8.ToArray());
         Assert.False(await ours.RenewAsync(Cancellation));
