@@ -34,6 +34,12 @@ internal sealed class BackupOptions
     public void AddTo(Command command)
     {
         _path.AddTo(command);
+        AddLocationTo(command);
+    }
+
+    /// <summary>Gives the options to a command that takes no path.</summary>
+    public void AddLocationTo(Command command)
+    {
         command.Add(_location);
         command.Add(_keys);
         command.Add(_passphrase);
@@ -54,9 +60,23 @@ internal sealed class BackupOptions
         CancellationToken cancellation
     )
     {
-        var (context, keys) = (globals.Context, parse.GetValue(_keys) ?? []);
         if (_path.IsGiven(parse))
-            request = _path.AddTo(request, parse, context);
+            request = _path.AddTo(request, parse, globals.Context);
+        else if (IsBackup(parse))
+            request = request with { Args = ["."] };
+        return SendWithoutPathAsync(globals, parse, request, view, cancellation);
+    }
+
+    /// <summary>Sends a request as it is, and shows the response.</summary>
+    public Task<int> SendWithoutPathAsync(
+        GlobalOptions globals,
+        ParseResult parse,
+        ControlRequest request,
+        IView view,
+        CancellationToken cancellation
+    )
+    {
+        var (context, keys) = (globals.Context, parse.GetValue(_keys) ?? []);
         if (parse.GetValue(_location) is not { } location)
         {
             return keys.Length == 0 && parse.GetValue(_passphrase) is null
@@ -74,6 +94,6 @@ internal sealed class BackupOptions
         {
             Backup = backup,
         };
-        return client.RunAsync(_path.IsGiven(parse) ? request : request with { Args = ["."] }, view, cancellation);
+        return client.RunAsync(request, view, cancellation);
     }
 }

@@ -35,24 +35,29 @@ internal sealed class RestoreDrill(HoldfastConfig config, IStateDb state, StoreO
             // Other machines may have done it last.
             await new CatalogKeeper(state, time).ReadAllAsync(store, cancellation);
         }
-        var pair = await state.Baselines.FindPairAsync(writer.Name, store.Facts.Uuid, cancellation)
+        // A state that was lost has no records until the next run.
+        await using var catalogs = await state.Baselines.FindPairAsync(writer.Name, store.Facts.Uuid, cancellation) is null
+            ? await CatalogRecords.ReadAsync(state, store, time, cancellation)
+            : null;
+        var records = catalogs?.State ?? state;
+        var pair = await records.Baselines.FindPairAsync(writer.Name, store.Facts.Uuid, cancellation)
             ?? throw new JobException($"job '{job.Name}': no records of {run.Destination} yet; run '{writer.Name}' first");
-        var (sample, versions) = await SampleAsync(pair, job.OptionsOf<RestoreDrillOptions>().Sample, cancellation);
+        var (sample, versions) = await SampleAsync(records, pair, job.OptionsOf<RestoreDrillOptions>().Sample, cancellation);
         progress.Phase = "transfer";
         progress.TotalOperations = sample.Count + versions.Count;
         using var place = ScratchDirectory.Make(TemporaryDirectory.Of(config), $"drill-{job.Name}");
-        var outcomes = await CarryAsync(run, store, sample, place, progress, cancellation);
-        outcomes.AddRange(await ReadVersionsAsync(store, pair, versions, outcomes.Count, cancellation));
+        var outcomes = await CarryAsync(records, run, store, sample, place, progress, cancellation);
+        outcomes.AddRange(await ReadVersionsAsync(records, store, pair, versions, outcomes.Count, cancellation));
         await state.Runs.CommitAsync(run.Id, null, outcomes, [], cancellation);
         return await EndAsync(job, run, outcomes, cancellation);
     }
 
-    private async Task<List<Outcome>> CarryAsync(RunRecord run, IStore store, IReadOnlyList<BaselineEntry> sample, ScratchDirectory place, RunProgress progress, CancellationToken cancellation)
+    private async Task<List<Outcome>> CarryAsync(IStateDb records, RunRecord run, IStore store, IReadOnlyList<BaselineEntry> sample, ScratchDirectory place, RunProgress progress, CancellationToken cancellation)
     {
         await using var scratch = SqliteStateDb.Open(place.Place("state"));
         await using var to = await stores.OpenDirectoryAsync(place.Place("files"), cancellation);
         var whole = new RestoreRequest();
-        var past = new RestoredView(await SnapshotStore.OpenAsync(store, state, whole, null, cancellation), whole);
+        var past = new RestoredView(await SnapshotStore.OpenAsync(store, records, whole, null, cancellation), whole);
         var chosen = new SampleStore(past, sample);
         var copy = new RunRequest
         {
@@ -76,10 +81,10 @@ internal sealed class RestoreDrill(HoldfastConfig config, IStateDb state, StoreO
     }
 
     // A restore reads a version in the same way, and writes it like the files above.
-    private async Task<List<Outcome>> ReadVersionsAsync(
-        IStore store, SyncPair pair, IReadOnlyList<TrashedVersion> versions, int seq, CancellationToken cancellation)
+    private static async Task<List<Outcome>> ReadVersionsAsync(
+        IStateDb records, IStore store, SyncPair pair, IReadOnlyList<TrashedVersion> versions, int seq, CancellationToken cancellation)
     {
-        var (hashes, damages, outcomes) = (new RecordedHashes(state, store), new List<Damage>(), new List<Outcome>());
+        var (hashes, damages, outcomes) = (new RecordedHashes(records, store), new List<Damage>(), new List<Outcome>());
         foreach (var version in versions)
         {
             try { await hashes.CheckAsync(version, cancellation); }
@@ -88,7 +93,7 @@ internal sealed class RestoreDrill(HoldfastConfig config, IStateDb state, StoreO
                 damages.Add(await KeptCheck.DescribeAsync(hashes, version, e.Cause, cancellation));
             }
         }
-        var needs = await ContentNeeds.ReadAsync(state, pair, damages, cancellation);
+        var needs = await ContentNeeds.ReadAsync(records, pair, damages, cancellation);
         foreach (var version in versions)
         {
             var read = new Operation { Seq = ++seq, Kind = OperationKind.Check, Path = version.Path, Destination = version.Was, Reason = "read a version" };
@@ -129,10 +134,10 @@ internal sealed class RestoreDrill(HoldfastConfig config, IStateDb state, StoreO
 
     // Each file and each version has the same chance, and no list of all of them is held.
     private async Task<(List<BaselineEntry> Files, List<TrashedVersion> Versions)> SampleAsync(
-        SyncPair pair, int count, CancellationToken cancellation)
+        IStateDb records, SyncPair pair, int count, CancellationToken cancellation)
     {
-        var files = state.Baselines.ReadAsync(pair, Scope.All, cancellation).Where(row => row.Kind == EntryKind.File);
-        var versions = state.Versions.OfStoreAsync(pair.DestinationUuid, cancellation)
+        var files = records.Baselines.ReadAsync(pair, Scope.All, cancellation).Where(row => row.Kind == EntryKind.File);
+        var versions = records.Versions.OfStoreAsync(pair.DestinationUuid, cancellation)
             .Where(version => KeptCheck.IsRestored(version) && version.Hash is not null);
         var sample = new List<object>(count);
         var seen = 0;

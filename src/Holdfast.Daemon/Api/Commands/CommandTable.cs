@@ -46,7 +46,7 @@ internal static class CommandTable
         new(CommandNames.Start, SwitchHandler.StartAsync, Role.Operator),
         new(CommandNames.Stop, SwitchHandler.StopAsync, Role.Operator),
         new(CommandNames.MarkFinding, FindingsHandler.MarkAsync, Role.Operator),
-        new(CommandNames.Verify, VerifyHandler.RunAsync, Role.Operator, MakesRuns: true),
+        new(CommandNames.Verify, BackupCall.Of(VerifyHandler.RunAsync), Role.Operator, MakesRuns: true),
         new(CommandNames.Restore, BackupCall.Of(RestoreHandler.RunAsync), Role.Operator, ReadsCopies: true, MakesRuns: true),
         new(CommandNames.Pin, RecordHandler.PinAsync, Role.Operator),
         new(CommandNames.Purge, RecordHandler.PurgeAsync, Role.Admin, MakesRuns: true),

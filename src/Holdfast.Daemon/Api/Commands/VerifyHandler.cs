@@ -15,6 +15,8 @@ internal static class VerifyHandler
 
     public static async Task<ExitCode> RunAsync(CommandCall call, CancellationToken cancellation)
     {
+        if (call.Has("backup"))
+            return await VerifyBackupHandler.RunAsync(call, cancellation);
         var config = call.Services.Config;
         var copies = call.Services.CopyChecks.List();
         // A node can hold copies for a job that only the coordinator has in its configuration.

@@ -1,0 +1,84 @@
+using System.Collections.Concurrent;
+using Holdfast.Engine.Abstractions;
+using Holdfast.Engine.Model;
+
+namespace Holdfast.Daemon.Restoring;
+
+/// <summary>Checks a store by its records alone: each file of each kept snapshot is opened as a restore opens it.</summary>
+/// <param name="state">The records.</param>
+/// <param name="store">The store.</param>
+/// <param name="isRead">Whether contents are read and compared with their hashes.</param>
+internal sealed class BackupCheck(IStateDb state, IStore store, bool isRead)
+{
+    private const int MaxFindings = 1000;
+    private readonly SavedContent _contents = new(store, state);
+    private readonly ConcurrentQueue<Finding> _findings = new();
+    private long _checked;
+    private long _damaged;
+
+    /// <summary>Number of states of files that were checked.</summary>
+    public long Checked => _checked;
+
+    /// <summary>How many of them cannot be restored.</summary>
+    public long Damaged => _damaged;
+
+    /// <summary>Checks what one job has saved.</summary>
+    /// <returns>The first files that cannot be restored.</returns>
+    public async Task<IReadOnlyList<Finding>> RunAsync(RecordedCopy copy, Scope scope, CancellationToken cancellation)
+    {
+        _findings.Clear();
+        var all = await state.Snapshots.ListAsync(copy.Pair, long.MaxValue, int.MaxValue, cancellation);
+        long[] kept = [.. all.Where(one => !one.IsExpired).Select(one => one.Number).Order()];
+        var part = new SavedPart(copy, null);
+        var parallel = new ParallelOptions
+        {
+            MaxDegreeOfParallelism =
+                store.GetCapability<IRemoteStore>()?.Parallel ?? Math.Clamp(Environment.ProcessorCount, 2, 8),
+            CancellationToken = cancellation,
+        };
+        await Parallel.ForEachAsync(
+            state.Snapshots.ReadAllAsync(copy.Pair, scope, cancellation).Where(one => one.Row.Kind == EntryKind.File),
+            parallel,
+            async (saved, token) =>
+            {
+                var (first, end) = (IndexOf(saved.Since), saved.Until == 0 ? kept.Length : IndexOf(saved.Until));
+                if (first >= end)
+                    return;
+                Interlocked.Increment(ref _checked);
+                if (
+                    await FindProblemAsync(new SavedEntry(part, saved), token) is not { } problem
+                    || Interlocked.Increment(ref _damaged) > MaxFindings
+                )
+                    return;
+                var snapshots =
+                    first + 1 == end ? $"snapshot {kept[first]}" : $"snapshots {kept[first]} to {kept[end - 1]}";
+                var message = $"{problem}; it is part of {snapshots}";
+                _findings.Enqueue(
+                    new Finding("content", Severity.Error, saved.Row.Path, message, "another copy may be intact")
+                );
+            }
+        );
+        return [.. _findings.OrderBy(finding => finding.Path.ToString(), StringComparer.Ordinal)];
+
+        // Of the first kept snapshot from a number on.
+        int IndexOf(long number) => Array.BinarySearch(kept, number) is var found && found < 0 ? ~found : found;
+    }
+
+    private async ValueTask<string?> FindProblemAsync(SavedEntry saved, CancellationToken cancellation)
+    {
+        try
+        {
+            await using var content = await _contents.OpenAsync(saved, cancellation);
+            if (isRead)
+                await CheckedReader.ReadToEndAsync(content, cancellation);
+            var (found, recorded) = (content.Entry.Size, saved.Row.Size);
+            return isRead || found == recorded || content.Entry.IsSizeUnknown
+                ? null
+                : $"it has {found} bytes instead of {recorded}";
+        }
+        catch (StoreException e) when (e.Fault != StoreFault.Unavailable)
+        {
+            return e.Cause;
+        }
+    }
+}
