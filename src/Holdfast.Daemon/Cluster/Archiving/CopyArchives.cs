@@ -53,7 +53,7 @@ internal sealed class CopyArchives(HoldfastConfig config)
         lock (_gate)
         {
             var all = archives.Concat(ReadAll()).DistinctBy(archive => archive.Place.Name, StringComparer.Ordinal).OrderBy(archive => archive.Place.Name, StringComparer.Ordinal);
-            try { AtomicFile.Write(_file, JsonSerializer.SerializeToUtf8Bytes(new CopyArchiveList(Version, [.. all]), CopyArchivesJson.Default.CopyArchiveList), OwnerOnly); }
+            try { AtomicFile.Write(_file, CheckedJson.Write(new CopyArchiveList(Version, [.. all]), CopyArchivesJson.Default.CopyArchiveList), OwnerOnly); }
             catch (Exception e) when (e is IOException or UnauthorizedAccessException) { throw new JobException(e.Message); }
         }
     }
@@ -80,7 +80,7 @@ internal sealed class CopyArchives(HoldfastConfig config)
     {
         if (!File.Exists(_file)) return [];
         CopyArchiveList? list;
-        try { list = JsonSerializer.Deserialize(SmallFile.ReadBytes(_file), CopyArchivesJson.Default.CopyArchiveList); }
+        try { list = CheckedJson.Read(SmallFile.ReadBytes(_file), CopyArchivesJson.Default.CopyArchiveList); }
         catch (JsonException e) { throw new JobException($"{_file} is damaged: {e.Message}; remove it, and the next run of the archive job finds the archives again"); }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException) { throw new JobException(e.Message); }
         return list is { Version: Version } ? list.Archives : throw new JobException($"{_file} has version {list?.Version}, and this program knows version {Version}; install the version that wrote it");

@@ -126,8 +126,7 @@ internal sealed class TreeCopies
         var file = FileOf(stateDirectory);
         if (!File.Exists(file)) return [];
         HeldCopies? read;
-        using var content = File.OpenRead(file);
-        try { read = JsonSerializer.Deserialize(content, CopiesJson.Default.HeldCopies); }
+        try { read = CheckedJson.Read(File.ReadAllBytes(file), CopiesJson.Default.HeldCopies); }
         catch (JsonException e) { throw new IOException($"{file} is damaged: {e.Message}; remove it, and all copies are compared again", e); }
         return read is { Version: LocalVersion or Version } ? read.Copies : throw new IOException($"{file} has version {read?.Version}, and this program knows versions up to {Version}; install the version that wrote it");
     }
@@ -239,6 +238,6 @@ internal sealed class TreeCopies
         Directory.CreateDirectory(Path.GetDirectoryName(_file)!);
         var version = _copies.Values.Any(one => one.Copy.IsInOtherStore) ? Version : LocalVersion;
         var copies = new HeldCopies(version, [.. _copies.Values.Select(one => one.Copy).OrderBy(copy => copy.Store, StringComparer.Ordinal).ThenBy(copy => copy.Directory, StringComparer.Ordinal)]);
-        AtomicFile.Write(_file, JsonSerializer.SerializeToUtf8Bytes(copies, CopiesJson.Default.HeldCopies), OwnerOnly);
+        AtomicFile.Write(_file, CheckedJson.Write(copies, CopiesJson.Default.HeldCopies), OwnerOnly);
     }
 }

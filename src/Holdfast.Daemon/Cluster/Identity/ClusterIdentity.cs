@@ -76,7 +76,7 @@ internal sealed class ClusterIdentity
         var directory = Path.Combine(stateDirectory, DirectoryName);
         var file = Path.Combine(directory, FileName);
         if (!File.Exists(file)) return null;
-        var known = Parse(() => JsonSerializer.Deserialize(SmallFile.ReadBytes(file), ClusterJson.Default.NodeFile), file)
+        var known = Parse(() => CheckedJson.Read(SmallFile.ReadBytes(file), ClusterJson.Default.NodeFile), file)
             ?? throw new IOException($"{file} is empty");
         if (known.Version > Version) throw new IOException($"{file} was written by a newer version of Holdfast; install that version");
         return Parse(() => new ClusterIdentity(directory, known, time ?? TimeProvider.System), directory);
@@ -119,7 +119,7 @@ internal sealed class ClusterIdentity
             var lasting = view with { Registry = view.Registry with { Change = 0 }, Nodes = [.. view.Nodes.Select(node => node with { Seen = null })] };
             var bytes = JsonSerializer.SerializeToUtf8Bytes(lasting, ClusterJson.Default.ClusterState);
             if (bytes.AsSpan().SequenceEqual(_written)) return;
-            AtomicFile.Write(PathOf(FileName), JsonSerializer.SerializeToUtf8Bytes(_file, ClusterJson.Default.NodeFile), OwnerOnly);
+            AtomicFile.Write(PathOf(FileName), CheckedJson.Write(_file, ClusterJson.Default.NodeFile), OwnerOnly);
             _written = bytes;
         }
     }
@@ -179,7 +179,7 @@ internal sealed class ClusterIdentity
             Write(AuthorityKeyName, keys.Authority.ExportPkcs8PrivateKeyPem() + "\n");
             Write(AuthorityName, authority.ExportCertificatePem() + "\n");
         }
-        Write(FileName, JsonSerializer.Serialize(file, ClusterJson.Default.NodeFile));
+        Write(FileName, Encoding.UTF8.GetString(CheckedJson.Write(file, ClusterJson.Default.NodeFile)));
         AtomicFile.Sync(stateDirectory);
         return new ClusterIdentity(directory, file, time);
     }

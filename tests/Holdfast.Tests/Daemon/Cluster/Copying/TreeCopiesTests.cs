@@ -76,6 +76,26 @@ public sealed class TreeCopiesTests : IDisposable
         Assert.Equal(isElsewhere, Assert.Single(TreeCopies.Read(_state.Path)).IsInOtherStore);
     }
 
+    [Fact]
+    public void A_changed_byte_at_any_offset_gives_the_same_copies_or_names_the_file()
+    {
+        var copy = new HeldCopy { Node = "n1", Share = "games", Store = "drive", Directory = "n1/games", Rule = "keep" };
+        new TreeCopies(_state.Path, _time).Save(copy);
+        var file = Path.Combine(_state.Path, "cluster", "copies.json");
+        var intact = File.ReadAllBytes(file);
+        var checksum = intact.AsSpan().LastIndexOf("checksum"u8);
+        for (var offset = 0; offset < intact.Length; offset++)
+        {
+            var bytes = intact.ToArray();
+            bytes[offset] ^= 1;
+            File.WriteAllBytes(file, bytes);
+            if (offset >= checksum && offset < checksum + "checksum".Length)
+                Assert.Equal(copy.Directory, Assert.Single(TreeCopies.Read(_state.Path)).Directory);
+            else
+                Assert.Contains(file, Assert.Throws<IOException>(() => TreeCopies.Read(_state.Path)).Message, StringComparison.Ordinal);
+        }
+    }
+
     [Theory]
     [InlineData("{", "is damaged")]
     [InlineData("""{ "version": 3, "copies": [] }""", "has version 3")]
