@@ -90,7 +90,8 @@ public sealed class CertificateChainTests : IDisposable
         public X509Certificate2 Sign(CertificateRequest request)
         {
             var now = TimeProvider.System.GetUtcNow();
-            return request.Create(Certificate, now.AddDays(-1), now.AddDays(20), RandomNumberGenerator.GetBytes(8));
+            var end = new DateTimeOffset(Certificate.NotAfter).AddDays(-1);
+            return request.Create(Certificate, now.AddDays(-1), end, RandomNumberGenerator.GetBytes(8));
         }
     }
 }
