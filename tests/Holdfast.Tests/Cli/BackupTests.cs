@@ -4,6 +4,7 @@ namespace Holdfast.Tests.Cli;
 
 /// <summary>A backup as somebody lives with it: runs, versions, what was deleted, and getting things back.</summary>
 [Trait("row", "D4")]
+[Trait("lane", "slow")]
 public sealed class BackupTests : IDisposable
 {
     private readonly BackupFixture _stage = new("keep: { last: 2, days: 10, deleted: 30d }");
@@ -217,7 +218,6 @@ public sealed class BackupTests : IDisposable
 
     [Fact]
     [Trait("row", "D2")]
-    [Trait("lane", "slow")]
     public async Task What_the_source_lost_stays_until_retention_lets_it_go_and_versions_outlive_the_trash()
     {
         _stage.Configure("keep: { last: 2, days: 40, deleted: 30d }", "trash: { keep: 1d }");
@@ -275,7 +275,6 @@ public sealed class BackupTests : IDisposable
 
     [Fact]
     [Trait("row", "D2")]
-    [Trait("lane", "slow")]
     public async Task Calendar_rules_keep_what_stood_at_the_end_of_each_day()
     {
         _stage.Configure("keep: { daily: 3 }");

@@ -3,6 +3,7 @@ using Holdfast.Contracts;
 namespace Holdfast.Tests.Cli;
 
 /// <summary>A backup on a machine whose clock is wrong by years for several runs, and then right again.</summary>
+[Trait("lane", "slow")]
 public sealed class ClockTests : IDisposable
 {
     private readonly BackupFixture _stage = new("keep: { days: 10, deleted: 10d }");
@@ -13,7 +14,6 @@ public sealed class ClockTests : IDisposable
     [InlineData(400)]
     [InlineData(-400)]
     [InlineData(-20_000)]
-    [Trait("lane", "slow")]
     public async Task Versions_outlive_it_and_go_when_their_time_has_come(int days)
     {
         foreach (var content in new[] { "one", "second", "the third" })

@@ -5,6 +5,7 @@ namespace Holdfast.Tests.Cli;
 
 /// <summary>Snapshots that stay whatever the rules say, and paths that go whatever holds them.</summary>
 [Trait("row", "L13")]
+[Trait("lane", "slow")]
 public sealed class PinAndPurgeTests : IDisposable
 {
     private readonly BackupFixture _stage = new("keep: { days: 1, deleted: 1d }");

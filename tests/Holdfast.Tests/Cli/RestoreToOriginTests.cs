@@ -7,6 +7,7 @@ namespace Holdfast.Tests.Cli;
 
 /// <summary>A lost file comes back to where it was by its own path.</summary>
 [Trait("row", "L13")]
+[Trait("lane", "slow")]
 public sealed class RestoreToOriginTests : IDisposable
 {
     private readonly BackupFixture _stage = new("keep: { last: 5, days: 10, deleted: 30d }");

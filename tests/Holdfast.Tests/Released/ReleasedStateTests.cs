@@ -10,6 +10,7 @@ using Holdfast.Tests.Architecture;
 namespace Holdfast.Tests.Released;
 
 /// <summary>What earlier programs left behind opens whole: <c>state-N.tar.gz</c> is what <c>make.sh</c> makes with the program of schema N.</summary>
+[Trait("lane", "slow")]
 public sealed class ReleasedStateTests : IDisposable
 {
     private readonly TempDirectory _directory = new();

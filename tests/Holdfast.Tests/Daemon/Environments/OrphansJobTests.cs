@@ -8,6 +8,7 @@ using Holdfast.Tests.Adapters.Files;
 namespace Holdfast.Tests.Daemon.Environments;
 
 [Trait("row", "L4")]
+[Trait("lane", "slow")]
 public sealed class OrphansJobTests
 {
     private const string Ada = "ada_at_example_com";
@@ -164,7 +165,6 @@ public sealed class OrphansJobTests
 
     /// <summary>The run is cancelled at any call into the kernel: whatever it was doing, the next runs complete it.</summary>
     [Fact]
-    [Trait("lane", "slow")]
     public async Task A_run_that_is_cancelled_at_any_moment_loses_nothing_and_the_next_one_goes_on()
     {
         var chance = new Random(TestRandom.Seed);

@@ -16,6 +16,7 @@ namespace Holdfast.Tests.Daemon.Cluster.Archiving;
 
 /// <summary>Copies of machines that are gone move to the archive, and none is given up that the archive could not bring back.</summary>
 [Trait("row", "C10")]
+[Trait("lane", "slow")]
 public sealed class CopyArchiverTests : CopyFixture
 {
     private const string Session = "s1";
