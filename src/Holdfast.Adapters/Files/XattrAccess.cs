@@ -68,7 +68,7 @@ internal sealed class XattrAccess(ISystemCalls calls)
         foreach (var name in Names(file, path))
         {
             if (!name.StartsWith(Carried, StringComparison.Ordinal) || wanted.Values.ContainsKey(name)) continue;
-            var result = calls.RemoveXattr(file, Encoding.UTF8.GetBytes(name));
+            var result = AsWriter(held, () => calls.RemoveXattr(file, Encoding.UTF8.GetBytes(name)));
             if (result != -Errno.ENODATA) SystemCallException.Check(result, "removexattr", path);
         }
         var kept = wanted.Values;
@@ -76,7 +76,7 @@ internal sealed class XattrAccess(ISystemCalls calls)
         {
             if (!name.StartsWith(Carried, StringComparison.Ordinal)) continue;
             var bytes = Encoding.UTF8.GetBytes(name);
-            var result = calls.SetXattr(file, bytes, value.AsSpan(), 0);
+            var result = AsWriter(held, () => calls.SetXattr(file, bytes, value.AsSpan(), 0));
             if (result >= 0) continue;
             if (!CannotHold(held, -result)) throw new SystemCallException("setxattr", path, -result);
             // An older value of that name would pass for this one.
@@ -116,6 +116,18 @@ internal sealed class XattrAccess(ISystemCalls calls)
             var result = Set(name, value);
             return result >= 0 || (CannotHold(held, -result) ? false : throw new SystemCallException("setxattr", path, -result));
         }
+    }
+
+    // Even the owner needs the permission to write to change an attribute.
+    private int AsWriter(Descriptor held, Func<int> change)
+    {
+        const int OwnerWrites = 0b010_000_000;
+        var result = change();
+        if (result != -Errno.EACCES || calls.StatX(held.Number, [], At.EmptyPath, EntryStat.Mask, out var stat) < 0) return result;
+        var mode = EntryStat.ModeOf(stat);
+        if ((mode & OwnerWrites) != 0 || calls.Chmod(held.ProcPath, mode | OwnerWrites) < 0) return result;
+        result = change();
+        return Math.Min(result, calls.Chmod(held.ProcPath, mode));
     }
 
     // ext4 says "no space" of a value that is too large for it, and only the file system itself tells whether it is full.

@@ -117,15 +117,16 @@ public abstract partial class StoreContract
     }
 
     [FactIf(Ability.MetadataStore | Ability.Xattrs)]
-    public async Task Extended_attributes_are_written_read_replaced_and_removed()
+    public async Task Extended_attributes_of_a_read_only_file_are_written_read_replaced_and_removed()
     {
         var metadata = Need<IMetadataStore>();
-        var wanted = new Entry { Path = P("f"), Kind = EntryKind.File, Mode = Modes.O644, Uid = Posix.UserId, Gid = Posix.GroupId, Mtime = 1_000, Xattrs = Attributes(("user.a", "1"), ("user.b", "\0\xff")) };
+        var wanted = new Entry { Path = P("f"), Kind = EntryKind.File, Mode = 0b100_100_100, Uid = Posix.UserId, Gid = Posix.GroupId, Mtime = 1_000, Xattrs = Attributes(("user.a", "1"), ("user.b", "\0\xff")) };
         var written = (await Store.WriteAsync(new WriteRequest { Wanted = wanted }, Cancellation)).Entry;
         Assert.Equal(wanted.Xattrs.Digest().ToArray(), (await metadata.ReadXattrsAsync(written, Cancellation)).Xattrs!.Digest().ToArray());
         var next = Attributes(("user.b", "2"), ("user.c", ""));
         var set = await metadata.SetMetadataAsync(written, new Metadata { Parts = MetadataParts.Xattrs, Xattrs = next }, AclRule.Skip, Cancellation);
         Assert.Equal(next.Digest().ToArray(), (await metadata.ReadXattrsAsync(set, Cancellation)).Xattrs!.Digest().ToArray());
+        Assert.Equal(written.Mode, set.Mode);
     }
 
     [FactIf(Ability.MovingStore)]
