@@ -236,7 +236,7 @@ internal sealed class RestoreElsewhere(IStateDb state, IStateDb record, Func<str
 
     /// <summary>Says that there is nothing to read.</summary>
     public static RestoreException Nothing(RestoreRequest request) => new(request.At is { } at
-        ? $"{request.Store}:{request.Path}: no version from {at:yyyy-MM-dd HH:mm:ss zzz} found"
+        ? $"{request.Store}:{request.Path}: no version from {at:yyyy-MM-dd HH:mm:ss zzz} found; 'holdfast versions' lists those of other times"
         : $"{request.Store}:{request.Path}: not found; use --at TIME for an earlier version");
 
     /// <summary>What interrupted restores have left behind in a store.</summary>

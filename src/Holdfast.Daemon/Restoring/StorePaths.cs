@@ -43,6 +43,11 @@ public sealed class StorePaths(HoldfastConfig config, IPathResolver paths)
         return new StorePath(found.Name, Parse(text.TrimStart('/')));
     }
 
+    /// <summary>The stores that a directory of this machine is in.</summary>
+    public IEnumerable<StoreConfig> Around(string directory) =>
+        config.Stores.Where(store => store.Path is { } top
+            && $"{paths.Resolve(directory).Path}/".StartsWith(paths.Resolve(top).Path.TrimEnd('/') + "/", StringComparison.Ordinal));
+
     /// <summary>The same name in stores that contain its store: their jobs decide about it too.</summary>
     public IEnumerable<StorePath> InOuterStores(StorePath where)
     {

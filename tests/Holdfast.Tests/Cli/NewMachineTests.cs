@@ -127,6 +127,19 @@ public sealed class NewMachineTests : IDisposable
         Assert.Contains("two could not be read, and may have a newer copy", told, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task Nothing_is_restored_into_an_encrypted_store()
+    {
+        await _stage.RunAsync(ExitCode.Done, "key", "create", _stage.Place("key"));
+        _stage.Configure("", "encrypt: { key: \"file:key\" }");
+        _stage.Write("data/secret", "1");
+        await _stage.DayAsync();
+
+        await _stage.RunAsync(ExitCode.Usage, "restore", "--backup", "one", "--key", _stage.Place("key"), "--to", "./one/back");
+
+        Assert.False(Path.Exists(_stage.Place("one/back")));
+    }
+
     private void Configure(string job, string source, string place, string to = "one") =>
         File.WriteAllText(
             _stage.Place("holdfast.yaml"),

@@ -24,6 +24,8 @@ internal static class RestoreElsewhereHandler
     {
         if (!IsDirectory(place)) return await ToStoreAsync(call, request, place, cancellation);
         if (call.Services.Gate.Daemon is not null) throw new UsageException("restore: the daemon only writes to configured stores. To restore to a directory, run 'holdfast restore' on the machine itself");
+        if (new StorePaths(call.Services.Config, call.Services.Paths).Around(place).FirstOrDefault(store => store.Encrypt is not null) is { } encrypted)
+            throw new UsageException($"restore: {place} is inside the encrypted store {encrypted.Name}, where the files would be readable; choose another directory");
         return await ToDirectoryAsync(call, request, request.Store!, place, cancellation);
     }
 
