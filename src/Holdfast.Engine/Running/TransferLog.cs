@@ -47,7 +47,7 @@ internal sealed class TransferLog(IStateDb state, RunRequest request, TimeProvid
             await ForgetAsync(cancellation);
         if (request is { HasCatalog: true, Source: { } source }) _findings.AddRange(await _catalog.ReadAsync(request.BaselineJob, source.Facts.Name, request.Destination, cancellation));
         var pair = await OpenPairAsync(cancellation);
-        if (pair is { Entries: 0 } && await new EarlierName(state, request).FindAsync(cancellation) is { } earlier)
+        if (pair is { Entries: 0 } && await new RenamedJob(state, request).FindAsync(cancellation) is { } earlier)
         {
             if (request.PlanOnly) return earlier;
             await state.Baselines.RenameAsync(earlier, request.BaselineJob, cancellation);

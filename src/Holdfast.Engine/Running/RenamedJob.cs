@@ -7,7 +7,7 @@ namespace Holdfast.Engine.Running;
 /// Finds what a job recorded in a destination under another name. A history belongs to a source and a destination, and
 /// whoever writes a lost configuration again rarely chooses the same names.
 /// </summary>
-internal sealed class EarlierName(IStateDb state, RunRequest request)
+internal sealed class RenamedJob(IStateDb state, RunRequest request)
 {
     private const int SampleSize = 100;
 
