@@ -41,6 +41,27 @@ public sealed class DiskTests : IDisposable
     }
 
     [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_link_is_stored_once_although_its_name_has_a_variant_in_another_directory(bool wasStoredTwice)
+    {
+        using var disk = new MountedDisk("exfat");
+        Configure(disk);
+        Shell.Run("cd \"$1\"; mkdir d; echo 1 > B; ln -s old d/b", Source);
+        Assert.Equal("", Run("run", "backup"));
+        Shell.Run("cd \"$1\"; echo 2 > b", Source);
+        Assert.Equal("", Run("run", "backup"));
+        var directory = Shell.Run("find \"$1\" -name .holdfast -prune -o -name d -print", disk.Path).TrimEnd('\n');
+        if (wasStoredTwice) Shell.Run("cd \"$1\"; cp -p b‛link b‛case‛link", directory);
+
+        Assert.Equal("", Run("run", "backup"));
+        Shell.Run("cd \"$1\"; ln -sfn new d/b", Source);
+        Assert.Equal("", Run("run", "backup"));
+
+        Assert.Equal("new", File.ReadAllText(Assert.Single(Directory.GetFiles(directory))));
+    }
+
+    [Theory]
     [Trait("lane", "slow")]
     [Trait("row", "N7")]
     [InlineData("exfat")]

@@ -50,11 +50,38 @@ internal sealed class CaseVariants
             byte[] plain = range.Start.Value == 0 ? name.ToArray() : [.. resolved, (byte)'/', .. name];
             resolved = plain;
             if (!_names.Contains(Encoding.UTF8.GetString(name))) continue;
-            byte[] variant = [.. plain, .. EndOf(name)];
-            var isVariant = Exists(directory, variant) || Exists(directory, [.. variant, .. PortableNames.LinkEnd]) || !IsStored(directory, plain);
-            if (isVariant) resolved = variant;
+            // The list is of the whole store, so in this directory the name can be an ordinary one, also of a link.
+            var isLast = range.End.GetOffset(path.Length) == path.Length;
+            var isPlain = !HasVariant(directory, plain, name)
+                && (IsStored(directory, plain) || (isLast && IsStored(directory, [.. plain, .. PortableNames.LinkEnd])));
+            if (!isPlain) resolved = [.. plain, .. EndOf(name)];
         }
         return resolved;
+    }
+
+    /// <summary>
+    /// Whether a stored name is that of a link which has a variant beside it. Earlier versions missed such a link, and
+    /// stored its name again. The variant is the newer one.
+    /// </summary>
+    public bool IsSuperseded(int directory, ReadOnlySpan<byte> stored)
+    {
+        if (_names.Count == 0 || !stored.EndsWith(PortableNames.LinkEnd)) return false;
+        var name = stored[..^PortableNames.LinkEnd.Length];
+        return _names.Contains(Encoding.UTF8.GetString(name)) && HasVariant(directory, name, name);
+    }
+
+    /// <summary>Deletes the link that a variant supersedes. It would reappear when the variant is removed.</summary>
+    /// <param name="directory">An open directory.</param>
+    /// <param name="path">A path below it, before it is resolved.</param>
+    /// <returns>Zero or the negative error number.</returns>
+    public int RemoveSuperseded(int directory, ReadOnlySpan<byte> path)
+    {
+        if (_names.Count == 0) return 0;
+        var name = path[(path.LastIndexOf((byte)'/') + 1)..];
+        if (!_names.Contains(Encoding.UTF8.GetString(name))) return 0;
+        byte[] plain = [.. Resolve(directory, path[..^name.Length]), .. name];
+        byte[] link = [.. plain, .. PortableNames.LinkEnd];
+        return HasVariant(directory, plain, name) && IsStored(directory, link) ? _calls.UnlinkAt(directory, link, 0) : 0;
     }
 
     /// <summary>The name under which a new entry is stored whose own name is taken; null if an entry with exactly this name exists.</summary>
@@ -93,6 +120,12 @@ internal sealed class CaseVariants
         }
         if (place % 4 != 0) bits.Append(digit.ToString("X", CultureInfo.InvariantCulture));
         return [.. PortableNames.CaseEnd, .. Encoding.ASCII.GetBytes(bits.ToString().TrimEnd('0'))];
+    }
+
+    private bool HasVariant(int directory, ReadOnlySpan<byte> plain, ReadOnlySpan<byte> name)
+    {
+        byte[] variant = [.. plain, .. EndOf(name)];
+        return Exists(directory, variant) || Exists(directory, [.. variant, .. PortableNames.LinkEnd]);
     }
 
     private bool Exists(int directory, ReadOnlySpan<byte> path) => _calls.StatX(directory, path, At.SymlinkNoFollow, EntryStat.Mask, out _) >= 0;

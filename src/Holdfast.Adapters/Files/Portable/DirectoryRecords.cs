@@ -11,13 +11,19 @@ internal static class DirectoryRecords
     private const byte LinkKind = 10;
 
     /// <summary>Replaces stored names by the original ones, which are never longer.</summary>
-    public static void Decode(Span<byte> records)
+    /// <param name="all">The records.</param>
+    /// <param name="directory">The directory that they are of.</param>
+    /// <param name="variants">Tells which names are left out; null for none.</param>
+    /// <returns>Bytes of the records that remain.</returns>
+    public static int Decode(Span<byte> all, int directory, CaseVariants? variants)
     {
-        while (records.Length > NameOffset)
+        var kept = 0;
+        for (var records = all; records.Length > NameOffset;)
         {
             var length = BinaryPrimitives.ReadUInt16LittleEndian(records[LengthOffset..]);
             var field = records[NameOffset..length];
             var stored = field[..field.IndexOf((byte)0)];
+            var isListed = variants?.IsSuperseded(directory, stored) != true;
             var name = PortableNames.Decode(stored, out var isLink);
             if (name.Length < stored.Length)
             {
@@ -25,7 +31,13 @@ internal static class DirectoryRecords
                 field[name.Length..].Clear();
             }
             if (isLink) records[KindOffset] = LinkKind;
+            if (isListed)
+            {
+                records[..length].CopyTo(all[kept..]);
+                kept += length;
+            }
             records = records[length..];
         }
+        return kept;
     }
 }

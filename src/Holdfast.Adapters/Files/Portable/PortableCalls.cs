@@ -63,9 +63,13 @@ internal sealed class PortableCalls(ISystemCalls inner, ulong device, FileSystem
     /// <inheritdoc/>
     public override int GetDents64(int directory, Span<byte> buffer)
     {
-        var length = Inner.GetDents64(directory, buffer);
-        if (length > 0 && traits.MapsNames) DirectoryRecords.Decode(buffer[..length]);
-        return length;
+        while (true)
+        {
+            var length = Inner.GetDents64(directory, buffer);
+            if (length <= 0 || !traits.MapsNames) return length;
+            // No records would mean the end of the directory.
+            if (DirectoryRecords.Decode(buffer[..length], directory, variants) is > 0 and var kept) return kept;
+        }
     }
 
     /// <inheritdoc/>
@@ -112,6 +116,7 @@ internal sealed class PortableCalls(ISystemCalls inner, ulong device, FileSystem
     /// <inheritdoc/>
     public override int UnlinkAt(int directory, ReadOnlySpan<byte> path, int flags)
     {
+        if (RemoveSuperseded(directory, path) is < 0 and var error) return error;
         var stored = Stored(directory, path);
         var result = IsHiddenLink(directory, stored) ? -Errno.ENOENT : Inner.UnlinkAt(directory, stored, flags);
         var isLink = result == -Errno.ENOENT && HasLink(directory, stored);
@@ -124,6 +129,7 @@ internal sealed class PortableCalls(ISystemCalls inner, ulong device, FileSystem
     public override int RenameAt2(int fromDirectory, ReadOnlySpan<byte> from, int toDirectory, ReadOnlySpan<byte> to, uint flags)
     {
         if (flags == RenameFlags.Exchange) return -Errno.EINVAL;
+        if (RemoveSuperseded(fromDirectory, from) is < 0 and var error) return error;
         var names = FormsOf(fromDirectory, from, toDirectory, to);
         var hasOther = Exists(toDirectory, names.Other) && variants?.IsStored(toDirectory, names.Other) != false;
         if (flags == RenameFlags.NoReplace)
@@ -180,6 +186,10 @@ internal sealed class PortableCalls(ISystemCalls inner, ulong device, FileSystem
         var stored = PortableNames.EncodePath(path);
         return variants is null ? stored : variants.Resolve(directory, stored);
     }
+
+    private int RemoveSuperseded(int directory, ReadOnlySpan<byte> path) =>
+        variants is null || directory == At.WorkingDirectory ? 0
+        : variants.RemoveSuperseded(directory, PortableNames.EncodePath(path));
 
     private static byte[] LinkOf(ReadOnlySpan<byte> stored) => [.. stored, .. PortableNames.LinkEnd];
 
