@@ -216,7 +216,7 @@ internal sealed class Baselines(Gate writer, Gate reader) : IBaselines
         reader.RunAsync<IReadOnlyList<TreePath>>(
             connection =>
             {
-                const string Files = "WHERE leg = ?1 AND kind = 1 AND links = 1 AND gone_unix = 0";
+                const string Files = "WHERE leg = ?1 AND kind <> 2 AND links = 1 AND gone_unix = 0";
                 var names = new List<TreePath>();
                 var row = connection.Prepare(
                     $"SELECT inode, key FROM baseline {Files} "

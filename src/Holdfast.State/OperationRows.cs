@@ -179,6 +179,12 @@ internal sealed class OperationRows : IDisposable
     {
         switch (operation)
         {
+            case { Source: { IsFile: false, SharesCopy: true } other, Kind: OperationKind.Create or OperationKind.Replace }:
+                statement.Bind(21, Number(other.Inode)).Bind(22, 0L).BindNull(23).Bind(24, other.Links);
+                break;
+            case { Source: { IsFile: false, SharesCopy: true } other, Kind: OperationKind.Adopt, Destination: not null }:
+                statement.Bind(21, Number(other.Inode)).Bind(22, 0L).BindNull(23).Bind(24, other.Links);
+                break;
             case { IsUnpaired: true, Kind: OperationKind.Create, Source: { IsFile: true, Inode: not 0 } file }:
                 // It can be another name of a file, and comes too late to be a renamed one, which wants a time.
                 statement.Bind(21, Number(file.Inode)).Bind(22, file.Size).BindNull(23).Bind(24, file.Links);

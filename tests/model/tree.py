@@ -2,6 +2,7 @@
 
 import hashlib
 import os
+import random
 import shutil
 import stat
 import subprocess
@@ -10,6 +11,8 @@ NAMES = [b"a", b"a.txt", b"a-1", b"b", b"B", b"log", b"two words", "grün".encod
 MEBIBYTE = 1 << 20
 # Never changes: a source without files needs approval.
 ANCHOR = b"anchor"
+# Has further names of symbolic links and special files. Other changes do not pick anything in it.
+TWINS = b"twins"
 
 
 def walk(top):
@@ -36,10 +39,11 @@ def manifest(top):
             "attributes": {name: os.getxattr(full, name, follow_symlinks=False) for name in names},
             "device": info.st_rdev,
         }
+        if not stat.S_ISDIR(info.st_mode):
+            entry["first name"] = first_names.setdefault(info.st_ino, path)
         if stat.S_ISREG(info.st_mode):
             with open(full, "rb") as file:
                 entry["content"] = hashlib.sha256(file.read()).hexdigest()
-            entry["first name"] = first_names.setdefault(info.st_ino, path)
         elif stat.S_ISLNK(info.st_mode):
             entry["content"] = os.readlink(full)
         entries[path] = entry
@@ -64,6 +68,8 @@ class Tree:
         self.top, self.chance = top, chance
         self.mode_bits = 0o7777 if has_set_ids else 0o1777
         self.earlier = []
+        # Changes that were added later have their own generator, so that seeds keep their histories.
+        self.later = random.Random(str(chance.getstate()))
         with open(os.path.join(top, ANCHOR), "xb"):
             pass
         self.kinds = sorted(name for name in dir(self) if name.startswith("do_"))
@@ -74,11 +80,29 @@ class Tree:
             kind = self.chance.choice(self.kinds + ["do_create", "do_overwrite", "do_rename"])
             path = getattr(self, kind)()
             if path:
-                return f"{kind[3:]} {os.path.relpath(path, self.top)}"
+                return f"{kind[3:]} {os.path.relpath(path, self.top)}{self.change_twin()}"
+
+    def change_twin(self):
+        """Sometimes adds, replaces or removes a hard link to a symbolic link, FIFO or device."""
+        others = self.paths(stat.S_ISLNK, stat.S_ISFIFO, stat.S_ISCHR)
+        if not others or self.later.random() < 0.7:
+            return ""
+        old, name = self.later.choice(others), self.later.choice([b"1", b"2", b"3"])
+        new = os.path.join(self.top, TWINS, name)
+        os.makedirs(os.path.dirname(new), exist_ok=True)
+        if os.path.lexists(new):
+            os.unlink(new)
+            if self.later.random() < 0.5:
+                return f", remove twin {name}"
+        os.link(old, new, follow_symlinks=False)
+        return f", twin {name} of {os.path.relpath(old, self.top)}"
+
+    def paths(self, *tests):
+        paths = [os.path.join(self.top, path) for path in walk(self.top) if path.split(b"/")[0] not in (ANCHOR, TWINS)]
+        return [path for path in paths if not tests or any(test(os.lstat(path).st_mode) for test in tests)]
 
     def pick(self, *tests):
-        paths = [os.path.join(self.top, path) for path in walk(self.top) if path != ANCHOR]
-        paths = [path for path in paths if not tests or any(test(os.lstat(path).st_mode) for test in tests)]
+        paths = self.paths(*tests)
         return self.chance.choice(paths) if paths else None
 
     def file(self):

@@ -274,6 +274,10 @@ internal sealed class RestoreElsewhere(IStateDb state, IStateDb record, Func<str
     {
         // Files and links that are there and could have the name of a directory that is restored, which comes later in the canonical order.
         private readonly List<Entry> _inTheWay = [];
+
+        // For each group of hard links that are no regular files: the inode that it keeps.
+        private readonly Dictionary<ulong, ulong> _groups = [];
+        private readonly HashSet<ulong> _taken = [];
         private TreePath? _blocked;
 
         public ExtraEntries? Extra { get; init; }
@@ -299,9 +303,7 @@ internal sealed class RestoreElsewhere(IStateDb state, IStateDb record, Func<str
             }
             var isThere = change is { Source.IsDirectory: true, Destination.IsDirectory: true };
             if (isThere && Stays(change, sink)) return;
-            // Names that were joined since share one owner and mode, even if their contents are right.
-            if (change is { Source: { IsFile: true } saved, Destination: { IsFile: true, Links: > 1 } file }
-                && request.IsExact && file.Links > saved.Links)
+            if (change is { IsDirectory: false, Source: { } saved, Destination: { } file } && HasOtherLinks(saved, file))
                 change = change with { HardLinks = HardLinkState.Separated };
             // What is overwritten, or was created for the restore, does not keep an ACL that the original did not have.
             var isOverwritten = request.Force || (change.Path.IsRoot && takesTop);
@@ -309,6 +311,16 @@ internal sealed class RestoreElsewhere(IStateDb state, IStateDb record, Func<str
         }
 
         public bool NeedsAcl(Change change) => planner.NeedsAcl(change);
+
+        private bool HasOtherLinks(Entry saved, Entry there)
+        {
+            // Names that were joined since share one owner and mode, even if their contents are right.
+            if (request.IsExact && there.Links > saved.Links) return true;
+            // The names of a regular file are joined when its content is compared.
+            if (!request.Force || saved.IsFile || !saved.SharesCopy || !common.HardLinks) return false;
+            if (_groups.TryGetValue(saved.Inode, out var kept)) return kept != there.Inode;
+            return !(_taken.Add(there.Inode) && _groups.TryAdd(saved.Inode, there.Inode));
+        }
 
         private void Remember(Entry other)
         {

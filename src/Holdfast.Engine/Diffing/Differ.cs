@@ -124,7 +124,9 @@ public sealed class Differ(DiffOptions options)
         };
         if (content) return SideState.Content;
         if (!SameOwnerAndMode(stamp, entry) || entry.Mtime != stamp.Mtime) return SideState.Metadata;
-        return b.IsRacy || IsOther(stamp, entry) ? SideState.Suspect : SideState.Same;
+        // Earlier versions recorded the number of names only for regular files.
+        var lacksLinks = entry.Links > b.Links && entry.Kind is EntryKind.Symlink or EntryKind.Special;
+        return b.IsRacy || lacksLinks || IsOther(stamp, entry) ? SideState.Suspect : SideState.Same;
     }
 
     private SideState Destination(BaselineEntry b, in Stamp stamp, Entry entry)

@@ -88,6 +88,12 @@ public sealed record Entry
     /// <summary>The record that it was made from; null for an entry of a store.</summary>
     public BaselineEntry? Saved { get; init; }
 
+    /// <summary>
+    /// Whether it has other names that become hard links to its copy. Those of symbolic links and special files are
+    /// only recorded, and a restore joins them.
+    /// </summary>
+    public bool SharesCopy => Links > 1 && (IsFile || (!IsDirectory && Saved is not null));
+
     /// <summary>Of a copy: whether its source is recorded to have had an ACL, which the copy is not known to have.</summary>
     public bool LacksAcl => Uncopied.HasFlag(UncopiedAttributes.AccessList) && Xattrs is not { ContainsAcl: true };
 

@@ -48,7 +48,7 @@ internal sealed class InMemoryPlan
                 _hasAppeared = true;
                 break;
         }
-        _hasLinks |= operation.Source is { IsFile: true, Links: > 1 };
+        _hasLinks |= operation.Source is { SharesCopy: true };
     }
 
     private static int Compare(Operation left, Operation right)

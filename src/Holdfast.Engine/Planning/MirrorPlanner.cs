@@ -225,9 +225,10 @@ public sealed class MirrorPlanner(MirrorRules rules, Fidelity common) : IPlanner
         {
             sink.Add(Step(OperationKind.Adopt, change, change.Baseline is null ? "identical on both sides" : "identical after a detailed check"));
         }
-        else if (destination.Kind == EntryKind.Special && rules.Conflict == ConflictRule.Overwrite)
+        else if (rules.Conflict == ConflictRule.Overwrite && !destination.IsFile
+            && (destination.Kind == EntryKind.Special || destination.Links > 1 || change.Source!.SharesCopy))
         {
-            // Stores never change a FIFO or device, but can make a new one.
+            // Stores never change a FIFO or device, but can make a new one. A link may have names that must not change.
             Touching(OperationKind.Replace, change, MetadataDiff.Describe(parts), sink);
         }
         else if (destination.IsFile && HasOtherLinks(change))

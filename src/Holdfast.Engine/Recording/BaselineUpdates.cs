@@ -95,7 +95,7 @@ public static class BaselineUpdates
             Source = Stamp.Of(source) with { Mode = attributes?.LimitMode(source.Mode) ?? operation.Baseline?.WithSafeMode(source).Mode ?? source.Mode },
             Destination = Stamp.Of(outcome.Written!),
             Btime = source.Btime,
-            Links = source.IsFile ? source.Links : 1,
+            Links = source.IsDirectory ? 1 : source.Links,
             IsRacy = source.IsFile && MayChangeUnnoticed(source, now, began),
             PlacedAt = IsNewContent(outcome) ? began : operation.Baseline?.PlacedAt ?? 0,
             VerifiedAt = outcome.Hash is null ? operation.Baseline?.VerifiedAt ?? 0 : now / 1_000_000_000,

@@ -30,7 +30,7 @@ internal sealed class LinkedNames(IStateDb state, RunRequest request)
         var files = await FindLinkedAsync(source, items, cancellation);
         // A name that is gone, or is another file now, may have been written to before.
         var inodes = await state.Baselines.ReadAsync(pair, request.Scope, cancellation)
-            .Where(row => row is { Kind: EntryKind.File, Links: > 1, GoneAt: 0 })
+            .Where(row => row is { IsDirectory: false, Links: > 1, GoneAt: 0 })
             .Select(row => row.Source.Inode)
             .ToHashSetAsync(cancellationToken: cancellation);
         var (names, unknown) = (new List<TreePath>(), new HashSet<ulong>());
@@ -54,12 +54,13 @@ internal sealed class LinkedNames(IStateDb state, RunRequest request)
         var files = new List<Entry>();
         foreach (var item in items.Where(item => !item.Deep && !item.Path.IsRoot))
         {
-            if (await LookAsync(source, item.Path, cancellation) is { IsFile: true, Links: > 1 } file) files.Add(file);
+            if (await LookAsync(source, item.Path, cancellation) is { IsDirectory: false, Links: > 1 } file)
+                files.Add(file);
         }
         if (Scope.Of(items.Where(item => item.Deep)) is { Items.Count: > 0 } directories)
         {
             await foreach (var entry in source.ListAsync(new ListRequest(directories, request.Filters), cancellation))
-                if (entry is { IsFile: true, Links: > 1 }) files.Add(entry);
+                if (entry is { IsDirectory: false, Links: > 1 }) files.Add(entry);
         }
         return files.ToLookup(file => file.Inode);
     }

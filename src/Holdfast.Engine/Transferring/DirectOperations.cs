@@ -163,19 +163,25 @@ internal static class DirectOperations
         var existing = await job.Destination.StatAsync(operation.From!.Value, cancellation)
             ?? throw new PreconditionFailedException(job.Destination.Facts.Name, operation.From.Value, "the file to link to no longer exists");
         // If replacing the file failed, the old one is still there: a link to it would be recorded as the new file and never corrected.
-        if (!existing.IsFile || existing.Size != operation.Source!.Size || !(job.Destination.Facts.Fidelity.SameMtime(existing.Mtime, operation.Source.Mtime) || await HasSameContentAsync(job, operation.Source, existing, cancellation)))
+        if (!await IsCopyAsync(job, operation.Source!, existing, cancellation))
             throw new PreconditionFailedException(job.Destination.Facts.Name, operation.From.Value, "the file to link to differs from the source");
-        var source = await TryReadXattrsAsync(job, operation.Source, cancellation) ?? operation.Source;
+        var source = await TryReadXattrsAsync(job, operation.Source!, cancellation) ?? operation.Source;
         // It may be a name of the same file already, which was updated by its other name: then nothing has to be replaced.
-        if (operation.Destination is { IsFile: true } named && named.Inode == existing.Inode && await job.Destination.StatAsync(operation.Path, cancellation) is { IsFile: true } there && there.Inode == existing.Inode)
+        if (operation.Destination is { IsDirectory: false } named && named.Inode == existing.Inode
+            && await job.Destination.StatAsync(operation.Path, cancellation) is { IsDirectory: false } there
+            && there.Inode == existing.Inode)
             return new Outcome(operation, OutcomeKind.Done, Written: there) { SourceRead = source, Before = operation.Destination };
         var written = await Need<ILinkingStore>(job, operation).LinkAsync(existing, operation.Path, operation.Destination, job.Run, cancellation);
         return new Outcome(operation, OutcomeKind.Done, Written: written.Entry, TrashPath: written.TrashPath) { SourceRead = source, Before = operation.Destination };
     }
 
-    // The file system of the destination may have rounded the time, which then proves nothing.
-    private static async ValueTask<bool> HasSameContentAsync(TransferJob job, Entry source, Entry existing, CancellationToken cancellation)
+    private static async ValueTask<bool> IsCopyAsync(
+        TransferJob job, Entry source, Entry existing, CancellationToken cancellation)
     {
+        if (existing.Kind != source.Kind || existing.Size != source.Size) return false;
+        if (!source.IsFile) return existing.Target.Span.SequenceEqual(source.Target.Span);
+        if (job.Destination.Facts.Fidelity.SameMtime(existing.Mtime, source.Mtime)) return true;
+        // The file system of the destination may have rounded the time, which then proves nothing.
         var kind = ContentHasher.KindFor(source);
         var (ours, _) = await ContentComparer.HashAsync(job.Source!, source, kind, job.Progress, cancellation);
         return ours is not null && ours.Equals((await ContentComparer.HashAsync(job.Destination, existing, kind, job.Progress, cancellation)).Hash);

@@ -49,7 +49,7 @@ public sealed class OutcomeRecovery(IStore destination, string run)
     {
         var other = await destination.StatAsync(operation.From!.Value, cancellation);
         // The two names may already have been links to the same old file.
-        return other is null || other.Inode == operation.Destination?.Inode ? null : await FoundAsync(operation, found => found.Inode == other.Inode && found.IsFile && found.Size == operation.Source!.Size && IsAsOld(found, operation.Source), cancellation);
+        return other is null || other.Inode == operation.Destination?.Inode ? null : await FoundAsync(operation, found => found.Inode == other.Inode && found.Kind == operation.Source!.Kind && found.Size == operation.Source.Size && IsAsOld(found, operation.Source), cancellation);
     }
 
     private async ValueTask<Outcome?> FoundAsync(Operation operation, Func<Entry, bool> isEffect, CancellationToken cancellation)

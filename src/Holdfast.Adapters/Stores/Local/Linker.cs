@@ -10,7 +10,7 @@ internal sealed class Linker(LocalTree tree, Publisher publisher)
     public Written Link(Entry existing, TreePath path, Entry? replaces, string? trashRun)
     {
         tree.CheckName(existing.Path);
-        if (!existing.IsFile) throw tree.Refused(existing.Path, "only regular files can have hard links");
+        if (existing.IsDirectory) throw tree.Refused(existing.Path, "directories cannot have hard links");
         var temporary = tree.Own.NewTemporary(path);
         using var parent = tree.Root.OpenParent(existing.Path);
         SystemCallException.Check(tree.Calls.LinkAt(parent.Number, existing.Path.Name, tree.Own.Workspace.Number, temporary, 0), "linkat", existing.Path);

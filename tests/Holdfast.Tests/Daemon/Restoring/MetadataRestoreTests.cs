@@ -163,6 +163,56 @@ public sealed class MetadataRestoreTests
         Assert.Equal(untouched, lab.Shell("back", "stat -c %i g h"));
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Hard_links_between_symbolic_links_and_between_FIFOs_come_back(bool isLocal)
+    {
+        await using var lab = new MetadataFixture(isLocal);
+        lab.Shell("data", "ln -s x a; ln -P a b; mkfifo p");
+        await lab.BackUpAsync();
+        lab.Shell("data", "ln p q; ln -s x c; ln -P c d");
+        await lab.BackUpAsync();
+        await lab.LoseStateAsync();
+
+        Assert.Empty(await lab.RestoreAsync("back"));
+
+        Assert.Equal("2 2 2 2 2 2", lab.Shell("back", "echo $(stat -c %h *)"));
+        Assert.Equal("", lab.Differences("back"));
+    }
+
+    [Fact]
+    public async Task An_exact_restore_joins_and_separates_the_names_of_symbolic_links_and_FIFOs()
+    {
+        await using var lab = new MetadataFixture();
+        lab.Shell("data", "for l in a c e g; do ln -s x $l; done; ln -P a b; ln -P c d; ln -P g h; mkfifo p; ln p q");
+        lab.Shell("data", "touch -h -d 2020-01-01 *");
+        var at = (await lab.BackUpAsync()).Started;
+        await lab.RestoreAsync("back");
+        lab.Shell("back", "mv b t; mv c b; mv t c; ln -Pf a e; rm q; cp -a p q");
+        var untouched = lab.Shell("back", "stat -c %i g h");
+
+        Assert.Empty(await lab.RestoreAsync("back", new RestoreRequest { At = at, Force = true, IsExact = true }));
+
+        const string Groups = "stat -c '%i %n' * | awk '!($1 in first) { first[$1] = $2 } { print $2, first[$1] }'";
+        Assert.Equal(lab.Shell("data", Groups), lab.Shell("back", Groups));
+        Assert.Equal(untouched, lab.Shell("back", "stat -c %i g h"));
+    }
+
+    [Fact]
+    public async Task A_name_that_is_missing_becomes_a_hard_link_to_the_one_that_was_restored_before()
+    {
+        await using var lab = new MetadataFixture();
+        lab.Shell("data", "ln -s x a; ln -P a b; echo 1 > f; ln f g");
+        await lab.BackUpAsync();
+        await lab.RestoreAsync("back");
+        lab.Shell("back", "rm a g");
+
+        Assert.Empty(await lab.RestoreAsync("back"));
+
+        Assert.Equal("2 2 2 2", lab.Shell("back", "echo $(stat -c %h *)"));
+    }
+
     [Fact]
     public async Task An_exact_restore_corrects_replaces_and_removes_FIFOs()
     {
