@@ -42,6 +42,9 @@ public abstract record NetworkStoreOptions
     /// <summary>Reads the secrets these options refer to.</summary>
     internal ISecretReader? Secrets { get; init; }
 
+    /// <summary>The directory for temporary files on this machine.</summary>
+    internal string SpillDirectory { get; init; } = "/tmp";
+
     /// <summary>Retries and timeouts.</summary>
     internal NetworkRules Rules { get; init; } = NetworkRules.Default;
 

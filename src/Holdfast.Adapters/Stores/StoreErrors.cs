@@ -49,4 +49,12 @@ internal static class StoreErrors
 
     /// <summary>Only regular files can be read.</summary>
     public static StoreException NotReadable(string store, TreePath path) => new(store, path, StoreFault.Refused, "is not a regular file and cannot be read");
+
+    /// <summary>The stored data of a version is damaged.</summary>
+    public static StoreException DamagedVersion(string store, TreePath place, InvalidDataException cause) =>
+        new(store, place, StoreFault.Other, $"the version is damaged: {cause.Message}", cause)
+        {
+            Advice = "'holdfast versions' shows other copies",
+            IsPermanent = true,
+        };
 }

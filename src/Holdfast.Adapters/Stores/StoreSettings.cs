@@ -104,6 +104,7 @@ public sealed record StoreSettings
             BeforeChange = MayChange is null ? null : CheckChange,
             ClientEncryption = ClientEncryption,
             Secrets = Secrets,
+            SpillDirectory = TemporaryDirectory,
             Note = Note,
             Time = time,
             Rules = TriesOnce ? Network.Rules with { MaxAttempts = 1 } : Network.Rules,

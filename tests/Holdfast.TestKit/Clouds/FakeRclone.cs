@@ -25,6 +25,9 @@ public sealed class FakeRclone(bool isBucket) : HttpMessageHandler
         get { lock (_gate) return [.. _files.Values.Select(file => file.Content)]; }
     }
 
+    /// <summary>Puts a file there, as another program would.</summary>
+    public void Plant(string name, byte[] content) => Put(name, new StoredFile(content, DateTimeOffset.UnixEpoch));
+
     /// <summary>Names that cannot be opened, listed or written.</summary>
     public ISet<string> Closed { get; } = new HashSet<string>(StringComparer.Ordinal);
 

@@ -1,6 +1,6 @@
 using System.IO.Hashing;
+using Holdfast.Adapters.Chains;
 using Holdfast.Adapters.Files;
-using Holdfast.Adapters.Stores.Local.Changes;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
 
@@ -23,7 +23,7 @@ internal sealed class ChangedContentReader(LocalTree tree, ChangedContent conten
         cancellation.ThrowIfCancellationRequested();
         try { return ValueTask.FromResult(Read(buffer.Span)); }
         catch (SystemCallException e) { throw tree.Translate(e, place); }
-        catch (InvalidDataException e) { throw Damaged(tree, place, e); }
+        catch (InvalidDataException e) { throw StoreErrors.DamagedVersion(tree.Name, place, e); }
     }
 
     /// <inheritdoc/>
@@ -35,10 +35,6 @@ internal sealed class ChangedContentReader(LocalTree tree, ChangedContent conten
         content.Dispose();
         return ValueTask.CompletedTask;
     }
-
-    /// <summary>The error for a version whose stored data is damaged.</summary>
-    public static StoreException Damaged(LocalTree tree, TreePath place, InvalidDataException cause) =>
-        new(tree.Name, place, StoreFault.Other, $"the version is damaged: {cause.Message}", cause) { Advice = "'holdfast versions' shows other copies", IsPermanent = true };
 
     private ContentBlock Read(Span<byte> buffer)
     {

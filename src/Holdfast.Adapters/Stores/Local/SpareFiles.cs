@@ -1,3 +1,4 @@
+using Holdfast.Adapters.Chains;
 using Holdfast.Adapters.Files;
 using Holdfast.Engine.Model;
 
@@ -18,7 +19,7 @@ internal sealed class SpareFiles(LocalTree tree)
     /// <summary>Takes a file that is to be deleted.</summary>
     /// <param name="directory">The directory in which it is.</param>
     /// <param name="name">Its name there.</param>
-    /// <param name="id"><see cref="VersionChains.IdOf"/> the file whose version it was.</param>
+    /// <param name="id"><see cref="ChainPaths.IdOf"/> the file whose version it was.</param>
     /// <returns>Whether it was taken. Otherwise it still has to be deleted.</returns>
     public bool TryKeep(Descriptor directory, ReadOnlySpan<byte> name, TreePath id)
     {
@@ -44,7 +45,7 @@ internal sealed class SpareFiles(LocalTree tree)
     /// <returns>The file, open for reading and writing; null if there is none that can be used.</returns>
     public Descriptor? TryTake(TreePath path, byte[] temporary)
     {
-        if (!tree.Own.HasSpare || tree.Calls.RenameAt2(tree.Own.Spare.Number, VersionChains.IdOf(path).Name, tree.Own.Workspace.Number, temporary, RenameFlags.NoReplace) < 0) return null;
+        if (!tree.Own.HasSpare || tree.Calls.RenameAt2(tree.Own.Spare.Number, ChainPaths.IdOf(path).Name, tree.Own.Workspace.Number, temporary, RenameFlags.NoReplace) < 0) return null;
         var number = Open(tree.Own.Workspace, temporary);
         if (number >= 0)
         {

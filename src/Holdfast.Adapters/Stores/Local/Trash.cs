@@ -1,4 +1,5 @@
 using System.Globalization;
+using Holdfast.Adapters.Chains;
 using Holdfast.Adapters.Files;
 using Holdfast.Engine.Model;
 
@@ -131,7 +132,7 @@ internal sealed class Trash(LocalTree tree)
         var number = tree.Own.TrashTree.TryOpen(place.Parent, OpenFlags.Path | OpenFlags.Directory);
         if (number is -Errno.ENOENT or -Errno.ENOTDIR or -Errno.ELOOP) return false;
         using var shelf = new Descriptor(tree.Calls, SystemCallException.Check(number, "openat2", place));
-        if (flags == 0 && new SpareFiles(tree).TryKeep(shelf, place.Name, VersionChains.IdOf(VersionChains.Split(place).Path))) return true;
+        if (flags == 0 && new SpareFiles(tree).TryKeep(shelf, place.Name, ChainPaths.IdOf(ChainPaths.Split(place).Path))) return true;
         var result = tree.Calls.UnlinkAt(shelf.Number, place.Name, flags);
         if (result is -Errno.ENOENT or -Errno.ENOTEMPTY or -Errno.EEXIST) return false;
         SystemCallException.Check(result, "unlinkat", place);

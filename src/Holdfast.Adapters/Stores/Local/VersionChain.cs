@@ -1,6 +1,6 @@
 using System.IO.Hashing;
+using Holdfast.Adapters.Chains;
 using Holdfast.Adapters.Files;
-using Holdfast.Adapters.Stores.Local.Changes;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
 
@@ -47,8 +47,7 @@ internal sealed class VersionChain : IDisposable
 
     /// <summary>Its files, the oldest version first.</summary>
     /// <exception cref="SystemCallException">The directory cannot be read.</exception>
-    public List<ChainLink> List() =>
-        [.. ListVersions().Select(same => same.MinBy(link => link.Form)).OrderBy(link => link.Number).ThenBy(link => link.Run, StringComparer.Ordinal)];
+    public List<ChainLink> List() => ChainLink.InOrder(ListFiles());
 
     /// <summary>The file of a version; null if the chain does not have it.</summary>
     public ChainLink? Find(string run)
@@ -90,11 +89,11 @@ internal sealed class VersionChain : IDisposable
     {
         for (var tries = 0; tries < MaxTries; tries++)
         {
-            var needed = Needed(run);
+            var needed = ChainLink.Needed(List(), run);
             if (needed.Count == 0) return null;
             if (TryOpen(needed) is not { } content) continue;
             // Each file fits the others that were there at the same time.
-            if (Needed(run).SequenceEqual(needed)) return content;
+            if (ChainLink.Needed(List(), run).SequenceEqual(needed)) return content;
             content.Dispose();
         }
         throw new StoreException(_tree.Name, Path, StoreFault.Transient, "its versions are being changed");
@@ -330,16 +329,6 @@ internal sealed class VersionChain : IDisposable
     {
         var result = Calls.UnlinkAt(_directory.Number, link.Name, 0);
         if (result != -Errno.ENOENT) SystemCallException.Check(result, "unlinkat", Path);
-    }
-
-    // The files from that of a version to the next whole one; none if the chain does not have the version.
-    private List<ChainLink> Needed(string run)
-    {
-        var links = List();
-        var from = links.FindIndex(link => link.Run == run);
-        if (from < 0) return [];
-        var whole = links.FindIndex(from, link => link.IsWhole);
-        return whole < 0 ? throw new InvalidDataException("the whole file after it is missing") : links.GetRange(from, whole - from + 1);
     }
 
     private ChangedContent OpenNext(List<ChainLink> links, int at) =>

@@ -1,5 +1,5 @@
-using System.Security.Cryptography;
 using System.Text;
+using Holdfast.Adapters.Chains;
 using Holdfast.Adapters.Files;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
@@ -19,7 +19,6 @@ internal sealed class VersionChains(LocalTree tree)
     private const int MaxRun = 200;
     private const int OwnerOnly = Modes.O700;
     private const int MaxTries = 100;
-    private const int IdBytes = 16;
 
     /// <summary>Whether a version is in a chain.</summary>
     public bool Holds(TreePath place) => Open(place, out var run) is { } chain && Has(chain, run);
@@ -53,8 +52,8 @@ internal sealed class VersionChains(LocalTree tree)
     {
         var suited = places.Where(IsSuited).ToList();
         if (suited.Count == 0) return 0;
-        var path = Split(suited[0]).Path;
-        if (suited.Exists(place => Split(place).Path != path)) throw new ArgumentException("the versions are not of one file", nameof(places));
+        var path = ChainPaths.Split(suited[0]).Path;
+        if (suited.Exists(place => ChainPaths.Split(place).Path != path)) throw new ArgumentException("the versions are not of one file", nameof(places));
         // The only version of a file remains in the trash, from which it can be restored by renaming it.
         if (suited.Count == 1 && !HasChain(path)) return 0;
         Marker.Raise(tree, MarkerText.ChainsVersion);
@@ -62,7 +61,7 @@ internal sealed class VersionChains(LocalTree tree)
         foreach (var place in suited)
         {
             MakeDurable(place);
-            using (var shelf = tree.Own.TrashTree.OpenParent(place)) chain.Add(shelf, place.Name, Split(place).Run);
+            using (var shelf = tree.Own.TrashTree.OpenParent(place)) chain.Add(shelf, place.Name, ChainPaths.Split(place).Run);
             new Trash(tree).RemoveEmptyAbove(place);
         }
         return Translate(path, () => chain.Reduce(cancellation));
@@ -161,7 +160,7 @@ internal sealed class VersionChains(LocalTree tree)
     // Only a file that nobody can change any more may be what other versions are made from. One that a copy would not be equal to stays where it can be restored by renaming it.
     private bool IsSuited(TreePath place)
     {
-        var (run, path) = Split(place);
+        var (run, path) = ChainPaths.Split(place);
         if (path.IsRoot || Encoding.UTF8.GetByteCount(run) > MaxRun) return false;
         var number = tree.Own.TrashTree.TryOpen(place, OpenFlags.Path);
         if (number is -Errno.ENOENT or -Errno.ENOTDIR or -Errno.ELOOP) return false;
@@ -174,16 +173,16 @@ internal sealed class VersionChains(LocalTree tree)
 
     private VersionChain? Open(TreePath place, out string run)
     {
-        (run, var path) = Split(place);
+        (run, var path) = ChainPaths.Split(place);
         if (path.IsRoot || tree.Own.TryOpenChains() is not { } chains) return null;
-        var id = IdOf(path);
+        var id = ChainPaths.IdOf(path);
         var number = chains.TryOpen(id, OpenFlags.Directory);
         return number == -Errno.ENOENT ? null : new VersionChain(tree, new Descriptor(tree.Calls, SystemCallException.Check(number, "openat2", id)), id);
     }
 
     private VersionChain Make(TreePath path)
     {
-        var id = IdOf(path);
+        var id = ChainPaths.IdOf(path);
         var isFirst = tree.Own.TryOpenChains() is null;
         var parent = tree.Own.Chains;
         if (isFirst) SystemCallException.Check(tree.Calls.FSync(tree.Own.Self.Number), "fsync", id);
@@ -237,16 +236,6 @@ internal sealed class VersionChains(LocalTree tree)
     private T Translate<T>(TreePath place, Func<T> work)
     {
         try { return work(); }
-        catch (InvalidDataException e) { throw ChangedContentReader.Damaged(tree, place, e); }
+        catch (InvalidDataException e) { throw StoreErrors.DamagedVersion(tree.Name, place, e); }
     }
-
-    /// <summary>The run and the path of a place in the trash.</summary>
-    public static (string Run, TreePath Path) Split(TreePath place)
-    {
-        var slash = place.Bytes.IndexOf((byte)'/');
-        return slash < 0 ? ("", TreePath.Root) : (Encoding.UTF8.GetString(place.Bytes[..slash]), TreePath.FromBytes(place.Bytes[(slash + 1)..].ToArray()));
-    }
-
-    /// <summary>The name under which what belongs to the versions of a file is stored.</summary>
-    public static TreePath IdOf(TreePath path) => TreePath.From(Convert.ToHexStringLower(SHA256.HashData(path.Bytes).AsSpan(0, IdBytes)));
 }

@@ -7,6 +7,8 @@ namespace Holdfast.Adapters.Stores.Rclone;
 /// Listing and reading.
 internal sealed partial class RcloneStore
 {
+    private RemoteChains? _chains;
+
     /// <inheritdoc/>
     public async IAsyncEnumerable<Entry> ListAsync(ListRequest request, [EnumeratorCancellation] CancellationToken cancellation)
     {
@@ -50,7 +52,21 @@ internal sealed partial class RcloneStore
     public async ValueTask<IContentReader> OpenKeptAsync(TreePath trashPath, CancellationToken cancellation)
     {
         var name = RclonePaths.InTrash(trashPath);
-        return Reader(name, await _service.LookAsync(name, trashPath, cancellation) ?? throw StoreErrors.NotInTrash(_name, trashPath), trashPath);
+        if (await _service.LookAsync(name, trashPath, cancellation) is { } item) return Reader(name, item, trashPath);
+        _chains ??= new RemoteChains(_name, ListChainAsync, OpenChainFileAsync, _options.SpillDirectory);
+        return await _chains.OpenAsync(trashPath, cancellation);
+    }
+
+    private async Task<IEnumerable<string>> ListChainAsync(
+        string directory, TreePath version, CancellationToken cancellation) =>
+        (await _service.ListAsync(RclonePaths.Below(RclonePaths.Own, directory), version, cancellation) ?? [])
+        .Select(item => item.Name);
+
+    private async Task<IContentReader> OpenChainFileAsync(string file, TreePath version, CancellationToken cancellation)
+    {
+        var name = RclonePaths.Below(RclonePaths.Own, file);
+        var item = await _service.LookAsync(name, version, cancellation);
+        return Reader(name, item ?? throw StoreErrors.NotInTrash(_name, version), version);
     }
 
     private RcloneReader Reader(string name, RcloneItem item, TreePath path) => new(_service, _name, name, item, item.ToEntry(path), _bandwidth, _options.Time);

@@ -145,14 +145,6 @@ internal sealed partial class S3Store
     }
 
     /// <inheritdoc/>
-    public async ValueTask<IContentReader> OpenKeptAsync(TreePath trashPath, CancellationToken cancellation)
-    {
-        var (head, content) = await _trash.OpenAsync(trashPath, cancellation) ?? throw StoreErrors.NotInTrash(_name, trashPath);
-        return new S3Reader(_service, new ObjectHashRecord(_service, _keys), _name, head,
-            ObjectMetadata.ToEntry(trashPath, false, head.Size, head.ETag, head.Modified, head.Metadata), content, _options.Time);
-    }
-
-    /// <inheritdoc/>
     public async ValueTask DropKeptAsync(TreePath trashPath, CancellationToken cancellation)
     {
         CheckWritable(trashPath);

@@ -138,24 +138,6 @@ internal sealed partial class SftpStore
     }
 
     /// <inheritdoc/>
-    public async ValueTask<IContentReader> OpenKeptAsync(TreePath trashPath, CancellationToken cancellation)
-    {
-        var reader = new SftpReader(_service, _places.InTrash(trashPath), trashPath, _bandwidth);
-        try { await reader.OpenAsync(cancellation); }
-        catch (StoreException e) when (e.Fault == StoreFault.NotFound)
-        {
-            if (!await HasReducedVersionsAsync(trashPath, cancellation)) throw;
-            throw new StoreException(_name, trashPath, StoreFault.NotFound,
-                "is not in the trash. It may be stored as changes in .holdfast/versions, which can only be read where the store is a local directory: restore it on the server", e);
-        }
-        return reader;
-    }
-
-    // A machine that has the directory itself stores versions of large files there.
-    private async ValueTask<bool> HasReducedVersionsAsync(TreePath trashPath, CancellationToken cancellation) =>
-        await _service.CallAsync("look for", trashPath, 0, async (session, _, token) => await session.LStatAsync(_places.InOwn("versions"u8), token) is not null, cancellation);
-
-    /// <inheritdoc/>
     public async ValueTask DropKeptAsync(TreePath trashPath, CancellationToken cancellation)
     {
         CheckWritable(trashPath);

@@ -129,7 +129,8 @@ internal sealed class SftpTrash(SftpPaths places)
         return true;
     }
 
-    private static async ValueTask<List<SftpEntry>> ListAsync(SftpSession session, byte[] directory, CancellationToken cancellation)
+    /// <summary>The entries of a directory; none if it is missing.</summary>
+    public static async ValueTask<List<SftpEntry>> ListAsync(SftpSession session, byte[] directory, CancellationToken cancellation)
     {
         try { return await session.ListAsync(directory, cancellation); }
         catch (SftpStatusException e) when (e.Code == StatusCode.NoSuchFile) { return []; }

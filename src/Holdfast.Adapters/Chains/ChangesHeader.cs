@@ -3,7 +3,7 @@ using System.Collections.Immutable;
 using System.IO.Hashing;
 using Holdfast.Engine.Model;
 
-namespace Holdfast.Adapters.Stores.Local.Changes;
+namespace Holdfast.Adapters.Chains;
 
 /// <summary>
 /// The beginning of a changes file, which stores a version of a file as the bytes in which it differs from the next version. It consists of a fixed part, the
@@ -74,9 +74,13 @@ internal sealed record ChangesHeader(Entry Entry, ReadOnlyMemory<byte> Hash, lon
     /// <exception cref="InvalidDataException">It is no changes file, or one of a newer program.</exception>
     public static int MetadataLength(ReadOnlySpan<byte> head)
     {
-        if (head.Length < FixedLength || !head.StartsWith(Magic)) throw new InvalidDataException("it is not a changes file");
+        if (head.Length < FixedLength || !head.StartsWith(Magic))
+            throw new InvalidDataException("it is not a changes file");
         var version = BinaryPrimitives.ReadInt32LittleEndian(head[8..]);
-        if (version != Version) throw new InvalidDataException($"it has format {version}, this program knows {Version}: use a newer Holdfast");
+        if (version != Version)
+            throw new InvalidDataException(
+                $"it has format {version}, this program knows {Version}: use a newer Holdfast"
+            );
         var length = BinaryPrimitives.ReadInt32LittleEndian(head[12..]);
         return length is >= 0 and <= MaxMetadata ? length : throw Damaged();
     }
@@ -88,7 +92,8 @@ internal sealed record ChangesHeader(Entry Entry, ReadOnlyMemory<byte> Hash, lon
     /// <exception cref="InvalidDataException">They are damaged.</exception>
     public static ChangesHeader Read(ReadOnlySpan<byte> head, byte[] metadata, TreePath path)
     {
-        if (BinaryPrimitives.ReadUInt64LittleEndian(head[CheckOffset..]) != Check(head, metadata)) throw Damaged();
+        if (BinaryPrimitives.ReadUInt64LittleEndian(head[CheckOffset..]) != Check(head, metadata))
+            throw Damaged();
         using var reader = new BinaryReader(new MemoryStream(metadata));
         var entry = new Entry
         {
@@ -108,8 +113,18 @@ internal sealed record ChangesHeader(Entry Entry, ReadOnlyMemory<byte> Hash, lon
             var name = reader.ReadString();
             attributes[name] = ImmutableArray.Create(reader.ReadBytes(reader.ReadInt32()));
         }
-        return new ChangesHeader(entry with { Xattrs = attributes.Count == 0 ? Xattrs.None : new Xattrs(attributes.ToImmutable(), attributes.Keys.Any(Acl.IsName)) }, head.Slice(HashOffset, HashLength).ToArray(),
-            BinaryPrimitives.ReadInt64LittleEndian(head[24..]), BinaryPrimitives.ReadUInt64LittleEndian(head[BodyHashOffset..]));
+        return new ChangesHeader(
+            entry with
+            {
+                Xattrs =
+                    attributes.Count == 0
+                        ? Xattrs.None
+                        : new Xattrs(attributes.ToImmutable(), attributes.Keys.Any(Acl.IsName)),
+            },
+            head.Slice(HashOffset, HashLength).ToArray(),
+            BinaryPrimitives.ReadInt64LittleEndian(head[24..]),
+            BinaryPrimitives.ReadUInt64LittleEndian(head[BodyHashOffset..])
+        );
     }
 
     /// <summary>The error for content that cannot be what was written.</summary>

@@ -1,7 +1,7 @@
 using Holdfast.Adapters.Files;
 using Holdfast.Engine.Model;
 
-namespace Holdfast.Adapters.Stores.Local.Changes;
+namespace Holdfast.Adapters.Chains;
 
 /// <summary>The content of a version, made from a whole file and the changes files of the versions before it, from the start to the end.</summary>
 /// <param name="calls">Makes the calls.</param>
@@ -9,7 +9,13 @@ namespace Holdfast.Adapters.Stores.Local.Changes;
 /// <param name="wholeSize">Its size.</param>
 /// <param name="changes">The changes files from that of the version itself to that of the one before the whole file. None for the whole file itself.</param>
 /// <param name="path">The version, for errors.</param>
-internal sealed class ChangedContent(ISystemCalls calls, Descriptor whole, long wholeSize, IReadOnlyList<ChangesReader> changes, TreePath path) : IDisposable
+internal sealed class ChangedContent(
+    ISystemCalls calls,
+    Descriptor whole,
+    long wholeSize,
+    IReadOnlyList<ChangesReader> changes,
+    TreePath path
+) : IDisposable
 {
     private long _position;
 
@@ -27,7 +33,8 @@ internal sealed class ChangedContent(ISystemCalls calls, Descriptor whole, long 
         var content = buffer[..(int)Math.Min(buffer.Length, Size - _position)];
         ReadWhole(content);
         // The nearer a changes file is to the version, the later it applies.
-        for (var i = changes.Count - 1; i >= 0; i--) changes[i].Apply(content, _position);
+        for (var i = changes.Count - 1; i >= 0; i--)
+            changes[i].Apply(content, _position);
         _position += content.Length;
         return content.Length;
     }
@@ -36,7 +43,8 @@ internal sealed class ChangedContent(ISystemCalls calls, Descriptor whole, long 
     public void Dispose()
     {
         whole.Dispose();
-        foreach (var one in changes) one.Dispose();
+        foreach (var one in changes)
+            one.Dispose();
     }
 
     private void ReadWhole(Span<byte> content)
@@ -44,8 +52,13 @@ internal sealed class ChangedContent(ISystemCalls calls, Descriptor whole, long 
         var offset = _position;
         while (!content.IsEmpty && offset < wholeSize)
         {
-            var read = SystemCallException.Check(calls.PRead(whole.Number, content[..(int)Math.Min(content.Length, wholeSize - offset)], offset), "pread", path);
-            if (read == 0) break;
+            var read = SystemCallException.Check(
+                calls.PRead(whole.Number, content[..(int)Math.Min(content.Length, wholeSize - offset)], offset),
+                "pread",
+                path
+            );
+            if (read == 0)
+                break;
             content = content[read..];
             offset += read;
         }

@@ -2,7 +2,7 @@ using System.IO.Hashing;
 using Holdfast.Adapters.Files;
 using Holdfast.Engine.Model;
 
-namespace Holdfast.Adapters.Stores.Local.Changes;
+namespace Holdfast.Adapters.Chains;
 
 /// <summary>Writes a changes file. It is valid after <see cref="Finish"/>.</summary>
 /// <param name="calls">Makes the calls.</param>
@@ -36,11 +36,15 @@ internal sealed class ChangesWriter(ISystemCalls calls, Descriptor file, Entry e
             return;
         }
         var end = data.LastIndexOfAnyExcept((byte)0) + 1;
-        if (first < MinZeros) first = 0;
-        if (data.Length - end < MinZeros) end = data.Length;
-        if (first > 0) AddRun(offset, data[..first], isZero: true);
+        if (first < MinZeros)
+            first = 0;
+        if (data.Length - end < MinZeros)
+            end = data.Length;
+        if (first > 0)
+            AddRun(offset, data[..first], isZero: true);
         AddRun(offset + first, data[first..end], isZero: false);
-        if (end < data.Length) AddRun(offset + end, data[end..], isZero: true);
+        if (end < data.Length)
+            AddRun(offset + end, data[end..], isZero: true);
     }
 
     /// <summary>Completes the file.</summary>
@@ -55,15 +59,19 @@ internal sealed class ChangesWriter(ISystemCalls calls, Descriptor file, Entry e
 
     private void AddRun(long offset, ReadOnlySpan<byte> data, bool isZero)
     {
-        if (data.IsEmpty) return;
-        if (_buffered > BufferLength - (2 * MaxNumber)) Flush();
+        if (data.IsEmpty)
+            return;
+        if (_buffered > BufferLength - (2 * MaxNumber))
+            Flush();
         AddNumber((ulong)(offset - _end));
         AddNumber(((ulong)data.Length << 1) | (isZero ? 1UL : 0));
         _end = offset + data.Length;
-        if (isZero) return;
+        if (isZero)
+            return;
         while (!data.IsEmpty)
         {
-            if (_buffered == BufferLength) Flush();
+            if (_buffered == BufferLength)
+                Flush();
             var part = data[..Math.Min(data.Length, BufferLength - _buffered)];
             part.CopyTo(_buffer.AsSpan(_buffered));
             _buffered += part.Length;
@@ -73,7 +81,8 @@ internal sealed class ChangesWriter(ISystemCalls calls, Descriptor file, Entry e
 
     private void AddNumber(ulong number)
     {
-        for (; number >= 0x80; number >>= 7) _buffer[_buffered++] = (byte)(number | 0x80);
+        for (; number >= 0x80; number >>= 7)
+            _buffer[_buffered++] = (byte)(number | 0x80);
         _buffer[_buffered++] = (byte)number;
     }
 
@@ -81,7 +90,13 @@ internal sealed class ChangesWriter(ISystemCalls calls, Descriptor file, Entry e
     {
         var part = _buffer.AsSpan(0, _buffered);
         _hash.Append(part);
-        ContentWriter.WriteAll(calls, file.Number, part, ChangesHeader.FixedLength + _metadata.Length + _written, entry.Path);
+        ContentWriter.WriteAll(
+            calls,
+            file.Number,
+            part,
+            ChangesHeader.FixedLength + _metadata.Length + _written,
+            entry.Path
+        );
         _written += _buffered;
         _buffered = 0;
     }

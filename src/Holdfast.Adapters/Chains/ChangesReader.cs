@@ -2,15 +2,15 @@ using System.IO.Hashing;
 using Holdfast.Adapters.Files;
 using Holdfast.Engine.Model;
 
-namespace Holdfast.Adapters.Stores.Local.Changes;
+namespace Holdfast.Adapters.Chains;
 
 /// <summary>Reads the runs of a changes file from the first to the last.</summary>
 internal sealed class ChangesReader : IDisposable
 {
     // Hundreds of them can be open at the same time.
     private const int BufferLength = 16 << 10;
-    private readonly ISystemCalls _calls;
-    private readonly Descriptor _file;
+    private readonly ReadAt _readAt;
+    private readonly IDisposable? _file;
     private readonly byte[] _buffer = new byte[BufferLength];
     private readonly XxHash3 _hash = new();
     private readonly long _bodyStart;
@@ -20,11 +20,14 @@ internal sealed class ChangesReader : IDisposable
     private long _left;
     private bool _isZero;
 
-    private ChangesReader(ISystemCalls calls, Descriptor file, ChangesHeader header, long bodyStart)
+    private ChangesReader(ReadAt readAt, IDisposable? file, ChangesHeader header, long bodyStart)
     {
-        (_calls, _file, Header, _bodyStart) = (calls, file, header, bodyStart);
+        (_readAt, _file, Header, _bodyStart) = (readAt, file, header, bodyStart);
         BeginRun(0);
     }
+
+    /// <summary>Reads bytes of the file at an offset, and returns their number; 0 at its end.</summary>
+    public delegate int ReadAt(Span<byte> target, long offset);
 
     /// <summary>What the file says of the version.</summary>
     public ChangesHeader Header { get; }
@@ -38,13 +41,21 @@ internal sealed class ChangesReader : IDisposable
     /// <summary>Begins to read a file, which is closed with the reader.</summary>
     /// <exception cref="InvalidDataException">It is damaged, or no changes file.</exception>
     /// <exception cref="SystemCallException">It cannot be read.</exception>
-    public static ChangesReader Open(ISystemCalls calls, Descriptor file, TreePath path)
+    public static ChangesReader Open(ISystemCalls calls, Descriptor file, TreePath path) =>
+        Open(
+            (target, at) => SystemCallException.Check(calls.PRead(file.Number, target, at), "pread", path),
+            path,
+            file
+        );
+
+    /// <inheritdoc cref="Open(ISystemCalls, Descriptor, TreePath)"/>
+    public static ChangesReader Open(ReadAt readAt, TreePath path, IDisposable? file = null)
     {
         var head = new byte[ChangesHeader.FixedLength];
-        ReadFully(calls, file, head, 0, path);
+        ReadFully(readAt, head, 0);
         var metadata = new byte[ChangesHeader.MetadataLength(head)];
-        ReadFully(calls, file, metadata, head.Length, path);
-        return new ChangesReader(calls, file, ChangesHeader.Read(head, metadata, path), head.Length + metadata.Length);
+        ReadFully(readAt, metadata, head.Length);
+        return new ChangesReader(readAt, file, ChangesHeader.Read(head, metadata, path), head.Length + metadata.Length);
     }
 
     /// <summary>Reads stored bytes from <see cref="Offset"/> on. They must be in one run.</summary>
@@ -52,10 +63,12 @@ internal sealed class ChangesReader : IDisposable
     /// <exception cref="SystemCallException">It cannot be read.</exception>
     public void Read(Span<byte> target)
     {
-        if (_isZero) target.Clear();
-        for (var rest = _isZero ? [] : target; !rest.IsEmpty;)
+        if (_isZero)
+            target.Clear();
+        for (var rest = _isZero ? [] : target; !rest.IsEmpty; )
         {
-            if (_next == _buffered) Fill();
+            if (_next == _buffered)
+                Fill();
             var part = _buffer.AsSpan(_next, Math.Min(rest.Length, _buffered - _next));
             part.CopyTo(rest);
             _next += part.Length;
@@ -72,9 +85,10 @@ internal sealed class ChangesReader : IDisposable
         while (Offset < offset)
         {
             var count = Math.Min(offset - Offset, _left);
-            for (var rest = _isZero ? 0 : count; rest > 0;)
+            for (var rest = _isZero ? 0 : count; rest > 0; )
             {
-                if (_next == _buffered) Fill();
+                if (_next == _buffered)
+                    Fill();
                 var part = (int)Math.Min(rest, _buffered - _next);
                 _next += part;
                 rest -= part;
@@ -89,26 +103,30 @@ internal sealed class ChangesReader : IDisposable
     public void Apply(Span<byte> content, long offset)
     {
         var end = offset + content.Length;
-        if (Offset >= end) return;
+        if (Offset >= end)
+            return;
         SkipTo(offset);
-        while (Offset < end) Read(content[(int)(Offset - offset)..(int)(Math.Min(End, end) - offset)]);
+        while (Offset < end)
+            Read(content[(int)(Offset - offset)..(int)(Math.Min(End, end) - offset)]);
     }
 
     /// <inheritdoc/>
-    public void Dispose() => _file.Dispose();
+    public void Dispose() => _file?.Dispose();
 
     private void Advance(long count)
     {
         Offset += count;
         _left -= count;
-        if (_left == 0) BeginRun(Offset);
+        if (_left == 0)
+            BeginRun(Offset);
     }
 
     private void BeginRun(long end)
     {
         if (_next == _buffered && _read == Header.BodyLength)
         {
-            if (_hash.GetCurrentHashAsUInt64() != Header.BodyHash) throw ChangesHeader.Damaged();
+            if (_hash.GetCurrentHashAsUInt64() != Header.BodyHash)
+                throw ChangesHeader.Damaged();
             Offset = long.MaxValue;
             return;
         }
@@ -116,7 +134,8 @@ internal sealed class ChangesReader : IDisposable
         var length = ReadNumber();
         (Offset, _left, _isZero) = (end + (long)distance, (long)(length >> 1), (length & 1) != 0);
         // Anything else would read for ever, or beyond the content.
-        if (_left <= 0 || Offset < end || Offset > Header.Entry.Size - _left) throw ChangesHeader.Damaged();
+        if (_left <= 0 || Offset < end || Offset > Header.Entry.Size - _left)
+            throw ChangesHeader.Damaged();
     }
 
     private ulong ReadNumber()
@@ -124,10 +143,12 @@ internal sealed class ChangesReader : IDisposable
         var number = 0UL;
         for (var shift = 0; shift < 64; shift += 7)
         {
-            if (_next == _buffered) Fill();
+            if (_next == _buffered)
+                Fill();
             var part = _buffer[_next++];
             number |= (ulong)(part & 0x7f) << shift;
-            if (part < 0x80) return number;
+            if (part < 0x80)
+                return number;
         }
         throw ChangesHeader.Damaged();
     }
@@ -135,19 +156,21 @@ internal sealed class ChangesReader : IDisposable
     private void Fill()
     {
         var wanted = (int)Math.Min(BufferLength, Header.BodyLength - _read);
-        if (wanted <= 0) throw ChangesHeader.Damaged();
-        ReadFully(_calls, _file, _buffer.AsSpan(0, wanted), _bodyStart + _read, Header.Entry.Path);
+        if (wanted <= 0)
+            throw ChangesHeader.Damaged();
+        ReadFully(_readAt, _buffer.AsSpan(0, wanted), _bodyStart + _read);
         _hash.Append(_buffer.AsSpan(0, wanted));
         (_next, _buffered) = (0, wanted);
         _read += wanted;
     }
 
-    private static void ReadFully(ISystemCalls calls, Descriptor file, Span<byte> target, long offset, TreePath path)
+    private static void ReadFully(ReadAt readAt, Span<byte> target, long offset)
     {
         while (!target.IsEmpty)
         {
-            var read = SystemCallException.Check(calls.PRead(file.Number, target, offset), "pread", path);
-            if (read == 0) throw ChangesHeader.Damaged();
+            var read = readAt(target, offset);
+            if (read == 0)
+                throw ChangesHeader.Damaged();
             target = target[read..];
             offset += read;
         }

@@ -1,6 +1,6 @@
 using System.IO.Hashing;
 
-namespace Holdfast.Adapters.Stores.Local.Changes;
+namespace Holdfast.Adapters.Chains;
 
 /// <summary>Finds the bytes in which versions differ.</summary>
 internal static class ChangesEncoder
@@ -17,7 +17,13 @@ internal static class ChangesEncoder
     /// <param name="maxLength">Stops if the file gets longer.</param>
     /// <param name="cancellation">Cancels the call.</param>
     /// <returns>XXH128 of the version's content; null when the file would be too long.</returns>
-    public static byte[]? Compare(ChangedContent version, ChangedContent next, ChangesWriter writer, long maxLength, CancellationToken cancellation)
+    public static byte[]? Compare(
+        ChangedContent version,
+        ChangedContent next,
+        ChangesWriter writer,
+        long maxLength,
+        CancellationToken cancellation
+    )
     {
         var hash = new XxHash128();
         var (buffer, other) = (new byte[BufferLength], new byte[BufferLength]);
@@ -28,7 +34,8 @@ internal static class ChangesEncoder
             var content = buffer.AsSpan(0, length);
             hash.Append(content);
             Compare(content, other.AsSpan(0, next.Read(other.AsSpan(0, length))), offset, writer);
-            if (writer.Length > maxLength) return null;
+            if (writer.Length > maxLength)
+                return null;
             offset += length;
         }
         var value = hash.GetCurrentHash();
@@ -40,7 +47,12 @@ internal static class ChangesEncoder
     /// Writes the changes of a version so that they apply to the next version and to the one after it: the next one can then be removed.
     /// </summary>
     /// <exception cref="InvalidDataException">A file is damaged.</exception>
-    public static void Merge(ChangesReader version, ChangesReader next, ChangesWriter writer, CancellationToken cancellation)
+    public static void Merge(
+        ChangesReader version,
+        ChangesReader next,
+        ChangesWriter writer,
+        CancellationToken cancellation
+    )
     {
         var buffer = new byte[BufferLength];
         var size = version.Header.Entry.Size;
@@ -54,7 +66,8 @@ internal static class ChangesEncoder
             var part = buffer.AsSpan(0, (int)Math.Min(BufferLength, end - offset));
             from.Read(part);
             writer.Add(offset, part);
-            if (isOwn) next.SkipTo(offset + part.Length);
+            if (isOwn)
+                next.SkipTo(offset + part.Length);
         }
         // Damage after the end of the version would otherwise remain undetected.
         next.SkipTo(long.MaxValue);
@@ -63,16 +76,22 @@ internal static class ChangesEncoder
 
     private static void Compare(ReadOnlySpan<byte> content, ReadOnlySpan<byte> other, long offset, ChangesWriter writer)
     {
-        for (var start = 0; start < other.Length;)
+        for (var start = 0; start < other.Length; )
         {
             start += content[start..other.Length].CommonPrefixLength(other[start..]);
-            if (start == other.Length) break;
+            if (start == other.Length)
+                break;
             var end = start;
             do end = Math.Min(end + Step, other.Length);
-            while (end < other.Length && !content[end..Math.Min(end + Step, other.Length)].SequenceEqual(other[end..Math.Min(end + Step, other.Length)]));
+            while (
+                end < other.Length
+                && !content[end..Math.Min(end + Step, other.Length)]
+                    .SequenceEqual(other[end..Math.Min(end + Step, other.Length)])
+            );
             writer.Add(offset + start, content[start..end]);
             start = end;
         }
-        if (content.Length > other.Length) writer.Add(offset + other.Length, content[other.Length..]);
+        if (content.Length > other.Length)
+            writer.Add(offset + other.Length, content[other.Length..]);
     }
 }

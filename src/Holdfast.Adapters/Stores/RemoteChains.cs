@@ -1,0 +1,171 @@
+using System.IO.Hashing;
+using System.Text;
+using Holdfast.Adapters.Chains;
+using Holdfast.Adapters.Files;
+using Holdfast.Engine.Abstractions;
+using Holdfast.Engine.Model;
+
+namespace Holdfast.Adapters.Stores;
+
+/// <summary>
+/// Reads the chains of versions of a store that was written as a local directory, and is now reached through a
+/// server or was copied to one.
+/// </summary>
+/// <param name="store">Name of the store.</param>
+/// <param name="list">
+/// Returns the names in a directory below <c>.holdfast</c>; none if it is missing. Of <see cref="Folder"/> itself, some
+/// of them are enough. It gets the version that is looked for, for messages.
+/// </param>
+/// <param name="open">Opens a file below <c>.holdfast</c>, whose entry gets the path of the version.</param>
+/// <param name="temporary">The directory for changes that do not fit into memory.</param>
+internal sealed class RemoteChains(
+    string store,
+    Func<string, TreePath, CancellationToken, Task<IEnumerable<string>>> list,
+    Func<string, TreePath, CancellationToken, Task<IContentReader>> open,
+    string temporary
+)
+{
+    /// <summary>The directory of the chains in <c>.holdfast</c>.</summary>
+    public const string Folder = "versions";
+
+    private const int MaxInMemory = 4 << 20;
+    private const int BufferLength = 256 << 10;
+
+    // Most stores have none, and each request can cost money.
+    private volatile bool _hasNone;
+
+    /// <summary>Opens a version that is not in the trash itself.</summary>
+    /// <exception cref="StoreException">No chain has it, or it is damaged.</exception>
+    public async ValueTask<IContentReader> OpenAsync(TreePath place, CancellationToken cancellation)
+    {
+        var (run, path) = ChainPaths.Split(place);
+        if (path.IsRoot || _hasNone)
+            throw StoreErrors.NotInTrash(store, place);
+        var chain = $"{Folder}/{ChainPaths.IdOf(path)}";
+        var links = (await list(chain, place, cancellation))
+            .Select(name => ChainLink.Parse(Encoding.UTF8.GetBytes(name)))
+            .OfType<ChainLink>()
+            .ToList();
+        if (links.Count == 0)
+            _hasNone = !(await list(Folder, place, cancellation)).Any();
+        try
+        {
+            var needed = ChainLink
+                .Needed(ChainLink.InOrder(links), run)
+                .ConvertAll(link => $"{chain}/{Encoding.UTF8.GetString(link.Name)}");
+            return needed switch
+            {
+                [] => throw StoreErrors.NotInTrash(store, place),
+                [var whole] => await open(whole, place, cancellation),
+                _ => await OpenChangedAsync(needed, place, cancellation),
+            };
+        }
+        catch (Exception e) when (e is InvalidDataException or SystemCallException)
+        {
+            throw Translate(e, place);
+        }
+    }
+
+    // Hundreds of changes files can apply at once, so they are fetched first. The whole file is streamed.
+    private async Task<IContentReader> OpenChangedAsync(
+        List<string> needed,
+        TreePath place,
+        CancellationToken cancellation
+    )
+    {
+        var fetched = new SpillBuffer(new RestartingCalls(LinuxSystemCalls.Instance), temporary, MaxInMemory);
+        try
+        {
+            var (changes, buffer) = (new List<ChangesReader>(), new byte[BufferLength]);
+            foreach (var name in needed[..^1])
+            {
+                var start = fetched.Length;
+                await using var file = await open(name, place, cancellation);
+                await using var stream = new ContentStream(file);
+                while (await stream.ReadAsync(buffer, cancellation) is > 0 and var length)
+                    fetched.Write(buffer.AsSpan(0, length));
+                var size = fetched.Length - start;
+                changes.Add(
+                    ChangesReader.Open(
+                        (target, at) => fetched.Read(start + at, target[..(int)Math.Min(target.Length, size - at)]),
+                        place
+                    )
+                );
+            }
+            return new Reader(this, await open(needed[^1], place, cancellation), changes, fetched);
+        }
+        catch
+        {
+            fetched.Dispose();
+            throw;
+        }
+    }
+
+    private StoreException Translate(Exception failure, TreePath place) =>
+        failure is InvalidDataException damage
+            ? StoreErrors.DamagedVersion(store, place, damage)
+            : new StoreException(
+                store,
+                place,
+                StoreFault.Other,
+                $"its changes cannot be kept in {temporary}: {failure.Message}",
+                failure
+            )
+            {
+                Advice = "make room there",
+            };
+
+    /// <summary>Applies changes to a whole file while it is read, and compares the hash at the end.</summary>
+    private sealed class Reader(
+        RemoteChains chains,
+        IContentReader whole,
+        List<ChangesReader> changes,
+        SpillBuffer fetched
+    ) : IContentReader
+    {
+        private readonly ContentStream _whole = new(whole);
+        private readonly XxHash128 _hash = new();
+        private long _position;
+
+        public Entry Entry { get; } = changes[0].Header.Entry with { Allocated = -1 };
+
+        public async ValueTask<ContentBlock> ReadAsync(Memory<byte> buffer, CancellationToken cancellation)
+        {
+            var content = buffer[..(int)Math.Min(buffer.Length, Entry.Size - _position)];
+            if (content.IsEmpty)
+                return default;
+            var read = await _whole.ReadAtLeastAsync(content, content.Length, throwOnEndOfStream: false, cancellation);
+            // What is behind its end is in one of the changes files.
+            content.Span[read..].Clear();
+            try
+            {
+                Apply(content.Span);
+            }
+            catch (Exception e) when (e is InvalidDataException or SystemCallException)
+            {
+                throw chains.Translate(e, Entry.Path);
+            }
+            return new ContentBlock(content.Length, 0);
+        }
+
+        public ValueTask<Entry> StatAsync(CancellationToken cancellation) => ValueTask.FromResult(Entry);
+
+        public async ValueTask DisposeAsync()
+        {
+            fetched.Dispose();
+            await _whole.DisposeAsync();
+            await whole.DisposeAsync();
+        }
+
+        private void Apply(Span<byte> content)
+        {
+            // The nearer a changes file is to the version, the later it applies.
+            for (var i = changes.Count - 1; i >= 0; i--)
+                changes[i].Apply(content, _position);
+            _position += content.Length;
+            _hash.Append(content);
+            if (_position == Entry.Size && !_hash.GetCurrentHash().AsSpan().SequenceEqual(changes[0].Header.Hash.Span))
+                throw new InvalidDataException("its content does not match its hash");
+        }
+    }
+}
