@@ -42,6 +42,9 @@ internal abstract class ForwardingCalls(ISystemCalls inner, bool hasHooks = true
     public virtual int AddFlags(int descriptor, int flags) =>
         Begin() ?? Check(inner.AddFlags(descriptor, flags)) ?? AddFlags(descriptor, flags);
 
+    public virtual int RemoveFlags(int descriptor, int flags) =>
+        Begin() ?? Check(inner.RemoveFlags(descriptor, flags)) ?? RemoveFlags(descriptor, flags);
+
     public virtual int ExcludeWriters(int descriptor) =>
         Begin() ?? Check(inner.ExcludeWriters(descriptor)) ?? ExcludeWriters(descriptor);
 

@@ -29,6 +29,9 @@ internal partial interface ISystemCalls
     /// <summary>Adds flags of <c>chattr</c> to those of an open file or directory: ioctl(FS_IOC_SETFLAGS).</summary>
     int AddFlags(int descriptor, int flags);
 
+    /// <summary>Removes such flags.</summary>
+    int RemoveFlags(int descriptor, int flags);
+
     /// <summary>Makes others wait who open a file for writing, until it is closed; EAGAIN if somebody has it open so.</summary>
     int ExcludeWriters(int descriptor);
 

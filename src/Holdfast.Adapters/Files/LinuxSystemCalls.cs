@@ -139,11 +139,15 @@ internal sealed unsafe partial class LinuxSystemCalls : ISystemCalls
         fixed (byte* pointer = answer) return Result(Native.ioctl(descriptor, request, (nint)pointer));
     }
 
-    public int AddFlags(int descriptor, int flags)
+    public int AddFlags(int descriptor, int flags) => ChangeFlags(descriptor, flags, 0);
+
+    public int RemoveFlags(int descriptor, int flags) => ChangeFlags(descriptor, 0, flags);
+
+    private static int ChangeFlags(int descriptor, int added, int removed)
     {
         var all = 0L;
         var result = Result(Native.ioctl(descriptor, FileSystemRequests.GetFlags, (nint)(&all)));
-        all |= (uint)flags;
+        all = (all | (uint)added) & ~(long)removed;
         return result < 0 ? result : Result(Native.ioctl(descriptor, FileSystemRequests.SetFlags, (nint)(&all)));
     }
 

@@ -1,4 +1,5 @@
 using Holdfast.Adapters.Captures;
+using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
 using Holdfast.Formatting;
 
@@ -33,14 +34,63 @@ internal sealed class ExtraEntries(
         .DefaultIfEmpty(long.MinValue)
         .Max();
 
+    // Sockets are never recorded. One that is older than the snapshot was there.
+    private readonly long _olderSocketsStay = tree
+        .Parts.Select(part => part.Found?.Snapshot.Time)
+        .OfType<DateTimeOffset>()
+        .Select(time => (time - DateTimeOffset.UnixEpoch).Ticks * 100)
+        .DefaultIfEmpty(long.MaxValue)
+        .Max();
+
+    private readonly HashSet<TreePath> _unprotected = [];
+    private readonly List<Finding> _findings = [];
     private TreePath? _kept;
     private long _files;
+
+    /// <summary>
+    /// Before an exact restore, removes the immutable and append-only flags that the snapshot does not have. Nothing
+    /// could move or correct such entries, or those in them.
+    /// </summary>
+    public async Task UnprotectAsync(IStore past, IStore to, Scope scope, bool planOnly, CancellationToken cancellation)
+    {
+        if (!request.IsExact || to.GetCapability<IPrivilegeStore>() is not { } store)
+            return;
+        await foreach (var there in to.ListAsync(new ListRequest(scope, request.Filters), cancellation))
+        {
+            // Directories are asked about too, because all that is in one that stays does so as well.
+            if (!(there.IsDirectory || there.IsImmutable) || !IsExtra(there) || !there.IsImmutable)
+                continue;
+            if (await past.StatAsync(there.Path, cancellation) is { } saved && MayHaveBeenProtected(saved))
+                continue;
+            try
+            {
+                if (!planOnly)
+                    await store.UnprotectAsync(there, cancellation);
+                _unprotected.Add(there.Path);
+            }
+            catch (StoreException e) when (e.Fault != StoreFault.Unavailable)
+            {
+                var message = $"it keeps the flag +i or +a, which the snapshot does not have: {e.Cause}";
+                _findings.Add(
+                    new Finding(RestoreElsewhere.Attributes, Severity.Warning, there.Path, message, "run: chattr -ia")
+                );
+            }
+        }
+        _kept = null;
+
+        static bool MayHaveBeenProtected(Entry saved) =>
+            saved.Saved is not { IsExtraChecked: true } row
+            || row.Extra?.Xattrs.Flags is not (null or FileFlags.None or FileFlags.NoDump);
+    }
 
     /// <summary>Takes a change. Returns it as that of a copy which the job had placed, if it is to be removed.</summary>
     /// <param name="change">The change.</param>
     /// <param name="databases">The databases in that place that have logs beside them.</param>
     public Change Take(Change change, HashSet<TreePath> databases)
     {
+        // They are still there if the restore is only planned.
+        if (change.Destination is { IsImmutable: true } flagged && _unprotected.Contains(flagged.Path))
+            change = change with { Destination = flagged with { IsImmutable = false } };
         if (change is not { Source: null, Destination: { } there } || !IsExtra(there))
             return change;
         // A log has commits of its database, and goes only with it. It comes later in the canonical order.
@@ -64,6 +114,15 @@ internal sealed class ExtraEntries(
     /// <summary>What is to be said about those that stay.</summary>
     public IEnumerable<Finding> Findings()
     {
+        foreach (var finding in _findings)
+            yield return finding;
+        if (_unprotected.Count > 0)
+            yield return new Finding(
+                SnapshotFindings.Note,
+                Severity.Info,
+                top,
+                $"the flag +i or +a, which the snapshot does not have, is removed from {HumanFormat.Of(_unprotected.Count, "file")}"
+            );
         if (_files > 0 && !request.IsExact)
             yield return new Finding(
                 SnapshotFindings.Note,
@@ -97,8 +156,7 @@ internal sealed class ExtraEntries(
             _kept = there.IsDirectory ? there.Path : _kept;
             return false;
         }
-        // Sockets are never recorded.
-        return (there.Kind != EntryKind.Special || SpecialFile.Of(there) is not null)
+        return (there.Kind != EntryKind.Special || SpecialFile.Of(there) is not null || there.Ctime > _olderSocketsStay)
             && Math.Max(there.Ctime, there.Ctime == 0 ? there.Mtime : 0) > _olderStay;
 
         bool IsSavedBy(IReadOnlyList<Selection> jobs) =>

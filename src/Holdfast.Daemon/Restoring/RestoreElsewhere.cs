@@ -75,7 +75,7 @@ internal sealed class RestoreElsewhere(IStateDb state, IStateDb record, Func<str
     {
         ArgumentNullException.ThrowIfNull(request);
         var changed = new ConcurrentQueue<TreePath>();
-        var getsAbove = request.KeepsPath || (request.Path.IsRoot && request.IsNewPlace);
+        var getsAbove = request.KeepsPath || (request.Path.IsRoot && (request.IsNewPlace || request.IsExact));
         var saved = await SnapshotStore.OpenAsync(from, state, request, request.TakesChanged ? changed.Enqueue : null, cancellation);
         var owners = await OwnerMap.OpenAsync(saved.Tree, request, to, cancellation);
         var past = new RestoredView(saved, request) { Owners = owners, IncludesTop = request.Path.IsRoot, Target = getsAbove ? null : await TopAsync(to, cancellation) };
@@ -85,6 +85,7 @@ internal sealed class RestoreElsewhere(IStateDb state, IStateDb record, Func<str
         var backup = isOnSameDisk ? await from.StatAsync(TreePath.Root, cancellation) : null;
         var selections = await saved.Tree.FindSelectionsAsync(cancellation);
         var extra = new ExtraEntries(request, top, saved.Tree, selections, backup?.Inode ?? 0);
+        await extra.UnprotectAsync(past, to, Around(top), planOnly, cancellation);
         var result = await CopyAsync(request, past, to, before, Around(top), planOnly, begun, cancellation, extra);
         var inexact = saved.Inexact.Where(one => request.Only?.Contains(past.Outside(one.Key)) != false).Take(MaxLeft);
         var others = (await past.FindHashesAsync(request.Expected.Keys.Intersect(request.Only ?? []).Except(result.Failed), cancellation))
@@ -168,7 +169,7 @@ internal sealed class RestoreElsewhere(IStateDb state, IStateDb record, Func<str
         // Size and time of a file that is there prove nothing: it may be the damaged one. On a server each comparison is a download.
         var check = to.GetCapability<IRemoteStore>() is null ? CheckRule.Strict : CheckRule.Quick;
         var common = Fidelity.Common(past.Facts.Fidelity, to.Facts.Fidelity);
-        var isOwnTop = request.KeepsPath && (request.Force || await IsEmptyAsync(to, cancellation));
+        var isOwnTop = request.IsExact || (request.KeepsPath && (request.Force || await IsEmptyAsync(to, cancellation)));
         var takesTop = request.Path.IsRoot && (request.IsNewPlace || isOwnTop);
         if (request.Force) to.GetCapability<IPrivilegeStore>()?.AllowSpecialFiles();
         var metadata = new RestoredMetadata(state, past, to, request);

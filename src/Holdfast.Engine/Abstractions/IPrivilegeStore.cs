@@ -8,8 +8,12 @@ namespace Holdfast.Engine.Abstractions;
 /// </summary>
 public interface IPrivilegeStore
 {
-    /// <summary>Lets FIFOs and devices be replaced, moved to the trash and given other metadata.</summary>
+    /// <summary>Lets FIFOs, devices and sockets be replaced, moved to the trash and given other metadata.</summary>
     void AllowSpecialFiles();
+
+    /// <summary>Removes the immutable and append-only flags of a file or directory.</summary>
+    /// <exception cref="StoreException">It is no longer the expected one, or that is not permitted.</exception>
+    ValueTask<Entry> UnprotectAsync(Entry expected, CancellationToken cancellation);
 
     /// <summary>Sets these on an entry that is otherwise complete.</summary>
     /// <param name="expected">The entry as it was written.</param>

@@ -10,6 +10,7 @@ public enum SystemCall
     MkdirAt,
     MknodAt,
     AddFlags,
+    RemoveFlags,
     ExcludeWriters,
     SymlinkAt,
     ReadLinkAt,

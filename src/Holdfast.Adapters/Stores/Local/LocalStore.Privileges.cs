@@ -10,6 +10,10 @@ public sealed partial class LocalStore : IPrivilegeStore, IAccountStore
     public void AllowSpecialFiles() => _tree.ChangesSpecialFiles = true;
 
     /// <inheritdoc/>
+    public ValueTask<Entry> UnprotectAsync(Entry expected, CancellationToken cancellation) =>
+        Change(expected.Path, () => new PrivilegeSetter(_tree, _metadata).Unprotect(expected), cancellation);
+
+    /// <inheritdoc/>
     public ValueTask<IReadOnlyList<Omission>> SetPrivilegesAsync(
         Entry expected,
         Entry wanted,

@@ -44,8 +44,7 @@ internal sealed class LocalTree(string name, TreeRoot root, FileSystemTraits tra
     public bool ChangesSpecialFiles { get; set; }
 
     /// <summary>Whether an entry is a special file that must stay as it is.</summary>
-    public bool IsUntouchable(Entry? entry) =>
-        entry is { Kind: EntryKind.Special } && !(ChangesSpecialFiles && SpecialFile.Of(entry) is not null);
+    public bool IsUntouchable(Entry? entry) => entry is { Kind: EntryKind.Special } && !ChangesSpecialFiles;
 
     /// <summary>The error for an entry that is not the expected one.</summary>
     public PreconditionFailedException Changed(TreePath path, string cause) => new(Name, path, cause);

@@ -63,6 +63,16 @@ internal sealed class PrivilegeSetter(LocalTree tree, MetadataKeeper metadata)
         }
     }
 
+    /// <inheritdoc cref="IPrivilegeStore.UnprotectAsync"/>
+    public Entry Unprotect(Entry expected)
+    {
+        using var held = metadata.Hold(expected, out _, out _);
+        using var file = tree.DescriptorReopener.Read(held, expected.Path);
+        var result = tree.Calls.RemoveFlags(file.Number, (int)(FileFlags.Immutable | FileFlags.AppendOnly));
+        SystemCallException.Check(result, "ioctl", expected.Path);
+        return EntryStat.Of(tree.Calls, held.Number, expected.Path, out _);
+    }
+
     private static bool IsRemovable(string name) =>
         name == Xattrs.Capability || name.StartsWith("trusted.", StringComparison.Ordinal);
 

@@ -214,6 +214,22 @@ public sealed class MetadataRestoreTests
     }
 
     [Fact]
+    public async Task An_exact_restore_removes_the_flags_that_the_snapshot_does_not_have()
+    {
+        Assert.SkipUnless(Posix.IsRoot, "only root sets these flags");
+        await using var lab = new MetadataFixture();
+        lab.Shell("data", "echo 1 > edited; echo 2 > fixed; chattr +i fixed");
+        var at = (await lab.BackUpAsync()).Started;
+        await lab.RestoreAsync("back");
+        lab.Shell("back", "mkdir d; echo 3 | tee edited d/shell planted; chattr +i edited d/shell d; chattr +a planted");
+
+        Assert.Empty(await lab.RestoreAsync("back", new RestoreRequest { At = at, Force = true, IsExact = true }));
+
+        Assert.Equal("", lab.Differences("back"));
+        Assert.Equal(lab.Shell("data", "lsattr"), lab.Shell("back", "lsattr"));
+    }
+
+    [Fact]
     public async Task An_exact_restore_corrects_replaces_and_removes_FIFOs()
     {
         await using var lab = new MetadataFixture();
