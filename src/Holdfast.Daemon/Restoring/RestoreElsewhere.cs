@@ -68,6 +68,9 @@ internal sealed class RestoreElsewhere(IStateDb state, IStateDb record, Func<str
     private const int NewMode = Modes.O700;
     private const int RunsRead = 20;
 
+    /// <summary>Called when there is something to restore, before the place is changed; null for nothing.</summary>
+    public Func<CancellationToken, ValueTask>? BeforeChanges { get; set; }
+
     /// <summary>Restores, or only plans it.</summary>
     /// <exception cref="RestoreException">Nothing of that name stands there, or stood at that moment.</exception>
     /// <exception cref="StoreException">A store is not there, or is being changed by another run.</exception>
@@ -85,6 +88,7 @@ internal sealed class RestoreElsewhere(IStateDb state, IStateDb record, Func<str
         var backup = isOnSameDisk ? await from.StatAsync(TreePath.Root, cancellation) : null;
         var selections = await saved.Tree.FindSelectionsAsync(cancellation);
         var extra = new ExtraEntries(request, top, saved.Tree, selections, backup?.Inode ?? 0);
+        if (BeforeChanges is not null) await BeforeChanges(cancellation);
         await extra.UnprotectAsync(past, to, Around(top), planOnly, cancellation);
         var result = await CopyAsync(request, past, to, before, Around(top), planOnly, begun, cancellation, extra);
         var inexact = saved.Inexact.Where(one => request.Only?.Contains(past.Outside(one.Key)) != false).Take(MaxLeft);
@@ -174,6 +178,8 @@ internal sealed class RestoreElsewhere(IStateDb state, IStateDb record, Func<str
         if (request.Force) to.GetCapability<IPrivilegeStore>()?.AllowSpecialFiles();
         var metadata = new RestoredMetadata(state, past, to, request);
         var (refused, databases) = await FindLogsAsync(past, to, scope, cancellation);
+        var standing = request.Force || past is not RestoredView ? []
+            : await StandingNames.FindAsync(past, to, new ListRequest(scope, request.Filters), cancellation);
         var asked = new RunRequest
         {
             Run = run,
@@ -181,7 +187,7 @@ internal sealed class RestoreElsewhere(IStateDb state, IStateDb record, Func<str
             Destination = to,
             Before = before,
             Planner = new CopyBackPlanner(new MirrorPlanner(
-                new MirrorRules { IsCopy = !request.IsExact, CreatesSpecialFiles = true, Extraneous = ExtraneousRule.Delete, Conflict = request.Force ? ConflictRule.Overwrite : ConflictRule.Keep, Check = check }, common), refused, request, takesTop, await UnfinishedAsync(to, cancellation), common, metadata, planned) { Extra = extra, Databases = databases },
+                new MirrorRules { IsCopy = !request.IsExact, CreatesSpecialFiles = true, Extraneous = ExtraneousRule.Delete, Conflict = request.Force ? ConflictRule.Overwrite : ConflictRule.Keep, Check = check }, common), refused, request, takesTop, await UnfinishedAsync(to, cancellation), common, metadata, planned) { Extra = extra, Databases = databases, Standing = standing },
             // Whoever brings something back over what stands there has said so.
             Guards = new GuardRules { MaxOverwrite = MassLimit.None, MaxDelete = MassLimit.None, AllowsEmptySource = true },
             Scope = scope,
@@ -285,6 +291,8 @@ internal sealed class RestoreElsewhere(IStateDb state, IStateDb record, Func<str
 
         public required HashSet<TreePath> Databases { get; init; }
 
+        public required HashSet<TreePath> Standing { get; init; }
+
         public void Take(Change change, IPlanSink sink)
         {
             if (_blocked is { } directory && change.Path.IsBelow(directory)) return;
@@ -332,7 +340,7 @@ internal sealed class RestoreElsewhere(IStateDb state, IStateDb record, Func<str
 
         public void Finish(IPlanSink sink) => planner.Finish(Wrap(sink));
 
-        private Refusing Wrap(IPlanSink sink) => new(sink, refused, request.Force, common, metadata, findings);
+        private Refusing Wrap(IPlanSink sink) => new(sink, refused, request.Force, common, metadata, findings) { Standing = Standing };
 
         /// <summary>Whether a directory that is there keeps its owner, mode and time.</summary>
         private bool Stays(Change change, IPlanSink sink)
@@ -352,8 +360,12 @@ internal sealed class RestoreElsewhere(IStateDb state, IStateDb record, Func<str
     // By the operation's own name: a planner may decide about a name only when it sees the next.
     private sealed class Refusing(IPlanSink sink, Dictionary<TreePath, string> refused, bool isForced, Fidelity common, RestoredMetadata metadata, List<Finding> findings) : IPlanSink
     {
+        public required HashSet<TreePath> Standing { get; init; }
+
         public void Add(Operation operation)
         {
+            if (operation.Kind == OperationKind.Adopt && Standing.Contains(operation.Path))
+                operation = operation with { CompareContent = false };
             if (operation.Kind is OperationKind.Create or OperationKind.Replace && refused.TryGetValue(operation.Path, out var why))
             {
                 Report(new Finding(StaleLog, Severity.Warning, operation.Path, why));

@@ -44,6 +44,38 @@ public sealed class RestoreTargetTests
         Assert.Equal(Old, Directory.GetLastWriteTimeUtc(stage.Place(top)));
     }
 
+    [Fact]
+    public async Task A_restore_that_was_interrupted_is_finished_with_its_top_directory_and_hard_links()
+    {
+        using var stage = new BackupFixture("");
+        stage.Write("data/a", "1");
+        Shell(stage.Place("data"), "ln a b; chmod 750 .");
+        Directory.SetLastWriteTimeUtc(stage.Place("data"), Old);
+        await stage.DayAsync();
+        // What a restore has made when it is killed after its first file.
+        Shell(stage.Place(), "mkdir back; mkdir -m 700 back/.holdfast back/.holdfast/restore; cp -p data/a back");
+        stage.Write("back/.holdfast/restore/new-directory", "");
+
+        await stage.RunAsync(ExitCode.Done, "restore", "one:.", "--to", "./back");
+
+        Assert.Equal("a\nb\n750\n2\n", Shell(stage.Place("back"), "ls -A; stat -c %a .; stat -c %h a"));
+        Assert.Equal(Old, Directory.GetLastWriteTimeUtc(stage.Place("back")));
+    }
+
+    [Fact]
+    public async Task A_missing_name_is_not_linked_to_a_file_with_another_content()
+    {
+        using var stage = new BackupFixture("");
+        stage.Write("data/a", "1");
+        Shell(stage.Place("data"), "ln a b");
+        await stage.DayAsync();
+        Shell(stage.Place(), "mkdir back; cp -p data/a back; printf 2 > back/a; touch -r data/a back/a");
+
+        await stage.RunAsync(ExitCode.Failed, "restore", "one:.", "--to", "./back");
+
+        Assert.Equal(["a=2", "b=1"], stage.Tree("back"));
+    }
+
     private static string Shell(string directory, string commands)
     {
         var start = new ProcessStartInfo("sh", ["-ec", commands])

@@ -17,6 +17,11 @@ internal static class RestoreElsewhereHandler
 {
     private const string Own = ".holdfast";
 
+    // In a .holdfast that a restore has made, until that restore or a repetition of it ends.
+    private const string MarkFolder = "restore";
+    private const string MarkOfNew = "new-directory";
+    private const string MarkOfExisting = "existing-directory";
+
     /// <summary>Whether a place is a directory rather than a store.</summary>
     public static bool IsDirectory(string place) => place.StartsWith('/');
 
@@ -48,10 +53,12 @@ internal static class RestoreElsewhereHandler
         var made = new List<string>();
         for (var at = Path.GetFullPath(place); !Path.Exists(at); at = Path.GetDirectoryName(at)!) made.Add(at);
         Directory.CreateDirectory(place);
-        var (hasRestored, wasStore) = (false, Path.Exists(Path.Combine(place, Own)));
+        var (hasRestored, mark) = (false, FindMark(call, place));
+        var wasStore = mark is null && Path.Exists(Path.Combine(place, Own));
+        request = request with { IsNewPlace = request.IsNewPlace || made.Count > 0 || mark == MarkOfNew };
         try
         {
-            var result = await CopyToDirectoryAsync(call, request with { IsNewPlace = request.IsNewPlace || made.Count > 0 }, store, place, cancellation);
+            var result = await CopyToDirectoryAsync(call, request, store, place, marks: !wasStore, cancellation);
             hasRestored = !call.Has("dry-run") && result.Run.State is RunState.Succeeded or RunState.Partial;
             if (hasRestored && !wasStore) await RemoveOwnAsync(call, place, cancellation);
             return result;
@@ -62,11 +69,26 @@ internal static class RestoreElsewhereHandler
         }
     }
 
+    // What an interrupted restore has left. A job may have begun to use the directory since.
+    private static string? FindMark(CommandCall call, string place)
+    {
+        var isUsed = Path.Exists(Path.Combine(place, Own, "catalog"))
+            || call.Services.Config.Stores.Any(store => store.Path?.TrimEnd('/') == place.TrimEnd('/'));
+        string[] marks = isUsed ? [] : [MarkOfNew, MarkOfExisting];
+        return Array.Find(marks, mark => Path.Exists(Path.Combine(place, Own, MarkFolder, mark)));
+    }
+
     // The directory for work in progress is no part of what was restored. It stays if it has what was overwritten.
     private static async Task RemoveOwnAsync(CommandCall call, string place, CancellationToken cancellation)
     {
         var trash = Path.Combine(place, Own, "trash");
-        if (Directory.Exists(trash) && Directory.EnumerateFileSystemEntries(trash).Any()) return;
+        if (Directory.Exists(trash) && Directory.EnumerateFileSystemEntries(trash).Any())
+        {
+            await using var kept = await call.Services.Stores.OpenDirectoryAsync(place, cancellation);
+            foreach (var mark in new[] { MarkOfNew, MarkOfExisting })
+                await kept.GetCapability<ISystemFileStore>()!.DeleteSystemFileAsync(MarkFolder, mark, cancellation);
+            return;
+        }
         Entry? top;
         await using (var store = await call.Services.Stores.OpenDirectoryAsync(place, writable: false, cancellation))
             top = await store.StatAsync(TreePath.Root, cancellation);
@@ -84,7 +106,8 @@ internal static class RestoreElsewhereHandler
         catch (IOException) { /* it is not empty */ }
     }
 
-    private static async Task<ElsewhereResult> CopyToDirectoryAsync(CommandCall call, RestoreRequest request, string store, string place, CancellationToken cancellation)
+    private static async Task<ElsewhereResult> CopyToDirectoryAsync(
+        CommandCall call, RestoreRequest request, string store, string place, bool marks, CancellationToken cancellation)
     {
         using var scratch = ScratchDirectory.Make();
         await using var record = SqliteStateDb.Open(scratch.Path);
@@ -96,9 +119,14 @@ internal static class RestoreElsewhereHandler
         var damage = isKnown || call.Has("backup") ? [] : await StoreRecords.ReadAsync(record, call.Services.Time, from, request.At, cancellation);
         await ShowAsync(call, damage, cancellation);
         var restore = new RestoreElsewhere(isKnown ? call.Services.State : record, record, call.Services.Ids.Next, call.Services.Time);
+        if (marks && !call.Has("dry-run")) restore.BeforeChanges = token => MarkAsync(to, request, token);
         var result = await ReportAsync(call, begun => restore.RunAsync(request, from, to, before, call.Has("dry-run"), begun, cancellation));
         return await ShowAsync(call, record, result.With(damage), cancellation);
     }
+
+    private static ValueTask MarkAsync(IStore to, RestoreRequest request, CancellationToken cancellation) =>
+        to.GetCapability<ISystemFileStore>()!.WriteSystemFileAsync(
+            MarkFolder, request.IsNewPlace ? MarkOfNew : MarkOfExisting, ReadOnlyMemory<byte>.Empty, cancellation);
 
     /// <summary>Reports the progress of a restore while it runs.</summary>
     public static async Task<ElsewhereResult> ReportAsync(CommandCall call, Func<Action<RunRecord, RunProgress>, Task<ElsewhereResult>> restore)
