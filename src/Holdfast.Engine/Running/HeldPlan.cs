@@ -21,6 +21,9 @@ internal sealed class HeldPlan
     private readonly List<Refusal> _refusals;
     private RoomShare? _room;
 
+    // Bytes of the files that fit.
+    private long _othersTake;
+
     private HeldPlan(IStateDb state, RunRequest request, StoredPlan plan, IReadOnlyList<Refusal> refusals) =>
         (_state, _request, _plan, _doubts, _refusals) = (state, request, plan, Doubts.Of(refusals), [.. refusals]);
 
@@ -149,8 +152,9 @@ internal sealed class HeldPlan
         if (_room is not { } room) return;
         if (waiting.Count > 0)
             _refusals.Add(new Refusal(RunReasons.RecentTrash, $"{HumanFormat.Of(waiting.Count, "file")} with {HumanFormat.Bytes(waiting.Bytes)} would only fit without the trash of the last day ({HumanFormat.Bytes(room.Recent)}), which is deleted if this is approved", true));
+        _othersTake = Math.Max(0, room.Demand.Bytes - lacking.Bytes - waiting.Bytes);
         if (lacking.Count > 0)
-            Shortage = new Refusal(RunReasons.FreeSpace, $"not enough space in the destination for {HumanFormat.Of(lacking.Count, "file")} with {HumanFormat.Bytes(lacking.Bytes)}: {room.Room.Describe(room.Demand)}", false);
+            Shortage = new Refusal(RunReasons.FreeSpace, $"not enough space in the destination for {HumanFormat.Of(lacking.Count, "file")} with {HumanFormat.Bytes(lacking.Bytes)}: {DescribeRoom()}", false);
     }
 
     private async IAsyncEnumerable<(Operation Operation, Part Part)> DivideAsync([EnumeratorCancellation] CancellationToken cancellation)
@@ -178,7 +182,11 @@ internal sealed class HeldPlan
 
     private string ObstacleOf(Operation operation) => operation.Kind == OperationKind.Link
         ? $"{_request.Destination.Facts.Name}: {operation.Path}: the file it is a hard link to does not fit"
-        : $"{_request.Destination.Facts.Name}: {operation.Path}: does not fit: {HumanFormat.Bytes(operation.Bytes)} to write, {_room!.Room}";
+        : $"{_request.Destination.Facts.Name}: {operation.Path}: does not fit: {HumanFormat.Bytes(operation.Bytes)} to write, {DescribeRoom()}";
+
+    private string DescribeRoom() => _room!.Room.Describe(_room.Demand)
+        + (_othersTake > 0 && _room.Demand.Bytes > _room.Room.Bytes && _room.Room.Files > 0
+            ? $", of which the others take {HumanFormat.Bytes(_othersTake)}" : "");
 
     private async ValueTask<bool> IsHeldAsync(Operation operation, HashSet<TreePath> kept, RemovalCursor removals, CancellationToken cancellation)
     {

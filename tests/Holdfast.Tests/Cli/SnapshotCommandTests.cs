@@ -428,9 +428,10 @@ public sealed class SnapshotCommandTests : IDisposable
         await _stage.DayAsync();
         Directory.Delete(_stage.Place("one/.holdfast/catalog"), recursive: true);
 
-        await _stage.RunAsync(ExitCode.Failed, "restore", "--backup", "one", "--to", "./back");
+        var output = await _stage.RunAsync(ExitCode.Failed, "restore", "--backup", "one", "--to", "./back");
 
         Assert.Equal(["file=1"], _stage.Tree("back"));
+        Assert.DoesNotContain("succeeded", output, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -11,6 +11,9 @@ namespace Holdfast.Daemon.Api.Commands;
 /// <summary>One command under way: what was asked, and where answers go.</summary>
 internal sealed record CommandCall(ControlRequest Request, IControlSink Sink, Services Services)
 {
+    /// <summary>Whether it reads a backup whose catalog is missing or damaged.</summary>
+    public bool LacksRecords { get; init; }
+
     /// <summary>The first argument.</summary>
     /// <exception cref="UsageException">There is none.</exception>
     public string FirstArg(string what) => Request.Args.Count > 0 ? Request.Args[0] : throw new UsageException($"{Request.Command}: {what} is required");

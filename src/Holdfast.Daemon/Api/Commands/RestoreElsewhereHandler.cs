@@ -146,7 +146,15 @@ internal static class RestoreElsewhereHandler
     /// <summary>Shows what a restore did, and what it left alone.</summary>
     public static async Task<ElsewhereResult> ShowAsync(CommandCall call, IStateDb record, ElsewhereResult result, CancellationToken cancellation)
     {
-        await call.RowAsync(Rows.Of(result.Run), RowJson.Default.RunRow, cancellation);
+        // The summary says what the exit code does.
+        var run = result.Run;
+        if (run.State == RunState.Succeeded && (call.LacksRecords || result.Left.Any(IsIncomplete)))
+        {
+            var cause = call.LacksRecords ? "the catalog is missing or damaged" : "not everything is as it was saved";
+            run = run with { State = RunState.Partial, Message = cause };
+            await record.Runs.UpdateAsync(run, cancellation);
+        }
+        await call.RowAsync(Rows.Of(run), RowJson.Default.RunRow, cancellation);
         var outcomes = !call.Has("brief") ? record.Runs.OutcomesAsync(result.Run.Id, cancellation)
             : result.Run.Tally is { Failed: 0, Changed: 0, Skipped: 0 } ? AsyncEnumerable.Empty<Outcome>()
             : record.Runs.OutcomesAsync(result.Run.Id, cancellation).Where(outcome => outcome.Kind != OutcomeKind.Done);
