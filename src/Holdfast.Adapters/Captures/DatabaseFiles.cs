@@ -63,6 +63,26 @@ public static class DatabaseFiles
     /// <summary>Whether a file of this name can belong to a database beside it.</summary>
     public static bool CanBePart(ReadOnlySpan<byte> name) => SuffixOf(name) > 0;
 
+    /// <summary>Bytes that <see cref="IsOfSqlite"/> needs.</summary>
+    public const int PartHeaderSize = 4;
+
+    /// <summary>Whether SQLite can have written a file that is named like a part of a database.</summary>
+    /// <param name="file">The file.</param>
+    /// <param name="start">Its first bytes; not needed if <see cref="IsShared"/>.</param>
+    public static bool IsOfSqlite(Entry file, ReadOnlySpan<byte> start)
+    {
+        ArgumentNullException.ThrowIfNull(file);
+        // Shared memory is reset to three bytes, and grows by pages.
+        if (IsShared(file.Path)) return file.Size < PartHeaderSize || file.Size % 4096 == 0;
+        // The header of a journal is zero until it is synced, and again after the commit.
+        if (start.Length < PartHeaderSize || !start.ContainsAnyExcept((byte)0)) return true;
+        var magic = BinaryPrimitives.ReadUInt32BigEndian(start);
+        return file.Path.Name.EndsWith(Log) ? magic is 0x377f0682 or 0x377f0683 : magic == 0xd9d505f9;
+    }
+
+    /// <summary>Whether a name is that of shared memory. Closing such a file would release this process's locks on it.</summary>
+    public static bool IsShared(TreePath path) => path.Name.EndsWith(Shared);
+
     /// <summary>The name of what belongs to a database.</summary>
     public static TreePath Beside(TreePath database, ReadOnlySpan<byte> suffix) => TreePath.Trusted([.. database.Bytes, .. suffix]);
 

@@ -157,7 +157,7 @@ public sealed class SnapshotCommandTests : IDisposable
         foreach (var name in new[] { "added.db", "never-saved.tmp" })
         {
             _stage.Write($"data/{name}", Database);
-            _stage.Write($"data/{name}-wal", "commits");
+            _stage.Write($"data/{name}-wal", new string('\0', 32));
         }
         _stage.Write("data/page-journal", "planted");
 

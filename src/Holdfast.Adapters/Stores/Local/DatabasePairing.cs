@@ -59,7 +59,9 @@ internal sealed class DatabasePairing(LocalTree tree)
     }
 
     /// <summary>Whether a file belongs to a database and is not copied itself.</summary>
-    public bool IsPartOfOne(Entry entry) => entry.IsFile && DatabaseFiles.OwnerOf(entry.Path) is { } owner && IsDatabase(owner);
+    public bool IsPartOfOne(Entry entry) =>
+        entry.IsFile && DatabaseFiles.OwnerOf(entry.Path) is { } owner && IsDatabase(owner)
+        && DatabaseFiles.IsOfSqlite(entry, DatabaseFiles.IsShared(entry.Path) ? [] : ReadStart(entry.Path));
 
     /// <summary>The log or journal of a database; null if it does not exist.</summary>
     public Entry? Beside(TreePath database, ReadOnlySpan<byte> suffix)
@@ -97,6 +99,25 @@ internal sealed class DatabasePairing(LocalTree tree)
         {
             // The error is reported when the file is copied.
             return false;
+        }
+    }
+
+    // Empty if it cannot be read: it then counts as a part, which would damage a copy of the database beside it.
+    private byte[] ReadStart(TreePath path)
+    {
+        var number = tree.Root.TryOpen(path, OpenFlags.Path);
+        if (number < 0) return [];
+        using var held = new Descriptor(tree.Calls, number);
+        try
+        {
+            if (!EntryStat.Of(tree.Calls, held.Number, path, out _).IsFile) return [];
+            using var file = tree.DescriptorReopener.Read(held, path);
+            var start = new byte[DatabaseFiles.PartHeaderSize];
+            return start[..SystemCallException.Check(tree.Calls.PRead(file.Number, start, 0), "pread", path)];
+        }
+        catch (SystemCallException failure) when (failure.Error is Errno.EACCES or Errno.EPERM or Errno.EIO)
+        {
+            return [];
         }
     }
 

@@ -28,7 +28,8 @@ internal sealed class SftpDatabases(string store, SftpService service, SftpPaths
         {
             if (hidden.Contains(entry.Path)) continue;
             var isDatabase = entry.IsFile && parts.Contains(entry.Path) && await IsDatabaseAsync(session, entry.Path, cancellation);
-            if (isDatabase) hidden.UnionWith(parts[entry.Path].Select(part => part.Path));
+            foreach (var part in isDatabase ? parts[entry.Path] : [])
+                if (await IsOfSqliteAsync(session, part, cancellation)) hidden.Add(part.Path);
             shown.Add(isDatabase ? Pair(entry, [.. parts[entry.Path]]) : entry);
         }
         entries.Clear();
@@ -54,7 +55,9 @@ internal sealed class SftpDatabases(string store, SftpService service, SftpPaths
     public async Task<bool> IsPartAsync(SftpSession session, TreePath path, CancellationToken cancellation) =>
         DatabaseFiles.OwnerOf(path) is { } database
         && await session.LStatAsync(places.Of(database), cancellation) is { Kind: EntryKind.File }
-        && await IsDatabaseAsync(session, database, cancellation);
+        && await IsDatabaseAsync(session, database, cancellation)
+        && (await session.LStatAsync(places.Of(path), cancellation) is not { Kind: EntryKind.File } found
+            || await IsOfSqliteAsync(session, SftpEntries.Of(path, found), cancellation));
 
     /// <summary>Wraps a reader. For a database, the result reads a consistent copy.</summary>
     /// <exception cref="StoreException">No consistent copy can be made.</exception>
@@ -110,6 +113,22 @@ internal sealed class SftpDatabases(string store, SftpService service, SftpPaths
         catch (SftpStatusException e) when (e.Code is StatusCode.PermissionDenied or StatusCode.NoSuchFile or StatusCode.EndOfFile) { return false; }
         // On a damaged disk, the file beside the database counts as its log, so that an earlier copy is not damaged.
         catch (SftpStatusException e) when (e.Code == StatusCode.Failure) { return true; }
+    }
+
+    private async Task<bool> IsOfSqliteAsync(SftpSession session, Entry part, CancellationToken cancellation)
+    {
+        if (part.Size == 0 || DatabaseFiles.IsShared(part.Path)) return DatabaseFiles.IsOfSqlite(part, []);
+        try
+        {
+            var start = await ReadAsync(session, part.Path, DatabaseFiles.PartHeaderSize, cancellation);
+            return DatabaseFiles.IsOfSqlite(part, start);
+        }
+        // What cannot be read counts as a part, which would damage a copy of the database beside it.
+        catch (SftpStatusException e) when (e.Code is StatusCode.PermissionDenied or StatusCode.NoSuchFile
+            or StatusCode.EndOfFile or StatusCode.Failure)
+        {
+            return true;
+        }
     }
 
     private async Task<byte[]> ReadAsync(SftpSession session, TreePath path, int length, CancellationToken cancellation)

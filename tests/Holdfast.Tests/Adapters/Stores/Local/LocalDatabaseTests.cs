@@ -23,10 +23,23 @@ public sealed class LocalDatabaseTests : IDisposable
     [Fact]
     public async Task What_belongs_to_a_database_is_no_file_of_its_own()
     {
-        foreach (var name in new[] { "game", "game-wal", "game-shm", "game-journal", "other-wal", "text-wal" }) Write(name, Database);
+        foreach (var name in new[] { "game", "game-shm", "other-wal", "text-wal" }) Write(name, Database);
+        Write("game-wal", [0x37, 0x7f, 0x06, 0x82, .. new byte[28]]);
+        Write("game-journal", [0xd9, 0xd5, 0x05, 0xf9, .. new byte[508]]);
         Write("text", "no database"u8);
 
         Assert.Equal([".", "game", "other-wal", "text", "text-wal"], (await ListAsync()).Select(entry => entry.Path.ToString()));
+    }
+
+    [Fact]
+    public async Task Other_files_with_the_names_of_its_parts_are_listed()
+    {
+        Write("game", Database);
+        foreach (var name in new[] { "game-journal", "game-shm", "game-wal" }) Write(name, "dear diary"u8);
+
+        Assert.Equal(
+            [".", "game", "game-journal", "game-shm", "game-wal"],
+            (await ListAsync()).Select(entry => entry.Path.ToString()));
     }
 
     [Theory]

@@ -20,9 +20,12 @@ public sealed class SftpDatabaseTests
     {
         Write("games.db", $"SQLite format 3\0{new string('x', 100)}");
         Write("trip", "no database");
-        foreach (var name in new[] { "games.db-wal", "games.db-shm", "games.db-journal", "trip-journal", "alone-wal" }) Write(name, "text");
+        foreach (var name in new[] { "games.db-wal", "games.db-shm", "games.db-journal", "trip-journal", "alone-wal" })
+            Write(name, new string('\0', 4096));
+        Write("notes.db", "SQLite format 3\0");
+        Write("notes.db-journal", "dear diary");
         await using var store = await _bench.OpenAsync(_bench.Options with { Writable = false, Databases = new NoCapture() });
-        string[] expected = ["alone-wal", "games.db", "trip", "trip-journal"];
+        string[] expected = ["alone-wal", "games.db", "notes.db", "notes.db-journal", "trip", "trip-journal"];
 
         Assert.Equal(expected, await ListAsync(store, Scope.All));
 
