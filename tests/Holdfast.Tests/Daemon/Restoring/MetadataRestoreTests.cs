@@ -192,7 +192,17 @@ public sealed class MetadataRestoreTests
         lab.Shell("back", "mv b t; mv c b; mv t c; ln -Pf a e; rm q; cp -a p q");
         var untouched = lab.Shell("back", "stat -c %i g h");
 
-        Assert.Empty(await lab.RestoreAsync("back", new RestoreRequest { At = at, Force = true, IsExact = true }));
+        Assert.Empty(
+            await lab.RestoreAsync(
+                "back",
+                new RestoreRequest
+                {
+                    At = at,
+                    Force = true,
+                    IsExact = true,
+                }
+            )
+        );
 
         const string Groups = "stat -c '%i %n' * | awk '!($1 in first) { first[$1] = $2 } { print $2, first[$1] }'";
         Assert.Equal(lab.Shell("data", Groups), lab.Shell("back", Groups));
@@ -221,12 +231,39 @@ public sealed class MetadataRestoreTests
         lab.Shell("data", "echo 1 > edited; echo 2 > fixed; chattr +i fixed");
         var at = (await lab.BackUpAsync()).Started;
         await lab.RestoreAsync("back");
-        lab.Shell("back", "mkdir d; echo 3 | tee edited d/shell planted; chattr +i edited d/shell d; chattr +a planted");
+        lab.Shell(
+            "back",
+            "mkdir d; echo 3 | tee edited d/shell planted; chattr +i edited d/shell d; chattr +a planted"
+        );
 
-        Assert.Empty(await lab.RestoreAsync("back", new RestoreRequest { At = at, Force = true, IsExact = true }));
+        Assert.Empty(
+            await lab.RestoreAsync(
+                "back",
+                new RestoreRequest
+                {
+                    At = at,
+                    Force = true,
+                    IsExact = true,
+                }
+            )
+        );
 
         Assert.Equal("", lab.Differences("back"));
         Assert.Equal(lab.Shell("data", "lsattr"), lab.Shell("back", "lsattr"));
+    }
+
+    [Fact]
+    public async Task A_file_that_a_killed_run_has_copied_is_recorded_with_its_new_access_control_list()
+    {
+        await using var lab = new MetadataFixture(isLocal: true);
+        lab.Shell("data", "echo 1 > f; setfacl -m u:1001:rw f");
+        await lab.BackUpAsync();
+        lab.Shell("data", "echo longer > f; setfacl -m u:1002:r f; rm ../backup/f; cp -a f ../backup");
+        await lab.BackUpAsync();
+
+        Assert.Empty(await lab.RestoreAsync("back"));
+
+        Assert.Equal("", lab.Differences("back"));
     }
 
     [Fact]

@@ -1,6 +1,7 @@
 using System.Text;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
+using Holdfast.TestKit.Clouds.Sftp;
 using Holdfast.TestKit.Stores;
 
 namespace Holdfast.Tests.Adapters.Stores.Sftp;
@@ -13,6 +14,26 @@ public sealed class SftpStoreTests : StoreContract
     private readonly SftpFixture _bench = new();
 
     protected override async ValueTask<IStore> OpenAsync() => await _bench.OpenAsync();
+
+    [Fact]
+    public async Task A_directory_that_another_transfer_creates_at_the_same_moment_is_used()
+    {
+        const string Folder = "/lab/.holdfast/notes";
+        var cancellation = TestContext.Current.CancellationToken;
+        // A second attempt would find the directory.
+        var once = _bench.Options with { Rules = SftpFixture.Hasty with { MaxAttempts = 1 } };
+        await using var store = await _bench.OpenAsync(once);
+        await using var held = await store.TryLockAsync(cancellation);
+        _bench.Server.Before = (_, request) =>
+        {
+            if (request is { Act: SftpAct.MakeDirectory, About: Folder })
+                _bench.Server.Disk.Add(Folder, new SftpNode(SftpNode.Directory) { Mode = Modes.O700 });
+        };
+
+        await store.WriteSystemFileAsync("notes", "one", "1"u8.ToArray(), cancellation);
+
+        Assert.Equal("one", Assert.Single(await store.ListSystemFilesAsync("notes", cancellation)).Name);
+    }
 
     protected override void EditInPlace(TreePath path, byte[] content)
     {
