@@ -46,11 +46,11 @@ internal sealed class FileDownload : IAsyncDisposable
     /// <summary>Sends the content of the file.</summary>
     public Task SendAsync(Stream to, CancellationToken cancellation) => SendAsync(Entry, to, cancellation);
 
-    /// <summary>Tests whether the content of the file can be read: a file in an archive cannot.</summary>
+    /// <summary>Does what comes before the first byte of the file is sent. Only until then can an error be shown.</summary>
     public async Task TestAsync(CancellationToken cancellation)
     {
-        await using var reader = await _store.OpenReadAsync(Entry, cancellation);
-        await reader.ReadAsync(new byte[1], cancellation);
+        await using var reader = await OpenIntactAsync(Entry, cancellation);
+        await reader.ReadAsync(new byte[BufferSize], cancellation);
     }
 
     /// <summary>Sends the directory as a .tar, with names, owners, modes and times as they are.</summary>

@@ -108,6 +108,9 @@ public sealed class BrowseTests
         await Assert.ThrowsAnyAsync<HttpRequestException>(() => client.GetAsync($"{address}.&format=tar", Cancellation));
         await Assert.ThrowsAnyAsync<HttpRequestException>(() => client.GetAsync($"{address}.&format=zip", Cancellation));
 
+        // The dashboard shows the error of the check as a message, and that of the download as a page of JSON.
+        using var check = await client.GetAsync($"{address}small&check=true", Cancellation);
+        Assert.Equal(HttpStatusCode.BadGateway, check.StatusCode);
         Assert.Equal(HttpStatusCode.BadGateway, small.StatusCode);
         Assert.Contains("does not match the recorded hash", await small.Content.ReadAsStringAsync(Cancellation), StringComparison.Ordinal);
         Assert.Equal(3, stage.Log.Last(100).Count(line => line.Message == "a download was aborted"));
