@@ -23,8 +23,9 @@ internal static class SnapshotFindings
     )
     {
         var snapshots = tree.Parts.Select(part => part.Found?.Snapshot).OfType<Snapshot>();
+        // The bucket as it was at an earlier time cannot show that a run of that time ended.
         if (
-            request is { Snapshot: not null, WantsLatest: false }
+            request is { IsServerVersion: true } or { Snapshot: not null, WantsLatest: false }
             || snapshots.MaxBy(snapshot => snapshot.Time) is not { IsDoubtful: false } newest
             || await UnrecordedPlaces.FindUnfinishedAsync(store, state, cancellation) is not { IsSaving: true } last
             || (!request.WantsLatest && request.At < last.Started)
