@@ -370,25 +370,6 @@ public sealed class SnapshotCommandTests : IDisposable
     }
 
     [Fact]
-    public async Task A_directory_in_the_trash_of_an_unfinished_run_does_not_hide_the_file_of_its_name()
-    {
-        _stage.Write("data/edited", "first");
-        _stage.Write("data/kept", "same");
-        await _stage.DayAsync();
-        var written = Directory.GetFiles(_stage.Place("one/.holdfast/catalog"));
-        _stage.Write("data/edited", "second");
-        await _stage.DayAsync();
-        File.Delete(Directory.GetFiles(_stage.Place("one/.holdfast/catalog")).Except(written).Single());
-        File.Delete(Directory.GetFiles(_stage.Place("one/.holdfast/writers"), "*.newest").Single());
-        var trash = Directory.GetDirectories(_stage.Place("one/.holdfast/trash")).Single();
-        Directory.CreateDirectory(Path.Combine(trash, "kept"));
-
-        await _stage.RunAsync(ExitCode.Done, "restore", "--backup", "one", "--at", "1", "--to", "./back");
-
-        Assert.Equal(["edited=first", "kept=same"], _stage.Tree("back"));
-    }
-
-    [Fact]
     public async Task A_new_installation_saves_to_an_encrypted_store_whose_catalog_is_damaged()
     {
         await _stage.RunAsync(ExitCode.Done, "key", "create", _stage.Place("key"));

@@ -26,6 +26,7 @@ public sealed class FirstCopyTests
         var failed = Assert.Single(await lab.State.Findings.OpenAsync("mirror", 10, TestContext.Current.CancellationToken)).Finding;
         Assert.Equal(("failed", "d/c"), (failed.Code, failed.Path.ToString()));
         Assert.StartsWith("destination: d/c: does not fit: 10 kB to write, ", failed.Message, StringComparison.Ordinal);
+        Assert.Contains("of which the others take 20 kB", failed.Message, StringComparison.Ordinal);
     }
 
     [Fact]

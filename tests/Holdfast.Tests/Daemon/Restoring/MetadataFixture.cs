@@ -22,11 +22,14 @@ internal sealed class MetadataFixture : IAsyncDisposable
     private int _runs;
 
     /// <param name="isLocal">Whether the backup is the directory <c>backup</c> instead.</param>
-    public MetadataFixture(bool isLocal = false)
+    /// <param name="backup">Another store for the backup.</param>
+    public MetadataFixture(bool isLocal = false, IStore? backup = null)
     {
         _directory.Make("data");
         var poor = new Fidelity { MtimeGrain = 1, CaseSensitive = true };
-        _backup = isLocal ? Open("backup") : new MemoryStore("backup", new MemoryDisk(_directory.Path, _time), poor);
+        _backup =
+            backup
+            ?? (isLocal ? Open("backup") : new MemoryStore("backup", new MemoryDisk(_directory.Path, _time), poor));
         State = SqliteStateDb.Open(_directory.Make("state"));
     }
 

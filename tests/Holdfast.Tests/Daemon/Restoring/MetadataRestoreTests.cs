@@ -3,6 +3,8 @@ using Holdfast.Daemon.Restoring;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
 using Holdfast.TestKit;
+using Holdfast.TestKit.Clouds.Sftp;
+using Holdfast.Tests.Adapters.Stores.Sftp;
 
 namespace Holdfast.Tests.Daemon.Restoring;
 
@@ -264,6 +266,23 @@ public sealed class MetadataRestoreTests
         Assert.Empty(await lab.RestoreAsync("back"));
 
         Assert.Equal("", lab.Differences("back"));
+    }
+
+    [Fact]
+    public async Task A_directory_in_the_trash_of_an_unfinished_run_does_not_hide_the_file_of_its_name()
+    {
+        var server = new SftpFixture();
+        await using var lab = new MetadataFixture(backup: await server.OpenAsync());
+        lab.Shell("data", "echo 1 > edited; echo same > kept");
+        await lab.BackUpAsync();
+        lab.Shell("data", "echo longer > edited");
+        var run = await lab.BackUpAsync();
+        await lab.State.Runs.UpdateAsync(run with { State = RunState.Failed }, TestContext.Current.CancellationToken);
+        server.Server.Disk.Add($"/lab/.holdfast/trash/{run.Id}/kept", new SftpNode(SftpNode.Directory));
+
+        await lab.RestoreAsync("back");
+
+        Assert.Equal("same", lab.Shell("back", "cat kept"));
     }
 
     [Fact]
