@@ -135,7 +135,16 @@ public sealed class NewMachineTests : IDisposable
         _stage.Write("data/secret", "1");
         await _stage.DayAsync();
 
-        await _stage.RunAsync(ExitCode.Usage, "restore", "--backup", "one", "--key", _stage.Place("key"), "--to", "./one/back");
+        await _stage.RunAsync(
+            ExitCode.Usage,
+            "restore",
+            "--backup",
+            "one",
+            "--key",
+            _stage.Place("key"),
+            "--to",
+            "./one/back"
+        );
 
         Assert.False(Path.Exists(_stage.Place("one/back")));
     }
