@@ -85,6 +85,7 @@ internal sealed class MetadataFixture : IAsyncDisposable
             Pairs = true,
             KeepsVersions = true,
             HasCatalog = true,
+            Installation = _backup is LocalStore or MemoryStore ? null : new Installation("id", "machine"),
         };
         var run = await new SyncEngine(State, _time).RunAsync(request, Cancellation);
         Assert.Equal(RunState.Succeeded, run.State);
