@@ -2,8 +2,8 @@
 
 usage: moments.py PROGRAM [--seconds N] [--seed N]
 
-The source has a maildir, a git repository, a database in use, logs and directories that are renamed. A manifest is taken
-after each step. Snapshots are restored with the state, and from the backup alone. Needs git.
+The source has a maildir, a git repository, a database in use, logs and directories that are renamed. A manifest is
+taken after each step. Snapshots are restored with the state, and from the backup alone. Needs git.
 """
 
 import argparse
