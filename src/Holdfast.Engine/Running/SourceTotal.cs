@@ -17,7 +17,8 @@ internal sealed class SourceTotal : IAsyncDisposable
     private SourceTotal(RunRequest request, IStore source, TimeProvider time, CancellationToken cancellation)
     {
         _end = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        _counting = Task.Run(() => CountAsync(request, source, time, _end.Token), CancellationToken.None);
+        var delay = Task.Delay(Delay, time, _end.Token);
+        _counting = Task.Run(() => CountAsync(request, source, delay, _end.Token), CancellationToken.None);
     }
 
     /// <summary>Begins to count; null if there is no source.</summary>
@@ -32,12 +33,12 @@ internal sealed class SourceTotal : IAsyncDisposable
         _end.Dispose();
     }
 
-    private static async Task CountAsync(RunRequest request, IStore source, TimeProvider time, CancellationToken cancellation)
+    private static async Task CountAsync(RunRequest request, IStore source, Task delay, CancellationToken cancellation)
     {
         var (entries, bytes, isKnown) = (0L, 0L, true);
         try
         {
-            await Task.Delay(Delay, time, cancellation);
+            await delay;
             await foreach (var entry in source.ListAsync(new ListRequest(request.Scope, request.Filters), cancellation))
             {
                 entries++;

@@ -83,7 +83,9 @@ public sealed class ReloadTests
         }
         await daemon.UntilAsync(() => daemon.HasLogged("a new configuration is in effect"), "the new configuration");
 
-        Assert.Contains((await lab.RunAsync("history", "--json")).Ended(0).Rows("run"), run => run.GetProperty("job").GetString() == "mirror" && run.GetProperty("state").GetString() == "succeeded");
+        // The runs of a renamed job get its new name.
+        var first = (await lab.RunAsync("history", "--json")).Ended(0).Rows("run").Last(run => run.GetProperty("kind").GetString() == "mirror");
+        Assert.Equal(("succeeded", 1), (first.GetProperty("state").GetString(), first.GetProperty("tally").GetProperty("creates").GetInt32()));
         (await lab.RunAsync("run", "second")).Ended(0);
     }
 

@@ -60,7 +60,12 @@ internal sealed class WatchTracker(IWatchSource source, Func<int> changes, TestT
 
     private void Taken()
     {
-        lock (_gate) (_waiting, _taken, _known) = (null, time.GetUtcNow(), changes());
+        lock (_gate)
+        {
+            // The end of a run takes changes too, while the scheduler goes on waiting.
+            if (_waiting is { IsCompleted: true }) (_waiting, _taken) = (null, time.GetUtcNow());
+            _known = changes();
+        }
     }
 
     private sealed class Watcher(WatchTracker tracker, IStoreWatcher inner) : IStoreWatcher
