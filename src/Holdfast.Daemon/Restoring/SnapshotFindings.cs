@@ -42,7 +42,14 @@ internal static class SnapshotFindings
     /// <param name="request">What was asked for.</param>
     /// <param name="deleted">Number of restored files that their source had lost before.</param>
     /// <param name="isPresentDoubtful">See <see cref="SavedTree.IsPresentDoubtfulAsync"/>.</param>
-    public static IEnumerable<Finding> Of(SavedTree tree, RestoreRequest request, long deleted, bool isPresentDoubtful)
+    /// <param name="isFile">Whether one file is restored, and the snapshot has it.</param>
+    public static IEnumerable<Finding> Of(
+        SavedTree tree,
+        RestoreRequest request,
+        long deleted,
+        bool isPresentDoubtful,
+        bool isFile
+    )
     {
         if (isPresentDoubtful)
             yield return Of(
@@ -81,7 +88,7 @@ internal static class SnapshotFindings
                 );
             else if (!snapshot.IsComplete && !snapshot.IsReconstructed)
                 yield return Of(
-                    Doubtful,
+                    isFile ? Note : Doubtful,
                     $"{name} is incomplete: its run did not save every change",
                     $"see: holdfast history {snapshot.Run}"
                 );

@@ -362,9 +362,7 @@ public sealed class SnapshotCommandTests : IDisposable
         await _stage.DayAsync();
         foreach (var (number, content) in new[] { ("1", "first"), ("2", "second"), ("3", "third") })
         {
-            // The snapshot that is made of the trash of the lost run is incomplete.
-            var code = number == "2" ? ExitCode.Failed : ExitCode.Done;
-            await _stage.RunAsync(code, [.. restore, "edited", "--at", number, "--to", $"./{number}"]);
+            await _stage.RunAsync(ExitCode.Done, [.. restore, "edited", "--at", number, "--to", $"./{number}"]);
             Assert.Equal(content, _stage.Read($"{number}/edited"));
         }
     }
