@@ -68,7 +68,7 @@ public sealed class SyncEngine(IStateDb state, TimeProvider time)
             }
             run = await ApplyAsync(request, run, pair, recorder, log, plan, parts, late, note, cancellation);
             if (parts is { Refusals.Count: > 0 }) return run.Waiting(parts.Refusals, parts.Digest);
-            return request.KeepsVersions ? await new VersionQuestion(state, request).AskAsync(run, recorder.Replaced, facts, cancellation) : run;
+            return request.KeepsVersions ? await new VersionQuestion(state, request).AskAsync(run, pair!, recorder.Replaced, facts, cancellation) : run;
         }, cancellation);
     }
 
@@ -139,6 +139,10 @@ public sealed class SyncEngine(IStateDb state, TimeProvider time)
         run = run.Applied(recorder.Undone, plan?.Unlisted ?? 0, held?.Shortage, held?.Lacking ?? 0).Lacking(recorder.Lacking, plan?.Unlisted ?? 0).Again([.. unread, .. recorder.Failing], unread.Count > 0 || recorder.MayPass);
         run = run with { Message = RunResults.Join(run.Message, held?.Reclaimed) };
         run = run.Missing([.. plan?.MissedNames ?? [], .. recorder.Missed], plan?.Unlisted ?? 0);
+        // In a mirror, what others changed in the destination is theirs. A backup lacks it.
+        if (request is { KeepsVersions: true, EmptiesSource: false } && run.State == RunState.Succeeded
+            && (plan?.Findings ?? []).Concat(recorder.Findings).FirstOrDefault(one => one.Code == Finding.Conflict) is { } conflict)
+            run = run with { State = RunState.Partial, Message = $"{conflict.Path}: {conflict.Message}" };
         if (pair is not null && !request.IsReadOnly)
         {
             var savedAll = run.State == RunState.Succeeded && held is null or { Count: 0 } && plan is null or { SawAll: true }

@@ -131,6 +131,9 @@ public sealed class MirrorPlanner(MirrorRules rules, Fidelity common) : IPlanner
     /// <summary>Something of the destination that lies where the source has a file or link, or below.</summary>
     private void PlanMakingWay(Change change, IPlanSink sink)
     {
+        // The copy of what is excluded now is not listed, and would keep its directory from being removed.
+        if (rules is { IsBackup: true, IsArchive: false } && change is { IsExcluded: true, Baseline: { } row })
+            change = change with { Destination = row.AsSeen(row.Destination), DestinationState = SideState.Same };
         if (change.SourceState == SideState.Unknown || change.DestinationState == SideState.Unknown) _kinds.BlockReplacement();
         else if (change.Destination is not null && _kinds.Replacing is { IsBlocked: false } && MayTake(change)) MakeWay(change, sink);
         else

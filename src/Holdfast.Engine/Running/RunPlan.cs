@@ -19,7 +19,7 @@ internal sealed class RunPlan(IStateDb state, RunRequest request, SyncPair? pair
     private const int MaxUnstored = 4000;
 
     // A mass deletion may take a while, and is then seen in parts.
-    private static readonly TimeSpan Together = TimeSpan.FromHours(1);
+    internal static readonly TimeSpan Together = TimeSpan.FromHours(1);
     private readonly PlanSum _streamed = new();
     private readonly StoredPlan _stored = new(state, request, pair);
     private readonly ChangeInspector _inspector = new(request, request.CommonFidelity, time);

@@ -18,12 +18,14 @@ internal sealed class VersionQuestion(IStateDb state, RunRequest request)
 
     /// <summary>The result of a run: it needs approval if too much was replaced or lost, or an earlier question is open.</summary>
     /// <param name="run">The run.</param>
+    /// <param name="pair">Its records.</param>
     /// <param name="replaced">Files that it replaced.</param>
     /// <param name="facts">Its plan.</param>
     /// <param name="cancellation">Gives up.</param>
-    public async Task<RunRecord> AskAsync(RunRecord run, long replaced, PlanFacts facts, CancellationToken cancellation)
+    public async Task<RunRecord> AskAsync(RunRecord run, SyncPair pair, long replaced, PlanFacts facts, CancellationToken cancellation)
     {
         var open = request.Question is { HasSaved: true, First: var first } && IsGuarded(first) ? first : null;
+        if (open is not null && request.Scope.IsAll && await AreFilesBackAsync(pair, facts, cancellation)) open = null;
         var asked = (open?.Reasons ?? RunReasons.None) & ~Results;
         var overwritten = PlanGuard.CheckReplaced(replaced, facts.DestinationEntries, request.Guards);
         var vanished = request.ExpiresDeleted ? PlanGuard.CheckVanished(facts, request.Guards) : null;
@@ -35,6 +37,25 @@ internal sealed class VersionQuestion(IStateDb state, RunRequest request)
             open?.Message);
         asked |= RunReasons.Overwritten | (overwritten?.Reason ?? RunReasons.None) | (vanished?.Reason ?? RunReasons.None);
         return run.Asking(asked, text!, await DigestAsync(run.Id, open, cancellation));
+    }
+
+    // Whether all open questions are about lost files, and too few of them are still lost to ask about.
+    private async Task<bool> AreFilesBackAsync(SyncPair pair, PlanFacts facts, CancellationToken cancellation)
+    {
+        var open = await Questions.OpenAsync(state, request.Run.Job, request.Run.Destination, cancellation);
+        if (open.Count == 0 || open.Any(one => (one.First.Reasons & ~Results) != (RunReasons.MaxDelete | RunReasons.Overwritten))) return false;
+        var since = (open.Min(one => one.First.Started) - RunPlan.Together).ToUnixTimeSeconds();
+        var asked = open.Min(one => one.First.Started).ToUnixTimeSeconds();
+        var (files, bytes, older) = (0L, 0L, 0L);
+        await foreach (var row in state.Baselines.ReadAsync(pair, Scope.All, cancellation))
+        {
+            if (row.IsDirectory) continue;
+            if (row.GoneAt >= since) (files, bytes) = (files + 1, bytes + row.Size);
+            // What was added since makes the loss no smaller.
+            if (row.PlacedAt < asked) older++;
+        }
+        var lost = facts with { VanishedFiles = files, VanishedBytes = bytes, NewBytes = 0, DestinationEntries = older };
+        return PlanGuard.CheckVanished(lost, request.Guards) is null;
     }
 
     // A question ends when its guard is switched off.

@@ -33,6 +33,54 @@ public sealed class DeletedFilesTests : IDisposable
         Assert.False(Directory.Exists(_stage.Place("one", "cache")));
     }
 
+    [Theory]
+    [InlineData("notes/x.log")]
+    [InlineData("notes/deep.log/x")]
+    public async Task A_file_replaces_a_directory_in_which_something_is_excluded_now(string excluded)
+    {
+        _stage.Write($"data/{excluded}", "old");
+        _stage.Write("data/notes/a", "a");
+        await _stage.DayAsync();
+        _stage.Write("holdfast.yaml", _stage.Read("holdfast.yaml").Replace("*.tmp", "*.log", StringComparison.Ordinal));
+        await _stage.RunAsync(ExitCode.Done, "run", "backup");
+        Directory.Delete(_stage.Place("data/notes"), recursive: true);
+        _stage.Write("data/notes", "precious");
+
+        await _stage.RunAsync(ExitCode.Done, "run", "backup");
+
+        Assert.Equal(["notes=precious"], _stage.Tree("one"));
+        await _stage.RunAsync(ExitCode.Done, "restore", "one:.", "--at", "1", "--to", "./back");
+        Assert.Equal(["notes/a=a", $"{excluded}=old"], _stage.Tree("back"));
+    }
+
+    [Fact]
+    public async Task A_backup_that_cannot_save_a_file_for_a_conflict_does_not_succeed()
+    {
+        _stage.Write("data/notes", "precious");
+        _stage.Write("one/notes/theirs", "foreign");
+
+        var told = await _stage.RunAsync(ExitCode.Failed, "run", "backup");
+
+        Assert.Contains("notes: skipped", told, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task The_question_about_vanished_files_ends_when_they_are_back()
+    {
+        _stage.Write("data/kept", "1");
+        _stage.Write("data/deleted", "2");
+        for (var i = 0; i < 60; i++)
+            _stage.Write($"data/photos/{i}", "3");
+        await _stage.DayAsync();
+        Directory.Move(_stage.Place("data/photos"), _stage.Place("away"));
+        File.Delete(_stage.Place("data/deleted"));
+        await _stage.RunAsync(ExitCode.Refused, "run", "backup");
+        Directory.Move(_stage.Place("away"), _stage.Place("data/photos"));
+
+        await _stage.RunAsync(ExitCode.Done, "run", "backup");
+        await _stage.RunAsync(ExitCode.Done, "run", "backup");
+    }
+
     [Fact]
     public async Task Many_vanished_files_expire_only_after_approval()
     {
