@@ -1,7 +1,7 @@
 using Holdfast.Bench;
 
 // Compares Holdfast with its peers in the same run, alternating, and prints the median ratio with its quartiles.
-// Needs root (loop mounts), rsync, rclone, GNU time; some cases need restic, borg and sqlite3, and servers what the tests need for them. See docs/benchmarks.md.
+// Needs root (loop mounts), rsync, rclone, GNU time; some cases need restic, borg and sqlite3, and servers what the tests need for them. See docs/reference/benchmarks.md.
 var options = Options.Parse(args);
 if (options is null)
 {

@@ -1,4 +1,4 @@
-# Alert rules for Prometheus. See docs/alerts.md for the scrape configuration.
+# Alert rules for Prometheus. See docs/operate/alerts.md for the scrape configuration.
 groups:
   - name: holdfast
     rules:

@@ -52,7 +52,7 @@ internal sealed class FirstConfigOptions
         string? Answer(Option<string?> option, string question, string? proposal = null) => parse.GetValue(option) ?? (isAsked ? screen.Ask(question, proposal) : null);
 
         var answers = new InitAnswers { From = from, Owner = parse.GetValue(_owner), Directories = parse.GetValue(_directories), Files = parse.GetValue(_files) };
-        if (Answer(_to, "Where to? A directory, best on another disk. (For S3, SFTP, Google Drive and rclone see docs/configuration.md.)") is { } to)
+        if (Answer(_to, "Where to? A directory, best on another disk. (For S3, SFTP, Google Drive and rclone see docs/reference/configuration.md.)") is { } to)
         {
             answers = answers with { To = context.FullPath(to) };
             var kind = Answer(_kind, "Keep earlier versions of changed and deleted files (backup), or only the current files (mirror)?", "backup") ?? "mirror";

@@ -93,7 +93,7 @@ public static class ConfigInit
         var text = new StringBuilder();
         text.Append(ConfigSchema.Modeline).Append('\n');
         text.Append("""
-            # Holdfast configuration. All settings: docs/configuration.md
+            # Holdfast configuration. All settings: docs/reference/configuration.md
             #   holdfast config validate   check this file
             #   holdfast config show       show the effective settings, including defaults
 
@@ -119,7 +119,7 @@ public static class ConfigInit
     {
         ArgumentNullException.ThrowIfNull(shares);
         ArgumentNullException.ThrowIfNull(labels);
-        var text = new StringBuilder(ConfigSchema.Modeline).Append("\n# Holdfast configuration. All settings: docs/configuration.md\n\n");
+        var text = new StringBuilder(ConfigSchema.Modeline).Append("\n# Holdfast configuration. All settings: docs/reference/configuration.md\n\n");
         if (labels.Count > 0) text.Append("cluster:\n  labels: [").AppendJoin(", ", labels.Select(YamlText.Scalar)).Append("]\n\n");
         if (shares.Count > 0) text.Append("stores:\n");
         foreach (var share in shares)

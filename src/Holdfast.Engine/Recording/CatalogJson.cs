@@ -4,7 +4,7 @@ using static Holdfast.Engine.Recording.JsonFields;
 
 namespace Holdfast.Engine.Recording;
 
-/// <summary>A line of a catalog as a JSON object with one property, whose name says what kind of line it is. See docs/catalog.md.</summary>
+/// <summary>A line of a catalog as a JSON object with one property, whose name says what kind of line it is. See docs/reference/catalog.md.</summary>
 internal static class CatalogJson
 {
     private static readonly JsonEncodedText Entry = JsonEncodedText.Encode("entry"), Absent = JsonEncodedText.Encode("absent"), Operation = JsonEncodedText.Encode("operation"),

@@ -10,7 +10,7 @@ public sealed class GuideTests(ITestOutputHelper output)
 {
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(10);
 
-    public static TheoryData<string, int> Guides => new() { { "README.md", 20 }, { "docs/permissions.md", 10 }, { "docs/mirror.md", 20 }, { "docs/snapshots.md", 15 }, { "docs/backup.md", 15 }, { "docs/encryption.md", 15 }, { "docs/recover.md", 20 }, { "docs/api.md", 40 }, { "docs/lab.md", 20 }, { "docs/import.md", 4 }, { "docs/cluster.md", 12 } };
+    public static TheoryData<string, int> Guides => new() { { "README.md", 20 }, { "docs/guides/permissions.md", 10 }, { "docs/guides/mirror.md", 20 }, { "docs/guides/snapshots.md", 15 }, { "docs/guides/backup.md", 15 }, { "docs/stores/encryption.md", 15 }, { "docs/operate/recover.md", 20 }, { "docs/reference/api.md", 40 }, { "docs/migrate/lab.md", 20 }, { "docs/migrate/import.md", 4 }, { "docs/cluster/cluster.md", 12 } };
 
     [Theory]
     [MemberData(nameof(Guides))]

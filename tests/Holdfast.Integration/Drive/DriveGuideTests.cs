@@ -2,7 +2,7 @@ using System.Text.RegularExpressions;
 
 namespace Holdfast.Integration.Drive;
 
-/// <summary>docs/stores-google-drive.md: its configuration is read, and its commands do what they are for, one after the other, on a Drive.</summary>
+/// <summary>docs/stores/google-drive.md: its configuration is read, and its commands do what they are for, one after the other, on a Drive.</summary>
 public sealed partial class DriveGuideTests
 {
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
@@ -11,7 +11,7 @@ public sealed partial class DriveGuideTests
     [Trait("row", "D1")]
     public async Task The_commands_of_the_guide_do_what_it_says()
     {
-        var guide = (await File.ReadAllTextAsync(Path.Combine(Root(), "docs", "stores-google-drive.md"), Cancellation)).Replace("\r\n", "\n", StringComparison.Ordinal);
+        var guide = (await File.ReadAllTextAsync(Path.Combine(Root(), "docs", "stores", "google-drive.md"), Cancellation)).Replace("\r\n", "\n", StringComparison.Ordinal);
         await using var lab = await DriveFixture.MakeAsync(config: lab => Blocks(guide, "yaml").Single()
             .Replace("client: file:client.json", $"client: file:client.json, endpoint: \"{lab.Server.Address}\", rate: 1000", StringComparison.Ordinal)
             .Replace("me@example.com", lab.Drive.Account, StringComparison.Ordinal)

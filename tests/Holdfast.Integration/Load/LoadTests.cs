@@ -31,7 +31,7 @@ public sealed partial class LoadTests(ITestOutputHelper output)
     {
         const int Files = 100_000;
         const int Rate = 2_000;
-        // What it costs the run is told, not judged: docs/benchmarks.md has the figures of a machine that does nothing else.
+        // What it costs the run is told, not judged: docs/reference/benchmarks.md has the figures of a machine that does nothing else.
         for (var pair = 0; pair <= 5; pair++)
         {
             // In memory: what a disk still had to write made the same run take from one to six times as long, whatever was asked.

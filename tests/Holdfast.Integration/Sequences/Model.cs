@@ -2,7 +2,7 @@ namespace Holdfast.Integration.Sequences;
 
 /// <summary>
 /// What must stand in a job's destination after a run, from what stands in the source, what stood in the destination before, and the rules of the
-/// job. This is docs/mirror.md and docs/backup.md in code: nothing here asks the product.
+/// job. This is docs/guides/mirror.md and docs/guides/backup.md in code: nothing here asks the product.
 /// </summary>
 internal sealed class Model(JobRules job)
 {

@@ -4,7 +4,7 @@ using Holdfast.Tests.Architecture;
 
 namespace Holdfast.Tests.Cli;
 
-/// <summary>The commands in the table of <c>docs/restore.md</c> do what the table says. Only the directory <c>/srv/photos</c> is another one here.</summary>
+/// <summary>The commands in the table of <c>docs/guides/restore.md</c> do what the table says. Only the directory <c>/srv/photos</c> is another one here.</summary>
 [Trait("row", "L13")]
 public sealed partial class RestoreGuideTests : IDisposable
 {
@@ -35,7 +35,7 @@ public sealed partial class RestoreGuideTests : IDisposable
 
     [Fact]
     public void Each_command_of_the_table_is_tried() =>
-        Assert.Equal(Commands.Select(row => row.Data.Item1), Row().Matches(File.ReadAllText(Path.Combine(SourceModel.Root, "docs", "restore.md"))).Select(row => row.Groups[1].Value));
+        Assert.Equal(Commands.Select(row => row.Data.Item1), Row().Matches(File.ReadAllText(Path.Combine(SourceModel.Root, "docs", "guides", "restore.md"))).Select(row => row.Groups[1].Value));
 
     [Theory]
     [MemberData(nameof(Commands))]

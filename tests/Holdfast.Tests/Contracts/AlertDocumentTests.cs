@@ -6,10 +6,10 @@ using Holdfast.Tests.Daemon.Configuration;
 
 namespace Holdfast.Tests.Contracts;
 
-/// <summary>Holds docs/alerts.md to the events there are and to the configuration's own reader.</summary>
+/// <summary>Holds docs/operate/alerts.md to the events there are and to the configuration's own reader.</summary>
 public sealed partial class AlertDocumentTests
 {
-    private static readonly string Document = SourceModel.Read("docs/alerts.md");
+    private static readonly string Document = SourceModel.Read("docs/operate/alerts.md");
 
     [Fact]
     [Trait("row", "C11")]

@@ -8,7 +8,7 @@ namespace Holdfast.Adapters.Stores.GoogleDrive;
 
 /// <summary>
 /// A Google Drive, a shared drive, a folder in one of them, or all files shared with the account. Drive identifies files by id and allows several
-/// files with the same name. docs/stores-google-drive.md describes how the guarantees of a store are kept. Files become visible
+/// files with the same name. docs/stores/google-drive.md describes how the guarantees of a store are kept. Files become visible
 /// only when they are complete, so no staging is needed.
 /// </summary>
 internal sealed partial class DriveStore

@@ -17,7 +17,7 @@ internal static class TraitFindings
         if (!traits.KeepsModes)
         {
             yield return Lacks("modes", "does not keep owners and permissions: everybody who can open the disk can read the copies. A restore sets them as they were in the source",
-                "encrypt the store if others can get hold of the disk (docs/encryption.md)");
+                "encrypt the store if others can get hold of the disk (docs/stores/encryption.md)");
         }
         else if (!fidelity.Owner) yield return Fine("owners", "does not keep owners, or this user may not set them. A restore as root sets them as they were in the source");
         if (traits.MapsLinks) yield return Fine("links", "has no symbolic links: they are stored as files ending in '‛link', and are links again after a restore");

@@ -7,7 +7,7 @@ namespace Holdfast.Adapters.Stores.Rclone;
 
 /// <summary>
 /// A folder of a remote, accessed through the remote control of rclone. The features of the remote are determined when the store is
-/// opened. docs/stores-rclone.md describes the guarantees, and which remotes cannot fulfil them.
+/// opened. docs/stores/rclone.md describes the guarantees, and which remotes cannot fulfil them.
 /// </summary>
 internal sealed partial class RcloneStore : IStore, IDirectoryStore, IMovingStore, ITrashStore, IDirectoryDeletingStore, IVersionStore, ICapacityStore, ILockingStore, IRemoteStore, IProbingStore, IMarkedStore
 {

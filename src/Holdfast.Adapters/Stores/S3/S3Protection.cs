@@ -6,7 +6,7 @@ namespace Holdfast.Adapters.Stores.S3;
 
 /// <summary>
 /// Finds out what is left if somebody uses the key of this account to delete or overwrite everything. Only versions of the test object are deleted for that. See
-/// docs/ransomware.md.
+/// docs/stores/ransomware.md.
 /// </summary>
 /// <param name="service">The server.</param>
 /// <param name="keys">The keys of the store.</param>
@@ -15,7 +15,7 @@ internal sealed class S3Protection(S3Service service, ObjectKeys keys, string pr
 {
     private const string Code = "protection";
     private const int MaxVersions = 100;
-    private const string UseOtherKey = "use a key that may not delete versions (s3:DeleteObjectVersion); docs/ransomware.md describes it";
+    private const string UseOtherKey = "use a key that may not delete versions (s3:DeleteObjectVersion); docs/stores/ransomware.md describes it";
 
     /// <summary>Examines the bucket and the key.</summary>
     /// <param name="hasVersions">Whether versioning is on; null when it is unknown.</param>
@@ -28,7 +28,7 @@ internal sealed class S3Protection(S3Service service, ObjectKeys keys, string pr
         if (rules?.Find(rule => rule.DeletesCurrent) is { } harmful) findings.Add(Deletes(harmful));
         if (hasVersions == false)
         {
-            findings.Add(Open("versioning is off, so whoever has this key can delete or overwrite all files for good", "enable versioning; docs/ransomware.md describes it"));
+            findings.Add(Open("versioning is off, so whoever has this key can delete or overwrite all files for good", "enable versioning; docs/stores/ransomware.md describes it"));
             return findings;
         }
         try { findings.Add(await ExamineVersionsAsync(locked ?? BucketLock.None, rules, cancellation)); }

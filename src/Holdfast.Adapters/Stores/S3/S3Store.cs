@@ -7,7 +7,7 @@ namespace Holdfast.Adapters.Stores.S3;
 
 /// <summary>
 /// A bucket, or the keys with a prefix in it, on any server with the S3 API. An object becomes visible only when it is complete, so no temporary
-/// files are needed. docs/stores-s3.md explains the guarantees.
+/// files are needed. docs/stores/s3.md explains the guarantees.
 /// </summary>
 internal sealed partial class S3Store
     : IStore, IDirectoryStore, IMetadataStore, IMovingStore, ITrashStore, IDirectoryDeletingStore, IVersionStore, ILockingStore, IReadbackStore, IRemoteStore, IProbingStore, IArchivingStore, IMarkedStore, IDividedStore

@@ -7,7 +7,7 @@ namespace Holdfast.Adapters.Stores.Sftp;
 
 /// <summary>
 /// A directory on an SFTP server, which needs no other software. Files are written under a temporary name in <c>.holdfast</c> and renamed
-/// atomically. docs/stores-sftp.md explains the guarantees, and what differs on servers without OpenSSH's extensions.
+/// atomically. docs/stores/sftp.md explains the guarantees, and what differs on servers without OpenSSH's extensions.
 /// </summary>
 internal sealed partial class SftpStore
     : IStore, IStagingStore, IDirectoryStagingStore, IDirectoryStore, IMetadataStore, IMovingStore, ITrashStore, IDirectoryTrashStore, IVersionStore, ICapacityStore, ILockingStore, IRemoteStore, IProbingStore, IMarkedStore

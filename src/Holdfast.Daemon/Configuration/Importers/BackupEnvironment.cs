@@ -48,7 +48,7 @@ internal sealed class BackupEnvironment(string text, string directory, List<Impo
             Report($"the address to which Google sends browsers: {Redirect}", "OAUTH_REDIRECT_URI");
         }
         lines.Add(new ImportedLine(0, "", client is null
-            ? "no Google client in .env: download a client.json (see docs/stores-google-drive.md), then run 'holdfast login google drive'"
+            ? "no Google client in .env: download a client.json (see docs/stores/google-drive.md), then run 'holdfast login google drive'"
             : "Google client imported; sign in again with 'holdfast login google drive'", true));
         return client;
     }

@@ -120,7 +120,7 @@ public static class DataSyncImport
         // Beside other backups in that directory, which are left alone.
         var backups = lab?.Backups is { } place ? Path.Combine(place, "users") : null;
         if (lab is not null) ReportPlatform(lab, settings, backups, lines);
-        if (settings.Cleanup && !DataSyncYaml.HasOrphans(lab)) lines.Add(new ImportedLine(0, "", "data of deleted users is kept, because nothing here tells which users exist; see docs/orphans.md", true));
+        if (settings.Cleanup && !DataSyncYaml.HasOrphans(lab)) lines.Add(new ImportedLine(0, "", "data of deleted users is kept, because nothing here tells which users exist; see docs/guides/orphans.md", true));
         var mail = lab is null ? null : LabMail.Find(request, lab, (text, needsALook) => lines.Add(new ImportedLine(0, "", text, needsALook)));
         var plan = new DataSyncPlan(request.File, settings, from) { Legacy = to, Owner = owner, Reports = hasReports ? reports : null, Lab = lab, Backups = backups, Mail = mail };
         return new DataSyncResult(DataSyncYaml.Write(plan), lines, errors)

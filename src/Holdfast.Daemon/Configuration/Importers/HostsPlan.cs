@@ -260,7 +260,7 @@ internal sealed class HostsPlan
             if (_file.Routing[key] is { Line: > 0 } value && value.Number is not (>= 0 and <= 100)) Report(value.Line, $"sync_routing.{key}", "ignored: not a number from 0 to 100", true);
         if (Replications.Count > 0 && _file.Routing["replication_target"].Line is > 0 and var line) Report(line, "sync_routing.replication_target", string.Create(CultureInfo.InvariantCulture, $"copies: {CopyCount}, besides the original"));
         Report(0, "", "SQLite databases in use are copied as consistent snapshots");
-        Report(0, "", Leads ? "next: 'holdfast cluster init' here, then let the other hosts join; see docs/cluster.md" : "next: let this host join the cluster; see docs/cluster.md");
+        Report(0, "", Leads ? "next: 'holdfast cluster init' here, then let the other hosts join; see docs/cluster/cluster.md" : "next: let this host join the cluster; see docs/cluster/cluster.md");
     }
 
     private bool Exists(string path) => _request.Paths.Resolve(path).End is { Kind: PathStepKind.Directory };

@@ -12,7 +12,7 @@ internal static class HostsYaml
     {
         var text = new StringBuilder();
         text.Append(ConfigSchema.Modeline).Append('\n');
-        text.Append("# Imported from ").Append(Shorten.Line(request.File)).Append(" for ").Append(Shorten.Text(plan.Node.Name)).Append(". All settings: docs/configuration.md\n\n");
+        text.Append("# Imported from ").Append(Shorten.Line(request.File)).Append(" for ").Append(Shorten.Text(plan.Node.Name)).Append(". All settings: docs/reference/configuration.md\n\n");
         Cluster(text, plan, request.File);
         text.Append("stores:\n");
         foreach (var directory in plan.Directories) Own(text, plan, directory);

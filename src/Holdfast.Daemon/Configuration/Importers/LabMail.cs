@@ -30,7 +30,7 @@ internal sealed class LabMail
         var problem = to.Length == 0 ? "it is not set" : to.FirstOrDefault(one => !Accepts(PatternShape.Address, one)) is { } wrong ? $"'{Shorten.Text(wrong)}' is not a mail address" : null;
         if (problem is not null)
         {
-            report($"ALERT_EMAIL: {problem}, so nobody is notified of failures; add 'notifications', see docs/alerts.md", true);
+            report($"ALERT_EMAIL: {problem}, so nobody is notified of failures; add 'notifications', see docs/operate/alerts.md", true);
             return null;
         }
         var names = string.Join(", ", to);

@@ -5,11 +5,11 @@ using Holdfast.Daemon.Configuration;
 
 namespace Holdfast.Tests.Daemon.Configuration;
 
-/// <summary>Holds docs/configuration.md to the table of words.</summary>
+/// <summary>Holds docs/reference/configuration.md to the table of words.</summary>
 public sealed partial class ConfigDocumentTests
 {
     private const string Platform = "environments:\n  docker: { kind: docker }\n  portal: { kind: ai-lab, tracking: /srv/lab/resource_tracking.json }\n";
-    private static readonly string Document = File.ReadAllText(Path.Combine(Path.GetDirectoryName(Here())!, "../../../../docs/configuration.md"));
+    private static readonly string Document = File.ReadAllText(Path.Combine(Path.GetDirectoryName(Here())!, "../../../../docs/reference/configuration.md"));
 
     public static TheoryData<string> Headings => ["Top level", "`reports`", "`datasets`", "`server`", "`telemetry`", "Fields of a store", "`encrypt` of a store", "`prices` of a store", "`trash` of a store", "Fields of a job", "`rules` of a job", "`trash` of a job", "`keep`",
         "`notifications`", "Fields of a channel", "Fields of a rule", "Fields of a hook", "`watchdog`", "`cluster`", "`platform`", "`environments`"];
@@ -20,7 +20,7 @@ public sealed partial class ConfigDocumentTests
         var rows = Rows(heading);
         var table = Table(heading);
         string[] names = [.. rows.Select(row => row[0].Trim('`'))];
-        Assert.All(table.Fields, field => Assert.True(names.Contains(field.Key), $"docs/configuration.md, {heading}: add a row for {field.Key}"));
+        Assert.All(table.Fields, field => Assert.True(names.Contains(field.Key), $"docs/reference/configuration.md, {heading}: add a row for {field.Key}"));
         Assert.Equal(table.Fields.Select(field => field.Key), names);
         foreach (var (field, row) in table.Fields.Zip(rows))
         {
@@ -29,7 +29,7 @@ public sealed partial class ConfigDocumentTests
             if (field.Default is not null) Assert.Contains($"`{field.Default}`", line, StringComparison.Ordinal);
             if (field.DefaultInWords is not null) Assert.Contains(field.DefaultInWords, line, StringComparison.Ordinal);
             var kinds = field.Kinds.Count == 0 ? "all" : string.Join(", ", field.Kinds);
-            if (heading is "Fields of a job" or "Fields of a channel" or "`environments`") Assert.True(row[1] == kinds, $"docs/configuration.md, {heading}: the kinds of {field.Key} are {kinds}");
+            if (heading is "Fields of a job" or "Fields of a channel" or "`environments`") Assert.True(row[1] == kinds, $"docs/reference/configuration.md, {heading}: the kinds of {field.Key} are {kinds}");
             var example = row[^1].Trim('`');
             Assert.StartsWith($"{field.Key}: ", example, StringComparison.Ordinal);
             var errors = string.Join('\n', Load(Around(heading, field, example)).Errors);
