@@ -12,7 +12,7 @@ internal sealed class FirstConfigOptions
     private readonly Option<string?> _from = new("--from") { Description = "Directory that holds the data.", HelpName = "DIR" };
     private readonly Option<string?> _to = new("--to") { Description = "Directory for the copy.", HelpName = "DIR" };
     private readonly Option<string?> _kind = new("--kind") { Description = "Kind of the copy: backup, which keeps earlier versions, or mirror (default with --from).", HelpName = "KIND" };
-    private readonly Option<string?> _owner = new("--owner") { Description = "Owner of all files, by name or number, such as llurad:docker.", HelpName = "USER:GROUP" };
+    private readonly Option<string?> _owner = new("--owner") { Description = "Owner of all files, by name or number, such as labuser:docker.", HelpName = "USER:GROUP" };
     private readonly Option<string?> _directories = new("--directories") { Description = "Mode of directories, such as 775.", HelpName = "MODE" };
     private readonly Option<string?> _files = new("--files") { Description = "Mode of files, such as 664.", HelpName = "MODE" };
     private readonly Option<string?> _every = new("--every") { Description = "Interval between runs, such as 5m.", HelpName = "TIME" };

@@ -34,7 +34,7 @@ public sealed record InitAnswers
     /// <summary>Whether the data is copied.</summary>
     public bool HasCopies => To is not null || ToStore is not null;
 
-    /// <summary>Owner such as <c>llurad:docker</c>; null to leave owners alone.</summary>
+    /// <summary>Owner such as <c>labuser:docker</c>; null to leave owners alone.</summary>
     public string? Owner { get; init; }
 
     /// <summary>Mode of directories; null to leave them alone.</summary>

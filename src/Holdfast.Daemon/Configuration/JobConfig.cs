@@ -193,6 +193,6 @@ public sealed record PermissionRuleConfig(PathPattern Path, OwnerSpec? Owner, Mo
 /// <param name="Group">Group's name or number.</param>
 public sealed record OwnerSpec(string? User, string? Group)
 {
-    /// <summary>As written: <c>llurad:docker</c>, <c>1001</c>, <c>:docker</c>.</summary>
+    /// <summary>As written: <c>labuser:docker</c>, <c>1001</c>, <c>:docker</c>.</summary>
     public override string ToString() => Group is null ? User ?? "" : $"{User}:{Group}";
 }

@@ -358,7 +358,7 @@ internal sealed class CronShape : ScalarShape<string>
 internal sealed partial class OwnerShape : ScalarShape<OwnerSpec>
 {
     /// <inheritdoc/>
-    public override string Expected => "an owner as chown takes it: \"1001:999\", \"llurad:docker\", \":docker\" or \"llurad\"";
+    public override string Expected => "an owner as chown takes it: \"1001:999\", \"labuser:docker\", \":docker\" or \"labuser\"";
 
     /// <inheritdoc/>
     public override object? Parse(string text, ParseContext context)

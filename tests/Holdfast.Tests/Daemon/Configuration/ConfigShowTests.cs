@@ -19,7 +19,7 @@ public sealed class ConfigShowTests
           b: { kind: local, path: /b, watch: off }
           "null": { kind: memory }
         jobs:
-          p: { kind: permissions, store: a, owner: "llurad:docker", directories: 0775, files: 0o664, cron: "30 2 * * 1-5", acl: overwrite, settle: 0s }
+          p: { kind: permissions, store: a, owner: "labuser:docker", directories: 0775, files: 0o664, cron: "30 2 * * 1-5", acl: overwrite, settle: 0s }
           m: { kind: mirror, from: a, to: [b, "null"], after: p, filters: ["+ /keep/***", "- *.tmp", "- \u00e4\U0001F600 '\"\\"], extraneous: delete, conflict: overwrite, max-delete: { percent: 5, files: 20 },
                max-overwrite: none, min-free: 3%, check: strict, verify: readback, min-size: 1K, max-size: 10G, min-age: 10s, max-age: 90d, watch: on, rescan: 90m, trash: { keep: 7d } }
           v: { kind: verify, from: a, to: b, read: 5%, every: 1d }

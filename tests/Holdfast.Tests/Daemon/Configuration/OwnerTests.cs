@@ -7,9 +7,9 @@ public sealed class OwnerTests
 {
     [Theory]
     [InlineData("1001:999", 1001, 999)]
-    [InlineData("llurad:docker", 1001, 999)]
+    [InlineData("labuser:docker", 1001, 999)]
     [InlineData(":docker", null, 999)]
-    [InlineData("llurad", 1001, null)]
+    [InlineData("labuser", 1001, null)]
     [InlineData("4242:docker", 4242, 999)]
     public void An_owner_is_a_name_or_a_number(string owner, int? uid, int? gid)
     {
@@ -20,7 +20,7 @@ public sealed class OwnerTests
 
     [Theory]
     [InlineData("lurad:docker", "unknown user 'lurad'")]
-    [InlineData("llurad:dokcer", "unknown group 'dokcer'")]
+    [InlineData("labuser:dokcer", "unknown group 'dokcer'")]
     public void A_name_nobody_has_is_told_with_field_and_line(string owner, string advice)
     {
         var config = Reading.Good(Text(owner));

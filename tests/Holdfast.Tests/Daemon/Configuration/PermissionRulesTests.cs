@@ -19,7 +19,7 @@ public sealed class PermissionRulesTests
               - { path: users/*/.ssh, files: "600" }
               - { path: users, owner: "1000:100", directories: u+rwx, files: u+rw }
               - path: shared
-                owner: "llurad:docker"
+                owner: "labuser:docker"
 
         """;
 

@@ -20,7 +20,7 @@ public sealed class DataSyncImportTests
         LOG_FILE=/var/log/ai-lab-data-sync.log
         """;
 
-    private const string Home = "/home/llurad/ai-lab-platform";
+    private const string Home = "/home/labuser/ai-lab-platform";
     private const string Users = $"{Home}/ai-lab-data/users";
     private const string Shared = $"{Home}/ai-lab-data/shared";
 
@@ -34,7 +34,7 @@ public sealed class DataSyncImportTests
         var legacy = config.FindJob("legacy")!;
         Assert.Equal((JobKind.Copy, TimeSpan.FromMinutes(5)), (legacy.Kind, legacy.Every!.Value));
         Assert.Equal("/var/log/ai-lab-data-sync.log", config.LogFile);
-        Assert.Equal("/home/llurad/ai-lab-platform/ai-lab-data/admin", config.Reports.Directory);
+        Assert.Equal("/home/labuser/ai-lab-platform/ai-lab-data/admin", config.Reports.Directory);
         Assert.Equal([4, 6, 7, 8, 9], lines.Where(line => line.Line > 0).Select(line => line.Line));
     }
 
@@ -49,7 +49,7 @@ public sealed class DataSyncImportTests
     [Theory]
     [InlineData("LOG_FILE='/var/log/a b.log'   # where", "/var/log/a b.log")]
     [InlineData("export LOG_FILE=\"/var/log/custom/x.log\"", "/var/log/custom/x.log")]
-    [InlineData("LOG_FILE=logs/x.log", "/home/llurad/ai-lab-platform/logs/x.log")]
+    [InlineData("LOG_FILE=logs/x.log", "/home/labuser/ai-lab-platform/logs/x.log")]
     [InlineData("LOG_FILE=/var/log/a\\ b.log;", "/var/log/a b.log")]
     [InlineData("LOG_FILE=/var/log/x#y.log\r", "/var/log/x#y.log")]
     public void Values_are_read_as_a_shell_would(string line, string logFile) => Assert.Equal(logFile, Import(line).Config.LogFile);
@@ -201,7 +201,7 @@ public sealed class DataSyncImportTests
     public void A_group_without_a_name_does_not_make_a_mixture_of_names_and_numbers()
     {
         var (_, lines) = Import(Old);
-        Assert.Contains(lines, line => line.Became.StartsWith("owner: 1001:999 (llurad:docker),", StringComparison.Ordinal));
+        Assert.Contains(lines, line => line.Became.StartsWith("owner: 1001:999 (labuser:docker),", StringComparison.Ordinal));
         (_, lines) = Import(Old, new FakePaths().Look(Shared, uid: 1002));
         Assert.Contains(lines, line => line.Became.StartsWith("owner: 1002:0, ", StringComparison.Ordinal));
     }
@@ -217,14 +217,14 @@ public sealed class DataSyncImportTests
     [Fact]
     public void One_directory_under_two_names_is_not_copied_onto_itself()
     {
-        var (config, _) = Import(Old, new FakePaths().Look(Shared, uid: 1001).Link("/opt/ai-lab-data", "/home/llurad/ai-lab-platform/ai-lab-data").Absent(Users));
+        var (config, _) = Import(Old, new FakePaths().Look(Shared, uid: 1001).Link("/opt/ai-lab-data", "/home/labuser/ai-lab-platform/ai-lab-data").Absent(Users));
         Assert.Equal(["permissions"], config.Jobs.Select(job => job.Name));
     }
 
     [Fact]
     public void A_tree_that_is_not_there_is_asked_for_and_else_told()
     {
-        var paths = new FakePaths().Absent("/home/llurad/ai-lab-platform/ai-lab-data").Look("/data/shared", uid: 1001).Absent("/data/users");
+        var paths = new FakePaths().Absent("/home/labuser/ai-lab-platform/ai-lab-data").Look("/data/shared", uid: 1001).Absent("/data/users");
         Assert.Contains("--from", Assert.Single(DataSyncImport.Import(Request(Old, paths)).Errors).Advice, StringComparison.Ordinal);
         var asked = DataSyncImport.Import(Request(Old, paths) with { Ask = _ => "/data/shared" });
         Assert.Equal("/data/shared", Reading.Good(asked.Yaml!).FindStore("shared")!.Path);
@@ -235,7 +235,7 @@ public sealed class DataSyncImportTests
     [Fact]
     public void What_is_still_active_is_named_with_the_command_that_disables_it_even_where_nothing_can_be_imported()
     {
-        var machine = new FakeMachine { Files = { ["/etc/cron.d/ai-lab"] = "*/5 * * * * root /home/llurad/ai-lab-platform/automated-data-sync.sh --once\n" } };
+        var machine = new FakeMachine { Files = { ["/etc/cron.d/ai-lab"] = "*/5 * * * * root /home/labuser/ai-lab-platform/automated-data-sync.sh --once\n" } };
         foreach (var paths in new[] { new FakePaths().Look(Shared, uid: 1001), new FakePaths().Absent("/home") })
         {
             var told = Assert.Single(DataSyncImport.Import(Request(Old, paths) with { LegacySync = new LegacySyncFinder(machine) }).Lines, line => line.Became.StartsWith("still active", StringComparison.Ordinal));
@@ -264,5 +264,5 @@ public sealed class DataSyncImportTests
     }
 
     private static DataSyncRequest Request(string text, IPathResolver paths) =>
-        new() { File = "/home/llurad/ai-lab-platform/data-sync.conf", Text = text, Paths = paths, Accounts = new FakeAccounts(), LegacySync = new LegacySyncFinder(new FakeMachine()), Machine = new FakeMachine() };
+        new() { File = "/home/labuser/ai-lab-platform/data-sync.conf", Text = text, Paths = paths, Accounts = new FakeAccounts(), LegacySync = new LegacySyncFinder(new FakeMachine()), Machine = new FakeMachine() };
 }
