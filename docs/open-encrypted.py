@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Opens what Holdfast encrypted, without Holdfast: with nothing but the key and docs/stores/encryption.md.
+"""Opens what Holdfast encrypted, without Holdfast: with nothing but the key and docs/reference/encryption-format.md.
 
     open-encrypted.py KEYFILE STORE OUT     a whole store, or a copy of one, below the directory OUT
     open-encrypted.py KEYFILE --file SEALED OUT     one file of a store

@@ -7,7 +7,7 @@ public delegate void RandomBytes(Span<byte> bytes);
 
 /// <summary>
 /// A key of 256 bits from which everything else is derived (HKDF with SHA-256): a key for each file, those for names, and the id by which
-/// it is known. docs/stores/encryption.md says each derivation; none may ever change.
+/// it is known. docs/reference/encryption-format.md says each derivation; none may ever change.
 /// </summary>
 public sealed class EncryptionKey
 {

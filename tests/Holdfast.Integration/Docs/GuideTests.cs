@@ -10,7 +10,21 @@ public sealed class GuideTests(ITestOutputHelper output)
 {
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(10);
 
-    public static TheoryData<string, int> Guides => new() { { "README.md", 20 }, { "docs/guides/permissions.md", 10 }, { "docs/guides/mirror.md", 20 }, { "docs/guides/snapshots.md", 15 }, { "docs/guides/backup.md", 15 }, { "docs/stores/encryption.md", 15 }, { "docs/operate/recover.md", 20 }, { "docs/reference/api.md", 40 }, { "docs/migrate/lab.md", 20 }, { "docs/migrate/import.md", 4 }, { "docs/cluster/cluster.md", 12 } };
+    public static TheoryData<string, int> Guides => new()
+    {
+        { "docs/start/first-steps.md", 20 },
+        { "docs/guides/permissions.md", 10 },
+        { "docs/guides/mirror.md", 20 },
+        { "docs/guides/verification.md", 10 },
+        { "docs/guides/snapshots.md", 15 },
+        { "docs/guides/backup.md", 15 },
+        { "docs/stores/encryption.md", 15 },
+        { "docs/operate/recover.md", 20 },
+        { "docs/reference/api.md", 40 },
+        { "docs/migrate/lab.md", 20 },
+        { "docs/migrate/import.md", 4 },
+        { "docs/cluster/cluster.md", 12 },
+    };
 
     [Theory]
     [MemberData(nameof(Guides))]
@@ -22,6 +36,29 @@ public sealed class GuideTests(ITestOutputHelper output)
         var (code, told) = await RunAsync(script);
         output.WriteLine(told);
         Assert.True(code == 0, $"{guide}: {told}");
+    }
+
+    [Fact]
+    public async Task The_backup_and_the_restore_of_the_readme_print_what_it_shows()
+    {
+        var readme = await File.ReadAllTextAsync(Path.Combine(Root(), "README.md"), TestContext.Current.CancellationToken);
+        var block = readme.Split("```").Single(text => text.Contains("# holdfast init", StringComparison.Ordinal));
+        var lines = block.Trim().Split('\n').Skip(1).ToLookup(line => line.StartsWith("# ", StringComparison.Ordinal));
+        var commands = lines[true].Select(line => line[2..].Replace(" /", " ./", StringComparison.Ordinal)).ToArray();
+        Assert.Equal(4, commands.Length);
+
+        var (code, printed) = await RunAsync($$"""
+            set -eo pipefail
+            export HOLDFAST_CONFIG=$PWD/etc/holdfast/holdfast.yaml HOLDFAST_STATE=$PWD/state
+            mkdir -p -m 755 etc etc/holdfast mnt/disk srv/photos/{2025,2026}
+            for file in srv/photos/{2025,2026}/{1..12}.jpg; do head -c 1000000 /dev/zero > $file; done
+            { {{string.Join("; ", commands)}}; } 2>&1 | sed "s|$PWD||"
+            cmp srv/photos/2025/1.jpg srv/photos/2026/1.jpg
+            """);
+
+        Assert.True(code == 0, printed);
+        // The duration and the id of a run follow its size, and differ each time.
+        Assert.All(lines[false], line => Assert.Contains(line.Split(" MB  ")[0], printed, StringComparison.Ordinal));
     }
 
     [Fact]

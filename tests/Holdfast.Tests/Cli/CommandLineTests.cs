@@ -122,7 +122,7 @@ public sealed class CommandLineTests
     [Fact]
     public void Every_exit_code_stands_in_the_documentation()
     {
-        var lines = File.ReadAllLines(Path.Combine(Root(), "docs", "operate", "operations.md"));
+        var lines = File.ReadAllLines(Path.Combine(Root(), "docs", "reference", "command-line.md"));
         foreach (var code in Enum.GetValues<ExitCode>()) Assert.Contains(lines, line => line.StartsWith($"| {(int)code} | {code} |", StringComparison.Ordinal));
         foreach (var code in Enum.GetValues<DoctorExitCode>()) Assert.Contains(lines, line => line.StartsWith($"| {(int)code} | {code} |", StringComparison.Ordinal));
     }

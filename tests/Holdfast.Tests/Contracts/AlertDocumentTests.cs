@@ -6,10 +6,10 @@ using Holdfast.Tests.Daemon.Configuration;
 
 namespace Holdfast.Tests.Contracts;
 
-/// <summary>Holds docs/operate/alerts.md to the events there are and to the configuration's own reader.</summary>
+/// <summary>Compares the manual's list of events and its examples of alerts with the program.</summary>
 public sealed partial class AlertDocumentTests
 {
-    private static readonly string Document = SourceModel.Read("docs/operate/alerts.md");
+    private static readonly string Document = SourceModel.Read("docs/reference/events.md");
 
     [Fact]
     [Trait("row", "C11")]
@@ -23,7 +23,7 @@ public sealed partial class AlertDocumentTests
     [Fact]
     public void Every_configuration_in_the_guide_is_one()
     {
-        var examples = Example().Matches(Document);
+        var examples = Example().Matches(SourceModel.Read("docs/operate/alerts.md"));
         Assert.True(examples.Count >= 3);
         Assert.All(examples, example => Assert.Equal("", string.Join('\n', Reading.Load(example.Groups[1].Value).Errors)));
     }

@@ -6,7 +6,7 @@ namespace Holdfast.Adapters.Stores.Encrypted;
 
 /// <summary>
 /// Encrypts files before they are written to an inner store of any kind, and decrypts what is read. Entries have their real names and sizes, and hashes
-/// are those of the real content. docs/stores/encryption.md describes the format, and what an attacker can see.
+/// are those of the real content. docs/stores/encryption.md links to the format, and says what an attacker can see.
 /// </summary>
 internal sealed partial class EncryptedStore : IStore, IEncryptedStore, ILockingStore
 {

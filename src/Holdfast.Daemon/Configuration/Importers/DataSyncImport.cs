@@ -120,7 +120,7 @@ public static class DataSyncImport
         // Beside other backups in that directory, which are left alone.
         var backups = lab?.Backups is { } place ? Path.Combine(place, "users") : null;
         if (lab is not null) ReportPlatform(lab, settings, backups, lines);
-        if (settings.Cleanup && !DataSyncYaml.HasOrphans(lab)) lines.Add(new ImportedLine(0, "", "data of deleted users is kept, because nothing here tells which users exist; see docs/guides/orphans.md", true));
+        if (settings.Cleanup && !DataSyncYaml.HasOrphans(lab)) lines.Add(new ImportedLine(0, "", "data of deleted users is kept, because nothing here tells which users exist; see docs/guides/environments.md", true));
         var mail = lab is null ? null : LabMail.Find(request, lab, (text, needsALook) => lines.Add(new ImportedLine(0, "", text, needsALook)));
         var plan = new DataSyncPlan(request.File, settings, from) { Legacy = to, Owner = owner, Reports = hasReports ? reports : null, Lab = lab, Backups = backups, Mail = mail };
         return new DataSyncResult(DataSyncYaml.Write(plan), lines, errors)
@@ -173,7 +173,7 @@ public static class DataSyncImport
             return owner;
         }
         // To give people's files to root because somebody once made the directory as root would lock them out.
-        if (request.Ask?.Invoke($"Owner of the files in {from}? (such as llurad:docker)") is { Length: > 0 } answer) return answer;
+        if (request.Ask?.Invoke($"Owner of the files in {from}? (such as labuser:docker)") is { Length: > 0 } answer) return answer;
         lines.Add(new ImportedLine(0, "", $"owners are not changed: {from} is owned by root or does not exist; use --owner to set one", true));
         return null;
     }

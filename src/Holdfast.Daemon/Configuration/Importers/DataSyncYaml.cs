@@ -49,7 +49,7 @@ internal static class DataSyncYaml
         else Parts(text, plan);
         Legacy(text, plan);
         if (plan.Lab is not null) Users(text, plan, plan.Lab);
-        if (plan.Settings.Cleanup && !HasOrphans(plan.Lab)) text.Append("\n# AUTO_CLEANUP_ORPHANED=true needs a list of users, see docs/guides/orphans.md: data of deleted users is kept.\n");
+        if (plan.Settings.Cleanup && !HasOrphans(plan.Lab)) text.Append("\n# AUTO_CLEANUP_ORPHANED=true needs a list of users, see docs/guides/environments.md: data of deleted users is kept.\n");
         plan.Mail?.Write(text);
         if (plan.Settings.LogFile is not null) text.Append("\nlog-file: ").Append(YamlText.Scalar(plan.Settings.LogFile)).Append('\n');
         if (plan.Reports is not null) text.Append("\nreports: { directory: ").Append(YamlText.Scalar(plan.Reports)).Append(", keep: 7d }\n");

@@ -1,4 +1,4 @@
-/** The names of all events, as docs/operate/alerts.md has them. */
+/** The names of all events, as docs/reference/events.md has them. */
 export const eventNames = [
   "RUN_STARTED",
   "SYNC_COMPLETED",
