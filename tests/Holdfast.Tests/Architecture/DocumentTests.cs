@@ -40,12 +40,9 @@ public sealed partial class DocumentTests
 
     [Theory]
     [MemberData(nameof(Documents))]
-    public void Links_in_a_document_lead_to_files_that_are_there(string document) => SourceModel.Holds(
-        "A relative link names a file of the repository.",
-        Link().Matches(SourceModel.Read(document)).Select(match => match.Groups[1].Value)
-            .Where(target => !target.Contains("://", StringComparison.Ordinal) && !target.StartsWith('#'))
-            .Where(target => !Path.Exists(Path.Combine(SourceModel.Root, Path.GetDirectoryName(document)!, target.Split('#')[0])))
-            .Select(target => $"{document}: {target}"));
+    public void Links_in_a_document_lead_to_files_and_headings_that_exist(string document) => SourceModel.Holds(
+        "A relative link names a file of the repository, and its anchor a heading of that file.",
+        MarkdownLinks.In(document).Where(link => !link.Exists).Select(link => $"{document}: {link}"));
 
     [Fact]
     public void Each_decision_has_a_number_of_its_own_which_its_title_bears()
@@ -94,7 +91,4 @@ public sealed partial class DocumentTests
     // What browsers are known by is called so by the tools that people had before.
     [GeneratedRegex("`session`|session=|/session|\"session\"")]
     private static partial Regex Cookie();
-
-    [GeneratedRegex(@"\]\(([^)\s]+)\)")]
-    private static partial Regex Link();
 }
