@@ -62,9 +62,8 @@ public sealed class MirrorPlanner(MirrorRules rules, Fidelity common) : IPlanner
         Action<Change, IPlanSink> report = isLink ? PlannerFindings.NoLinks : PlannerFindings.Special;
         // A path has one record, and that of a copy that stays is needed.
         var hasCopy = change is { Baseline: { } earlier, Destination: not null } && common.HasCopy(earlier.Kind);
-        var mayRemove = (rules.IsBackup || (!rules.IsCopy && rules.Extraneous == ExtraneousRule.Delete)) && MayTake(change);
         if ((!isLink && SpecialFile.Of(change.Source) is null) || rules.CreatesSpecialFiles || !_limits.Includes(change.Source)
-            || change.DestinationState == SideState.Unknown || (hasCopy && !mayRemove))
+            || change.DestinationState == SideState.Unknown || (hasCopy && !MayTake(change)))
         {
             return LeaveOut(change, report, sink);
         }
