@@ -53,6 +53,14 @@ public static class EncryptionFormat
             ? Convert.ToHexStringLower(content.Slice(8, EncryptionKey.IdSize))
             : null;
 
+    /// <summary>A copy of a content whose header names another key.</summary>
+    internal static byte[] WithKeyId(ReadOnlySpan<byte> content, EncryptionKey key)
+    {
+        var copy = content.ToArray();
+        key.IdBytes.CopyTo(copy.AsSpan(8));
+        return copy;
+    }
+
     /// <summary>The key of a header, out of those there are.</summary>
     /// <exception cref="EncryptionException">It is no header, a newer one, or of a key that is not there.</exception>
     internal static EncryptionKey KeyOf(ReadOnlySpan<byte> header, IReadOnlyList<EncryptionKey> keys)

@@ -37,6 +37,11 @@ internal sealed class CatalogRecords : IAsyncDisposable
     {
         var known = (await state.Stores.ListAsync(cancellation)).Select(store => store.Name).Except(await state.Catalogs.ListUnreadAsync(cancellation), StringComparer.Ordinal).ToHashSet(StringComparer.Ordinal);
         var wanted = stores.Distinct(StringComparer.Ordinal).ToArray();
+        foreach (var store in wanted)
+        {
+            // A run may have failed before it read the catalog.
+            if ((await state.Versions.CopiesAsync(store, cancellation)).Count == 0) known.Remove(store);
+        }
         if (wanted.All(store => known.Contains(store) && !divided.Contains(store))) return null;
         var records = new CatalogRecords();
         try

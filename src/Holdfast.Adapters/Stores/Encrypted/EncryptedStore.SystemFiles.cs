@@ -14,14 +14,39 @@ internal sealed partial class EncryptedStore : ISystemFileStore
     public async ValueTask<ReadOnlyMemory<byte>?> ReadSystemFileAsync(string folder, string name, CancellationToken cancellation)
     {
         if (await Inside<ISystemFileStore>().ReadSystemFileAsync(folder, name, cancellation) is not { } there) return null;
-        using var plain = new MemoryStream(there.Length);
-        try
+        var content = there.ToArray();
+        try { return await DecryptAsync(content, cancellation); }
+        catch (EncryptionException e)
         {
-            using var from = new MemoryStream(there.ToArray(), writable: false);
-            await EncryptedStream.OpenAsync(from, plain, _keys, cancellation);
+            var shown = SystemFiles.Shown(folder, name);
+            var isOfOtherKey = EncryptionFormat.KeyIdOf(content) is { } id && _keys.All(key => key.Id != id);
+            // What is damaged gets replaced. What only lacks its key must stay.
+            if (isOfOtherKey && !await HasDamagedKeyIdAsync(content, cancellation))
+                throw new StoreException(_inner.Facts.Name, shown, StoreFault.Refused, $"{e.Message}: add that key", e);
+            throw new StoreException(_inner.Facts.Name, shown, StoreFault.Other, e.Message, e) { IsDamage = true };
         }
-        catch (EncryptionException e) { throw new StoreException(_inner.Facts.Name, SystemFiles.Shown(folder, name), StoreFault.Other, e.Message, e) { IsDamage = true }; }
+    }
+
+    private async ValueTask<byte[]> DecryptAsync(byte[] content, CancellationToken cancellation)
+    {
+        using var plain = new MemoryStream(content.Length);
+        using var from = new MemoryStream(content, writable: false);
+        await EncryptedStream.OpenAsync(from, plain, _keys, cancellation);
         return plain.ToArray();
+    }
+
+    private async ValueTask<bool> HasDamagedKeyIdAsync(byte[] content, CancellationToken cancellation)
+    {
+        foreach (var key in _keys)
+        {
+            try
+            {
+                await DecryptAsync(EncryptionFormat.WithKeyId(content, key), cancellation);
+                return true;
+            }
+            catch (EncryptionException) { /* it may be of the next one */ }
+        }
+        return false;
     }
 
     /// <inheritdoc/>
