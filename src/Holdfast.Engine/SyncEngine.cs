@@ -139,9 +139,9 @@ public sealed class SyncEngine(IStateDb state, TimeProvider time)
         run = run.Applied(recorder.Undone, plan?.Unlisted ?? 0, held?.Shortage, held?.Lacking ?? 0).Lacking(recorder.Lacking, plan?.Unlisted ?? 0).Again([.. unread, .. recorder.Failing], unread.Count > 0 || recorder.MayPass);
         run = run with { Message = RunResults.Join(run.Message, held?.Reclaimed) };
         run = run.Missing([.. plan?.MissedNames ?? [], .. recorder.Missed], plan?.Unlisted ?? 0);
-        // In a mirror, what others changed in the destination is theirs. A backup lacks it.
+        // A mirror gives way to others' files. A backup that does so has failed.
         if (request is { KeepsVersions: true, EmptiesSource: false } && run.State == RunState.Succeeded
-            && (plan?.Findings ?? []).Concat(recorder.Findings).FirstOrDefault(one => one.Code == Finding.Conflict) is { } conflict)
+            && plan?.Findings.FirstOrDefault(one => one.IsUnsaved) is { } conflict)
             run = run with { State = RunState.Partial, Message = $"{conflict.Path}: {conflict.Message}" };
         if (pair is not null && !request.IsReadOnly)
         {

@@ -50,6 +50,9 @@ public sealed record Finding(string Code, Severity Severity, TreePath Path, stri
     /// <summary>Whether it is about a file that has no room in the destination. Only who reports it knows; it is not kept.</summary>
     public bool LacksRoom { get; init; }
 
+    /// <summary>Whether it says that the destination has never got what the source has now. It is not kept.</summary>
+    public bool IsUnsaved { get; init; }
+
     /// <summary>Name of the store it was seen in.</summary>
     public string? Store { get; init; }
 

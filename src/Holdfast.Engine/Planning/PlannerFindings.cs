@@ -15,7 +15,7 @@ internal static class PlannerFindings
         change.IsDirectory
             ? "skipped with everything below it: a directory in the source, but a file or link of another origin in the destination"
             : "skipped: a file or link in the source, but a directory with files of another origin in the destination",
-        "rename it, or set 'conflict: overwrite' to replace it (moved to trash)"));
+        "rename it, or set 'conflict: overwrite' to replace it (moved to trash)") { IsUnsaved = true });
 
     /// <summary>Something is only in the destination.</summary>
     /// <param name="change">What was found.</param>
