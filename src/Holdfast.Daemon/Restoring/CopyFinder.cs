@@ -11,6 +11,9 @@ internal readonly record struct FoundCopy(string Store, DateTimeOffset? At)
 {
     /// <summary>Whether the store is read as its server kept it at that moment. What was deleted or overwritten in it since does not matter.</summary>
     public bool IsServerVersion { get; init; }
+
+    /// <summary>Name of a store that is known to have a newer state of the path; null if there is none.</summary>
+    public string? Newer { get; init; }
 }
 
 /// <summary>Finds the copies that jobs made of a path.</summary>
@@ -43,14 +46,14 @@ internal sealed class CopyFinder(HoldfastConfig config, IStateDb state)
                     unknown.Add(destination);
                     continue;
                 }
-                var content = at is null ? await ContentAsync(records, pair, path, cancellation) : 0;
+                var content = await ContentAsync(records, pair, path, at, cancellation) ?? (at is null ? null : (0, 0));
                 if (content is { } copied) standing.Add(new Copy(destination, at is { } time ? await RunAtAsync(records, pair, time, cancellation) : await LastCompleteAsync(records, pair.Job, destination, path, cancellation), copied));
                 else if (await UntilAsync(records, pair.DestinationUuid, path, cancellation) is { } until) trashed.Add((destination, until));
             }
         }
         return
         [
-            .. Sorted(standing).Select(copy => new FoundCopy(copy.Store, at))
+            .. Sorted(standing).Select(copy => new FoundCopy(copy.Store, at) { Newer = NewerThan(copy, standing) })
                 .Concat(trashed.OrderByDescending(copy => copy.Until).Select(copy => new FoundCopy(copy.Store, DateTimeOffset.FromUnixTimeSeconds(copy.Until - 1))))
                 // A store whose records were lost has a catalog of its own.
                 .Concat(unknown.Select(name => new FoundCopy(name, at))).DistinctBy(copy => copy.Store),
@@ -78,6 +81,9 @@ internal sealed class CopyFinder(HoldfastConfig config, IStateDb state)
         return copies.OrderBy(copy => !IsAsNew(copy, newest!)).ThenBy(copy => config.FindStore(copy.Store)?.Path is null).ThenByDescending(copy => copy.Run?.Started);
     }
 
+    private static string? NewerThan(Copy copy, IEnumerable<Copy> copies) =>
+        copies.FirstOrDefault(other => other.Content.Present != copy.Content.Present && other.Run?.Started > copy.Run?.Started)?.Store;
+
     // A job copies to one destination after the other: the first of them is not older than the last.
     private static bool IsAsNew(Copy copy, Copy newest) =>
         copy == newest || (copy.Content == newest.Content && copy.Run is { } run && newest.Run!.Started <= (run.Ended ?? run.Started) + SameRound);
@@ -102,12 +108,25 @@ internal sealed class CopyFinder(HoldfastConfig config, IStateDb state)
     private static async ValueTask<bool> HasFailedAsync(IStateDb records, RunRecord run, TreePath path, CancellationToken cancellation) =>
         await records.Runs.OutcomesAsync(run.Id, cancellation).AnyAsync(outcome => outcome.Kind is OutcomeKind.Failed or OutcomeKind.Changed && (path.IsRoot || outcome.Operation.Path == path || outcome.Operation.Path.IsBelow(path)), cancellation);
 
-    /// <summary>Stands for the content of a path as it was copied: equal where copies are; null when there is none.</summary>
-    private static async ValueTask<int?> ContentAsync(IStateDb records, SyncPair pair, TreePath path, CancellationToken cancellation)
+    /// <summary>
+    /// Stands for the content of a path as it was copied, with and without what the source had lost: equal where copies
+    /// are; null when there is none.
+    /// </summary>
+    private static async ValueTask<(int All, int Present)?> ContentAsync(
+        IStateDb records, SyncPair pair, TreePath path, DateTimeOffset? at, CancellationToken cancellation)
     {
-        int? content = null;
-        await foreach (var row in records.Baselines.ReadAsync(pair, Scope.Of([new ScopeItem(path, true)]), cancellation))
-            if (row.Path == path || row.Path.IsBelow(path) || path.IsRoot) content = HashCode.Combine(content ?? 0, row.Path, row.Size, row.Source.Mtime);
+        var scope = Scope.Of([new ScopeItem(path, true)]);
+        var rows = at is not { } time ? records.Baselines.ReadAsync(pair, scope, cancellation)
+            : await records.Snapshots.FindAsync(pair, time, cancellation) is not { } found ? AsyncEnumerable.Empty<BaselineEntry>()
+            : records.Snapshots.ReadAsync(pair, found.Snapshot.Number, scope, cancellation).Select(one => one.Row with { GoneAt = 0 });
+        (int All, int Present)? content = null;
+        await foreach (var row in rows)
+        {
+            if (row.Path != path && !row.Path.IsBelow(path) && !path.IsRoot) continue;
+            var (all, present) = content ?? (0, 0);
+            var own = HashCode.Combine(row.Path, row.Size, row.Source.Mtime);
+            content = (HashCode.Combine(all, own), row.GoneAt > 0 ? present : HashCode.Combine(present, own));
+        }
         return content;
     }
 
@@ -121,5 +140,5 @@ internal sealed class CopyFinder(HoldfastConfig config, IStateDb state)
         return newest;
     }
 
-    private sealed record Copy(string Store, RunRecord? Run, int Content);
+    private sealed record Copy(string Store, RunRecord? Run, (int All, int Present) Content);
 }

@@ -111,7 +111,7 @@ internal sealed class RestoreElsewhere(IStateDb state, IStateDb record, Func<str
                 .. others.Take(MaxLeft).Select(one => new Finding(OtherVersion, Severity.Warning, one.Key, $"{from.Facts.Name} has another version of it than the copy that was tried first", "'holdfast versions' lists them")),
                 .. changed.Distinct().Take(MaxLeft).Select(path => ChangedSince(past.Outside(path), from.Facts.Name, request.IsServerVersion)),
                 .. past.HasHeaders && !to.Facts.Fidelity.Headers ? [WithoutHeaders(request)] : Array.Empty<Finding>(),
-                .. SnapshotFindings.Of(saved.Tree, request, past.Deleted, await saved.Tree.IsPresentDoubtfulAsync(cancellation),
+                .. SnapshotFindings.Of(saved.Tree, request, past.Deleted, await saved.Tree.FindLatestAsync(cancellation),
                     isFile: await saved.Tree.FindAsync(request.Path, cancellation) is { Row.IsDirectory: false }),
                 .. await SnapshotFindings.OfUnfinishedRunAsync(saved.Tree, request, from, state, cancellation),
                 .. extra.Findings(),

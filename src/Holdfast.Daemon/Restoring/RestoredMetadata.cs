@@ -17,6 +17,7 @@ namespace Holdfast.Daemon.Restoring;
 internal sealed class RestoredMetadata(IStateDb state, IStore past, IStore to, RestoreRequest request)
 {
     private const int MaxOmitted = 1000;
+    private const int OthersRead = 0b100;
     private const FileFlags PrivilegedFlags = FileFlags.Immutable | FileFlags.AppendOnly;
     private readonly IPrivilegeStore? _setter = to.GetCapability<IPrivilegeStore>();
     private readonly Fidelity _target = to.Facts.Fidelity;
@@ -283,6 +284,18 @@ internal sealed class RestoredMetadata(IStateDb state, IStore past, IStore to, R
             Report(
                 $"it belonged to user {(uint)source.Uid}; this and other entries of other users now belong to you",
                 "restore them as root"
+            );
+        }
+
+        var isPlain =
+            source.Kind != EntryKind.Symlink && source.Uid == Ownership.CurrentUser && (source.Mode & OthersRead) != 0;
+        var isLimitedDisk = !_target.Mode && !request.KeepsPath && to.GetCapability<IRemoteStore>() is null;
+        if (isLimitedDisk && !isPlain && source.Saved is { KnowsOwner: true } && !_hasOtherOwners)
+        {
+            _hasOtherOwners = true;
+            Report(
+                "this and other entries lose owner and mode, and links become files: the file system cannot store them",
+                "restore to a Linux file system"
             );
         }
 

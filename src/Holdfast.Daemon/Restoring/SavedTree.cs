@@ -103,16 +103,14 @@ internal sealed class SavedTree(IStateDb state, IReadOnlyList<SavedPart> parts)
         }
     }
 
-    /// <summary>Whether the files that the store has now are compared with the rest of a damaged catalog.</summary>
-    public async ValueTask<bool> IsPresentDoubtfulAsync(CancellationToken cancellation) =>
+    /// <summary>The latest snapshots of the jobs whose present files are read.</summary>
+    public async ValueTask<List<Snapshot>> FindLatestAsync(CancellationToken cancellation) =>
         await parts
             .Where(part => part.Found is null)
             .ToAsyncEnumerable()
-            .AnyAsync(
-                async (part, token) =>
-                    await Moment.Latest.FindAsync(state, part.Copy.Pair, token) is { Snapshot.IsDoubtful: true },
-                cancellation
-            );
+            .Select(async (part, token) => (await Moment.Latest.FindAsync(state, part.Copy.Pair, token))?.Snapshot)
+            .OfType<Snapshot>()
+            .ToListAsync(cancellation);
 
     /// <summary>What each of the jobs saved at that moment.</summary>
     public async ValueTask<List<Selection>> FindSelectionsAsync(CancellationToken cancellation) =>

@@ -41,21 +41,27 @@ internal static class SnapshotFindings
     /// <param name="tree">What was read.</param>
     /// <param name="request">What was asked for.</param>
     /// <param name="deleted">Number of restored files that their source had lost before.</param>
-    /// <param name="isPresentDoubtful">See <see cref="SavedTree.IsPresentDoubtfulAsync"/>.</param>
+    /// <param name="latest">See <see cref="SavedTree.FindLatestAsync"/>.</param>
     /// <param name="isFile">Whether one file is restored, and the snapshot has it.</param>
     public static IEnumerable<Finding> Of(
         SavedTree tree,
         RestoreRequest request,
         long deleted,
-        bool isPresentDoubtful,
+        IReadOnlyList<Snapshot> latest,
         bool isFile
     )
     {
-        if (isPresentDoubtful)
+        if (latest.Any(snapshot => snapshot.IsDoubtful))
             yield return Of(
                 Doubtful,
                 "a part of the catalog was damaged, so hashes, owners and modes may be missing or outdated",
                 "another copy may be intact"
+            );
+        else if (!isFile && latest.FirstOrDefault(one => !one.IsComplete && !one.IsReconstructed) is { } last)
+            yield return Of(
+                request.Path.IsRoot ? Doubtful : Note,
+                "the last snapshot is incomplete: its run did not save every change",
+                $"see: holdfast history {last.Run}"
             );
         if (deleted > 0 && request is { WithDeleted: false, Only: null })
             yield return Of(

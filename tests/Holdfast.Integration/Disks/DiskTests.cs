@@ -40,6 +40,19 @@ public sealed class DiskTests : IDisposable
         Assert.Equal(Shell.Run(List, Source), Shell.Run(List, Path.Combine(_place.Path, "back")));
     }
 
+    [Fact]
+    public void A_restore_to_such_a_disk_says_what_is_lost()
+    {
+        using var disk = new MountedDisk("exfat");
+        Configure(disk);
+        Shell.Run("cd \"$1\"; echo secret > key; chmod 600 key", Source);
+        Assert.Equal("", Run("run", "backup"));
+
+        var told = Run("restore", "disk:", "--to", Path.Combine(disk.Path, "back"));
+
+        Assert.Matches("(?s)^exit code 1: .*lose owner and mode", told);
+    }
+
     [Theory]
     [InlineData(false)]
     [InlineData(true)]

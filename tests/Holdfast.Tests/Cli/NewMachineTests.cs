@@ -109,14 +109,8 @@ public sealed class NewMachineTests : IDisposable
     [Fact]
     public async Task A_restore_takes_the_newest_copy_whatever_the_job_is_called_and_names_one_that_it_cannot_read()
     {
-        _stage.Write("data/file", "old");
-        await _stage.DayAsync();
-        _stage.Write("data/file", "newer");
-        Directory.Move(_stage.Place("one"), _stage.Place("away"));
-        await _stage.TryAsync("run");
-        Directory.Move(_stage.Place("away"), _stage.Place("one"));
+        await MissRunAsync("one");
         LoseState();
-        File.Delete(_stage.Place("data/file"));
         Configure("save", "data", "data", "[one, two]");
 
         await _stage.RunAsync(ExitCode.Done, "restore", "data:.", "--to", "./both");
@@ -125,6 +119,70 @@ public sealed class NewMachineTests : IDisposable
 
         Assert.Equal(["file=newer"], _stage.Tree("both"));
         Assert.Contains("two could not be read, and may have a newer copy", told, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("--at", "last")]
+    [InlineData("--exact")]
+    public async Task The_last_snapshot_is_that_of_the_copy_that_missed_no_run(params string[] options)
+    {
+        await MissRunAsync("one");
+        LoseState();
+
+        await _stage.RunAsync(ExitCode.Done, ["restore", "data:.", .. options]);
+
+        Assert.Equal(["file=newer"], _stage.Tree("data"));
+    }
+
+    [Fact]
+    public async Task A_restore_fails_if_it_has_to_take_a_copy_that_is_known_to_be_older()
+    {
+        await MissRunAsync("two");
+        Directory.Move(_stage.Place("one"), _stage.Place("away"));
+
+        var told = await _stage.RunAsync(ExitCode.Failed, "restore", "data:.");
+
+        Assert.Contains("one has a newer one", told, StringComparison.Ordinal);
+        Assert.Equal(["file=old"], _stage.Tree("data"));
+    }
+
+    [Fact]
+    public async Task A_restore_of_everything_fails_if_the_last_run_could_not_save_everything()
+    {
+        Configure("save", "data", "data");
+        _stage.Write("data/file", "1");
+        _stage.Write("data/unsaved", "2");
+        _stage.Write("one/unsaved/theirs", "3");
+        await _stage.RunAsync(ExitCode.Failed, "run");
+        File.Delete(_stage.Place("data/file"));
+
+        var told = await _stage.RunAsync(ExitCode.Failed, "restore", "one:.", "--to", "./back");
+
+        Assert.Contains("the last snapshot is incomplete", told, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_catalog_stays_while_its_newest_key_is_missing()
+    {
+        const string Old = "encrypt: { key: \"file:old\" }";
+        const string Both = "encrypt: { key: \"file:new\", old-keys: [\"file:old\"] }";
+        await _stage.RunAsync(ExitCode.Done, "key", "create", _stage.Place("old"));
+        await _stage.RunAsync(ExitCode.Done, "key", "create", _stage.Place("new"));
+        foreach (var (encrypt, content) in new[] { (Old, "1"), (Both, "22") })
+        {
+            _stage.Configure("", encrypt);
+            _stage.Write("data/file", content);
+            await _stage.DayAsync();
+        }
+        LoseState();
+        _stage.Configure("", Old);
+
+        var (code, told) = await _stage.TryAsync("run");
+
+        Assert.NotEqual(ExitCode.Done, code);
+        Assert.Contains("add that key", told, StringComparison.Ordinal);
+        _stage.Configure("", Both);
+        Assert.Equal(["backup 2", "backup 1"], await SnapshotsAsync());
     }
 
     [Fact]
@@ -147,6 +205,19 @@ public sealed class NewMachineTests : IDisposable
         );
 
         Assert.False(Path.Exists(_stage.Place("one/back")));
+    }
+
+    // Within the same minute. Then the file is lost.
+    private async Task MissRunAsync(string store)
+    {
+        _stage.Write("data/file", "old");
+        await _stage.RunAsync(ExitCode.Done, "run");
+        _stage.Time.Advance(TimeSpan.FromSeconds(5));
+        _stage.Write("data/file", "newer");
+        Directory.Move(_stage.Place(store), _stage.Place("away"));
+        await _stage.TryAsync("run");
+        Directory.Move(_stage.Place("away"), _stage.Place(store));
+        File.Delete(_stage.Place("data/file"));
     }
 
     private void Configure(string job, string source, string place, string to = "one") =>

@@ -68,6 +68,11 @@ internal static class RestoreFromCopies
                     ExpectsAll = !isLastOfStore,
                 });
                 if (failure is not null) await report($"{copy.Store}: used the versions that its server kept, because the store cannot be used as it is now: {(failure as StoreException)?.Cause ?? failure.Message}");
+                if (missing is null && copy.Newer is { } newer)
+                {
+                    await report($"This is not the newest state: {newer} has a newer one, and could not be used");
+                    exit = ExitCode.Failed;
+                }
                 missing = ended.Failed;
                 // A file that a run was just replacing has its new content at the next try.
                 foreach (var (path, hash) in ended.Hashes.Where(_ => !ended.MetRun)) expected.TryAdd(path, hash);
