@@ -155,7 +155,7 @@ internal sealed class RunPlan(IStateDb state, RunRequest request, SyncPair? pair
             VanishedFiles = vanished.Files,
             VanishedBytes = vanished.Bytes,
             FirstRestore = vanished.Files > 0 && await IsFirstToBackupAsync(cancellation)
-                ? $"holdfast restore {request.Source!.Facts.Name}:. --from {request.Destination.Facts.Name}" : null,
+                ? $"holdfast restore {request.Source!.Facts.Name}:. --from {request.Destination.Facts.Name} --at last" : null,
             DestinationBytes = removesMuch && pair is not null ? await state.Baselines.BytesAsync(pair, cancellation) : 0,
             EmptiedTopLevels = _stored.TopLevels.Emptied(),
             Capacity = room is null ? null : await room.CapacityAsync(cancellation),
