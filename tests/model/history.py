@@ -95,6 +95,7 @@ class History:
             elif fate < 0.3:
                 self.log.append("the state is lost")
                 shutil.rmtree(self.place("state"))
+                self.run_first()
             began = time.monotonic()
             # A server can complete a request of the killed run during the next one, which then skips that file.
             if fate >= 0.2 or self.run("run", must_succeed=False)[0] != 0:
@@ -105,6 +106,17 @@ class History:
         if self.chance.random() < 0.3:
             self.log += [self.tree.change() for _ in range(6)]
             self.kill_a_run(self.chance.uniform(0.5, 1) * duration)
+
+    def run_first(self):
+        """Random changes also set times back, so a new state may ask whether the source is from an older copy."""
+        code, output = self.run("run", "--json", must_succeed=False)
+        if code == 0:
+            return
+        rows = [json.loads(line) for line in output.split("\n") if line.startswith("{")]
+        asked = [row["id"] for row in rows if "this is the first run to an existing backup" in row.get("message", "")]
+        if not asked:
+            raise Wrong(f"exit code {code}: {output}")
+        self.run("approve", asked[0])
 
     def kill_a_run(self, seconds):
         process = self.start("run")

@@ -58,6 +58,12 @@ public sealed record PlanFacts
     /// <summary>The command that restores a backup which this state knows only from its catalog; null for other runs.</summary>
     public string? FirstRestore { get; init; }
 
+    /// <summary>In such a run: files whose copies would be replaced by an earlier state.</summary>
+    public long OlderFiles { get; init; }
+
+    /// <summary>In such a run: whether a directory has an earlier time than recorded, or a deleted entry is back.</summary>
+    public bool HasOlderDirectories { get; init; }
+
     /// <summary>Bytes of all files of this job in the destination; only known when <see cref="RemovedBytes"/> are more than <see cref="PlanGuard.FewBytes"/>.</summary>
     public long DestinationBytes { get; init; }
 
@@ -80,6 +86,7 @@ public static class PlanGuard
     // A whole directory is doubted earlier.
     private const double DirectoryShare = 10;
     private const long ManyFiles = 50;
+    private const long FewFiles = 10;
     private const long OwnFiles = 16;
 
     /// <summary>Returns every reason not to apply the plan; none when it may be applied.</summary>
@@ -178,16 +185,25 @@ public static class PlanGuard
     // The writer record, the catalog and the directories for temporary files need inodes too.
     private static long FreeFilesOf(Capacity room) => room.FreeFiles - Math.Min(OwnFiles, room.TotalFiles / 10);
 
-    // On a machine that was installed again, the default files of the system would replace the saved ones.
+    // On a machine that was installed again, default files or those of an older copy would replace the saved ones.
     private static Refusal? CheckFirstRun(PlanFacts plan, GuardRules rules)
     {
-        var found = plan.SourceFiles - plan.Tally.Creates - plan.Tally.Links;
         if (plan is not { IsFull: true, FirstRestore: { } command }) return null;
+        var (lacking, found) = (plan.VanishedFiles, Math.Max(plan.SourceFiles - plan.Tally.Creates - plan.Tally.Links, 0));
         // A restore may have brought back only a part so far.
-        var lacksMany = Exceeds(rules.MaxDelete, plan.VanishedFiles, plan.VanishedFiles + Math.Max(found, 0));
-        if (plan.VanishedFiles <= Math.Max(found, 0) && !lacksMany) return null;
-        var message = $"this is the first run to an existing backup, and the source lacks {HumanFormat.Count(plan.VanishedFiles)} "
-            + $"of its {HumanFormat.Of(plan.VanishedFiles + found, "file")}; nothing was changed. To get them back, run: {command}";
+        var limit = rules.MaxDelete.IsNone ? rules.MaxDelete
+            : rules.MaxDelete with { Files = Math.Min(rules.MaxDelete.Files ?? 0, FewFiles) };
+        var lacksMany = lacking > found || Exceeds(limit, lacking, lacking + found);
+        var isOlder = plan.OlderFiles > 0 || (lacking > 0 && plan.HasOlderDirectories);
+        if (!lacksMany && !isOlder) return null;
+        string?[] signs =
+        [
+            lacking > 0 ? $"lacks {HumanFormat.Count(lacking)} of its {HumanFormat.Of(lacking + found, "file")}" : null,
+            plan.OlderFiles > 0 ? $"has an older state of {HumanFormat.Of(plan.OlderFiles, "file")}" : null,
+        ];
+        var message = $"this is the first run to an existing backup, and the source {string.Join(" and ", signs.OfType<string>())}"
+            + $"{(isOlder ? ", as if it was restored from an older copy" : "")}; nothing was changed. "
+            + $"To get them back, run: {command}{(plan.OlderFiles > 0 ? " --force" : "")}";
         return new Refusal(RunReasons.EmptySource, message, true) { Doubts = new Doubts { Everything = true } };
     }
 

@@ -137,7 +137,7 @@ internal sealed class RunPlan(IStateDb state, RunRequest request, SyncPair? pair
         var lost = request.ExpiresDeleted ? (Files: removed.Files + vanished.Files, Bytes: removed.Bytes + vanished.Bytes) : removed;
         var removesMuch = lost.Bytes > PlanGuard.FewBytes;
         var room = sum.NewBytes > 0 || sum.NewFiles > 0 || removesMuch ? request.Destination.GetCapability<ICapacityStore>() : null;
-        return new PlanFacts
+        var facts = new PlanFacts
         {
             Tally = PlanSum.Whole(PlanSum.Total(pending, _streamed.ToTally())) with { Entries = counts.DestinationEntries, Failed = _builder.Missed.Failed, Changed = _builder.Missed.Changed },
             NewBytes = sum.NewBytes,
@@ -154,16 +154,19 @@ internal sealed class RunPlan(IStateDb state, RunRequest request, SyncPair? pair
             RemovedBytes = removed.Bytes,
             VanishedFiles = vanished.Files,
             VanishedBytes = vanished.Bytes,
-            FirstRestore = vanished.Files > 0 && await IsFirstToBackupAsync(cancellation)
-                ? $"holdfast restore {request.Source!.Facts.Name}:. --from {request.Destination.Facts.Name} --at last" : null,
             DestinationBytes = removesMuch && pair is not null ? await state.Baselines.BytesAsync(pair, cancellation) : 0,
             EmptiedTopLevels = _stored.TopLevels.Emptied(),
             Capacity = room is null ? null : await room.CapacityAsync(cancellation),
         };
+        if (!facts.IsFull || !await IsFirstToBackupAsync(cancellation)) return facts;
+        var restore = $"holdfast restore {request.Source!.Facts.Name}:. --from {request.Destination.Facts.Name} --at last";
+        return await new OlderSource(state, request, pair!)
+            .ExamineAsync(facts with { FirstRestore = restore }, PendingAsync(cancellation), cancellation);
     }
 
     private async ValueTask<bool> IsFirstToBackupAsync(CancellationToken cancellation) =>
-        request.KeepsVersions && pair is not null && await state.Catalogs.FindAsync(pair, cancellation) is { IsUnconfirmed: true };
+        request is { KeepsVersions: true, EmptiesSource: false, IsReadOnly: false } && pair is not null
+        && await state.Catalogs.FindAsync(pair, cancellation) is { IsUnconfirmed: true };
 
     // What was added since a question was asked makes the deletions that it is about no smaller.
     private long EntriesOf(long seen)

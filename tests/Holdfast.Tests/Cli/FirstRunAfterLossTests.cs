@@ -29,6 +29,62 @@ public sealed partial class FirstRunAfterLossTests : IDisposable
         Assert.Equal(["kept=stays"], _stage.Tree("data"));
     }
 
+    [Theory]
+    [InlineData("an ended state")]
+    [InlineData("a state that only another disk has")]
+    [InlineData("a missing file")]
+    public async Task A_source_from_an_older_copy_changes_nothing_until_it_is_restored(string sign)
+    {
+        var then = _stage.Time.GetUtcNow().UtcDateTime;
+        WriteFiles(20);
+        Directory.SetLastWriteTimeUtc(_stage.Place("data"), then);
+        await _stage.DayAsync();
+        await _stage.RunAsync(ExitCode.Done, "restore", "one:.", "--at", "last", "--to", "./older");
+        if (sign == "a state that only another disk has")
+            _stage.Write("older/f0", "between");
+        _stage.Time.Advance(TimeSpan.FromDays(1));
+        var path = sign == "a missing file" ? "data/new" : "data/f0";
+        _stage.Write(path, "newer work");
+        // Unpacking an archive gives a file an earlier time than it had.
+        if (sign == "an ended state")
+            File.SetLastWriteTimeUtc(_stage.Place(path), then.AddYears(-1));
+        Directory.SetLastWriteTimeUtc(_stage.Place("data"), sign == "a missing file" ? then.AddDays(2) : then);
+        await _stage.DayAsync();
+        var newest = _stage.Tree("data");
+        Directory.Delete(_stage.Place("data"), true);
+        Directory.Move(_stage.Place("older"), _stage.Place("data"));
+        LoseState();
+
+        var asked = await _stage.RunAsync(ExitCode.Refused, "run");
+
+        Assert.Equal(newest, _stage.Tree("one"));
+        await FollowAsync(asked);
+        Assert.Equal(newest, _stage.Tree("data"));
+        await _stage.DayAsync();
+    }
+
+    [Theory]
+    [InlineData(3, ExitCode.Done)]
+    [InlineData(11, ExitCode.Refused)]
+    public async Task Ordinary_changes_need_no_approval_unless_many_files_are_missing(int deleted, ExitCode expected)
+    {
+        WriteFiles(30);
+        Directory.SetLastWriteTimeUtc(_stage.Place("data"), DateTime.UnixEpoch.AddYears(30));
+        await _stage.DayAsync();
+        LoseState();
+        for (var i = 0; i < deleted; i++)
+            File.Delete(_stage.Place($"data/f{i}"));
+        _stage.Write("data/f29", "edited");
+
+        await _stage.RunAsync(expected, "run");
+    }
+
+    private void WriteFiles(int count)
+    {
+        for (var i = 0; i < count; i++)
+            _stage.Write($"data/f{i}", $"file {i}");
+    }
+
     private void LoseState() => Directory.Delete(_stage.Place("state"), true);
 
     private void Configure(string job, string name = "backup") =>
