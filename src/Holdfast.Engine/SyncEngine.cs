@@ -26,6 +26,8 @@ public sealed class SyncEngine(IStateDb state, TimeProvider time)
             var log = new TransferLog(state, request, time);
             if (await log.Writer.CheckAsync(cancellation) is { } other) return run.Refused(other);
             var pair = await log.RecoverAsync(cancellation);
+            if (await InheritedRules.CheckAsync(state, request, pair, cancellation) is { } reduced)
+                request = request with { Noted = [.. request.Noted, reduced] };
             var widened = await new LinkedNames(state, request).WidenAsync(pair, cancellation);
             request = request with { Scope = request.Pairs ? await MissingParents.WidenAsync(state, pair, widened, cancellation) : widened };
             var plan = new RunPlan(state, request, pair, time);

@@ -1,5 +1,6 @@
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
+using Holdfast.Engine.Recording;
 using Holdfast.State.Sqlite;
 
 namespace Holdfast.State;
@@ -15,6 +16,12 @@ internal sealed class Catalogs(Gate writer, Gate reader) : ICatalogs, IDisposabl
     private const int MaxIdleRuns = 500;
     private const int MaxDrops = 1_000_000;
     private const int BeingWritten = 0, Complete = 1, Replaced = 2;
+    private const string SelectKnown = "SELECT name, unconfirmed, keep, inherited_unix FROM catalogs WHERE";
+    private const string Inherited = "inherited_unix NOT NULL AND leg IN (SELECT id FROM legs WHERE destination_uuid = ?1)";
+
+    // Rules are in the header of a segment, and a segment needs a line: it repeats the last snapshot.
+    private const string WriteAgain = $"UPDATE snapshots SET segment = {SnapshotRows.Unwritten} WHERE (leg, number) IN "
+        + "(SELECT leg, (SELECT max(number) FROM snapshots s WHERE s.leg = catalogs.leg) FROM catalogs WHERE";
 
     private static readonly string[] TablesOfLegs = ["baseline", "states", "snapshots", "catalogs"];
 
@@ -26,14 +33,30 @@ internal sealed class Catalogs(Gate writer, Gate reader) : ICatalogs, IDisposabl
 
 
     public ValueTask<KnownCatalog?> FindAsync(SyncPair pair, CancellationToken cancellation) =>
+        reader.RunAsync(connection => Known(connection.Prepare($"{SelectKnown} leg = ?1").Bind(1, pair.Id)), cancellation);
+
+    public ValueTask<KnownCatalog?> FindInheritedAsync(string storeUuid, CancellationToken cancellation) =>
         reader.RunAsync(
+            connection => Known(connection.Prepare($"{SelectKnown} {Inherited} ORDER BY inherited_unix DESC").Bind(1, storeUuid)),
+            cancellation);
+
+    public ValueTask SetRulesAsync(SyncPair pair, KeepRules rules, long? inheritedAt, CancellationToken cancellation) =>
+        writer.ChangeAsync(
             connection =>
             {
-                var row = connection.Prepare("SELECT name, unconfirmed FROM catalogs WHERE leg = ?1").Bind(1, pair.Id);
-                if (!row.Step()) return null;
-                var known = new KnownCatalog(row.Text(0), row.Int64(1) != 0);
-                row.Reset();
-                return known;
+                connection.Prepare($"{WriteAgain} leg = ?1)").Bind(1, pair.Id).Run();
+                connection.Prepare("UPDATE catalogs SET keep = ?2, inherited_unix = ?3 WHERE leg = ?1")
+                    .Bind(1, pair.Id).Bind(2, KeepJson.Encode(rules)).Bind(3, inheritedAt).Run();
+            },
+            cancellation);
+
+    public ValueTask ForgetInheritedAsync(string storeUuid, CancellationToken cancellation) =>
+        writer.ChangeAsync(
+            connection =>
+            {
+                connection.Prepare($"{WriteAgain} {Inherited})").Bind(1, storeUuid).Run();
+                connection.Prepare($"UPDATE catalogs SET keep = NULL, inherited_unix = NULL WHERE {Inherited}")
+                    .Bind(1, storeUuid).Run();
             },
             cancellation);
 
@@ -143,6 +166,11 @@ internal sealed class Catalogs(Gate writer, Gate reader) : ICatalogs, IDisposabl
                 connection.Prepare("INSERT OR REPLACE INTO catalogs (leg, name, through_run, through_drop, pruned_run, last_segment, unconfirmed) VALUES (?1, ?4, 0, 0, 0, ?2, ?3)")
                     .Bind(1, pair.Id).Bind(4, name).Bind(2, segments.Select(segment => segment.Last).DefaultIfEmpty().Max()).Bind(3, header is null ? 0 : 1).Run();
                 if (header is null) return;
+                if (header.Keep is { } keep)
+                {
+                    connection.Prepare("UPDATE catalogs SET keep = ?2, inherited_unix = ?3 WHERE leg = ?1")
+                        .Bind(1, pair.Id).Bind(2, KeepJson.Encode(keep)).Bind(3, header.Written.ToUnixTimeSeconds()).Run();
+                }
                 CatalogImport.End(connection, pair.Id, header, isDamaged);
                 // Time goes on from the last run that is told of, as it would have done in the state that was lost: at most 7 days have passed since.
                 connection.Prepare(
@@ -213,6 +241,18 @@ internal sealed class Catalogs(Gate writer, Gate reader) : ICatalogs, IDisposabl
         if (limit <= 0) return;
         connection.Prepare("UPDATE catalogs SET through_run = 0 WHERE through_drop < ?1 OR leg IN (SELECT leg FROM catalog_segments WHERE state = 1 AND since_run > 0 AND since_drop < ?1)").Bind(1, limit).Run();
         connection.Prepare("DELETE FROM catalog_drops WHERE number <= ?1").Bind(1, limit).Run();
+    }
+
+    private static KnownCatalog? Known(Statement row)
+    {
+        if (!row.Step()) return null;
+        var known = new KnownCatalog(row.Text(0), row.Int64(1) != 0)
+        {
+            Keep = row.IsNull(2) ? null : KeepJson.Decode(row.Text(2)),
+            InheritedAt = row.IsNull(3) ? null : row.Int64(3),
+        };
+        row.Reset();
+        return known;
     }
 
     private static CatalogDraft? Begin(Connection connection, SyncPair pair, RunRecord run)

@@ -10,18 +10,23 @@ namespace Holdfast.Daemon.Jobs;
 
 /// <summary>
 /// The only place that deletes versions, trash and the copies of deleted files. It checks what holds them whatever the
-/// rules say: pins, open questions, unconfirmed catalogs, and the parts of other nodes. Deleting needs the store's lock.
+/// rules say: pins, open questions, unconfirmed catalogs, inherited rules, and the parts of other nodes. Deleting needs
+/// the store's lock.
 /// </summary>
 internal sealed class Deleter(IStateDb state, IStore store, JobConfig job)
 {
     private const int Chunk = 500;
     private readonly List<(long Began, RetentionReason Reason)> _questions = [];
 
-    // What was in place until then may belong to a snapshot whose pin was lost with a damaged catalog.
-    private long _unknownPins = long.MinValue;
+    // What was in place until then may belong to a snapshot whose pin was lost with a damaged catalog,
+    // or was kept under rules that the configuration no longer has.
+    private long _heldUntil = long.MinValue;
 
     /// <summary>Whether records are from a catalog, and no complete run has compared them with the store.</summary>
     public bool IsUnconfirmed { get; private set; }
+
+    /// <summary>Whether a catalog had rules that no configured ones have replaced yet.</summary>
+    public bool HasInheritedRules { get; private set; }
 
     /// <summary>The records of all jobs that write to the store.</summary>
     public List<SyncPair> Pairs { get; } = [];
@@ -43,9 +48,12 @@ internal sealed class Deleter(IStateDb state, IStore store, JobConfig job)
             if (await state.Baselines.FindPairAsync(writer.Name, store.Facts.Uuid, cancellation) is not { } pair)
                 continue;
             deleter.Pairs.Add(pair);
-            deleter.IsUnconfirmed |= await state.Catalogs.FindAsync(pair, cancellation) is { IsUnconfirmed: true };
+            var catalog = await state.Catalogs.FindAsync(pair, cancellation);
+            deleter.IsUnconfirmed |= catalog is { IsUnconfirmed: true };
+            if (writer.HasPins && catalog?.InheritedAt is { } inherited)
+                (deleter.HasInheritedRules, deleter._heldUntil) = (true, Math.Max(deleter._heldUntil, inherited));
             if (writer.HasPins && await state.Snapshots.FindUnknownPinsAsync(pair, cancellation) is { } until)
-                deleter._unknownPins = Math.Max(deleter._unknownPins, until.ToUnixTimeSeconds());
+                deleter._heldUntil = Math.Max(deleter._heldUntil, until.ToUnixTimeSeconds());
             var open = await Questions.OpenAsync(state, writer.Name, store.Facts.Name, cancellation);
             var asked = open.Where(one => one.HasSaved && one.First.IsTo(store.Facts))
                 .Select(one => one.First)
@@ -105,7 +113,7 @@ internal sealed class Deleter(IStateDb state, IStore store, JobConfig job)
                 var span = one.Version.Span;
                 var held =
                     pinned.Contains(one.Version) ? RetentionReason.Pinned
-                    : span.From <= _unknownPins ? RetentionReason.Question
+                    : span.From <= _heldUntil ? RetentionReason.Question
                     : IsUnconfirmed ? RetentionReason.Unconfirmed
                     : RetentionReason.None;
                 yield return _questions
@@ -126,7 +134,7 @@ internal sealed class Deleter(IStateDb state, IStore store, JobConfig job)
         [
             .. runs.Select((run, i) => run with { Since = since[i] })
                 // Their versions may have no records.
-                .Where(run => run.Since.ToUnixTimeSeconds() > _unknownPins)
+                .Where(run => run.Since.ToUnixTimeSeconds() > _heldUntil)
                 .OrderBy(run => run.Since)
                 .ThenBy(run => run.Run, StringComparer.Ordinal),
         ];

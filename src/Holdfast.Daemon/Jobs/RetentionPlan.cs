@@ -41,13 +41,7 @@ internal sealed record RetentionPlan(
     )
     {
         var (name, now) = (store.Facts.Name, await state.Runs.TimeAsync(time.GetUtcNow(), cancellation));
-        var others = config.Jobs.Where(other =>
-            other.Name != job.Name && other.WritesDestinations && other.To.Contains(name)
-        );
-        JobConfig[] jobs = job.Part is null ? [job, .. others] : [job];
-        var backups = jobs.Where(one => one.KindInfo.KeepsVersions).Select(one => config.KeepOf(one, name));
-        var rules = backups.DefaultIfEmpty(new KeepRules()).Aggregate((all, one) => all.Union(one));
-        rules = rules with { MayThin = jobs.All(one => config.KeepOf(one, name).MayThin) };
+        var (jobs, rules) = RulesOf(config, job, name);
         // Releases without thinning promised to keep all their versions for 30 days.
         if (await state.Stores.FindTrashAsync(store.Facts.Uuid, SinceKey, cancellation) is not { } since)
             await state.Stores.SaveTrashAsync(
@@ -73,6 +67,28 @@ internal sealed record RetentionPlan(
             Bursts = bursts,
         };
         return new RetentionPlan(state, store, rules, now, planner, deleter);
+    }
+
+    /// <summary>How long a job and the other writers of a store keep its versions, also if these are in a trash.</summary>
+    public static KeepRules RulesToRecord(HoldfastConfig config, JobConfig job, string store)
+    {
+        var (_, rules) = RulesOf(config, job, store);
+        if (Retention.IsArchive(config, store))
+            return new KeepRules();
+        if (!Retention.Governs(config, store) && config.FindStore(store) is { } configured)
+            rules = rules with { For = HoldfastConfig.TrashOf(job, configured).Keep };
+        return rules with { Deleted = job.KindInfo.KeepsVersions ? job.Keep.Deleted : null };
+    }
+
+    private static (JobConfig[] Jobs, KeepRules Rules) RulesOf(HoldfastConfig config, JobConfig job, string store)
+    {
+        var others = config.Jobs.Where(other =>
+            other.Name != job.Name && other.WritesDestinations && other.To.Contains(store)
+        );
+        JobConfig[] jobs = job.Part is null ? [job, .. others] : [job];
+        var backups = jobs.Where(one => one.KindInfo.KeepsVersions).Select(one => config.KeepOf(one, store));
+        var rules = backups.DefaultIfEmpty(new KeepRules()).Aggregate((all, one) => all.Union(one));
+        return (jobs, rules with { MayThin = jobs.All(one => config.KeepOf(one, store).MayThin) });
     }
 
     /// <summary>The versions of some paths with the reasons why they expire or stay.</summary>
@@ -125,7 +141,7 @@ internal sealed record RetentionPlan(
         int limit,
         CancellationToken cancellation
     ) =>
-        time is null || Deleter.Own is not { } pair
+        time is null || Deleter.HasInheritedRules || Deleter.Own is not { } pair
             ? []
             : await State.Versions.GoneAsync(
                 pair,

@@ -5,7 +5,17 @@ namespace Holdfast.Engine.Abstractions;
 /// <summary>The catalog of a destination, as recorded in the state.</summary>
 /// <param name="Name">Prefix of the names of its files.</param>
 /// <param name="IsUnconfirmed">Whether it was read, but no complete run has confirmed it yet.</param>
-public sealed record KnownCatalog(string Name, bool IsUnconfirmed);
+public sealed record KnownCatalog(string Name, bool IsUnconfirmed)
+{
+    /// <summary>The rules under which the store's versions are kept; null if none are recorded.</summary>
+    public KeepRules? Keep { get; init; }
+
+    /// <summary>
+    /// If these rules were read from the catalog, and no other ones have taken their place: when it was written, in
+    /// seconds since 1970-01-01 UTC. Nothing from before that time is deleted.
+    /// </summary>
+    public long? InheritedAt { get; init; }
+}
 
 /// <summary>A segment that will be written to a store's catalog.</summary>
 /// <param name="Pair">The pair that the catalog belongs to.</param>
@@ -31,6 +41,15 @@ public interface ICatalogs
 {
     /// <summary>The catalog of the pair's destination; null if it was not read yet.</summary>
     ValueTask<KnownCatalog?> FindAsync(SyncPair pair, CancellationToken cancellation);
+
+    /// <summary>Of the catalogs of a store whose rules are inherited, the newest; null if there is none.</summary>
+    ValueTask<KnownCatalog?> FindInheritedAsync(string storeUuid, CancellationToken cancellation);
+
+    /// <summary>Records <see cref="KnownCatalog.Keep"/> and <see cref="KnownCatalog.InheritedAt"/>.</summary>
+    ValueTask SetRulesAsync(SyncPair pair, KeepRules rules, long? inheritedAt, CancellationToken cancellation);
+
+    /// <summary>Forgets the inherited rules of all catalogs of a store, so that the configured ones apply.</summary>
+    ValueTask ForgetInheritedAsync(string storeUuid, CancellationToken cancellation);
 
     /// <summary>The number of the last segment of a catalog that the state knows; null if it was not read yet.</summary>
     /// <param name="storeUuid">The store.</param>

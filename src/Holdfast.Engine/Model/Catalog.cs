@@ -68,4 +68,7 @@ public sealed record CatalogHeader(string Job, string Source, string SourceFileS
 {
     /// <summary>Whether the catalog has snapshots and its files have checksums. Version 1 has neither.</summary>
     public bool HasSnapshots { get; init; } = true;
+
+    /// <summary>The rules under which the store's versions are kept; null if they are not known.</summary>
+    public KeepRules? Keep { get; init; }
 }

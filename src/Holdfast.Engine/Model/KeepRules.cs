@@ -33,6 +33,20 @@ public sealed record KeepRules
     /// <summary>Whether any rule speaks about versions.</summary>
     public bool HasRules => Last is not null || For is not null || Daily is not null || Weekly is not null || Monthly is not null || Yearly is not null;
 
+    /// <summary>Whether these rules certainly keep all that other rules keep.</summary>
+    public bool Covers(KeepRules other)
+    {
+        ArgumentNullException.ThrowIfNull(other);
+        if (Deleted is not null && !(Deleted >= other.Deleted)) return false;
+        if (!HasRules || !other.HasRules) return !HasRules;
+        return (other.MayThin || !MayThin) && (other.Last is null || Last >= other.Last)
+            && (other.For is null || For >= other.For)
+            && Has(Daily, other.Daily, 1) && Has(Weekly, other.Weekly, 7)
+            && Has(Monthly, other.Monthly, 31) && Has(Yearly, other.Yearly, 366);
+
+        bool Has(int? own, int? wanted, long days) => wanted is null || own >= wanted || For?.TotalDays >= wanted * days;
+    }
+
     /// <summary>Rules that keep each version which these or other rules keep.</summary>
     public KeepRules Union(KeepRules other) => other is not { HasRules: true } || !HasRules ? new() : new()
     {

@@ -35,7 +35,7 @@ public enum RetentionReason
     /// <summary>Stays: it is all that is left of a deleted file, or is no file.</summary>
     LastState,
 
-    /// <summary>Stays: it is from before a mass change that needs approval, or may have lost its pin.</summary>
+    /// <summary>Stays: it is from before a mass change that needs approval, may have lost its pin, or has inherited rules.</summary>
     Question,
 
     /// <summary>Stays: a pinned snapshot needs it.</summary>

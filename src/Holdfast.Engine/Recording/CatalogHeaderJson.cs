@@ -23,6 +23,11 @@ internal static class CatalogHeaderJson
         writer.WriteString("destination_file_system", header.DestinationFileSystem);
         writer.WriteString("run", header.Run);
         writer.WriteString("written", RunJson.Text(header.Written));
+        if (header.Keep is { } keep)
+        {
+            writer.WritePropertyName("keep");
+            writer.WriteRawValue(KeepJson.Encode(keep));
+        }
         writer.WriteStartArray("mounts");
         foreach (var (path, fileSystem) in header.Mounts)
         {
@@ -49,6 +54,7 @@ internal static class CatalogHeaderJson
             return new CatalogHeader(Text("job"), Text("source"), Text("source_file_system"), Text("destination_file_system"), Text("run"), RunJson.Moment(Text("written")), [.. root.GetProperty("mounts").EnumerateArray().Select(Mount)])
             {
                 HasSnapshots = version > 1,
+                Keep = root.TryGetProperty("keep", out var keep) ? KeepJson.Decode(keep.GetRawText()) : null,
             };
 
             string Text(string name) => root.GetProperty(name).GetString() ?? throw new FormatException($"'{name}' is missing");

@@ -167,7 +167,10 @@ public sealed class CatalogKeeper(IStateDb state, TimeProvider time, string fold
         if (await state.Catalogs.BeginAsync(pair, run, cancellation) is not { } draft) return;
         pair = await state.Baselines.OpenPairAsync(pair.Job, pair.DestinationUuid, cancellation);
         var mounts = (await state.Baselines.MountsAsync(pair, cancellation)).Select(mount => (mount.Path, mount.FileSystem));
-        var header = new CatalogHeader(pair.Job, run.Source ?? "", pair.SourceFileSystem, pair.DestinationFileSystem, run.Id, time.GetUtcNow(), [.. mounts]);
+        var header = new CatalogHeader(pair.Job, run.Source ?? "", pair.SourceFileSystem, pair.DestinationFileSystem, run.Id, time.GetUtcNow(), [.. mounts])
+        {
+            Keep = known.Keep,
+        };
         using var writer = new CatalogWriter(header, PartSize);
         var (file, lines) = (new CatalogFile(known.Name, draft.Segment.First, draft.Segment.Last, 1, false), 0L);
         // Read ahead: the state is read while what came before is written down and compressed.

@@ -125,6 +125,9 @@ public sealed record RunRequest
     /// <summary>Whether the plan is only made, and nothing is changed.</summary>
     public bool PlanOnly { get; init; }
 
+    /// <summary>The rules by which versions in the destination expire; null if they are not recorded.</summary>
+    public KeepRules? Keep { get; init; }
+
     /// <summary>Whether people can pin the snapshots that it makes.</summary>
     public bool HasPins { get; init; }
 

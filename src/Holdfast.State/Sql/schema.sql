@@ -267,6 +267,8 @@ CREATE TABLE announcements (
 -- How far the catalog in a store is in step with the state. name: how its files' names begin. through_run, through_drop: what runs did and which versions were
 -- dropped up to there is in it (0: the next one written holds everything). pruned_run: details of runs up to there may be gone.
 -- last_segment: the highest number ever given. unconfirmed: 1 while what was read from it was not matched by a complete run.
+-- keep: the rules under which versions are kept, as JSON. inherited_unix: when the catalog was written from which they
+-- were read; NULL once the configured rules have taken their place.
 CREATE TABLE catalogs (
   leg INTEGER NOT NULL PRIMARY KEY REFERENCES legs (id) ON DELETE CASCADE,
   name TEXT NOT NULL,
@@ -275,7 +277,7 @@ CREATE TABLE catalogs (
   pruned_run INTEGER NOT NULL,
   last_segment INTEGER NOT NULL,
   unconfirmed INTEGER NOT NULL
-, through_snapshot INTEGER NOT NULL DEFAULT 0) STRICT;
+, through_snapshot INTEGER NOT NULL DEFAULT 0, keep TEXT, inherited_unix INTEGER) STRICT;
 
 -- Segments of catalogs: each holds what changed after since_run and since_drop (0: everything), and stands for all segments from
 -- first to last. parts: its files (0: not known). state: 0 being written, 1 complete, 2 replaced and still to be deleted.

@@ -85,6 +85,111 @@ public sealed partial class FirstRunAfterLossTests : IDisposable
             _stage.Write($"data/f{i}", $"file {i}");
     }
 
+    [Theory]
+    [InlineData("kind: backup", "backup")]
+    [InlineData("kind: backup, keep: { days: 2 }", "renamed")]
+    [InlineData("kind: backup, keep: { last: 1 }", "backup")]
+    [InlineData("kind: mirror", "backup")]
+    public async Task Rules_that_keep_less_delete_no_inherited_version_until_that_is_confirmed(string job, string name)
+    {
+        await SaveVersionsAsync("kind: backup, keep: { days: 400 }");
+        Configure(job, name);
+        for (var losses = 0; losses < 2; losses++)
+        {
+            LoseState();
+            await RunWeeksAsync(1);
+        }
+
+        Assert.Contains("first", Versions());
+        var told = await _stage.RunAsync(null, "findings");
+        Assert.Contains("keep: { days: 400 }", told, StringComparison.Ordinal);
+
+        await FollowAsync(told);
+        LoseState();
+        await RunWeeksAsync(1);
+        Assert.DoesNotContain("first", Versions());
+        Assert.DoesNotContain("keep-reduced", await _stage.RunAsync(null, "findings"), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("kind: backup", "kind: backup")]
+    [InlineData("kind: mirror", "kind: mirror")]
+    [InlineData("kind: backup, keep: { daily: 2 }", "kind: backup, keep: { days: 5 }")]
+    public async Task Rules_that_keep_as_much_apply_at_once(string before, string after)
+    {
+        await SaveVersionsAsync(before);
+        Configure(after);
+        LoseState();
+
+        await RunWeeksAsync(2);
+
+        Assert.Empty(Versions());
+        Assert.DoesNotContain("keep-reduced", await _stage.RunAsync(null, "findings"), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Rules_are_recorded_by_a_run_that_changes_no_file()
+    {
+        await SaveVersionsAsync("kind: backup");
+        Configure("kind: backup, keep: { days: 400 }");
+        await _stage.DayAsync();
+        Configure("kind: backup");
+        LoseState();
+
+        await RunWeeksAsync(2);
+
+        Assert.Contains("first", Versions());
+    }
+
+    [Fact]
+    public async Task A_deleted_file_keeps_its_place_if_only_the_new_rules_remove_such_files()
+    {
+        WriteFiles(3);
+        await _stage.DayAsync();
+        File.Delete(_stage.Place("data/f0"));
+        await _stage.DayAsync();
+        Configure("kind: backup, keep: { days: 30, deleted: 1d }");
+        LoseState();
+
+        await RunWeeksAsync(1);
+
+        Assert.Equal("file 0", _stage.Read("one/f0"));
+    }
+
+    // The first version is then four weeks old.
+    private async Task SaveVersionsAsync(string job)
+    {
+        Configure(job);
+        foreach (var content in new[] { "first", "second", "third" })
+        {
+            _stage.Write("data/file", content);
+            await _stage.DayAsync();
+        }
+        // A catalog knows only of runs that changed something, and a longer pause counts as one week.
+        for (var week = 0; week < 4; week++)
+        {
+            _stage.Write($"data/week{week}", "new");
+            await RunWeeksAsync(1);
+        }
+    }
+
+    // Longer pauses would be taken for jumps of the clock.
+    private async Task RunWeeksAsync(int weeks)
+    {
+        for (var i = 0; i < weeks; i++)
+        {
+            _stage.Time.Advance(TimeSpan.FromDays(6.5));
+            await _stage.RunAsync(ExitCode.Done, "run");
+        }
+    }
+
+    private string[] Versions() =>
+        [
+            .. Directory
+                .GetFiles(_stage.Place("one/.holdfast/trash"), "*", SearchOption.AllDirectories)
+                .Select(File.ReadAllText),
+        ];
+
     private void LoseState() => Directory.Delete(_stage.Place("state"), true);
 
     private void Configure(string job, string name = "backup") =>

@@ -12,6 +12,10 @@ namespace Holdfast.Daemon.Api.Commands;
 /// <summary><c>pin</c> and <c>purge</c>.</summary>
 internal static class RecordHandler
 {
+    // In place of a snapshot: the versions that are held after a damaged catalog, or for the rules of a catalog.
+    private const string Doubtful = "doubtful";
+    private const string Inherited = "inherited";
+
     public static async Task<ExitCode> PinAsync(CommandCall call, CancellationToken cancellation)
     {
         var (store, name) = (call.FirstArg("store"), call.Needed("snapshot"));
@@ -44,13 +48,10 @@ internal static class RecordHandler
             throw new JobException($"unknown store '{store}' (configuration: {services.Config.File})");
         await using var catalogs = await services.CatalogsOfAsync(store, cancellation);
         var names = new SnapshotNames(catalogs?.State ?? services.State, store);
-        var isAnswer = name == "doubtful" && !isPinned;
-        var stored = !isAnswer
-            ? await names.FindAsync(name, cancellation)
-            : await (await names.ListAsync(cancellation)).FirstOrDefaultAsync(
-                one => one.Snapshot.MayLackPin,
-                cancellation
-            ) ?? throw new JobException($"{store}: no versions are kept because of a damaged catalog");
+        var isAnswer = name is Doubtful or Inherited && !isPinned;
+        var stored = isAnswer
+            ? await FindHeldAsync(catalogs?.State ?? services.State, store, name, cancellation)
+            : await names.FindAsync(name, cancellation);
         var (copy, snapshot) = stored;
         // The next node that does a part would not know of the pin.
         if (SharePart.ShareOf(copy.Pair.Job) is not null)
@@ -67,9 +68,9 @@ internal static class RecordHandler
         if (isDry)
             return (row, "Nothing was changed");
         await (
-            isAnswer
-                ? services.State.Snapshots.ConfirmPinsAsync(copy.Pair, cancellation)
-                : services.State.Snapshots.PinAsync(copy.Pair, snapshot.Number, isPinned, cancellation)
+            !isAnswer ? services.State.Snapshots.PinAsync(copy.Pair, snapshot.Number, isPinned, cancellation)
+            : name == Doubtful ? services.State.Snapshots.ConfirmPinsAsync(copy.Pair, cancellation)
+            : services.State.Catalogs.ForgetInheritedAsync(copy.Pair.DestinationUuid, cancellation)
         );
         try
         {
@@ -157,6 +158,26 @@ internal static class RecordHandler
             : throw new JobException(
                 $"{where.Store}:{where.Path} is in no snapshot; see: holdfast ls {where.Store}:{where.Path.Parent} --deleted"
             );
+    }
+
+    private static async Task<StoredSnapshot> FindHeldAsync(
+        IStateDb state,
+        string store,
+        string name,
+        CancellationToken cancellation
+    )
+    {
+        await foreach (var one in await new SnapshotNames(state, store).ListAsync(cancellation))
+        {
+            if (
+                name == Doubtful
+                    ? one.Snapshot.MayLackPin
+                    : await state.Catalogs.FindAsync(one.Copy.Pair, cancellation) is { InheritedAt: not null }
+            )
+                return one;
+        }
+        var cause = name == Doubtful ? "a damaged catalog" : "earlier rules";
+        throw new JobException($"{store}: no versions are kept because of {cause}");
     }
 
     private static RecordEditor EditorOf(Services services) => new(services.State, services.Stores, services.Time);

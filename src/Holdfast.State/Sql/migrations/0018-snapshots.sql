@@ -5,6 +5,8 @@ ALTER TABLE baseline ADD COLUMN since INTEGER NOT NULL DEFAULT 1;
 ALTER TABLE baseline_updates ADD COLUMN extra BLOB;
 ALTER TABLE baseline_updates ADD COLUMN since INTEGER NOT NULL DEFAULT 1;
 ALTER TABLE catalogs ADD COLUMN through_snapshot INTEGER NOT NULL DEFAULT 0;
+ALTER TABLE catalogs ADD COLUMN keep TEXT;
+ALTER TABLE catalogs ADD COLUMN inherited_unix INTEGER;
 ALTER TABLE catalog_segments ADD COLUMN since_snapshot INTEGER NOT NULL DEFAULT 0;
 
 -- The next run looks at each file, to record its extra metadata.
