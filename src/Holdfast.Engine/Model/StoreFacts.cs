@@ -53,6 +53,9 @@ public sealed record StoreFacts(string Name, string Kind, string Uuid, string Fi
     /// <summary>Whether its catalogs are authenticated, or only root of this machine can write them.</summary>
     public bool HasTrustedCatalogs { get; init; }
 
+    /// <summary>Whether it may be a single disk, on which nothing repairs a damaged file.</summary>
+    public bool MayRot { get; init; }
+
     /// <summary>The job that writes the store in parts; null for a store that is written as a whole.</summary>
     public StoreDivision? Division { get; init; }
 

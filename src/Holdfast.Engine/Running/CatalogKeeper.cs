@@ -30,7 +30,7 @@ public sealed class CatalogKeeper(IStateDb state, TimeProvider time, string fold
     public async Task<IReadOnlyList<Finding>> ReadAsync(string job, string source, IStore store, CancellationToken cancellation)
     {
         ArgumentNullException.ThrowIfNull(store);
-        if (store.GetCapability<ISystemFileStore>() is not { } files) return [];
+        if (FilesOf(store) is not { } files) return [];
         if (await state.Baselines.FindPairAsync(job, store.Facts.Uuid, cancellation) is { } known && await state.Catalogs.FindAsync(known, cancellation) is not null) return [];
         // The source may have got another name with the new state. Parts are found by both names.
         var isWhole = store.Facts.Division is null;
@@ -50,7 +50,7 @@ public sealed class CatalogKeeper(IStateDb state, TimeProvider time, string fold
     public async Task<bool> IsBehindAsync(string job, string source, IStore store, CancellationToken cancellation)
     {
         ArgumentNullException.ThrowIfNull(store);
-        if (store.GetCapability<ISystemFileStore>() is not { } files) return false;
+        if (FilesOf(store) is not { } files) return false;
         var name = CatalogFile.NameOf(job, source);
         var catalog = (await CatalogsAsync(files, cancellation)).FirstOrDefault(catalog => catalog[0].Catalog == name);
         return catalog is not null && await HeaderAsync(catalog, store, files, cancellation) is { } header && await state.Runs.FindAsync(header.Run, cancellation) is null;
@@ -63,7 +63,7 @@ public sealed class CatalogKeeper(IStateDb state, TimeProvider time, string fold
     {
         ArgumentNullException.ThrowIfNull(store);
         var findings = new List<Finding>();
-        if (store.GetCapability<ISystemFileStore>() is not { } files) return findings;
+        if (FilesOf(store) is not { } files) return findings;
         var catalogs = await CatalogsAsync(files, cancellation);
         // Of several catalogs of one job the first is read. Earlier releases began another one for a renamed source.
         if (catalogs.Count > 1 && store.Facts.Division is null && await HasNewsAsync(store, cancellation))
@@ -110,7 +110,7 @@ public sealed class CatalogKeeper(IStateDb state, TimeProvider time, string fold
     public async Task<bool> HasNewsAsync(IStore store, CancellationToken cancellation)
     {
         ArgumentNullException.ThrowIfNull(store);
-        if (store.GetCapability<ISystemFileStore>() is not { } files) return false;
+        if (FilesOf(store) is not { } files) return false;
         foreach (var catalog in await CatalogsAsync(files, cancellation))
         {
             if (await FindNewsAsync(catalog, store, files, cancellation) is not null) return true;
@@ -130,22 +130,36 @@ public sealed class CatalogKeeper(IStateDb state, TimeProvider time, string fold
         ArgumentNullException.ThrowIfNull(store);
         if (store.GetCapability<ISystemFileStore>() is not { } files || pair.Entries == 0) return null;
         if (await state.Catalogs.FindAsync(pair, cancellation) is not { IsUnconfirmed: false } known) return null;
+        if (await FindDamageAsync(known.Name, folder, store, files, isRead, cancellation) is { } damage) return damage;
+        if (folder != Folder || !DuplicatedCatalog.IsIn(store)) return null;
+        // Catalogs of version 1 have no copies.
         var catalog = (await CatalogsAsync(files, cancellation)).FirstOrDefault(one => one[0].Catalog == known.Name) ?? [];
-        var (segments, missing) = CatalogFile.Choose(catalog);
-        var last = await state.Catalogs.FindLastSegmentAsync(store.Facts.Uuid, known.Name, cancellation);
+        return await HeaderAsync(catalog, store, files, cancellation) is { HasSnapshots: true }
+            ? await FindDamageAsync(known.Name, DuplicatedCatalog.Copies, store, files, isRead, cancellation)
+            : null;
+    }
+
+    private async Task<string?> FindDamageAsync(
+        string name, string place, IStore store, ISystemFileStore files, bool isRead, CancellationToken cancellation)
+    {
+        var listed = (await files.ListSystemFilesAsync(place, cancellation)).Select(file => CatalogFile.Parse(file.Name));
+        var (segments, missing) = CatalogFile.Choose(listed.OfType<CatalogFile>().Where(file => file.Catalog == name));
+        var last = await state.Catalogs.FindLastSegmentAsync(store.Facts.Uuid, name, cancellation);
         if (last > 0 && store.Facts.Division is null && !segments.Any(segment => segment[0].Last >= last)) missing ??= $"segment {last}";
-        if (missing is not null) return $".holdfast/{folder} lacks {missing}";
+        if (missing is not null) return $".holdfast/{place} lacks {missing}";
         foreach (var file in isRead ? segments.SelectMany(segment => segment) : [])
         {
-            if (await FindDamageAsync(file, store, files, cancellation) is { } damage) return $".holdfast/{folder}/{file.Name}: {damage}";
+            if (await FindDamageAsync(file, place, store, files, cancellation) is { } damage)
+                return $".holdfast/{place}/{file.Name}: {damage}";
         }
         return null;
     }
 
-    private async Task<string?> FindDamageAsync(CatalogFile file, IStore store, ISystemFileStore files, CancellationToken cancellation)
+    private async Task<string?> FindDamageAsync(
+        CatalogFile file, string place, IStore store, ISystemFileStore files, CancellationToken cancellation)
     {
         ReadOnlyMemory<byte>? content;
-        try { content = await files.ReadSystemFileAsync(folder, file.Name, cancellation); }
+        try { content = await files.ReadSystemFileAsync(place, file.Name, cancellation); }
         catch (StoreException e) when (e.Fault is StoreFault.Other or StoreFault.Refused) { return e.Cause; }
         if (content is null) return "it is missing";
         using var reader = Open(content.Value, file, store);
@@ -163,7 +177,7 @@ public sealed class CatalogKeeper(IStateDb state, TimeProvider time, string fold
         ArgumentNullException.ThrowIfNull(pair);
         ArgumentNullException.ThrowIfNull(run);
         ArgumentNullException.ThrowIfNull(store);
-        if (store.GetCapability<ISystemFileStore>() is not { } files || await state.Catalogs.FindAsync(pair, cancellation) is not { } known) return;
+        if (FilesOf(store) is not { } files || await state.Catalogs.FindAsync(pair, cancellation) is not { } known) return;
         if (await state.Catalogs.BeginAsync(pair, run, cancellation) is not { } draft) return;
         pair = await state.Baselines.OpenPairAsync(pair.Job, pair.DestinationUuid, cancellation);
         var mounts = (await state.Baselines.MountsAsync(pair, cancellation)).Select(mount => (mount.Path, mount.FileSystem));
@@ -321,6 +335,10 @@ public sealed class CatalogKeeper(IStateDb state, TimeProvider time, string fold
     private async Task<IReadOnlyList<IReadOnlyList<CatalogFile>>> CatalogsAsync(ISystemFileStore files, CancellationToken cancellation) =>
         [.. (await files.ListSystemFilesAsync(folder, cancellation)).Select(file => CatalogFile.Parse(file.Name)).OfType<CatalogFile>()
             .GroupBy(file => file.Catalog, StringComparer.Ordinal).Select(group => group.ToArray())];
+
+    private static ISystemFileStore? FilesOf(IStore store) =>
+        store.GetCapability<ISystemFileStore>() is not { } files ? null
+        : DuplicatedCatalog.IsIn(store) ? new DuplicatedCatalog(files) : files;
 
     private CatalogReader Open(ReadOnlyMemory<byte> content, CatalogFile file, IStore store)
     {

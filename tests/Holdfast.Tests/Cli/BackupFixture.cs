@@ -57,6 +57,9 @@ internal sealed class BackupFixture : IDisposable
         File.SetLastWriteTimeUtc(full, Time.GetUtcNow().UtcDateTime.AddMinutes(-1));
     }
 
+    /// <summary>Deletes the second copy of the catalog in the first store, so that damage to the catalog shows.</summary>
+    public void LoseCatalogCopy() => Directory.Delete(Place("one/.holdfast/catalog-copy"), recursive: true);
+
     public string Read(string path) => File.ReadAllText(Place(path));
 
     public string Place(params string[] parts) => Path.Combine([_directory.Path, .. parts]);

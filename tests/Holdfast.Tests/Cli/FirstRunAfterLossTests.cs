@@ -190,6 +190,68 @@ public sealed partial class FirstRunAfterLossTests : IDisposable
                 .Select(File.ReadAllText),
         ];
 
+    [Theory]
+    [InlineData("catalog", false, "")]
+    [InlineData("catalog", true, "")]
+    [InlineData("catalog-copy", false, "")]
+    [InlineData("catalog", false, "encrypt: { key: \"file:key\" }")]
+    public async Task One_damaged_file_of_a_catalog_costs_no_snapshot(string folder, bool isMissing, string store)
+    {
+        await _stage.RunAsync(ExitCode.Done, "key", "create", _stage.Place("key"));
+        _stage.Configure("", store);
+        WriteFiles(20);
+        await _stage.DayAsync();
+        var first = _stage.Tree("data");
+        _stage.Write("data/f0", "edited");
+        await _stage.DayAsync();
+        DamageCatalog(folder, isMissing);
+        LoseState();
+
+        await _stage.RunAsync(ExitCode.Done, "restore", "one:.", "--at", "1", "--to", "./back");
+        Assert.Equal(first, _stage.Tree("back"));
+
+        // The next run writes both anew, so the other one can be lost then.
+        await _stage.DayAsync();
+        DamageCatalog(folder == "catalog" ? "catalog-copy" : "catalog", isMissing);
+        LoseState();
+        await _stage.RunAsync(ExitCode.Done, "restore", "one:.", "--at", "1", "--to", "./again");
+        Assert.Equal(first, _stage.Tree("again"));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_check_repairs_the_copy_of_a_catalog(bool isMissing)
+    {
+        WriteFiles(3);
+        await _stage.DayAsync();
+        DamageCatalog("catalog-copy", isMissing);
+
+        var told = await _stage.RunAsync(ExitCode.Failed, "verify", "--read");
+
+        Assert.Contains("repaired from the state", told, StringComparison.Ordinal);
+        await _stage.RunAsync(ExitCode.Done, "verify", "--read");
+    }
+
+    private void DamageCatalog(string folder, bool isMissing)
+    {
+        var file = Directory.GetFiles(_stage.Place("one/.holdfast", folder)).Min()!;
+        if (isMissing)
+            File.Delete(file);
+        else
+            Rot(file);
+    }
+
+    private static void Rot(string file)
+    {
+        var (content, time) = (File.ReadAllBytes(file), File.GetLastWriteTimeUtc(file));
+        content[content.Length / 2] ^= 0xff;
+        // A new file has another inode, so that it is read however coarse the status times are.
+        File.WriteAllBytes(file + ".new", content);
+        File.SetLastWriteTimeUtc(file + ".new", time);
+        File.Move(file + ".new", file, overwrite: true);
+    }
+
     private void LoseState() => Directory.Delete(_stage.Place("state"), true);
 
     private void Configure(string job, string name = "backup") =>

@@ -26,6 +26,7 @@ public sealed class LostCatalogEndTests : IDisposable
         await _stage.DayAsync();
         var newest = Directory.GetFiles(_stage.Place("one/.holdfast/catalog")).Max()!;
         File.Delete(newest);
+        _stage.LoseCatalogCopy();
         Directory.Delete(_stage.Place("state"), true);
 
         var ofBackup = await _stage.RunAsync(ExitCode.Failed, "restore", "--backup", "one", "--to", "./back");

@@ -37,7 +37,11 @@ public sealed class LostStateTests : IDisposable
         _stage.Write("data/f.txt", "spoilt since");
         await _stage.DayAsync();
         LoseState();
-        foreach (var store in new[] { "one", "two" }) Directory.Delete(_stage.Place(store, ".holdfast", "catalog"), recursive: true);
+        foreach (var store in new[] { "one", "two" })
+        {
+            foreach (var folder in Directory.GetDirectories(_stage.Place(store, ".holdfast"), "catalog*"))
+                Directory.Delete(folder, recursive: true);
+        }
 
         Assert.Contains("it has no records", await _stage.RunAsync(ExitCode.Usage, "restore", "one:f.txt", "--at", then.ToString("o"), "--to", "./back"), StringComparison.Ordinal);
         await _stage.DayAsync();

@@ -118,7 +118,7 @@ public sealed class PinAndPurgeTests : IDisposable
 
         Assert.Empty(Versions());
         Assert.Equal(["public=for all"], _stage.Tree("one"));
-        foreach (var file in Directory.GetFiles(_stage.Place("one", ".holdfast", "catalog")))
+        foreach (var file in Directory.GetFiles(_stage.Place("one", ".holdfast"), "*.gz", SearchOption.AllDirectories))
         {
             using var text = new StreamReader(new GZipStream(File.OpenRead(file), CompressionMode.Decompress));
             Assert.DoesNotContain(
@@ -282,6 +282,7 @@ public sealed class PinAndPurgeTests : IDisposable
     {
         var segment = Assert.Single(Directory.GetFiles(_stage.Place("one", ".holdfast", "catalog"), "*2-*2.*"));
         File.Delete(segment);
+        _stage.LoseCatalogCopy();
         Directory.Delete(_stage.Place("state"), true);
         await _stage.DayAsync();
     }

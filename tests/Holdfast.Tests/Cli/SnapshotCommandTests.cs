@@ -288,6 +288,7 @@ public sealed class SnapshotCommandTests : IDisposable
         await _stage.DayAsync();
         LoseState();
         var file = Directory.GetFiles(_stage.Place("one/.holdfast/catalog")).Single();
+        _stage.LoseCatalogCopy();
         Rewrite(
             file,
             lines =>
@@ -340,6 +341,7 @@ public sealed class SnapshotCommandTests : IDisposable
         File.Move(_stage.Place("data/moved"), _stage.Place("data/there"));
         await _stage.DayAsync();
         File.Delete(Directory.GetFiles(_stage.Place("one/.holdfast/catalog")).Except(written).Single());
+        _stage.LoseCatalogCopy();
         File.Delete(Directory.GetFiles(_stage.Place("one/.holdfast/writers"), "*.newest").Single());
 
         string[] restore =
@@ -375,6 +377,7 @@ public sealed class SnapshotCommandTests : IDisposable
         _stage.Write("data/file", "first");
         await _stage.DayAsync();
         File.WriteAllText(Directory.GetFiles(_stage.Place("one/.holdfast/catalog")).Single(), "damaged");
+        _stage.LoseCatalogCopy();
         LoseState();
         _stage.Write("data/file", "second");
 
@@ -425,6 +428,7 @@ public sealed class SnapshotCommandTests : IDisposable
         _stage.Write("data/file", "1");
         await _stage.DayAsync();
         Directory.Delete(_stage.Place("one/.holdfast/catalog"), recursive: true);
+        _stage.LoseCatalogCopy();
 
         var output = await _stage.RunAsync(ExitCode.Failed, "restore", "--backup", "one", "--to", "./back");
 

@@ -95,6 +95,7 @@ public sealed partial class LocalStore
                 HasOnlyFiles = marked is null && HasOnlyFiles(root),
                 HasCompressed = marked?.HasCompressed == true,
                 HasTrustedCatalogs = marked is not null && IsOwnedByRoot(tree),
+                MayRot = true,
                 Division = marked?.Division,
                 Label = FileSystemIdentity.Label(root),
                 Lineage = FileSystemIdentity.Lineage(root),

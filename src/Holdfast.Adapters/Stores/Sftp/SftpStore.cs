@@ -173,7 +173,7 @@ internal sealed partial class SftpStore
             Xattrs = options is { IsSource: true, Writable: false, ClientEncryption: null, Command: not null },
         };
         return new SftpStore(name, options, service, places,
-            new StoreFacts(name, "sftp", uuid, id, fidelity, options.Writable && marker is null, location) { HasChanges = marker?.HasChanges == true, HasCompressed = marker?.HasCompressed == true }, metadata.SetsOpenFiles) { ReportsSpace = room is not null, _marker = marker };
+            new StoreFacts(name, "sftp", uuid, id, fidelity, options.Writable && marker is null, location) { HasChanges = marker?.HasChanges == true, HasCompressed = marker?.HasCompressed == true, MayRot = true }, metadata.SetsOpenFiles) { ReportsSpace = room is not null, _marker = marker };
     }
 
     /// <summary>Creates <c>.holdfast</c> if it is missing, and detects which metadata the server supports.</summary>
