@@ -44,6 +44,7 @@ internal sealed class ChangeInspector(RunRequest request, Fidelity common, TimeP
         try
         {
             var (seen, bytes) = request.IsReadOnly ? (change, 0) : await ReadAsync(change, cancellation);
+            seen = WithDamage(seen);
             return new Inspection(await WithAclAsync(await WithXattrsAsync(seen, cancellation), cancellation), null, bytes);
         }
         catch (StoreException e) when (e.Fault != StoreFault.Unavailable)
@@ -105,6 +106,23 @@ internal sealed class ChangeInspector(RunRequest request, Fidelity common, TimeP
             : (change with { IsSourceRead = true, SourceState = SideState.Content }, bytes);
     }
 
+    // The copy was read and differs from the record, while the source still has the recorded content.
+    private Change WithDamage(Change change) =>
+        change is { IsDestinationRead: true, DestinationState: SideState.Content, Source.IsFile: true }
+        && change is { SourceState: SideState.Same } or { IsSourceRead: true, SourceState: not SideState.Content }
+        && IsUneditedBackup(change)
+            ? change with
+            {
+                DestinationState = SideState.Suspect,
+                Baseline = change.Baseline! with { VerifiedAt = -time.GetUtcNow().ToUnixTimeSeconds() },
+            }
+            : change;
+
+    // An edit would have set the time of the copy.
+    private bool IsUneditedBackup(Change change) =>
+        request.KeepsVersions && change is { Baseline: { } row, Destination: { } copy }
+        && copy.Size == row.Size && copy.Mtime == row.Destination.Mtime;
+
     // Only in a backup is any beginning of the source damage: users of a mirror may have deleted the last lines of a file.
     private async ValueTask<bool> IsCutShortAsync(Change change, CancellationToken cancellation)
     {
@@ -129,6 +147,7 @@ internal sealed class ChangeInspector(RunRequest request, Fidelity common, TimeP
     {
         try { return (await ContentComparer.HashAsync(request.Destination, change.Destination!, kind, request.Progress, cancellation)).Hash; }
         catch (StoreException e) when (e.Fault == StoreFault.Other && change.Baseline!.IsDamaged) { return null; }
+        catch (StoreException e) when (e.IsDamage && IsUneditedBackup(change)) { return null; }
     }
 
     /// <summary>Reads extended attributes and ACLs where they may have changed; listings do not contain them.</summary>

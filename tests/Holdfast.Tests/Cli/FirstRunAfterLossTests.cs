@@ -252,6 +252,28 @@ public sealed partial class FirstRunAfterLossTests : IDisposable
         File.Move(file + ".new", file, overwrite: true);
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_run_copies_a_file_again_whose_copy_has_rotted(bool isRestored)
+    {
+        WriteFiles(2);
+        await _stage.DayAsync();
+        if (isRestored)
+        {
+            Directory.Delete(_stage.Place("data"), true);
+            await _stage.RunAsync(ExitCode.Done, "restore", "one:.", "--at", "last", "--to", "./data");
+        }
+        Rot(_stage.Place("one/f0"));
+        LoseState();
+
+        await _stage.DayAsync();
+
+        Assert.Equal(_stage.Tree("data"), _stage.Tree("one"));
+        await _stage.RunAsync(ExitCode.Done, "restore", "one:.", "--at", "1", "--to", "./back");
+        await _stage.RunAsync(ExitCode.Done, "verify", "--read");
+    }
+
     private void LoseState() => Directory.Delete(_stage.Place("state"), true);
 
     private void Configure(string job, string name = "backup") =>
