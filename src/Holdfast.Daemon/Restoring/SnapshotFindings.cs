@@ -33,7 +33,8 @@ internal static class SnapshotFindings
             || await state.Runs.FindAsync(last.Run, cancellation) is not null
         )
             return [];
-        var message = $"run {last.Run} did not end, so what it saved after snapshot {newest.Number} is in no snapshot";
+        var message =
+            $"run {last.Run} is still at work or did not end, so what it saved after snapshot {newest.Number} is in no snapshot";
         var advice = $"add --everything to include that, or --at {newest.Number} for this snapshot alone";
         return [new Finding(Doubtful, Severity.Warning, request.Path, message, advice)];
     }

@@ -26,7 +26,7 @@ internal static class BackupCall
         var services = call.Services;
         await using var store = await services.Restorer.OpenAsync(StoreLocation.Backup, writable: false, cancellation);
         await services.State.Stores.SaveAsync(KnownStore.Of(store.Facts, services.Time.GetUtcNow()), cancellation);
-        var problems = await StoreRecords.ReadAsync(services.State, services.Time, store, null, cancellation);
+        var problems = await StoreRecords.ReadSteadyAsync(services.State, services.Time, store, cancellation);
         foreach (var problem in problems)
             await call.Sink.ErrorAsync(problem.Message, cancellation);
         if (
@@ -37,7 +37,7 @@ internal static class BackupCall
         )
         {
             await call.Sink.ErrorAsync(
-                $"Run {last.Run} did not end, so what it saved is in no snapshot; "
+                $"Run {last.Run} is still at work or did not end, so what it saved is in no snapshot; "
                     + "'holdfast restore --everything' includes that",
                 cancellation
             );
