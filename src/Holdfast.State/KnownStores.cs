@@ -29,7 +29,12 @@ internal sealed class KnownStores(Gate writer, Gate reader) : IKnownStores
     public async ValueTask<IReadOnlyList<KnownDisk>> DisksAsync(string name, CancellationToken cancellation)
     {
         var stores = (await ListAsync(cancellation)).Where(store => store.Name == name && store.IsMarked).OrderByDescending(store => store.SeenAt).DistinctBy(store => store.Uuid).ToArray();
-        return await reader.RunAsync<IReadOnlyList<KnownDisk>>(connection => [.. stores.Select(store => new KnownDisk(store, CopiedAt(connection, store)))], cancellation);
+        return await reader.RunAsync<IReadOnlyList<KnownDisk>>(
+            connection => [.. stores.Select(store => new KnownDisk(store, CopiedAt(connection, store))
+            {
+                SharesLabel = store.Label.Length > 0 && stores.Count(other => other.Label == store.Label) > 1,
+            })],
+            cancellation);
     }
 
     private static DateTimeOffset? CopiedAt(Connection connection, KnownStore store)

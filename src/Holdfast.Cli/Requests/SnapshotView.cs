@@ -44,7 +44,7 @@ internal sealed class SnapshotView(Screen screen) : IView
             snapshot.Number.ToString(CultureInfo.InvariantCulture),
             snapshot.Time.ToLocalTime().ToString("yyyy-MM-dd HH:mm:ss", CultureInfo.InvariantCulture),
             snapshot.Job,
-            snapshot.Store,
+            snapshot.Disk is null ? snapshot.Store : $"{snapshot.Store} (disk {snapshot.Disk})",
             HumanFormat.Count(snapshot.Files),
             HumanFormat.Bytes(snapshot.Bytes),
             text.Length > 0 ? text : "-",

@@ -21,6 +21,9 @@ public sealed record SnapshotRow
     /// <summary>The store that has the copies.</summary>
     public required string Store { get; init; }
 
+    /// <summary>The disk that has them, if several are used in turn as that store; otherwise null.</summary>
+    public string? Disk { get; init; }
+
     /// <summary>
     /// <c>exact</c> if a restore gives the source as it was. Otherwise why not: <c>damaged</c>, <c>doubtful</c>,
     /// <c>expired</c>, <c>reconstructed</c>, <c>changing</c> or <c>incomplete</c>.

@@ -1,4 +1,5 @@
 using Holdfast.Daemon.Configuration;
+using Holdfast.Daemon.Jobs.StoreAccess;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
 
@@ -14,6 +15,9 @@ internal readonly record struct FoundCopy(string Store, DateTimeOffset? At)
 
     /// <summary>Name of a store that is known to have a newer state of the path; null if there is none.</summary>
     public string? Newer { get; init; }
+
+    /// <summary>See <see cref="RestoreRequest.AbsentDisks"/>; null for none.</summary>
+    public IReadOnlyList<KnownDisk>? AbsentDisks { get; init; }
 }
 
 /// <summary>Finds the copies that jobs made of a path.</summary>
@@ -24,6 +28,9 @@ internal sealed class CopyFinder(HoldfastConfig config, IStateDb state)
 
     /// <summary>Records of stores that the state does not know; null for none.</summary>
     public CatalogRecords? Catalogs { get; init; }
+
+    /// <summary>Disks whose records do not tell what their store has now, because another one is connected.</summary>
+    public IReadOnlyList<KnownDisk> AbsentDisks { get; init; } = [];
 
     /// <summary>Whether jobs copy from a store and none changes its files.</summary>
     public bool IsSource(string store) => Copying(store).Any() && !config.Jobs.Any(job => job.KindInfo.Effect == JobEffect.CopiesFiles && job.To.Contains(store));
@@ -47,8 +54,10 @@ internal sealed class CopyFinder(HoldfastConfig config, IStateDb state)
                     continue;
                 }
                 var content = await ContentAsync(records, pair, path, at, cancellation) ?? (at is null ? null : (0, 0));
-                if (content is { } copied) standing.Add(new Copy(destination, at is { } time ? await RunAtAsync(records, pair, time, cancellation) : await LastCompleteAsync(records, pair.Job, destination, path, cancellation), copied));
+                if (content is { } copied) standing.Add(new Copy(destination, at is { } time ? await RunAtAsync(records, pair, time, cancellation) : await LastCompleteAsync(records, pair, destination, path, cancellation), copied));
                 else if (await UntilAsync(records, pair.DestinationUuid, path, cancellation) is { } until) trashed.Add((destination, until));
+                else if ((await StoreDisks.WithPathAsync(state, AbsentDisks, path, cancellation))
+                    .Any(disk => disk.Store.Name == destination)) unknown.Add(destination);
             }
         }
         return
@@ -56,7 +65,8 @@ internal sealed class CopyFinder(HoldfastConfig config, IStateDb state)
             .. Sorted(standing).Select(copy => new FoundCopy(copy.Store, at) { Newer = NewerThan(copy, standing) })
                 .Concat(trashed.OrderByDescending(copy => copy.Until).Select(copy => new FoundCopy(copy.Store, DateTimeOffset.FromUnixTimeSeconds(copy.Until - 1))))
                 // A store whose records were lost has a catalog of its own.
-                .Concat(unknown.Select(name => new FoundCopy(name, at))).DistinctBy(copy => copy.Store),
+                .Concat(unknown.Select(name => new FoundCopy(name, at))).DistinctBy(copy => copy.Store)
+                .Select(copy => AbsentDisks.Count == 0 ? copy : copy with { AbsentDisks = AbsentDisks }),
         ];
     }
 
@@ -69,9 +79,13 @@ internal sealed class CopyFinder(HoldfastConfig config, IStateDb state)
 
     // Until its first run, the records of a renamed job have its earlier name.
     private async ValueTask<SyncPair?> FindPairAsync(IStateDb records, string job, string destination, CancellationToken cancellation) =>
-        (await records.Baselines.PairsAsync(job, cancellation)).LastOrDefault(known => known.Store == destination).Pair
+        (await records.Baselines.PairsAsync(job, cancellation))
+            .LastOrDefault(known => known.Store == destination && !IsAbsent(known.Pair)).Pair
         ?? (await records.Versions.CopiesAsync(destination, cancellation))
+            .Where(copy => !IsAbsent(copy.Pair))
             .FirstOrDefault(copy => copy.Destination == destination && config.FindJob(copy.Pair.Job) is null)?.Pair;
+
+    private bool IsAbsent(SyncPair pair) => AbsentDisks.Any(disk => disk.Store.Uuid == pair.DestinationUuid);
 
     private IEnumerable<JobConfig> Copying(string store) => config.Jobs.Where(job => job.From == store && job.KindInfo.Effect == JobEffect.CopiesFiles);
 
@@ -95,11 +109,12 @@ internal sealed class CopyFinder(HoldfastConfig config, IStateDb state)
             : null;
 
     /// <summary>The last run that copied all of a path.</summary>
-    private static async ValueTask<RunRecord?> LastCompleteAsync(IStateDb records, string job, string destination, TreePath path, CancellationToken cancellation)
+    private static async ValueTask<RunRecord?> LastCompleteAsync(IStateDb records, SyncPair pair, string destination, TreePath path, CancellationToken cancellation)
     {
-        var query = new RunQuery(job, null, null, RunsAtATime) { Destination = destination, WithoutPlans = true, Ended = true };
+        var query = new RunQuery(pair.Job, null, null, RunsAtATime) { Destination = destination, WithoutPlans = true, Ended = true };
         await foreach (var run in records.Views.AllRunsAsync(query, cancellation))
         {
+            if (run.DestinationUuid is { Length: > 0 } && run.DestinationUuid != pair.DestinationUuid) continue;
             if (run.State == RunState.Succeeded || !await HasFailedAsync(records, run, path, cancellation)) return run;
         }
         return null;

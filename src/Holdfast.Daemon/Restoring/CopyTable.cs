@@ -26,7 +26,7 @@ internal sealed class CopyTable(TreePath path)
         var (store, problem) = await stores.FindAsync(name, cancellation);
         if (store is null)
         {
-            _rows[name] = new CopyRow { Store = name, Path = Text(path), PathB64 = Base64(path), State = "unknown", Message = problem?.Message };
+            _rows[name] = Unknown(name, problem?.Message);
             return;
         }
         try
@@ -37,9 +37,13 @@ internal sealed class CopyTable(TreePath path)
         }
         catch (StoreException e)
         {
-            _rows[name] = new CopyRow { Store = name, Path = Text(path), PathB64 = Base64(path), State = "unknown", Message = e.Message };
+            _rows[name] = Unknown(name, e.Message);
         }
     }
+
+    /// <summary>The row of a store that cannot be looked at.</summary>
+    public CopyRow Unknown(string store, string? cause) =>
+        new() { Store = store, Path = Text(path), PathB64 = Base64(path), State = "unknown", Message = cause };
 
     /// <summary>Adds what a job's baseline knows of the contents, as far as they are still what was agreed on.</summary>
     public void Agreed(JobConfig job, string destination, SinglePathPlan plan)

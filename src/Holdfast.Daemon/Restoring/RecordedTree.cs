@@ -27,11 +27,24 @@ internal sealed class RecordedTree(IStateDb state, string store, Moment at, Retu
 
     /// <summary>The snapshots that tell what the store held, one for each job. None when no run has copied anything.</summary>
     /// <exception cref="RestoreException">All are of a later time.</exception>
-    public async Task<IReadOnlyList<SavedPart>> PartsAsync(CancellationToken cancellation)
+    public async Task<IReadOnlyList<SavedPart>> PartsAsync(CancellationToken cancellation) =>
+        await PartsAsync(await CopiesAsync(state, store, cancellation), cancellation);
+
+    /// <summary>The same among some of the copies.</summary>
+    public async Task<IReadOnlyList<SavedPart>> PartsAsync(
+        IReadOnlyList<RecordedCopy> copies, CancellationToken cancellation)
     {
-        if (await CopiesAsync(state, store, cancellation) is not { Count: > 0 } copies) return [];
+        if (copies.Count == 0) return [];
         var parts = (await SavedTree.OpenAsync(state, store, copies, at, cancellation)).Parts;
-        return [.. parts.OrderByDescending(part => part.Copy.Pair.DestinationUuid == at.Snapshot?.StoreUuid).ThenByDescending(part => part.Copy.Latest).DistinctBy(part => part.Copy.Pair.Job)];
+        // Of disks that are used in turn, the one with the newest snapshot of that time stands for their store.
+        var ofStores = parts.OrderByDescending(IsNamed).DistinctBy(part => (part.Copy.Pair.Job, part.Copy.Destination));
+        return
+        [
+            .. ofStores.OrderByDescending(IsNamed).ThenByDescending(part => part.Copy.Latest)
+                .DistinctBy(part => part.Copy.Pair.Job),
+        ];
+
+        bool IsNamed(SavedPart part) => part.Copy.Pair.DestinationUuid == at.Snapshot?.StoreUuid;
     }
 
     /// <summary>What a directory held, in canonical order.</summary>

@@ -71,6 +71,9 @@ internal sealed class RestoreElsewhere(IStateDb state, IStateDb record, Func<str
     /// <summary>Called when there is something to restore, before the place is changed; null for nothing.</summary>
     public Func<CancellationToken, ValueTask>? BeforeChanges { get; set; }
 
+    /// <summary>The state that knows all disks, if the records are only those of the store; null otherwise.</summary>
+    public IStateDb? Disks { get; init; }
+
     /// <summary>Restores, or only plans it.</summary>
     /// <exception cref="RestoreException">Nothing of that name stands there, or stood at that moment.</exception>
     /// <exception cref="StoreException">A store is not there, or is being changed by another run.</exception>
@@ -79,10 +82,14 @@ internal sealed class RestoreElsewhere(IStateDb state, IStateDb record, Func<str
         ArgumentNullException.ThrowIfNull(request);
         var changed = new ConcurrentQueue<TreePath>();
         var getsAbove = request.KeepsPath || (request.Path.IsRoot && (request.IsNewPlace || request.IsExact));
+        var newer = await AbsentSnapshots.CheckAsync(
+            Disks ?? state, state, from.Facts, request, mayBeOlder: !request.IsExact, cancellation);
         var saved = await SnapshotStore.OpenAsync(from, state, request, request.TakesChanged ? changed.Enqueue : null, cancellation);
         var owners = await OwnerMap.OpenAsync(saved.Tree, request, to, cancellation);
         var past = new RestoredView(saved, request) { Owners = owners, IncludesTop = request.Path.IsRoot, Target = getsAbove ? null : await TopAsync(to, cancellation) };
-        if (!await HasAnyAsync(past, cancellation) && !(request is { Path.IsRoot: true, At: not null, Only: null })) throw Nothing(request);
+        if (!await HasAnyAsync(past, cancellation) && !(request is { Path.IsRoot: true, At: not null, Only: null }))
+            throw newer is null ? Nothing(request)
+                : new RestoreException($"{request.Store}:{request.Path}: not found; {newer.Message}; {newer.Advice}");
         var top = past.Outside(request.Path);
         var isOnSameDisk = from.Facts.FileSystemId == to.Facts.FileSystemId && to.GetCapability<IRemoteStore>() is null;
         var backup = isOnSameDisk ? await from.StatAsync(TreePath.Root, cancellation) : null;
@@ -105,6 +112,7 @@ internal sealed class RestoreElsewhere(IStateDb state, IStateDb record, Func<str
             Left =
             [
                 .. result.Left,
+                .. newer is null ? [] : new[] { newer },
                 .. owners?.Findings(request.Path) ?? [],
                 .. past.HasLimited ? [Limited(request, to.Facts)] : Array.Empty<Finding>(),
                 .. inexact.Select(one => OfOtherTime(past.Outside(one.Key), one.Value, request.At!.Value)),

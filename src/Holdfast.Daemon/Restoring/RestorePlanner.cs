@@ -40,6 +40,7 @@ internal sealed class RestorePlanner(IStateDb state)
         }
         if (request.Moment is { } moment)
         {
+            await AbsentSnapshots.CheckAsync(state, state, store.Facts, request, mayBeOlder: false, cancellation);
             await foreach (var step in PlanSnapshotAsync(request, store, await SavedTree.OpenAsync(state, store.Facts, moment, cancellation), undo, cancellation)) yield return step;
             yield break;
         }

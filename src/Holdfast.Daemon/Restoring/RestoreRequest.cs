@@ -30,6 +30,9 @@ public sealed record RestoreRequest
     /// <summary>Whether <see cref="Snapshot"/> was chosen because it is the newest, and not by its name.</summary>
     internal bool WantsLatest { get; init; }
 
+    /// <summary>Disks of other stores that are not connected, and that might have been chosen otherwise.</summary>
+    internal IReadOnlyList<KnownDisk> AbsentDisks { get; init; } = [];
+
     /// <summary>Whether what the snapshot does not have is moved to the trash.</summary>
     public bool IsExact { get; init; }
 

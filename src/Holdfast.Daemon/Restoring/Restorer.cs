@@ -1,6 +1,8 @@
 using System.Runtime.CompilerServices;
+using Holdfast.Adapters.Programs;
 using Holdfast.Daemon.Jobs.StoreAccess;
 using Holdfast.Engine.Abstractions;
+using Holdfast.Engine.Guarding;
 using Holdfast.Engine.Model;
 using Holdfast.Engine.Running;
 using Holdfast.Formatting;
@@ -141,7 +143,11 @@ public sealed class Restorer(IStateDb state, StoreOpening open, Func<string> nex
         try
         {
             if (before.Check(store.Facts) is { MayBeApproved: false } refusal)
-                throw new StoreException(name, TreePath.Root, StoreFault.Unavailable, refusal.Message);
+            {
+                var other = writable || store.Facts.Kind != "local" || StoreGuard.IsBare(store.Facts) ? ""
+                    : $". To only read it, run: holdfast restore --backup {ShellWord.Of(store.Facts.Location)} --to DIR";
+                throw new StoreException(name, TreePath.Root, StoreFault.Unavailable, refusal.Message + other);
+            }
             if (retrieval is not null)
                 (store.GetCapability<IArchivingStore>() ?? throw new RestoreException($"{name}: {store.Facts.Kind} stores have no archive to retrieve files from; omit --retrieve")).Retrieval = retrieval;
             return store;

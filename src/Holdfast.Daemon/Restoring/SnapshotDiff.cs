@@ -45,11 +45,14 @@ internal static class SnapshotDiff
     )
     {
         var first = await new RecordedTree(state, where.Store, from).PartsAsync(cancellation);
-        // Both moments are read in the same copy of a source.
+        // Both moments are read in the same store, on whichever of its disks.
         var copies = (await RecordedTree.CopiesAsync(state, where.Store, cancellation)).Where(copy =>
-            first.Any(part => part.Copy == copy) || first.All(part => part.Copy.Pair.Job != copy.Pair.Job)
+            first.All(part => part.Copy.Pair.Job != copy.Pair.Job || part.Copy.Destination == copy.Destination)
         );
-        var second = await SavedTree.OpenAsync(state, where.Store, [.. copies], to, cancellation);
+        var second = new SavedTree(
+            state,
+            await new RecordedTree(state, where.Store, to).PartsAsync([.. copies], cancellation)
+        );
         var scope =
             first is [var then] && second.Parts is [var now] && then.Copy == now.Copy
                 ? await state.Snapshots.FindChangesAsync(

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
 using Holdfast.Daemon.Jobs.Running;
+using Holdfast.Daemon.Jobs.StoreAccess;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
 
@@ -11,6 +12,9 @@ internal sealed record StoredSnapshot(RecordedCopy Copy, Snapshot Snapshot)
 {
     /// <summary>Whether a check has found one of its contents damaged or missing, and it is not repaired yet.</summary>
     public bool IsDamaged { get; init; }
+
+    /// <summary>The name of the disk that has it; null if its store has only one.</summary>
+    public string? Disk { get; init; }
 
     /// <summary>The moment that stands for just this snapshot.</summary>
     public Moment Moment =>
@@ -52,16 +56,16 @@ internal sealed partial class SnapshotNames(IStateDb state, string store)
         foreach (var copy in await RecordedTree.CopiesAsync(state, store, cancellation))
         {
             if (await state.Snapshots.FindAsync(copy.Pair, name, cancellation) is { } snapshot)
-                found.Add(Stored(copy, snapshot, await DamagedAsync(copy, cancellation)));
+                found.Add((await DescribeAsync(copy, cancellation))(snapshot));
         }
         var ids = string.Join(
             ", ",
-            found.Select(one => $"{one.Snapshot.Run} ({one.Copy.Pair.Job} to {one.Copy.Destination})")
+            found.Select(one => $"{one.Snapshot.Run} ({one.Copy.Pair.Job} to {one.Copy.Destination}{(one.Disk is null ? "" : $", disk {one.Disk}")})")
         );
         return found switch
         {
             [var only] => only,
-            [] => throw new RestoreException($"{store} has no snapshot {name}; see: holdfast snapshots {store}"),
+            [] => throw new RestoreException($"{store} has no snapshot {name}; 'holdfast snapshots' lists them"),
             _ => throw new RestoreException(
                 $"{store} has several snapshots with the number {name}; name one by its run: {ids}"
             ),
@@ -90,7 +94,7 @@ internal sealed partial class SnapshotNames(IStateDb state, string store)
         [System.Runtime.CompilerServices.EnumeratorCancellation] CancellationToken cancellation
     )
     {
-        var damaged = await DamagedAsync(copy, cancellation);
+        var describe = await DescribeAsync(copy, cancellation);
         for (
             var before = long.MaxValue;
             await state.Snapshots.ListAsync(copy.Pair, before, PageSize, cancellation) is { Count: > 0 } page;
@@ -98,22 +102,18 @@ internal sealed partial class SnapshotNames(IStateDb state, string store)
         )
         {
             foreach (var snapshot in page)
-                yield return Stored(copy, snapshot, damaged);
+                yield return describe(snapshot);
         }
     }
 
-    private ValueTask<IReadOnlyList<(long First, long Last)>> DamagedAsync(
-        RecordedCopy copy,
-        CancellationToken cancellation
-    ) => new CheckFindings(state).DamagedAsync(copy.Pair.Job, copy.Destination, cancellation);
-
-    private static StoredSnapshot Stored(
-        RecordedCopy copy,
-        Snapshot snapshot,
-        IReadOnlyList<(long First, long Last)> damaged
-    ) =>
-        new(copy, snapshot)
+    private async Task<Func<Snapshot, StoredSnapshot>> DescribeAsync(RecordedCopy copy, CancellationToken cancellation)
+    {
+        var damaged = await new CheckFindings(state).DamagedAsync(copy.Pair.Job, copy.Destination, cancellation);
+        var disk = await StoreDisks.NameAsync(state, copy, cancellation);
+        return snapshot => new StoredSnapshot(copy, snapshot)
         {
             IsDamaged = damaged.Any(range => range.First <= snapshot.Number && snapshot.Number <= range.Last),
+            Disk = disk,
         };
+    }
 }

@@ -466,8 +466,11 @@ public sealed record KnownTrash(DateTimeOffset SweptAt, long Bytes);
 /// <param name="CopiedAt">When the last complete run to it began; null if there was none.</param>
 public sealed record KnownDisk(KnownStore Store, DateTimeOffset? CopiedAt)
 {
+    /// <summary>Whether another disk of the store has the same label.</summary>
+    public bool SharesLabel { get; init; }
+
     /// <summary>Its name for people: the label of its file system, or the beginning of its marker.</summary>
-    public string Name => Store.Label.Length > 0 ? Store.Label : Store.Uuid[..Math.Min(8, Store.Uuid.Length)];
+    public string Name => Store.Label.Length > 0 && !SharesLabel ? Store.Label : Store.Uuid[..Math.Min(8, Store.Uuid.Length)];
 }
 
 /// <summary>A store as it was last used. Several can have the same name and location, such as disks that are used in turn.</summary>

@@ -49,9 +49,17 @@ internal static class RecordHandler
         await using var catalogs = await services.CatalogsOfAsync(store, cancellation);
         var names = new SnapshotNames(catalogs?.State ?? services.State, store);
         var isAnswer = name is Doubtful or Inherited && !isPinned;
+        var absent = await services.AbsentDisksAsync(store, cancellation);
+        var last =
+            name == SnapshotNames.Last
+                ? await (await names.ListAsync(cancellation)).FirstOrDefaultAsync(
+                    one => absent.All(disk => disk.Store.Uuid != one.Copy.Pair.DestinationUuid),
+                    cancellation
+                )
+                : null;
         var stored = isAnswer
             ? await FindHeldAsync(catalogs?.State ?? services.State, store, name, cancellation)
-            : await names.FindAsync(name, cancellation);
+            : last ?? await names.FindAsync(name, cancellation);
         var (copy, snapshot) = stored;
         // The next node that does a part would not know of the pin.
         if (SharePart.ShareOf(copy.Pair.Job) is not null)
@@ -72,6 +80,8 @@ internal static class RecordHandler
             : name == Doubtful ? services.State.Snapshots.ConfirmPinsAsync(copy.Pair, cancellation)
             : services.State.Catalogs.ForgetInheritedAsync(copy.Pair.DestinationUuid, cancellation)
         );
+        if (absent.FirstOrDefault(disk => disk.Store.Uuid == copy.Pair.DestinationUuid) is { } away)
+            return (row, $"The snapshot is on {AbsentSnapshots.Describe(away)}. The change holds, and the next run to that disk writes it to the catalog");
         try
         {
             await EditorOf(services).WriteCatalogsAsync(copy.Destination, copy.Pair.DestinationUuid, cancellation);

@@ -118,7 +118,10 @@ internal static class RestoreElsewhereHandler
         var isKnown = (await new RestorePlanner(call.Services.State).PairsAsync(null, from.Facts, cancellation)).Count > 0 && !await StoreRecords.HasNewsAsync(call.Services.State, call.Services.Time, from, cancellation);
         var damage = isKnown || call.Has("backup") ? [] : await StoreRecords.ReadAsync(record, call.Services.Time, from, request.At, cancellation);
         await ShowAsync(call, damage, cancellation);
-        var restore = new RestoreElsewhere(isKnown ? call.Services.State : record, record, call.Services.Ids.Next, call.Services.Time);
+        var restore = new RestoreElsewhere(isKnown ? call.Services.State : record, record, call.Services.Ids.Next, call.Services.Time)
+        {
+            Disks = call.Services.State,
+        };
         if (marks && !call.Has("dry-run")) restore.BeforeChanges = token => MarkAsync(to, request, token);
         var result = await ReportAsync(call, begun => restore.RunAsync(request, from, to, before, call.Has("dry-run"), begun, cancellation));
         return await ShowAsync(call, record, result.With(damage), cancellation);

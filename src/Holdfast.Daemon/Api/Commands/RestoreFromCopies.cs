@@ -53,6 +53,7 @@ internal static class RestoreFromCopies
                 {
                     Store = copy.Store,
                     At = copy.At,
+                    AbsentDisks = copy.AbsentDisks ?? [],
                     Only = missing,
                     Expected = expected,
                     Selections = [.. services.Config.Jobs

@@ -26,7 +26,11 @@ internal static class RestoreToOriginHandler
         await using var catalogs = await call.Services.CatalogsToChooseAsync(store, cancellation);
         foreach (var unread in catalogs?.Unread ?? [])
             await call.Sink.ErrorAsync($"warning: {unread.Store} could not be read, and may have a newer copy: {unread.Cause}", cancellation);
-        var finder = new CopyFinder(call.Services.Config, call.Services.State) { Catalogs = catalogs };
+        var finder = new CopyFinder(call.Services.Config, call.Services.State)
+        {
+            Catalogs = catalogs,
+            AbsentDisks = await call.Services.AbsentDisksAsync(store, cancellation),
+        };
         var copies = await finder.FindAsync(store, request.Path, request.At, cancellation);
         return [.. copies, .. await UnrecordedAsync(call, request, finder.Destinations(store).Except(copies.Select(copy => copy.Store)), cancellation)];
     }

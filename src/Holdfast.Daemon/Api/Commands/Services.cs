@@ -18,6 +18,7 @@ using Holdfast.Daemon.Monitoring.Reports;
 using Holdfast.Daemon.Monitoring.Status;
 using Holdfast.Daemon.Restoring;
 using Holdfast.Engine.Abstractions;
+using Holdfast.Engine.Model;
 using Holdfast.Engine.Cluster;
 using Holdfast.State;
 
@@ -168,6 +169,27 @@ internal sealed record Services
             ? await CatalogRecords.ReadAsync(State, OpenAsync, copies, Divided, Time, cancellation)
             : null;
 
+    /// <summary>The disks of a store and of its copies in whose place another one is connected.</summary>
+    internal async Task<IReadOnlyList<KnownDisk>> AbsentDisksAsync(string store, CancellationToken cancellation)
+    {
+        var absent = new List<KnownDisk>();
+        foreach (var name in WithCopies(store))
+        {
+            if ((await State.Stores.DisksAsync(name, cancellation)).Count > 1
+                && await FindConnectedAsync(name, cancellation) is { } connected)
+                absent.AddRange(await StoreDisks.OthersAsync(State, connected, cancellation));
+        }
+        return absent;
+    }
+
+    /// <summary>What is at the place of a store now; null if that cannot be opened or has no marker.</summary>
+    internal async Task<StoreFacts?> FindConnectedAsync(string store, CancellationToken cancellation)
+    {
+        await using var stores = new OpenStores(OpenAsync, State.Stores);
+        var (opened, _) = await stores.FindAsync(store, cancellation);
+        return opened is not null && StoreFacts.IsMarker(opened.Facts.Uuid) ? opened.Facts : null;
+    }
+
     /// <summary>Whether other nodes write parts of a job to a store, or to copies of it.</summary>
     public bool IsDivided(string store) => Divided.Overlaps(WithCopies(store));
 
@@ -212,6 +234,10 @@ internal sealed record Services
         try
         {
             catalogs = await CatalogRecords.ReadAsync(State, store, Time, cancellation);
+            // A download cannot carry a warning.
+            if (request.At is not null)
+                await AbsentSnapshots.CheckAsync(
+                    State, catalogs?.State ?? State, store.Facts, request, mayBeOlder: false, cancellation);
             var past = await SnapshotStore.OpenAsync(store, catalogs?.State ?? State, request, null, cancellation);
             past.Catalogs = catalogs;
             return new RestoredView(past, request);

@@ -13,7 +13,11 @@ internal static class SnapshotsHandler
 
     public static async Task<ExitCode> ListAsync(CommandCall call, CancellationToken cancellation)
     {
-        var store = call.Path().Store;
+        // The name of a store comes before a file of that name: this command is about stores.
+        var store =
+            call.Option("store") is null && call.Request.Args is [var name] && call.Services.Config.FindStore(name) is not null
+                ? name
+                : call.Path().Store;
         var limit = DefaultLimit;
         if (
             call.Option("limit") is { } text
@@ -62,6 +66,7 @@ internal static class SnapshotsHandler
             Time = snapshot.Time,
             Job = copy.Pair.Job,
             Store = copy.Destination,
+            Disk = stored.Disk,
             State = snapshot switch
             {
                 _ when stored.IsDamaged => "damaged",

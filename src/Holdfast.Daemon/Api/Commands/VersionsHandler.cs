@@ -28,6 +28,9 @@ internal static class VersionsHandler
         if (catalogs is not null) kept.AddRange(await HistoryAsync(catalogs.State, read, where.Path, cancellation));
         var isSource = new CopyFinder(services.Config, services.State).IsSource(where.Store);
         var rows = copies.Rows.Where(row => row.State != "absent").Concat(CopyTable.Kept(kept, isSource ? where.Store : null)).ToList();
+        var absent = await services.AbsentDisksAsync(where.Store, cancellation);
+        rows.AddRange((await StoreDisks.WithPathAsync(services.State, absent, where.Path, cancellation)).Select(disk =>
+            copies.Unknown(disk.Store.Name, $"copies are on {AbsentSnapshots.Describe(disk)}")));
         foreach (var row in rows) await call.RowAsync(row, RowJson.Default.CopyRow, cancellation);
         if (rows.Count > 0) return ExitCode.Done;
         await call.Sink.OutputAsync($"{where.Store}:{where.Path}: no copies found", cancellation);

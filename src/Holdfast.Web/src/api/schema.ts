@@ -2644,6 +2644,7 @@ export interface components {
             time: string;
             job: string;
             store: string;
+            disk?: null | string;
             state: string;
             pinned: boolean;
             /** Format: int64 */

@@ -1,0 +1,103 @@
+using Holdfast.Daemon.Jobs.StoreAccess;
+using Holdfast.Engine.Abstractions;
+using Holdfast.Engine.Model;
+
+namespace Holdfast.Daemon.Restoring;
+
+/// <summary>Keeps the disk that is connected from silently answering for one that is not.</summary>
+internal static class AbsentSnapshots
+{
+    /// <summary>Checks that no other disk has the wanted snapshot, or a newer one that differs in the path.</summary>
+    /// <param name="state">The state, which knows all disks.</param>
+    /// <param name="records">The records of the store that is read.</param>
+    /// <param name="store">That store.</param>
+    /// <param name="request">What is wanted.</param>
+    /// <param name="mayBeOlder">Whether an older snapshot may be read, with a warning.</param>
+    /// <param name="cancellation">Cancels the call.</param>
+    /// <returns>The warning; null if the store has what is wanted.</returns>
+    /// <exception cref="RestoreException">Another disk is needed.</exception>
+    public static async Task<Finding?> CheckAsync(
+        IStateDb state,
+        IStateDb records,
+        StoreFacts store,
+        RestoreRequest request,
+        bool mayBeOlder,
+        CancellationToken cancellation
+    )
+    {
+        var disks = (await StoreDisks.OthersAsync(state, store, cancellation)).Concat(request.AbsentDisks).ToList();
+        // Single files that another copy lacked are compared with its hashes.
+        if (disks.Count == 0 || request.Only is not null)
+            return null;
+        if (request is { Snapshot: { } named, WantsLatest: false })
+        {
+            return disks.Find(disk => disk.Store.Uuid == named.StoreUuid) is { } holder
+                ? throw new RestoreException($"snapshot {named.Number} is on {Describe(holder)}; connect that disk")
+                : null;
+        }
+        var at = request.Moment ?? Moment.Latest;
+        var own = await PartsAsync(records, store.Uuid, at, cancellation);
+        var newer = new List<(KnownDisk Disk, SavedPart Part)>();
+        foreach (var disk in disks)
+        {
+            foreach (var part in await PartsAsync(state, disk.Store.Uuid, at, cancellation))
+                newer.Add((disk, part));
+        }
+        foreach (var (disk, part) in newer.OrderByDescending(one => one.Part.Found!.Snapshot.Time))
+        {
+            // The job may have had another name on the other disk.
+            var here = own.Find(one => one.Copy.Pair.Job == part.Copy.Pair.Job) ?? own.FirstOrDefault();
+            var (ours, theirs) = (here?.Found!.Snapshot, part.Found!.Snapshot);
+            if (ours?.Time >= theirs.Time || !await DiffersAsync(here, part))
+                continue;
+            var time = theirs.Time.ToOffset(request.At?.Offset ?? TimeSpan.Zero);
+            var message = $"a newer snapshot, of {time:yyyy-MM-dd HH:mm:ss zzz}, is on {Describe(disk)}";
+            if (ours is null && request.At is not null)
+                throw new RestoreException($"the snapshot of that time is on {Describe(disk)}; connect that disk");
+            return mayBeOlder
+                ? new Finding(SnapshotFindings.Doubtful, Severity.Warning, request.Path, message, "connect that disk")
+                : throw new RestoreException(
+                    $"{message}; connect that disk, or choose the older snapshot in {store.Name}: --at {ours?.Run}"
+                );
+        }
+        return null;
+
+        // Without a moment, files that the source has lost are restored too, so only those of the other disk count.
+        ValueTask<bool> DiffersAsync(SavedPart? here, SavedPart there) =>
+            SortedStreams
+                .JoinAsync(Read(records, here), Read(state, there), SavedTree.Compare, cancellation)
+                .AnyAsync(
+                    pair =>
+                        pair.Right is null
+                            ? request.At is not null
+                            : pair.Left is null || new SavedDifference(pair.Left.Row, pair.Right.Row).Parts().Any(),
+                    cancellation
+                );
+
+        IAsyncEnumerable<SavedEntry> Read(IStateDb from, SavedPart? part) =>
+            new SavedTree(from, part is null ? [] : [request.At is null ? part with { Found = null } : part]).ReadAsync(
+                Scope.Of([new ScopeItem(request.Path, true)]),
+                cancellation
+            );
+    }
+
+    /// <summary>Names a disk that is not connected.</summary>
+    public static string Describe(KnownDisk disk) => $"disk {disk.Name} of {disk.Store.Name}, which is not connected";
+
+    // The newest first.
+    private static async Task<List<SavedPart>> PartsAsync(
+        IStateDb state,
+        string uuid,
+        Moment at,
+        CancellationToken cancellation
+    )
+    {
+        var parts = new List<SavedPart>();
+        foreach (var copy in await state.Versions.CopiesToAsync(uuid, cancellation))
+        {
+            if (await at.FindAsync(state, copy.Pair, cancellation) is { } found)
+                parts.Add(new SavedPart(copy, found));
+        }
+        return [.. parts.OrderByDescending(part => part.Found!.Snapshot.Time)];
+    }
+}
