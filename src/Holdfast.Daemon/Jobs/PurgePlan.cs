@@ -1,3 +1,4 @@
+using Holdfast.Daemon.Jobs.StoreAccess;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
 using Holdfast.Formatting;
@@ -29,6 +30,9 @@ internal sealed class PurgePlan(IStateDb state, IStore store, TreePath path)
 
     /// <summary>The entries of the store that are deleted, directories before what is in them.</summary>
     public List<(TreePath Path, EntryKind Kind)> Copies { get; } = [];
+
+    /// <summary>The names under which other disks of the store keep it.</summary>
+    public List<(TreePath Path, KnownDisk Disk)> Elsewhere { get; } = [];
 
     private bool HasLostRecords => _snapshots.Values.Any(all => all.Any(one => one.IsDoubtful));
 
@@ -75,16 +79,34 @@ internal sealed class PurgePlan(IStateDb state, IStore store, TreePath path)
         var unsearched = await AddUnrecordedAsync([.. earlier.Select(name => name.Path)], cancellation);
         if (own.Count == 0 && _operations.Count == 1)
             _operations.Clear();
+        await AddOtherDisksAsync(earlier, cancellation);
 
-        _notes.Add(
-            $"removes {path} from {(_snapshots.Count > 0 ? "all snapshots" : "the trash")}; this cannot be undone"
-        );
+        var place = _snapshots.Count > 0 ? "all snapshots" : "the trash";
+        _notes.Add($"removes {path} from {place}{(Elsewhere.Count > 0 ? " on this disk" : "")}; this cannot be undone");
         Note("It is also removed under its earlier names", earlier.Select(name => $"{name.Path}"));
         AddPins([.. own, .. earlier.SelectMany(name => name.States)]);
         Note("The same content stays under other names", await FindOtherNamesAsync(earlier, cancellation));
         Note("It may stay in the trash of runs without complete records, which cannot be listed", unsearched);
         if (_operations.Exists(operation => operation.Baseline is { GoneAt: 0 }))
             _notes.Add("The source had it at the last run: delete or exclude it there, or it is saved again");
+    }
+
+    private async Task AddOtherDisksAsync(IReadOnlyList<EarlierName> earlier, CancellationToken cancellation)
+    {
+        var disks = await StoreDisks.OthersAsync(state, store.Facts, cancellation);
+        foreach (var disk in await StoreDisks.WithPathAsync(state, disks, path, cancellation))
+            Elsewhere.Add((path, disk));
+        // A disk that has not seen a rename yet has the file under its earlier name alone.
+        foreach (var (disk, name) in disks.SelectMany(disk => earlier.Select(name => (disk, name.Path))))
+        {
+            if (
+                !Elsewhere.Contains((name, disk))
+                && await StoreDisks
+                    .StatesAsync(state, disk, name, cancellation)
+                    .AnyAsync(one => one.Row.Hash is { } hash && _contents.Contains(hash), cancellation)
+            )
+                Elsewhere.Add((name, disk));
+        }
     }
 
     private void Note(string text, IEnumerable<string> items)

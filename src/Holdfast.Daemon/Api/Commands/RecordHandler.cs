@@ -2,6 +2,7 @@ using Holdfast.Contracts;
 using Holdfast.Contracts.Commands;
 using Holdfast.Daemon.Configuration;
 using Holdfast.Daemon.Jobs.Running;
+using Holdfast.Daemon.Jobs.StoreAccess;
 using Holdfast.Daemon.Restoring;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Cluster;
@@ -157,7 +158,7 @@ internal static class RecordHandler
                         State = RunState.Failed,
                         Ended = failed.Started,
                         StoreAbsent = true,
-                        Message = e.Message,
+                        Message = await NoteAbsentAsync(services, store, where.Path, isDry, cancellation) ?? e.Message,
                     }
                 );
                 await services.State.Runs.BeginAsync(runs[^1], cancellation);
@@ -188,6 +189,30 @@ internal static class RecordHandler
         }
         var cause = name == Doubtful ? "a damaged catalog" : "earlier rules";
         throw new JobException($"{store}: no versions are kept because of {cause}");
+    }
+
+    // Returns what the disks of a removable store keep while none is connected; null for other stores.
+    private static async Task<string?> NoteAbsentAsync(
+        Services services,
+        string store,
+        TreePath path,
+        bool isDry,
+        CancellationToken cancellation
+    )
+    {
+        var disks = await services.State.Stores.DisksAsync(store, cancellation);
+        if (
+            services.Config.FindStore(store) is not { Removable: true }
+            || disks.Count == 0
+            || await services.FindConnectedAsync(store, cancellation) is not null
+        )
+            return null;
+        var left = (await StoreDisks.WithPathAsync(services.State, disks, path, cancellation))
+            .Select(disk => (path, disk))
+            .ToList();
+        if (!isDry)
+            await new PendingPurges(services.State, store, services.Time).UpdateAsync(left, cancellation);
+        return PendingPurges.Describe(left) ?? $"{store} is not connected; connect it and purge again";
     }
 
     private static RecordEditor EditorOf(Services services) => new(services.State, services.Stores, services.Time);

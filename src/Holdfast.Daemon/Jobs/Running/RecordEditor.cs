@@ -15,6 +15,7 @@ internal sealed class RecordEditor(IStateDb state, StoreOpener stores, TimeProvi
 
     /// <summary>Stores the plan that removes a path from a store, as a run that needs approval.</summary>
     /// <returns>The run; null if nothing is recorded of the path.</returns>
+    /// <exception cref="StoreException">The store cannot be used, or only another disk of it has the path.</exception>
     public async Task<RunRecord?> PlanPurgeAsync(
         string id,
         string name,
@@ -25,6 +26,9 @@ internal sealed class RecordEditor(IStateDb state, StoreOpener stores, TimeProvi
     {
         await using var store = await OpenAsync(name, null, cancellation);
         var plan = await PurgePlan.ReadAsync(state, store, path, cancellation);
+        if (!isDry)
+            await new PendingPurges(state, name, time).UpdateAsync(plan.Elsewhere, cancellation);
+        var elsewhere = PendingPurges.Describe(plan.Elsewhere);
         var run = new RunRecord
         {
             Id = id,
@@ -46,14 +50,14 @@ internal sealed class RecordEditor(IStateDb state, StoreOpener stores, TimeProvi
             await state.Runs.AddOperationsAsync(id, some, cancellation);
         }
         if (digest.Count == 0)
-            return null;
+            return elsewhere is null ? null : throw new StoreException(name, path, StoreFault.Unavailable, elsewhere);
         run = run with
         {
             State = isDry ? RunState.Planned : RunState.Refused,
             Ended = time.GetUtcNow(),
             Tally = new Tally { Removes = digest.Count },
             PlanDigest = digest.Finish(),
-            Message = plan.Message,
+            Message = elsewhere is null ? plan.Message : $"{plan.Message}. {elsewhere}",
         };
         await state.Runs.UpdateAsync(run, cancellation);
         return run;
@@ -104,7 +108,9 @@ internal sealed class RecordEditor(IStateDb state, StoreOpener stores, TimeProvi
             State = RunState.Succeeded,
             Trigger = RunTrigger.Command,
             Tally = run.Tally with { Done = run.Tally.Removes },
+            Message = PendingPurges.Describe(plan!.Elsewhere),
         };
+        await new PendingPurges(state, run.Destination, time).UpdateAsync(plan.Elsewhere, CancellationToken.None);
         try
         {
             await new CatalogKeeper(state, time).WriteAllAsync(store, cancellation);

@@ -23,6 +23,7 @@ internal static class OpenFindings
     {
         _ when MachineFindings.Contains(one.Job) => true,
         OpenChannels.Job => config.Notifications.Find(one.Finding.Store ?? "") is not null,
+        _ when one.Finding.Code == PendingPurges.Code => config.FindStore(one.Finding.Store ?? "") is not null,
         // The job that asks for copies of other nodes' data is configured on a coordinator only.
         _ when CheckFindings.WriterOf(one.Job) is not null && one.Finding.Store?.Split('/') is [var store, _, ..] =>
             config.FindStore(store) is not null,
