@@ -22,6 +22,8 @@ internal sealed class Deleter(IStateDb state, IStore store, JobConfig job)
     // or was kept under rules that the configuration no longer has.
     private long _heldUntil = long.MinValue;
 
+    private bool _hasDeleted;
+
     /// <summary>Whether records are from a catalog, and no complete run has compared them with the store.</summary>
     public bool IsUnconfirmed { get; private set; }
 
@@ -72,15 +74,28 @@ internal sealed class Deleter(IStateDb state, IStore store, JobConfig job)
     }
 
     /// <summary>Does something with the store's lock; nothing if the store is in use, or is another installation's.</summary>
-    public async Task WithLockAsync(Func<Task> work, CancellationToken cancellation)
+    /// <remarks>What was deleted is written to the catalogs, or a new machine would offer snapshots that are gone.</remarks>
+    public async Task WithLockAsync(Func<Task> work, TimeProvider time, CancellationToken cancellation)
     {
         // Runs that copy files have checked that the store is ours.
         if (!job.WritesDestinations && await StoreWriter.IsOthersAsync(state, store, cancellation))
             return;
         var locking = store.GetCapability<ILockingStore>();
         await using var held = locking is null ? null : await locking.TryLockAsync(cancellation);
-        if (locking is null || held is not null)
-            await work();
+        if (locking is not null && held is null)
+            return;
+        await work();
+        // The catalogs of other parts belong to the nodes that have their leases.
+        if (!_hasDeleted || store.Facts.Division is not null)
+            return;
+        try
+        {
+            await new CatalogKeeper(state, time).WriteAllAsync(store, cancellation);
+        }
+        catch (StoreException e) when (e.Fault == StoreFault.Full)
+        {
+            // Deleting must go on in a full store. The next run writes the catalog, or reports that it cannot.
+        }
     }
 
     /// <summary>Versions with what holds them, by path and the oldest first. Records of other parts may be outdated.</summary>
@@ -160,6 +175,7 @@ internal sealed class Deleter(IStateDb state, IStore store, JobConfig job)
                 await kept.DropKeptAsync(version.Place, cancellation);
             }
             await state.Versions.ForgetAsync(old, cancellation);
+            _hasDeleted = true;
             if (run is not null)
                 await run.DroppedAsync(chunk, cancellation);
         }
@@ -186,6 +202,7 @@ internal sealed class Deleter(IStateDb state, IStore store, JobConfig job)
         foreach (var run in whole)
             await store.GetCapability<ITrashStore>()!.EmptyTrashAsync(run, cancellation);
         await state.Runs.ForgetTrashAsync(whole, cancellation);
+        _hasDeleted |= whole.Length > 0;
     }
 
     /// <summary>Moves files that the source no longer has to the trash, where they are versions like others.</summary>
@@ -233,6 +250,7 @@ internal sealed class Deleter(IStateDb state, IStore store, JobConfig job)
             );
         }
         await run.CommitAsync(Own!, outcomes, changes, cancellation);
+        _hasDeleted = true;
         return !outcomes[^1].IsLacking;
     }
 

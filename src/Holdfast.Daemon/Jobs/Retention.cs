@@ -3,7 +3,6 @@ using Holdfast.Daemon.Configuration;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
 using Holdfast.Engine.Planning;
-using Holdfast.Engine.Running;
 
 namespace Holdfast.Daemon.Jobs;
 
@@ -70,6 +69,7 @@ internal sealed class Retention(HoldfastConfig config, IStateDb state, Func<stri
         if (expired.Count > 0)
             await plan!.Deleter.WithLockAsync(
                 async () => freed = await plan.Deleter.DropAsync(expired.ToAsyncEnumerable(), null, cancellation),
+                time,
                 cancellation
             );
         return freed;
@@ -120,10 +120,8 @@ internal sealed class Retention(HoldfastConfig config, IStateDb state, Func<stri
                         await state.Snapshots.ForgetAsync(pair, some, cancellation);
                 }
                 await state.Stores.SaveTrashAsync(store.Facts.Uuid, key, new KnownTrash(now, 0), cancellation);
-                // Snapshots still need these files, and a new machine would not find them.
-                if (run.HasMoved && store.Facts.Division is null)
-                    await new CatalogKeeper(state, time).WriteAllAsync(store, cancellation);
             },
+            time,
             cancellation
         );
     }

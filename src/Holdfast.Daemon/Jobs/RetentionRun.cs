@@ -11,9 +11,6 @@ internal sealed class RetentionRun(IStateDb state, StoreFacts store, Func<string
     private RunRecord? _run;
     private long _seq;
 
-    /// <summary>Whether it has moved files to the trash.</summary>
-    public bool HasMoved { get; private set; }
-
     /// <summary>The present moment.</summary>
     public DateTimeOffset Now => time.GetUtcNow();
 
@@ -28,7 +25,6 @@ internal sealed class RetentionRun(IStateDb state, StoreFacts store, Func<string
     {
         var run = await BegunAsync(cancellation);
         await state.Runs.CommitAsync(run.Id, pair, outcomes, changes, cancellation);
-        HasMoved = true;
         _run = run with
         {
             Tally = run.Tally with

@@ -35,6 +35,6 @@ internal sealed class TrashSweepSchedule(HoldfastConfig config, IStateDb state, 
             var left = await plan.CleanTrashAsync(rules.Keep, most, cancellation);
             // What may not be deleted yet would otherwise have the whole trash listed after each run.
             await state.Stores.SaveTrashAsync(store.Facts.Uuid, job.Name, new KnownTrash(now, left <= most ? left : most / 2), cancellation);
-        }, cancellation);
+        }, time, cancellation);
     }
 }
