@@ -1,4 +1,5 @@
 using System.Security.Cryptography;
+using Holdfast.Adapters.Programs;
 using Holdfast.Cli.Host;
 using Holdfast.Contracts;
 using Holdfast.Contracts.Control;
@@ -47,10 +48,19 @@ internal sealed partial class DaemonFacade
                 context.Time,
                 new Random(RandomNumberGenerator.GetInt32(int.MaxValue))
             );
+            string[] arguments =
+            [
+                "--backup",
+                backup.Location,
+                .. backup.Keys.SelectMany(key => new[] { "--key", key }),
+                .. backup.PassphraseFile is { } file ? ["--passphrase-file", file] : Array.Empty<string>(),
+            ];
             var options = new Dictionary<string, string>(request.Options)
             {
                 ["store"] = StoreLocation.Backup,
                 ["backup"] = "true",
+                // For the commands that messages suggest.
+                ["backup-arguments"] = string.Join(' ', arguments.Select(word => ShellWord.Of(word))),
             };
             return await process
                 .Handler()

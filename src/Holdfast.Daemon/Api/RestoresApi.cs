@@ -15,9 +15,6 @@ internal static class RestoresApi
 {
     private const int MaxSteps = 1000;
     private const int MaxProblems = 100;
-
-    // The coarsest times that a store keeps, in nanoseconds.
-    private const long TimeResolution = 2_000_000_000;
     private static readonly string Skipped = Rows.Word(OutcomeKind.Skipped);
 
     /// <summary>Restores from the trash of a store, or undoes a run there.</summary>
@@ -93,26 +90,13 @@ internal static class RestoresApi
         await foreach (var outcome in services.State.Runs.OutcomesAsync(plan.Id, cancellation))
         {
             var operation = outcome.Operation;
-            var looksSame =
-                operation is { CompareContent: true, Source: { } copy, Destination: { } there }
-                && Math.Abs(copy.Mtime - there.Mtime) < TimeResolution;
-            if (operation is { Kind: OperationKind.Adopt, CompareContent: true } && !looksSame)
+            if (operation is { Kind: OperationKind.Adopt, CompareContent: true } && !RestorePreview.LooksSame(operation))
                 Add(
                     skipped,
                     SkippedStep(operation.Path, "skipped: a file with another modification time already exists")
                 );
-            else if (operation.Kind == OperationKind.Replace && looksSame)
-                Add(
-                    compared,
-                    Rows.Of(
-                        "",
-                        operation with
-                        {
-                            Kind = OperationKind.Check,
-                            Reason = "replaced if its content differs",
-                        }
-                    )
-                );
+            else if (RestorePreview.AsCheck(operation) is { } check)
+                Add(compared, Rows.Of("", check));
             else if (operation.Kind != OperationKind.Adopt)
                 Add(changes, Rows.Of("", operation));
         }
@@ -187,6 +171,7 @@ internal static class RestoresApi
             services.IntactVersions.DescribeAsync(
                 files,
                 stores,
+                request.Moment ?? Moment.Latest,
                 (holder, path) => IntactVersions.ToOrigin(to, holder, path, request.Force),
                 cancellation
             );

@@ -19,20 +19,19 @@ internal sealed class IntactVersions(IStateDb state, Func<string, CancellationTo
     /// <summary>A sentence for each file, with the command that restores its newest intact version.</summary>
     /// <param name="files">Paths in the stores.</param>
     /// <param name="stores">The stores that have copies.</param>
+    /// <param name="at">The moment that was wanted.</param>
     /// <param name="command">The command for a version, without its time.</param>
     /// <param name="cancellation">Gives up.</param>
-    public async Task<IReadOnlyList<string>> DescribeAsync(IReadOnlyCollection<TreePath> files, IReadOnlyCollection<string> stores, Func<string, TreePath, string> command, CancellationToken cancellation)
+    public async Task<IReadOnlyList<string>> DescribeAsync(IReadOnlyCollection<TreePath> files, IReadOnlyCollection<string> stores, Moment at, Func<string, TreePath, string> command, CancellationToken cancellation)
     {
         var (lines, places) = (new List<string>(), string.Join(", ", stores));
         foreach (var path in files.Take(MaxFiles))
         {
-            if (await FindAsync(path, stores, cancellation) is not var (store, version)) lines.Add($"{path}: no intact copy in {places}, and no intact earlier version");
+            if (await FindAsync(path, stores, at, cancellation) is not var (store, saved)) lines.Add($"{path}: no intact copy in {places}, and no intact earlier version");
             else
             {
-                // A version was in place until the run that replaced it began.
-                var last = DateTimeOffset.FromUnixTimeSeconds(version.Span.Until - 1).UtcDateTime.ToString("yyyy-MM-dd'T'HH:mm:ss'Z'", CultureInfo.InvariantCulture);
-                var modified = DateTimeOffset.UnixEpoch.AddTicks(version.Was!.Mtime / 100).UtcDateTime.ToString("yyyy-MM-dd HH:mm:ss", CultureInfo.InvariantCulture);
-                lines.Add($"{path}: no intact copy in {places}. The newest intact earlier version, last modified {modified} UTC, is in {store}; to restore it, run: {command(store, path)} --at {last}");
+                var modified = DateTimeOffset.UnixEpoch.AddTicks(saved.Row.Source.Mtime / 100).UtcDateTime.ToString("yyyy-MM-dd HH:mm:ss", CultureInfo.InvariantCulture);
+                lines.Add($"{path}: no intact copy in {places}. The newest intact earlier version, last modified {modified} UTC, is in {store}; to restore it, run: {command(store, path)} --at {saved.Part.Found!.Snapshot.Run}");
             }
         }
         if (files.Count > MaxFiles) lines.Add($"'holdfast versions' lists earlier versions of the other {(files.Count - MaxFiles).ToString(CultureInfo.InvariantCulture)} files");
@@ -47,21 +46,26 @@ internal sealed class IntactVersions(IStateDb state, Func<string, CancellationTo
     public static string ToPlace(string place, string store, TreePath path, bool isForced) =>
         $"holdfast restore {ShellWord.Of($"{store}:{path}")} --to {ShellWord.Of(place)}{(isForced ? " --force" : "")}";
 
-    private async Task<(string Store, TrashedVersion Version)?> FindAsync(TreePath path, IReadOnlyCollection<string> names, CancellationToken cancellation)
+    /// <summary>The command that restores a file from a backup that is read without a configuration.</summary>
+    public static string FromBackup(string arguments, string place, TreePath path, bool isForced) =>
+        $"holdfast restore {arguments} {ShellWord.Of($"{path}")} --to {ShellWord.Of(place)}{(isForced ? " --force" : "")}";
+
+    private async Task<(string Store, SavedEntry Saved)?> FindAsync(
+        TreePath path, IReadOnlyCollection<string> names, Moment at, CancellationToken cancellation)
     {
         var stores = new Dictionary<string, IStore>(StringComparer.Ordinal);
         try
         {
-            var versions = new List<(string Store, TrashedVersion Version)>();
+            var earlier = new List<(string Store, SavedEntry Saved)>();
             foreach (var name in names)
             {
                 try { stores[name] = await open(name, cancellation); }
                 catch (StoreException) { continue; /* the restore has reported it */ }
-                await foreach (var version in state.Versions.OfStoreAsync(stores[name].Facts.Uuid, Scope.Of([new ScopeItem(path, false)]), cancellation))
-                    if (version is { Was.IsFile: true } && version.Path == path && version.Span.From < version.Span.Until) versions.Add((name, version));
+                foreach (var copy in await state.Versions.CopiesToAsync(stores[name].Facts.Uuid, cancellation))
+                    earlier.AddRange((await EarlierAsync(copy, path, at, cancellation)).Select(saved => (name, saved)));
             }
-            foreach (var one in versions.OrderByDescending(one => one.Version.Span.Until))
-                if (await IsIntactAsync(stores[one.Store], one.Version, cancellation)) return one;
+            foreach (var one in earlier.OrderByDescending(one => one.Saved.Part.Found!.Snapshot.Time))
+                if (await IsIntactAsync(stores[one.Store], one.Saved, cancellation)) return one;
             return null;
         }
         finally
@@ -70,9 +74,33 @@ internal sealed class IntactVersions(IStateDb state, Func<string, CancellationTo
         }
     }
 
-    private async Task<bool> IsIntactAsync(IStore store, TrashedVersion version, CancellationToken cancellation)
+    // The states of a file that ended before the wanted snapshot, each with the last snapshot that has it.
+    private async Task<List<SavedEntry>> EarlierAsync(
+        RecordedCopy copy, TreePath path, Moment at, CancellationToken cancellation)
     {
-        try { return await new RecordedHashes(state, store).CheckAsync(version, cancellation) is not null; }
+        var (found, scope) = (new List<SavedEntry>(), Scope.Of([new ScopeItem(path, false)]));
+        if (await at.FindAsync(state, copy.Pair, cancellation) is not { } wanted) return found;
+        await foreach (var saved in state.Snapshots.ReadAllAsync(copy.Pair, scope, cancellation))
+        {
+            if (saved is { Until: > 0, Row: { Kind: EntryKind.File, Hash: not null } }
+                && saved.Until <= wanted.Snapshot.Number
+                && await state.Snapshots.ListAsync(copy.Pair, saved.Until, 1, cancellation) is [var last]
+                && saved.Spans(last.Number))
+                found.Add(new SavedEntry(new SavedPart(copy, new FoundSnapshot(last)), saved));
+        }
+        return found;
+    }
+
+    private async Task<bool> IsIntactAsync(IStore store, SavedEntry saved, CancellationToken cancellation)
+    {
+        var contents = new SavedContent(store, state);
+        try
+        {
+            if (!await contents.IsKeptAsync(saved, cancellation)) return false;
+            await using var content = await contents.OpenAsync(saved, cancellation);
+            await CheckedReader.ReadToEndAsync(content, cancellation);
+            return true;
+        }
         catch (StoreException) { return false; }
     }
 }

@@ -146,6 +146,16 @@ internal static class RestoreElsewhereHandler
         foreach (var finding in damage) await call.Sink.OutputAsync(finding.Message, cancellation);
     }
 
+    private static ValueTask<Tally> PreviewAsync(IStateDb record, RunRecord plan, CancellationToken cancellation) =>
+        record.Runs.OutcomesAsync(plan.Id, cancellation).Select(outcome => outcome.Operation)
+            .Where(operation => RestorePreview.AsCheck(operation) is not null)
+            .AggregateAsync(plan.Tally, (sum, operation) => sum with
+            {
+                Replaces = sum.Replaces - 1,
+                Checks = sum.Checks + 1,
+                Bytes = sum.Bytes - operation.Bytes,
+            }, cancellation);
+
     /// <summary>Shows what a restore did, and what it left alone.</summary>
     public static async Task<ElsewhereResult> ShowAsync(CommandCall call, IStateDb record, ElsewhereResult result, CancellationToken cancellation)
     {
@@ -157,12 +167,17 @@ internal static class RestoreElsewhereHandler
             run = run with { State = RunState.Partial, Message = cause };
             await record.Runs.UpdateAsync(run, cancellation);
         }
+        var isPlan = run.State == RunState.Planned;
+        if (isPlan) run = run with { Tally = await PreviewAsync(record, run, cancellation) };
         await call.RowAsync(Rows.Of(run), RowJson.Default.RunRow, cancellation);
         var outcomes = !call.Has("brief") ? record.Runs.OutcomesAsync(result.Run.Id, cancellation)
             : result.Run.Tally is { Failed: 0, Changed: 0, Skipped: 0 } ? AsyncEnumerable.Empty<Outcome>()
             : record.Runs.OutcomesAsync(result.Run.Id, cancellation).Where(outcome => outcome.Kind != OutcomeKind.Done);
         await foreach (var outcome in outcomes)
-            await call.RowAsync(Rows.Of(result.Run.Id, outcome.Operation, outcome.Kind == OutcomeKind.Planned ? null : outcome), RowJson.Default.OperationRow, cancellation);
+        {
+            var shown = (isPlan ? RestorePreview.AsCheck(outcome.Operation) : null) ?? outcome.Operation;
+            await call.RowAsync(Rows.Of(result.Run.Id, shown, outcome.Kind == OutcomeKind.Planned ? null : outcome), RowJson.Default.OperationRow, cancellation);
+        }
         foreach (var finding in result.Left)
             await call.Sink.OutputAsync($"{Heading(finding)}: {finding.Path}: {finding.Message}{(finding.Code != Finding.Conflict && finding.Advice is { } advice ? $"; {advice}" : "")}", cancellation);
         if (result.Left.Any(finding => finding.Code == Finding.Conflict)) await call.Sink.OutputAsync("Use --force to overwrite existing files (moved to trash)", cancellation);

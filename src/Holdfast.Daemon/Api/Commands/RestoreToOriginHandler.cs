@@ -61,7 +61,11 @@ internal static class RestoreToOriginHandler
 
         Task<ExitCode> FromAsync(IReadOnlyList<FoundCopy> copies, bool isChosen) =>
             RestoreFromCopies.RunAsync(call.Services, message => call.Sink.OutputAsync(message, cancellation).AsTask(), request, copies, isChosen, wanted => RestoreElsewhereHandler.RunAsync(call, wanted, place, cancellation),
-                (files, stores) => call.Services.IntactVersions.DescribeAsync(files, stores, (holder, path) => IntactVersions.ToPlace(place, holder, path, request.Force), cancellation), cancellation);
+                (files, stores) => call.Services.IntactVersions.DescribeAsync(files, stores, request.Moment ?? Moment.Latest, Command, cancellation), cancellation);
+
+        string Command(string holder, TreePath path) => call.Option("backup-arguments") is { } arguments
+            ? IntactVersions.FromBackup(arguments, place, path, request.Force)
+            : IntactVersions.ToPlace(place, holder, path, request.Force);
     }
 
     // A directory that is still there may have lost the files that are wanted. Those that were archived come with it.
@@ -95,5 +99,5 @@ internal static class RestoreToOriginHandler
     /// <summary>Restores to where it was.</summary>
     public static Task<ExitCode> RunAsync(CommandCall call, RestoreRequest request, IReadOnlyList<FoundCopy> copies, CancellationToken cancellation) =>
         RestoreFromCopies.RunAsync(call.Services, message => call.Sink.OutputAsync(message, cancellation).AsTask(), request with { KeepsPath = true }, copies, call.Option("from") is not null, wanted => RestoreElsewhereHandler.ToStoreAsync(call, wanted, request.Store!, cancellation),
-            (files, stores) => call.Services.IntactVersions.DescribeAsync(files, stores, (holder, path) => IntactVersions.ToOrigin(request.Store!, holder, path, request.Force), cancellation), cancellation);
+            (files, stores) => call.Services.IntactVersions.DescribeAsync(files, stores, request.Moment ?? Moment.Latest, (holder, path) => IntactVersions.ToOrigin(request.Store!, holder, path, request.Force), cancellation), cancellation);
 }
