@@ -22,7 +22,8 @@ internal sealed class Deleter(IStateDb state, IStore store, JobConfig job)
     // or was kept under rules that the configuration no longer has.
     private long _heldUntil = long.MinValue;
 
-    private bool _hasDeleted;
+    /// <summary>Whether it has deleted something, which the catalogs of the store must learn.</summary>
+    public bool HasDeleted { get; private set; }
 
     /// <summary>Whether records are from a catalog, and no complete run has compared them with the store.</summary>
     public bool IsUnconfirmed { get; private set; }
@@ -86,7 +87,7 @@ internal sealed class Deleter(IStateDb state, IStore store, JobConfig job)
             return;
         await work();
         // The catalogs of other parts belong to the nodes that have their leases.
-        if (!_hasDeleted || store.Facts.Division is not null)
+        if (!HasDeleted || store.Facts.Division is not null)
             return;
         try
         {
@@ -175,7 +176,7 @@ internal sealed class Deleter(IStateDb state, IStore store, JobConfig job)
                 await kept.DropKeptAsync(version.Place, cancellation);
             }
             await state.Versions.ForgetAsync(old, cancellation);
-            _hasDeleted = true;
+            HasDeleted = true;
             if (run is not null)
                 await run.DroppedAsync(chunk, cancellation);
         }
@@ -202,7 +203,7 @@ internal sealed class Deleter(IStateDb state, IStore store, JobConfig job)
         foreach (var run in whole)
             await store.GetCapability<ITrashStore>()!.EmptyTrashAsync(run, cancellation);
         await state.Runs.ForgetTrashAsync(whole, cancellation);
-        _hasDeleted |= whole.Length > 0;
+        HasDeleted |= whole.Length > 0;
     }
 
     /// <summary>Moves files that the source no longer has to the trash, where they are versions like others.</summary>
@@ -250,7 +251,7 @@ internal sealed class Deleter(IStateDb state, IStore store, JobConfig job)
             );
         }
         await run.CommitAsync(Own!, outcomes, changes, cancellation);
-        _hasDeleted = true;
+        HasDeleted = true;
         return !outcomes[^1].IsLacking;
     }
 

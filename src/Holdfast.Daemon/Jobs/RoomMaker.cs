@@ -21,6 +21,8 @@ internal sealed class RoomMaker(
     TimeProvider time
 ) : IRoomMaker
 {
+    private readonly List<Deleter> _deleters = [];
+
     /// <summary>Makes room beyond what may be removed anyway; null for nobody.</summary>
     public MakeRoom? MakeMore { get; init; }
 
@@ -30,12 +32,18 @@ internal sealed class RoomMaker(
         if (Retention.IsArchive(config, store.Facts.Name) || store.GetCapability<ITrashStore>() is null)
             return [];
         var plan = await RetentionPlan.ReadAsync(config, state, job, store, time, cancellation);
+        _deleters.Add(plan.Deleter);
         var own = plan.Planner.IsTrash
             ? await OfferTrashAsync(plan, cancellation)
             : await OfferVersionsAsync(plan, withVersions, cancellation);
         var more = MakeMore is null ? [] : await MakeMore(store, cancellation);
         return [.. own.Concat(more).DistinctBy(one => (one.Run, one.Verdict?.Version.Place ?? one.Gone?.Path))];
     }
+
+    /// <summary>Called after the run, which writes only its own catalog: versions of other jobs may have made room.</summary>
+    public Task WriteCatalogsAsync(CancellationToken cancellation) =>
+        _deleters.Find(deleter => deleter.HasDeleted)?.WithLockAsync(() => Task.CompletedTask, time, cancellation)
+        ?? Task.CompletedTask;
 
     /// <summary>Measures those of all versions of a store that may go, and returns them with the oldest first.</summary>
     public static async Task<List<Reclaimable>> OfferAsync(

@@ -186,6 +186,7 @@ internal sealed class DestinationRun(RunParts parts, RunOrder order)
         if (order.IsPlanOnly) return await parts.Removal.PlanAsync(_job, ended, stores.Destination, selects, cancellation);
         // A failed run without a plan did not pass the checks of its stores: their trash is left alone.
         if (ended.StoreAbsent || (ended.State == RunState.Failed && ended.PlanDigest is null)) return ended;
+        await RecordRoomAsync(request, ended, cancellation);
         var freed = await parts.Retention.ThinAsync(_job, ended, stores.Destination, cancellation) + await parts.Reduction.AfterAsync(_job, ended, stores.Destination, cancellation);
         await parts.Trash.AfterAsync(_job, ended with { Trashed = ended.Trashed - freed }, stores.Destination, cancellation);
         await parts.Retention.AfterAsync(_job, stores.Destination, (ended.Trashed ?? 0) - freed, cancellation);
@@ -241,8 +242,14 @@ internal sealed class DestinationRun(RunParts parts, RunOrder order)
         var ended = await parts.Engine.ApplyPlanAsync(request, cancellation);
         if (ended.State is RunState.Succeeded or RunState.Partial) await Questions.AnswerAsync(parts.State, ended, cancellation);
         await SettleChecksAsync(ended, Scope.All, cancellation);
+        await RecordRoomAsync(request, ended, cancellation);
         return ended;
     }
+
+    private static Task RecordRoomAsync(RunRequest request, RunRecord ended, CancellationToken cancellation) =>
+        request.Room is RoomMaker room && ended.State is RunState.Succeeded or RunState.Partial or RunState.Refused
+            ? room.WriteCatalogsAsync(cancellation)
+            : Task.CompletedTask;
 
     private async Task<OpenedStores> OpenAsync(RunRecord run, CancellationToken cancellation)
     {

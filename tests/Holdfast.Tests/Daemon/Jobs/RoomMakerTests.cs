@@ -108,6 +108,23 @@ public sealed class RoomMakerTests : IAsyncDisposable
         Assert.Equal(0, await CountVersionsAsync());
     }
 
+    [Fact]
+    public async Task The_catalog_of_a_job_learns_that_its_versions_made_room_for_another_job()
+    {
+        _keep = new KeepRules { For = TimeSpan.FromHours(1) };
+        await SaveAsync("image", 'a', 2 * Mebi);
+        var last = await SaveAsync("image", 'b', 2 * Mebi);
+        var source = new MemoryStore("second", new MemoryDisk("second", _lab.Time));
+        await _lab.WriteAsync(source, "other", new string('c', 2 * Mebi));
+        _lab.Time.Advance(TimeSpan.FromDays(1));
+
+        Assert.Equal(RunState.Succeeded, (await RunAsync(second: source)).State);
+
+        Assert.Equal(0, await CountVersionsAsync());
+        var pair = await _lab.State.Baselines.FindPairAsync("backup", _disk.Facts.Uuid, DaemonFixture.None);
+        Assert.Null(await _lab.State.Catalogs.BeginAsync(pair!, last, DaemonFixture.None));
+    }
+
     private ValueTask<int> CountVersionsAsync() =>
         _lab.State.Versions.OfStoreAsync(_disk.Facts.Uuid, DaemonFixture.None).CountAsync(DaemonFixture.None);
 
@@ -118,7 +135,7 @@ public sealed class RoomMakerTests : IAsyncDisposable
         return await RunAsync();
     }
 
-    private async Task<RunRecord> RunAsync(bool planOnly = false)
+    private async Task<RunRecord> RunAsync(bool planOnly = false, IStore? second = null)
     {
         var job = new JobConfig
         {
@@ -129,12 +146,14 @@ public sealed class RoomMakerTests : IAsyncDisposable
             Keep = _keep,
             MaxAttempts = 1,
         };
-        var config = new LabConfig(_lab).Config with { Jobs = [job] };
+        JobConfig[] jobs = second is null ? [job] : [job, job with { Name = "second", From = "second" }];
+        var config = new LabConfig(_lab).Config with { Jobs = jobs };
         var stores = new StoreOpener(config, _lab.Time).For(
             config,
             new Dictionary<string, Func<CancellationToken, ValueTask<IStore>>>
             {
                 ["lab"] = _ => ValueTask.FromResult<IStore>(_lab.Source),
+                ["second"] = _ => ValueTask.FromResult(second!),
                 ["legacy"] = _ =>
                     ValueTask.FromResult<IStore>(new FaultyStore(_disk, _faults) { SharesBlocks = _sharesBlocks }),
             }
@@ -142,7 +161,7 @@ public sealed class RoomMakerTests : IAsyncDisposable
         var requests = new JobRequests(config, new SystemAccounts(), _lab.Time, new Installation("m1", "one"));
         var runner = new JobRunner(config, _lab.State, stores, requests, _ids, new LiveRuns(), _lab.Time);
         return Assert.Single(
-            await runner.RunAsync(job, RunTrigger.Command, Scope.All, planOnly, null, DaemonFixture.None)
+            await runner.RunAsync(jobs[^1], RunTrigger.Command, Scope.All, planOnly, null, DaemonFixture.None)
         );
     }
 }
