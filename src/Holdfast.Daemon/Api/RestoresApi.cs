@@ -90,7 +90,10 @@ internal static class RestoresApi
         await foreach (var outcome in services.State.Runs.OutcomesAsync(plan.Id, cancellation))
         {
             var operation = outcome.Operation;
-            if (operation is { Kind: OperationKind.Adopt, CompareContent: true } && !RestorePreview.LooksSame(operation))
+            if (
+                operation is { Kind: OperationKind.Adopt, CompareContent: true }
+                && !RestorePreview.LooksSame(operation)
+            )
                 Add(
                     skipped,
                     SkippedStep(operation.Path, "skipped: a file with another modification time already exists")

@@ -60,7 +60,10 @@ internal sealed partial class SnapshotNames(IStateDb state, string store)
         }
         var ids = string.Join(
             ", ",
-            found.Select(one => $"{one.Snapshot.Run} ({one.Copy.Pair.Job} to {one.Copy.Destination}" + (one.Disk is null ? ")" : $", disk {one.Disk})"))
+            found.Select(one =>
+                $"{one.Snapshot.Run} ({one.Copy.Pair.Job} to {one.Copy.Destination}"
+                + (one.Disk is null ? ")" : $", disk {one.Disk})")
+            )
         );
         return found switch
         {

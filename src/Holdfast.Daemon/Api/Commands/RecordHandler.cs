@@ -82,7 +82,11 @@ internal static class RecordHandler
             : services.State.Catalogs.ForgetInheritedAsync(copy.Pair.DestinationUuid, cancellation)
         );
         if (absent.FirstOrDefault(disk => disk.Store.Uuid == copy.Pair.DestinationUuid) is { } away)
-            return (row, $"The snapshot is on {AbsentSnapshots.Describe(away)}. " + "The change holds, and the next run to that disk writes it to the catalog");
+            return (
+                row,
+                $"The snapshot is on {AbsentSnapshots.Describe(away)}. "
+                    + "The change holds, and the next run to that disk writes it to the catalog"
+            );
         try
         {
             await EditorOf(services).WriteCatalogsAsync(copy.Destination, copy.Pair.DestinationUuid, cancellation);

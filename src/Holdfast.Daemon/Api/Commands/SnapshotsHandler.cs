@@ -15,7 +15,9 @@ internal static class SnapshotsHandler
     {
         // The name of a store comes before a file of that name: this command is about stores.
         var store =
-            call.Option("store") is null && call.Request.Args is [var name] && call.Services.Config.FindStore(name) is not null
+            call.Option("store") is null
+            && call.Request.Args is [var name]
+            && call.Services.Config.FindStore(name) is not null
                 ? name
                 : call.Path().Store;
         var limit = DefaultLimit;
