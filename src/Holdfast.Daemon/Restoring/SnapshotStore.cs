@@ -107,6 +107,9 @@ internal sealed class SnapshotStore : IAsyncDisposable
         var item =
             await FindAsync(path, cancellation)
             ?? throw new StoreException(_store.Facts.Name, path, StoreFault.NotFound, "it no longer exists");
+        // What stays until the next garbage collection costs more than a second look at the record.
+        if (_listed.TryRemove(path, out _))
+            Interlocked.Decrement(ref _listedCount);
         if (item is { Saved: { } saved, IsOther: false })
             return await _contents.OpenAsync(saved, cancellation);
         var content = await _store.OpenReadAsync(item.Entry, cancellation);
@@ -149,8 +152,11 @@ internal sealed class SnapshotStore : IAsyncDisposable
 
     private Entry Remember(Item item)
     {
-        if (Interlocked.Increment(ref _listedCount) % MaxListed == 0)
+        if (Interlocked.Increment(ref _listedCount) >= MaxListed)
+        {
             _listed.Clear();
+            _listedCount = 0;
+        }
         return (_listed[item.Entry.Path] = item).Entry;
     }
 

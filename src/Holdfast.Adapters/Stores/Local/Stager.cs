@@ -109,7 +109,7 @@ internal sealed class Stager(LocalTree tree, Publisher publisher)
         // Servers, archives and some disks keep the holes of the original as zeros.
         var findsHoles = request.Wanted.IsSparse && content.Origin is not LocalContentReader { Entry.IsSparse: true };
         var kind = ContentHasher.KindFor(content.Entry);
-        var hashing = content.Entry.Size > SmallBuffer && content.Origin is IHashingReader other && other.HashKind == kind ? other : null;
+        var hashing = content.Entry is { Size: > 0, IsSizeUnknown: false } && content.Origin is IHashingReader other && other.HashKind == kind ? other : null;
         using var hasher = hashing is null ? new ContentHasher(kind) : null;
         var buffer = ArrayPool<byte>.Shared.Rent(content.Entry.Size > SmallBuffer ? BigBuffer : SmallBuffer);
         try
