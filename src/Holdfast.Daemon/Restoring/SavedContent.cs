@@ -64,6 +64,11 @@ internal sealed class SavedContent(IStore store, IStateDb state)
             if (await IsIntactAsync(place, row, cancellation) && await TryOpenAsync(place, cancellation) is { } found)
                 return Checked(found, row, isChanged: false);
         }
+        if (
+            await _unrecorded.FindMovedAsync(row, cancellation) is { } renamed
+            && await TryOpenAsync(renamed, cancellation) is { } content
+        )
+            return Checked(content, row, isChanged: false);
         return await OpenChangedAsync(copies, row, cancellation);
     }
 

@@ -11,12 +11,10 @@ namespace Holdfast.Daemon.Restoring;
 /// </summary>
 internal sealed class UnrecordedPlaces(IStore store, IStateDb state)
 {
-    // Each one is read.
-    private const int MaxCandidates = 8;
-
     private readonly Lock _gate = new();
     private Task<string?>? _run;
-    private Task<ILookup<long, Entry>>? _files;
+    private Task<MovedCopies>? _files;
+    private Task _lastSearch = Task.CompletedTask;
 
     /// <summary>The last run that changed a store, if the records do not have all that it did; otherwise null.</summary>
     public static async ValueTask<WriterRecord?> FindUnfinishedAsync(
@@ -29,6 +27,8 @@ internal sealed class UnrecordedPlaces(IStore store, IStateDb state)
         {
             if ((await StoreWriter.ReadAsync(store, cancellation)).Record is not { } last)
                 return null;
+            if (last.Lost is { } lost && await state.Runs.FindAsync(lost.Run, cancellation) is null)
+                return lost;
             var run = await state.Runs.FindAsync(last.Run, cancellation);
             return run?.State is RunState.Succeeded or RunState.Partial or RunState.Refused ? null : last;
         }
@@ -49,7 +49,7 @@ internal sealed class UnrecordedPlaces(IStore store, IStateDb state)
         return await search is { } run ? new ContentPlace(TreePath.From(run).Child(name.Bytes), null) : null;
     }
 
-    /// <summary>Where a content may be that had some names. Only its hash can tell.</summary>
+    /// <summary>Where its trash may have a content that had some names. Only its hash can tell.</summary>
     public async ValueTask<List<ContentPlace>> FindAsync(
         BaselineEntry row,
         IEnumerable<TreePath> names,
@@ -61,23 +61,26 @@ internal sealed class UnrecordedPlaces(IStore store, IStateDb state)
         List<ContentPlace> places = [own];
         foreach (var name in names.Where(name => name != row.Path))
             places.Add((await FindReplacedAsync(name, cancellation))!);
-        Task<ILookup<long, Entry>> search;
-        lock (_gate)
-            search = _files ??= ListUnknownAsync(cancellation);
-        places.AddRange(
-            (await search)[row.Size]
-                .OrderBy(file => file.Mtime != row.Destination.Mtime)
-                .Take(MaxCandidates)
-                .Select(file => new ContentPlace(
-                    file.Path,
-                    row with
-                    {
-                        Path = file.Path,
-                        Destination = Stamp.Of(file),
-                    }
-                ))
-        );
         return places;
+    }
+
+    /// <summary>The file with a content that such a run has renamed; null if there is none.</summary>
+    public async ValueTask<ContentPlace?> FindMovedAsync(BaselineEntry row, CancellationToken cancellation)
+    {
+        if (row.Hash is null || await FindReplacedAsync(row.Path, cancellation) is null)
+            return null;
+        Task<Entry?> search;
+        lock (_gate)
+            _lastSearch = search = SearchAsync(_lastSearch, _files ??= ListUnknownAsync(cancellation));
+        return await search is { } file
+            ? new ContentPlace(file.Path, row with { Path = file.Path, Destination = Stamp.Of(file) })
+            : null;
+
+        async Task<Entry?> SearchAsync(Task before, Task<MovedCopies> files)
+        {
+            await before.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ForceYielding);
+            return await (await files).FindAsync(row, cancellation);
+        }
     }
 
     private async Task<string?> FindRunAsync(CancellationToken cancellation)
@@ -86,19 +89,20 @@ internal sealed class UnrecordedPlaces(IStore store, IStateDb state)
         return run is not null && TreePath.IsValid(Encoding.UTF8.GetBytes(run)) ? run : null;
     }
 
-    private async Task<ILookup<long, Entry>> ListUnknownAsync(CancellationToken cancellation)
+    private async Task<MovedCopies> ListUnknownAsync(CancellationToken cancellation)
     {
         var recorded = (await SavedTree.OpenAsync(state, store.Facts, null, cancellation)).ReadAsync(
             Scope.All,
             cancellation
         );
-        return await SortedStreams
+        var unknown = await SortedStreams
             .JoinAsync(recorded, store.ListAsync(ListRequest.Everything, cancellation), SavedTree.Compare, cancellation)
             .Where(pair =>
                 pair.Right is { IsFile: true } file
                 && (pair.Left is null || !SavedContent.LooksLike(file, pair.Left.Row))
             )
             .Select(pair => pair.Right!)
-            .ToLookupAsync(file => file.Size, cancellationToken: cancellation);
+            .ToListAsync(cancellation);
+        return new MovedCopies(store, unknown);
     }
 }

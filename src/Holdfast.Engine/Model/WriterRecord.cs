@@ -30,6 +30,9 @@ public sealed record WriterRecord
     /// <summary>Whether it began to save changes. Its snapshot is then in the catalog, unless it did not end.</summary>
     public bool IsSaving { get; init; }
 
+    /// <summary>The run before it, as long as what that one did may be in no catalog; otherwise null.</summary>
+    public WriterRecord? Lost { get; init; }
+
     /// <summary>For a part of a job, the number of the lease with which it was written; 0 for others.</summary>
     public long Number { get; init; }
 
@@ -48,6 +51,11 @@ public sealed record WriterRecord
         foreach (var source in Sources) json.WriteStringValue(source);
         json.WriteEndArray();
         if (IsSaving) json.WriteBoolean("saving", true);
+        if (Lost is not null)
+        {
+            json.WriteString("lost_run", Lost.Run);
+            json.WriteString("lost_started", Lost.Started);
+        }
         if (Number == 0) return;
         json.WriteNumber("number", Number);
         json.WriteString("cluster", Cluster);
@@ -57,6 +65,11 @@ public sealed record WriterRecord
     public static WriterRecord? Read(ReadOnlyMemory<byte> text) => JsonRecord.Read(text, record =>
     {
         var read = IsNewer(record) ? null : Read(record);
+        if (read is not null && record.TryGetProperty("lost_run", out var lost))
+        {
+            var started = record.GetProperty("lost_started").GetDateTimeOffset();
+            read = read with { Lost = read with { Run = lost.GetString()!, Started = started, IsSaving = true } };
+        }
         return record.TryGetProperty("checksum", out var sum) && !sum.ValueEquals(read?.Checksum) ? null : read;
     });
 

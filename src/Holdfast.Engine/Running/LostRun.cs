@@ -6,7 +6,8 @@ namespace Holdfast.Engine.Running;
 
 /// <summary>
 /// Records what a run did whose machine was lost before it wrote the catalog. Its trash tells: the files in it become
-/// versions, and those that replaced them are the job's own and no conflicts.
+/// versions, and those that replaced them are the job's own and no conflicts. Copies that it renamed are found by their
+/// contents.
 /// </summary>
 /// <param name="state">The records, with the catalog.</param>
 /// <param name="request">The first run after it.</param>
@@ -16,7 +17,7 @@ internal sealed class LostRun(IStateDb state, RunRequest request, WriterRecord l
     private const int ChunkSize = 1000;
 
     /// <summary>Records it.</summary>
-    /// <returns>Whether it had replaced or removed anything.</returns>
+    /// <returns>Whether it had replaced, renamed or removed anything.</returns>
     public async Task<bool> RecordAsync(SyncPair pair, CancellationToken cancellation)
     {
         if (pair.Entries == 0 || await state.Runs.FindAsync(last.Run, cancellation) is not null)
@@ -29,19 +30,25 @@ internal sealed class LostRun(IStateDb state, RunRequest request, WriterRecord l
         foreach (var chunk in outcomes.Chunk(ChunkSize))
         {
             await state.Runs.AddOperationsAsync(run.Id, [.. chunk.Select(one => one.Operation)], cancellation);
-            await state.Runs.CommitAsync(run.Id, pair, chunk, [.. chunk.Select(ChangeOf)], cancellation);
+            await state.Runs.CommitAsync(run.Id, pair, chunk, [.. chunk.SelectMany(ChangesOf)], cancellation);
         }
         var ended = run with { State = RunState.Failed, Ended = last.Started, Message = "it was lost with its state" };
         await state.Runs.UpdateAsync(ended, cancellation);
         return true;
     }
 
-    // Nothing is known of its source but size and time, so the next run compares the contents.
-    private BaselineChange ChangeOf(Outcome outcome)
+    private BaselineChange[] ChangesOf(Outcome outcome)
     {
         var row = outcome.Operation.Baseline!;
+        var removed = new BaselineChange(row.Path, false, null);
         if (outcome.Written is not { } file)
-            return new BaselineChange(row.Path, false, null);
+            return [removed];
+        if (outcome.Operation.Kind == OperationKind.Move)
+        {
+            var moved = row with { Path = file.Path, Destination = Stamp.Of(file), IsRacy = true, GoneAt = 0 };
+            return [removed, new BaselineChange(file.Path, false, moved)];
+        }
+        // Nothing is known of its source but size and time, so the next run compares the contents.
         var replaced = row with
         {
             Size = file.Size,
@@ -54,7 +61,7 @@ internal sealed class LostRun(IStateDb state, RunRequest request, WriterRecord l
             VerifiedAt = 0,
             GoneAt = 0,
         };
-        return new BaselineChange(row.Path, false, replaced);
+        return [new BaselineChange(row.Path, false, replaced)];
     }
 
     private async IAsyncEnumerable<Outcome> FindAsync(
@@ -62,8 +69,8 @@ internal sealed class LostRun(IStateDb state, RunRequest request, WriterRecord l
         [EnumeratorCancellation] CancellationToken cancellation
     )
     {
-        if (request.Destination.GetCapability<ITrashStore>() is not { } trash)
-            yield break;
+        var trash = request.Destination.GetCapability<ITrashStore>();
+        var (missing, unknown) = (new List<BaselineEntry>(), new List<Entry>());
         var both = SortedStreams.JoinAsync(
             state.Baselines.ReadAsync(pair, Scope.All, cancellation),
             request.Destination.ListAsync(ListRequest.Everything, cancellation),
@@ -74,11 +81,17 @@ internal sealed class LostRun(IStateDb state, RunRequest request, WriterRecord l
         var seq = 0L;
         await foreach (var (row, found) in both)
         {
+            if (row is null && found is { IsFile: true })
+                unknown.Add(found);
             if (row is not { Kind: EntryKind.File } || (found is not null && IsCopy(found, row)))
                 continue;
             var was = row.AsSeen(row.Destination);
-            if (await trash.FindAsync(last.Run, was, cancellation) is not { } place)
+            if (trash is null || await trash.FindAsync(last.Run, was, cancellation) is not { } place)
+            {
+                if (found is null)
+                    missing.Add(row);
                 continue;
+            }
             var written = found is { IsFile: true } ? found : null;
             var operation = new Operation
             {
@@ -91,6 +104,25 @@ internal sealed class LostRun(IStateDb state, RunRequest request, WriterRecord l
                 Reason = "found in the trash",
             };
             yield return new Outcome(operation, OutcomeKind.Done, Written: written, TrashPath: place) { Before = was };
+        }
+        var copies = new MovedCopies(request.Destination, missing.Count > 0 ? unknown : []);
+        foreach (var row in missing)
+        {
+            if (await copies.TakeAsync(row, cancellation) is not { } file)
+                continue;
+            var was = row.AsSeen(row.Destination);
+            var move = new Operation
+            {
+                Seq = ++seq,
+                Kind = OperationKind.Move,
+                Path = file.Path,
+                From = row.Path,
+                Source = row.AsSeen(row.Source) with { Path = file.Path },
+                Destination = was,
+                Baseline = row,
+                Reason = "found under another name",
+            };
+            yield return new Outcome(move, OutcomeKind.Done, Written: file) { Before = was };
         }
     }
 

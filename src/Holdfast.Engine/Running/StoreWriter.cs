@@ -19,6 +19,7 @@ public sealed class StoreWriter(IStateDb state, RunRequest request, TimeProvider
     private IReadOnlyList<string> _sources = [];
     private bool _takesOver;
     private bool _isSigned;
+    private WriterRecord? _lost;
 
     /// <summary>Whether the store is as an earlier run left it, and not the last one: it is a copy of the disk, or was restored from one.</summary>
     public bool IsOutdated { get; private set; }
@@ -97,7 +98,8 @@ public sealed class StoreWriter(IStateDb state, RunRequest request, TimeProvider
         _takesOver = known.TakesOver || known.IsResumed;
         // Sources of another installation are not recorded as ours: they would be trusted if this state were lost.
         if (last is not null && (known.Run || !known.TakesOver)) _sources = last.Sources;
-        Unknown = known.Run ? null : last;
+        Unknown = last?.Lost ?? (known.Run ? null : last);
+        _lost = Unknown is { IsSaving: true } && request is { HasCatalog: true, PlanOnly: false } ? Unknown : null;
         IsOutdated = isThere && known is { Run: true, IsOutdated: true };
         // Recorded even when there is nothing to change, so that other installations see that the store is in use.
         if (!request.PlanOnly && (!known.Run || _takesOver || IsOutdated))
@@ -136,6 +138,14 @@ public sealed class StoreWriter(IStateDb state, RunRequest request, TimeProvider
     /// <summary>Records this run as the last writer before its first change, unless it was done before.</summary>
     public ValueTask SignAsync(CancellationToken cancellation) => SignAsync(isFinal: true, cancellation);
 
+    /// <summary>Stops naming the run before this one, now that the catalog has what it did.</summary>
+    public async ValueTask ForgetLostAsync(CancellationToken cancellation)
+    {
+        if (_lost is null) return;
+        _lost = null;
+        await SignAsync(isFinal: false, cancellation);
+    }
+
     // A run that may yet have nothing to change signs again if it has. A new store has no snapshot that it outdates.
     private async ValueTask SignAsync(bool isFinal, CancellationToken cancellation)
     {
@@ -147,6 +157,7 @@ public sealed class StoreWriter(IStateDb state, RunRequest request, TimeProvider
             Installation = request.Installation!,
             Sources = [.. _sources.Where(source => source != Source).Prepend(Source).Take(MaxSources)],
             IsSaving = isFinal && request.HasCatalog && !_store.MarkerIsNew,
+            Lost = _lost,
             Number = request.Claim?.Number ?? 0,
             Cluster = request.Claim?.Cluster ?? "",
         };

@@ -61,6 +61,7 @@ internal sealed class TransferLog(IStateDb state, RunRequest request, TimeProvid
         var cut = await state.Transfers.FindAsync(request.BaselineJob, request.Destination.Facts.Uuid, cancellation);
         var wasLost = pair is not null && request is { HasCatalog: true, PlanOnly: false, IsReadOnly: false } && Writer.Unknown is { } last
             && await new LostRun(state, request, last).RecordAsync(pair, cancellation);
+        if (!wasLost) await Writer.ForgetLostAsync(cancellation);
         if (cut.Count == 0 && !wasLost) return pair;
         request.Progress.Phase = "recover";
         foreach (var one in cut)
@@ -73,6 +74,7 @@ internal sealed class TransferLog(IStateDb state, RunRequest request, TimeProvid
         }
         // If this run is interrupted too, the catalog lacks only what one run did. Parts have their journal for that.
         if (_journal is null && !request.PlanOnly) await WriteCatalogAsync(pair, request.Run, isComplete: false, cancellation);
+        await Writer.ForgetLostAsync(cancellation);
         return await OpenPairAsync(cancellation);
     }
 

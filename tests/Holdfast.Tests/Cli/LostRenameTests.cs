@@ -1,0 +1,67 @@
+using Holdfast.Contracts;
+using Holdfast.Engine.Model;
+using Holdfast.Engine.Recording;
+
+namespace Holdfast.Tests.Cli;
+
+/// <summary>A run renames copies, and is lost with its state before it writes the catalog.</summary>
+[Trait("row", "N7")]
+public sealed class LostRenameTests : IDisposable
+{
+    private readonly BackupFixture _stage = new("keep: { days: 2, deleted: 1d }");
+
+    public void Dispose() => _stage.Dispose();
+
+    [Theory]
+    [InlineData(false, false)]
+    [InlineData(true, true)]
+    public async Task The_snapshot_before_it_stays_whole_through_later_runs_and_retention(
+        bool renamesFiles,
+        bool isNextKilled
+    )
+    {
+        for (var i = 10; i < 30; i++)
+        {
+            _stage.Write($"data/other/old/{i}", $"content {i / 2}");
+            _stage.Write($"data/other/{i}", "stays");
+        }
+        await _stage.DayAsync();
+        var truth = _stage.Tree("data");
+        var written = Directory.GetFiles(_stage.Place("one/.holdfast/catalog"));
+        Directory.Move(_stage.Place("data/other/old"), _stage.Place("data/other/new"));
+        for (var i = 10; renamesFiles && i < 30; i++)
+            File.Move(_stage.Place($"data/other/new/{i}"), _stage.Place($"data/other/new/{99 - i}"));
+        await _stage.DayAsync();
+        File.Delete(Directory.GetFiles(_stage.Place("one/.holdfast/catalog")).Except(written).Single());
+        foreach (var head in Directory.GetFiles(_stage.Place("one/.holdfast/writers"), "*" + CatalogHead.Suffix))
+            File.Delete(head);
+        _stage.LoseCatalogCopy();
+        Directory.Delete(_stage.Place("state"), true);
+        if (isNextKilled)
+        {
+            // What the next run leaves if it is killed while it looks for the copies.
+            var path = _stage.Place("one/.holdfast/writers", WriterRecord.FileName);
+            var lost = WriterRecord.Read(await File.ReadAllBytesAsync(path, TestContext.Current.CancellationToken))!;
+            var next = lost with { Run = "next", IsSaving = false, Lost = lost };
+            await File.WriteAllBytesAsync(path, next.Write(), TestContext.Current.CancellationToken);
+        }
+
+        await AssertWholeAsync("before");
+        await _stage.DayAsync();
+        await AssertWholeAsync("after");
+        await _stage.RunAsync(ExitCode.Done, "pin", "one", "1");
+        Directory.Delete(_stage.Place("data/other/new"), true);
+        for (var i = 0; i < 3; i++)
+        {
+            await _stage.DayAsync();
+            _stage.Time.Advance(TimeSpan.FromDays(2));
+        }
+        await AssertWholeAsync("later");
+
+        async Task AssertWholeAsync(string place)
+        {
+            await _stage.RunAsync(ExitCode.Done, "restore", "--backup", "one", "--at", "1", "--to", $"./{place}");
+            Assert.Equal(truth, _stage.Tree(place));
+        }
+    }
+}
