@@ -31,18 +31,19 @@ internal sealed class OwnerMap
         "/.local/share/lxc/",
     ];
 
-    private readonly AccountNames _recorded;
+    private readonly RecordedNames _recorded;
     private readonly IAccountStore _accounts;
-    private readonly Dictionary<AccountId, int?> _here;
+    private readonly Dictionary<NamedAccount, int?> _here;
     private readonly HashSet<TreePath> _systems = [];
-    private readonly ConcurrentDictionary<AccountId, bool> _used = new();
+    private readonly ConcurrentDictionary<NamedAccount, bool> _used = new();
 
-    private OwnerMap(AccountNames recorded, IAccountStore accounts, Dictionary<AccountId, int?> here) =>
+    private OwnerMap(RecordedNames recorded, IAccountStore accounts, Dictionary<NamedAccount, int?> here) =>
         (_recorded, _accounts, _here) = (recorded, accounts, here);
 
     /// <summary>Compares the recorded names with those of the target; null if all numbers stay.</summary>
     /// <exception cref="RestoreException">The accounts of this machine cannot be looked up.</exception>
     public static async ValueTask<OwnerMap?> OpenAsync(
+        IStateDb state,
         SavedTree tree,
         RestoreRequest request,
         IStore to,
@@ -51,11 +52,10 @@ internal sealed class OwnerMap
     {
         if (request.NumericOwners || !to.Facts.Fidelity.Mode || to.GetCapability<IAccountStore>() is not { } accounts)
             return null;
-        if ((await tree.FindAsync(TreePath.Root, cancellation))?.Row.Extra?.Names is not { } recorded)
-            return null;
+        var recorded = await RecordedNames.ReadAsync(state, tree, cancellation);
         var here = recorded
-            .Names.Select(one => (one.Key, Id: Ask(() => accounts.IdOf(one.Value, one.Key.IsGroup))))
-            .Where(one => one.Id != one.Key.Id)
+            .All.Select(one => (Key: one, Id: Ask(() => accounts.IdOf(one.Name, one.Account.IsGroup))))
+            .Where(one => one.Id != one.Key.Account.Id)
             .ToDictionary();
         if (here.Count == 0)
             return null;
@@ -63,22 +63,33 @@ internal sealed class OwnerMap
         return await map.FindSystemsAsync(tree, request, to, cancellation) ? null : map;
     }
 
-    /// <summary>The entry with the numbers of this machine.</summary>
-    public Entry Apply(Entry entry)
+    /// <summary>The entry of a state with the numbers of this machine.</summary>
+    public async ValueTask<Entry> ApplyAsync(Entry entry, SavedEntry saved, CancellationToken cancellation)
     {
-        if (entry.Saved is null || !AccountNames.In(entry.Uid, entry.Gid, entry.Xattrs).Any(_here.ContainsKey))
+        var names = await _recorded.FindAsync(saved, AccountNames.In(entry.Uid, entry.Gid, entry.Xattrs), cancellation);
+        names.RemoveAll(one => !_here.ContainsKey(one));
+        if (names.Count == 0 || KeepsNumbers(entry.Path))
             return entry;
-        if (KeepsNumbers(entry.Path))
-            return entry;
+        foreach (var one in names)
+            _used[one] = true;
         var attributes = entry.Xattrs;
         foreach (var (name, list) in (attributes ?? Xattrs.None).Values.Where(one => Acl.IsName(one.Key)))
-            attributes = attributes! with { Values = attributes.Values.SetItem(name, [.. Apply(list.AsSpan())]) };
+            attributes = attributes! with
+            {
+                Values = attributes.Values.SetItem(name, [.. Apply(list.AsSpan(), Number)]),
+            };
         return entry with { Uid = Number(false, entry.Uid), Gid = Number(true, entry.Gid), Xattrs = attributes };
+
+        int Number(bool isGroup, int id) =>
+            names.Find(one => one.Account == new AccountId(isGroup, id)) is { } named ? _here[named] ?? id : id;
     }
 
     /// <summary>Tells of each user and group of the restored entries that has another number here, or none.</summary>
     public IEnumerable<Finding> Findings(TreePath path) =>
-        _used.Keys.OrderBy(account => (account.IsGroup, account.Id)).Select(account => Describe(account, path));
+        _used
+            .Keys.OrderBy(one => (one.Account.IsGroup, one.Account.Id))
+            .ThenBy(one => one.Name, StringComparer.Ordinal)
+            .Select(one => Describe(one, path));
 
     private static T Ask<T>(Func<T> lookUp)
     {
@@ -92,11 +103,12 @@ internal sealed class OwnerMap
         }
     }
 
-    private Finding Describe(AccountId account, TreePath path)
+    private Finding Describe(NamedAccount named, TreePath path)
     {
+        var account = named.Account;
         var (kind, id) = (account.IsGroup ? "group" : "user", (uint)account.Id);
-        var who = $"{kind} {_recorded.Names[account]}";
-        if (_here[account] is { } number)
+        var who = $"{kind} {named.Name}";
+        if (_here[named] is { } number)
         {
             var message = $"{who} had the number {id}, and is restored as {(uint)number}";
             return new Finding(Code, Severity.Info, path, message, "--numeric-owners keeps the numbers");
@@ -110,7 +122,7 @@ internal sealed class OwnerMap
     }
 
     // Two accounts can have one number here. It then gets only what both had.
-    private byte[] Apply(ReadOnlySpan<byte> list) =>
+    private static byte[] Apply(ReadOnlySpan<byte> list, Func<bool, int, int> number) =>
         Acl.Encode(
             FilePermissions
                 .ParseAccessList(list)
@@ -118,22 +130,13 @@ internal sealed class OwnerMap
                     entry.Subject is AccessSubject.User or AccessSubject.Group
                         ? entry with
                         {
-                            Id = Number(entry.Subject == AccessSubject.Group, entry.Id),
+                            Id = number(entry.Subject == AccessSubject.Group, entry.Id),
                         }
                         : entry
                 )
                 .GroupBy(entry => (entry.Subject, entry.Id))
                 .Select(same => same.Aggregate((left, right) => left with { Allowed = left.Allowed & right.Allowed }))
         );
-
-    private int Number(bool isGroup, int id)
-    {
-        var account = new AccountId(isGroup, id);
-        if (!_here.TryGetValue(account, out var here))
-            return id;
-        _used[account] = true;
-        return here ?? id;
-    }
 
     private string Absolute(TreePath path) => $"{_recorded.Location.TrimEnd('/')}/{path}";
 

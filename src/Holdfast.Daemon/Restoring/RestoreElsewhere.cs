@@ -85,7 +85,7 @@ internal sealed class RestoreElsewhere(IStateDb state, IStateDb record, Func<str
         var newer = await AbsentSnapshots.CheckAsync(
             Disks ?? state, state, from.Facts, request, mayBeOlder: !request.IsExact, cancellation);
         var saved = await SnapshotStore.OpenAsync(from, state, request, request.TakesChanged ? changed.Enqueue : null, cancellation);
-        var owners = await OwnerMap.OpenAsync(saved.Tree, request, to, cancellation);
+        var owners = await OwnerMap.OpenAsync(state, saved.Tree, request, to, cancellation);
         var past = new RestoredView(saved, request) { Owners = owners, IncludesTop = request.Path.IsRoot, Target = getsAbove ? null : await TopAsync(to, cancellation) };
         if (!await HasAnyAsync(past, cancellation) && !(request is { Path.IsRoot: true, At: not null, Only: null }))
             throw newer is null ? Nothing(request)

@@ -112,7 +112,12 @@ internal sealed class RestoredView(SnapshotStore past, RestoreRequest request)
     }
 
     public async ValueTask<Entry?> StatAsync(TreePath path, CancellationToken cancellation) =>
-        await past.StatAsync(Inside(path), cancellation) is { } entry ? WithOwners(entry) with { Path = path } : null;
+        await past.StatAsync(Inside(path), cancellation) is { } entry
+            ? await WithOwnersAsync(entry, cancellation) with
+            {
+                Path = path,
+            }
+            : null;
 
     /// <summary>Opens a content. Reading it ends with an exception if it is not the recorded one.</summary>
     public async ValueTask<IContentReader> OpenReadAsync(Entry expected, CancellationToken cancellation)
@@ -203,7 +208,7 @@ internal sealed class RestoredView(SnapshotStore past, RestoreRequest request)
     private async ValueTask<Entry?> ShowAsync(Entry entry, ListRequest listing, CancellationToken cancellation)
     {
         if (entry.Path.IsRoot)
-            return WithOwners(entry);
+            return await WithOwnersAsync(entry, cancellation);
         var path = Outside(entry.Path);
         var isChosen =
             _chosen is null
@@ -220,11 +225,15 @@ internal sealed class RestoredView(SnapshotStore past, RestoreRequest request)
             _missing.Remove(path);
             Deleted += past.WasDeleted(entry.Path) ? 1 : 0;
         }
-        var shown = _base.IsRoot ? WithOwners(entry) : WithOwners(entry) with { Path = path };
+        entry = await WithOwnersAsync(entry, cancellation);
+        var shown = _base.IsRoot ? entry : entry with { Path = path };
         return Target is { } target && path.Depth == 1 ? await ProtectAsync(shown, target, cancellation) : shown;
     }
 
-    private Entry WithOwners(Entry entry) => Owners?.Apply(entry) ?? entry;
+    private async ValueTask<Entry> WithOwnersAsync(Entry entry, CancellationToken cancellation) =>
+        Owners is not null && await past.FindOwnerAsync(entry, cancellation) is { } saved
+            ? await Owners.ApplyAsync(entry, saved, cancellation)
+            : entry;
 
     private async ValueTask<Entry> ProtectAsync(Entry entry, Entry target, CancellationToken cancellation)
     {
@@ -246,7 +255,13 @@ internal sealed class RestoredView(SnapshotStore past, RestoreRequest request)
         foreach (var path in request.Path.Parent.AndAbove().Append(TreePath.Root))
         {
             if (await past.StatAsync(path, cancellation) is { IsDirectory: true } directory)
-                yield return WithOwners(directory with { Xattrs = await past.ReadXattrsAsync(path, cancellation) });
+                yield return await WithOwnersAsync(
+                    directory with
+                    {
+                        Xattrs = await past.ReadXattrsAsync(path, cancellation),
+                    },
+                    cancellation
+                );
         }
     }
 

@@ -95,6 +95,13 @@ internal sealed class SnapshotStore : IAsyncDisposable
     public async ValueTask<Entry?> StatAsync(TreePath path, CancellationToken cancellation) =>
         (await FindAsync(path, cancellation))?.Entry;
 
+    /// <summary>The state from which an entry has its owner and group; null if it has those of a file in the store.</summary>
+    public async ValueTask<SavedEntry?> FindOwnerAsync(Entry entry, CancellationToken cancellation) =>
+        await FindAsync(entry.Path, cancellation) is { Saved: { Row: var row } saved } item
+        && (!item.IsOther || (row.KnowsOwner && (entry.Uid, entry.Gid) == (row.Source.Uid, row.Source.Gid)))
+            ? saved
+            : null;
+
     /// <summary>Whether a listed file is in the store, although its source had lost it.</summary>
     public bool WasDeleted(TreePath path) =>
         _listed.TryGetValue(path, out var item)

@@ -386,6 +386,29 @@ public sealed class MetadataRestoreTests
     }
 
     [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_deleted_file_gets_its_owner_by_the_names_of_its_own_time(bool isStateLost)
+    {
+        Assert.SkipUnless(Posix.IsRoot, "only root sets owners");
+        await using var lab = new MetadataFixture();
+        lab.Shell("data", "echo x > early; echo y > late; echo z > kept; chown 901 early late kept");
+        (lab.Accounts[901], lab.Accounts[902]) = ("ada", "bob");
+        await lab.BackUpAsync();
+        lab.Shell("data", "rm early");
+        await lab.BackUpAsync();
+        (lab.Accounts[901], lab.Accounts[902]) = ("bob", "ada");
+        lab.Shell("data", "echo b > other; chown 901 other; rm late; chown 902 kept");
+        await lab.BackUpAsync();
+        if (isStateLost)
+            await lab.LoseStateAsync();
+
+        Assert.Empty(await lab.RestoreAsync("back"));
+
+        Assert.Equal("902 902 902 901", lab.Shell("back", "echo $(stat -c %u early late kept other)"));
+    }
+
+    [Theory]
     [InlineData(null, 0)]
     [InlineData("ftp", 1)]
     public async Task An_unknown_owner_keeps_its_number_with_a_warning_if_that_is_somebody_else(

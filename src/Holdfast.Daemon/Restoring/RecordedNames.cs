@@ -1,0 +1,117 @@
+using System.Collections.Concurrent;
+using Holdfast.Engine.Abstractions;
+using Holdfast.Engine.Model;
+
+namespace Holdfast.Daemon.Restoring;
+
+/// <summary>A number of a user or group, and a name that it had.</summary>
+internal sealed record NamedAccount(AccountId Account, string Name);
+
+/// <summary>The names that the numbers in each state had at its own time. They are in the states of the top directory.</summary>
+internal sealed class RecordedNames
+{
+    private const int PageSize = 100;
+    private readonly IStateDb _state;
+
+    // For each pair and number: its names, each with the first snapshot that has it, the oldest first.
+    private readonly Dictionary<(long Pair, AccountId Account), List<(long Since, NamedAccount Named)>> _names = [];
+    private readonly ConcurrentDictionary<(long Pair, long Before), long> _complete = new();
+
+    private RecordedNames(IStateDb state) => _state = state;
+
+    /// <summary>The path of the source on its machine.</summary>
+    public string Location { get; private set; } = "";
+
+    /// <summary>The names of all times.</summary>
+    public IEnumerable<NamedAccount> All =>
+        _names.Values.SelectMany(names => names).Select(one => one.Named).Distinct();
+
+    /// <summary>Reads the names that the jobs of a tree have recorded.</summary>
+    public static async ValueTask<RecordedNames> ReadAsync(
+        IStateDb state,
+        SavedTree tree,
+        CancellationToken cancellation
+    )
+    {
+        var recorded = new RecordedNames(state);
+        foreach (var part in tree.Parts.Reverse())
+        {
+            await foreach (var top in state.Snapshots.ReadAllAsync(part.Copy.Pair, Only(TreePath.Root), cancellation))
+            {
+                if (top.Row.Extra?.Names is not { } names)
+                    continue;
+                if (recorded.Location.Length == 0 || top.Since <= (part.Found?.Snapshot.Number ?? long.MaxValue))
+                    recorded.Location = names.Location;
+                foreach (var (account, name) in names.Names)
+                    recorded.Add(part.Copy.Pair, top.Since, new NamedAccount(account, name));
+            }
+        }
+        return recorded;
+    }
+
+    /// <summary>The names of those accounts of a state that have one.</summary>
+    public async ValueTask<List<NamedAccount>> FindAsync(
+        SavedEntry saved,
+        IEnumerable<AccountId> accounts,
+        CancellationToken cancellation
+    )
+    {
+        var found = new List<NamedAccount>();
+        long? snapshot = null;
+        foreach (var account in accounts)
+        {
+            if (!_names.TryGetValue((saved.Part.Copy.Pair.Id, account), out var names))
+                continue;
+            if (names.Count > 1)
+                snapshot ??= await FindSnapshotAsync(saved, cancellation);
+            found.Add(names[Math.Max(0, names.FindLastIndex(one => one.Since <= snapshot))].Named);
+        }
+        return found;
+    }
+
+    private static Scope Only(TreePath path) => Scope.Of([new ScopeItem(path, false)]);
+
+    private void Add(SyncPair pair, long since, NamedAccount named)
+    {
+        if (!_names.TryGetValue((pair.Id, named.Account), out var names))
+            _names[(pair.Id, named.Account)] = names = [];
+        if (names.Count == 0 || names[^1].Named != named)
+            names.Add((since, named));
+    }
+
+    // The last snapshot whose run has seen the state in the source. An incomplete one also has states that it has not.
+    private async ValueTask<long> FindSnapshotAsync(SavedEntry saved, CancellationToken cancellation)
+    {
+        var (pair, row) = (saved.Part.Copy.Pair, saved.Row);
+        // A row of the baseline does not tell its snapshots.
+        var own =
+            saved.State.Since > 0
+                ? saved.State
+                : await _state
+                    .Snapshots.ReadAllAsync(pair, Only(row.Path), cancellation)
+                    .LastOrDefaultAsync(one => one.Row.IsDirectory == row.IsDirectory, cancellation);
+        if (own is null)
+        {
+            var placed = DateTimeOffset.FromUnixTimeSeconds(row.PlacedAt);
+            return (await _state.Snapshots.FindAsync(pair, placed, cancellation))?.Snapshot.Number ?? 0;
+        }
+        var before =
+            saved.Part.Found?.Snapshot.Number is { } wanted && own.Spans(wanted) ? wanted + 1
+            : own.Until > 0 ? own.Until
+            : long.MaxValue;
+        if (!_complete.TryGetValue((pair.Id, before), out var complete))
+            _complete[(pair.Id, before)] = complete = await FindCompleteAsync(pair, before, cancellation);
+        return Math.Max(own.Since, complete);
+    }
+
+    private async ValueTask<long> FindCompleteAsync(SyncPair pair, long before, CancellationToken cancellation)
+    {
+        while (await _state.Snapshots.ListAsync(pair, before, PageSize, cancellation) is [.., var oldest] page)
+        {
+            if (page.FirstOrDefault(snapshot => snapshot.IsComplete) is { } complete)
+                return complete.Number;
+            before = oldest.Number;
+        }
+        return 0;
+    }
+}
