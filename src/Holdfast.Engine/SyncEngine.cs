@@ -50,6 +50,8 @@ public sealed class SyncEngine(IStateDb state, TimeProvider time)
             var facts = await plan.FactsAsync(cancellation);
             if (!request.IsReadOnly) facts = await new TouchedFiles(request).CountAsync(facts, plan.PendingAsync(cancellation), cancellation);
             var refusals = request.IsReadOnly ? [] : PlanGuard.Check(facts, request.Guards);
+            if (request.FindRestore is { } findRestore && await findRestore(plan.Marked, cancellation) is { } restore)
+                refusals = [restore, .. refusals.Where(other => other.MayBeApproved)];
             if (doubt is not null && !request.IsReadOnly)
             {
                 var losesNothing = facts.RemovedFiles == 0 && (request.KeepsVersions || facts.Tally.Replaces == facts.TouchedFiles);
@@ -231,14 +233,15 @@ public sealed class SyncEngine(IStateDb state, TimeProvider time)
 
     /// <summary>
     /// Notes which store it is. One that took the place of another since the last run has to catch up with everything, not only with what changed just now. So has one
-    /// whose source seemed empty: nothing was copied meanwhile.
+    /// whose source seemed empty or was being restored: nothing was copied meanwhile.
     /// </summary>
     private static RunRequest ForStore(RunRequest request)
     {
         var run = request.Run with { DestinationUuid = request.Destination.Facts.Uuid };
         if (request.Before.HasLostMarker(request.Destination.Facts)) request = request with { Noted = [.. request.Noted, LostMarker] };
-        var seemedEmpty = request.Question?.Latest.Reasons.HasFlag(RunReasons.EmptySource) == true;
-        var mustCatchUp = request is { Scope.IsAll: false, HasBaseline: true } && (seemedEmpty || request.Before.IsExchanged(request.Destination.Facts) || StoreRefusal(request) is { MayBeApproved: true });
+        var wasHeld = request.Question is { Latest.Reasons: var reasons }
+            && (reasons & (RunReasons.EmptySource | RunReasons.UnfinishedRestore)) != 0;
+        var mustCatchUp = request is { Scope.IsAll: false, HasBaseline: true } && (wasHeld || request.Before.IsExchanged(request.Destination.Facts) || StoreRefusal(request) is { MayBeApproved: true });
         return mustCatchUp ? request with { Run = run with { WasFull = true }, Scope = Scope.All } : request with { Run = run };
     }
 

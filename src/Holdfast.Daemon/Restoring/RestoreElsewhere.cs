@@ -74,6 +74,9 @@ internal sealed class RestoreElsewhere(IStateDb state, IStateDb record, Func<str
     /// <summary>The state that knows all disks, if the records are only those of the store; null otherwise.</summary>
     public IStateDb? Disks { get; init; }
 
+    /// <summary>Whether the store that is read was named by its location, and is in no configuration.</summary>
+    public bool IsOfBackup { get; init; }
+
     /// <summary>Restores, or only plans it.</summary>
     /// <exception cref="RestoreException">Nothing of that name stands there, or stood at that moment.</exception>
     /// <exception cref="StoreException">A store is not there, or is being changed by another run.</exception>
@@ -97,7 +100,11 @@ internal sealed class RestoreElsewhere(IStateDb state, IStateDb record, Func<str
         var extra = new ExtraEntries(request, top, saved.Tree, selections, backup?.Inode ?? 0);
         if (BeforeChanges is not null) await BeforeChanges(cancellation);
         await extra.UnprotectAsync(past, to, Around(top), planOnly, cancellation);
-        var result = await CopyAsync(request, past, to, before, Around(top), planOnly, begun, cancellation, extra);
+        var result = await CopyAsync(request, past, to, before, Around(top), planOnly, begun, cancellation, extra,
+            new RestoreMark(top, RestoreCommandLine.Of(request, from, to.Facts, IsOfBackup), time.GetUtcNow())
+            {
+                IsSelection = request.Chosen is not null,
+            });
         var inexact = saved.Inexact.Where(one => request.Only?.Contains(past.Outside(one.Key)) != false).Take(MaxLeft);
         var others = (await past.FindHashesAsync(request.Expected.Keys.Intersect(request.Only ?? []).Except(result.Failed), cancellation))
             .Where(one => request.Expected[one.Key] is var expected && expected.Kind == one.Value.Kind && !expected.Equals(one.Value));
@@ -174,8 +181,10 @@ internal sealed class RestoreElsewhere(IStateDb state, IStateDb record, Func<str
     /// <param name="begun">Told of the run once it begins.</param>
     /// <param name="cancellation">Ends it between two operations.</param>
     /// <param name="extra">Finds what is there and not in the snapshot; null to ignore that.</param>
+    /// <param name="mark">What tells jobs that the restore has not ended; null for nothing.</param>
     public async Task<ElsewhereResult> CopyAsync(
-        RestoreRequest request, IStore past, IStore to, StoresBefore before, Scope scope, bool planOnly, Action<RunRecord, RunProgress>? begun, CancellationToken cancellation, ExtraEntries? extra = null)
+        RestoreRequest request, IStore past, IStore to, StoresBefore before, Scope scope, bool planOnly, Action<RunRecord, RunProgress>? begun, CancellationToken cancellation, ExtraEntries? extra = null,
+        RestoreMark? mark = null)
     {
         var run = new RunRecord { Id = nextId(), Job = Restorer.Kind, Kind = Restorer.Kind, Source = past.Facts.Name, Destination = to.Facts.Name, Started = time.GetUtcNow() };
         var planned = new List<Finding>();
@@ -183,7 +192,11 @@ internal sealed class RestoreElsewhere(IStateDb state, IStateDb record, Func<str
         var check = to.GetCapability<IRemoteStore>() is null ? CheckRule.Strict : CheckRule.Quick;
         var common = Fidelity.Common(past.Facts.Fidelity, to.Facts.Fidelity);
         var isOwnTop = request.IsExact || (request.KeepsPath && (request.Force || await IsEmptyAsync(to, cancellation)));
-        var takesTop = request.Path.IsRoot && (request.IsNewPlace || isOwnTop);
+        var earlier = mark is null ? [] : await RestoreMark.ReadAsync(to, cancellation);
+        var takesTop = request.Path.IsRoot && (request.IsNewPlace || isOwnTop || earlier.Exists(one => one.TakesTop));
+        if (mark is not null)
+            mark = mark with { Started = earlier.Append(mark).Min(one => one.Started), TakesTop = takesTop };
+        var finished = earlier.FindAll(one => mark!.Covers(one));
         if (request.Force) to.GetCapability<IPrivilegeStore>()?.AllowSpecialFiles();
         var metadata = new RestoredMetadata(state, past, to, request);
         var (refused, databases) = await FindLogsAsync(past, to, scope, cancellation);
@@ -196,7 +209,7 @@ internal sealed class RestoreElsewhere(IStateDb state, IStateDb record, Func<str
             Destination = to,
             Before = before,
             Planner = new CopyBackPlanner(new MirrorPlanner(
-                new MirrorRules { IsCopy = !request.IsExact, CreatesSpecialFiles = true, Extraneous = ExtraneousRule.Delete, Conflict = request.Force ? ConflictRule.Overwrite : ConflictRule.Keep, Check = check }, common), refused, request, takesTop, await UnfinishedAsync(to, cancellation), common, metadata, planned) { Extra = extra, Databases = databases, Standing = standing },
+                new MirrorRules { IsCopy = !request.IsExact, CreatesSpecialFiles = true, Extraneous = ExtraneousRule.Delete, Conflict = request.Force ? ConflictRule.Overwrite : ConflictRule.Keep, Check = check }, common), refused, request, takesTop, await UnfinishedAsync(to, earlier, cancellation), common, metadata, planned) { Extra = extra, Databases = databases, Standing = standing },
             // Whoever brings something back over what stands there has said so.
             Guards = new GuardRules { MaxOverwrite = MassLimit.None, MaxDelete = MassLimit.None, AllowsEmptySource = true },
             Scope = scope,
@@ -206,6 +219,11 @@ internal sealed class RestoreElsewhere(IStateDb state, IStateDb record, Func<str
             HasBaseline = false,
             PlanOnly = planOnly,
             Applied = metadata.SetAsync,
+            BeforeChanges = mark is null ? null : token =>
+            {
+                finished.Add(mark);
+                return mark.WriteAsync(to, token);
+            },
         };
         begun?.Invoke(run, asked.Progress);
         var ended = await new SyncEngine(record, time).RunAsync(asked, cancellation);
@@ -214,7 +232,10 @@ internal sealed class RestoreElsewhere(IStateDb state, IStateDb record, Func<str
         // What it met is told now; it is nothing that stays open until somebody looks.
         await record.Findings.ReplaceAsync(Restorer.Kind, to.Facts.Name, Scope.All, [], time.GetUtcNow(), cancellation);
         if (ended.State is RunState.Succeeded or RunState.Partial)
+        {
             left.AddRange(await metadata.FinishAsync(isComplete: ended.Tally.Failed == 0, cancellation));
+            foreach (var one in finished.DistinctBy(one => one.Name)) await one.DeleteAsync(to, cancellation);
+        }
         // For a copy, files of others in the way are normal. A restore was asked for just these.
         if (ended.State == RunState.Succeeded
             && left.Find(finding => finding.Code is Finding.Conflict or StaleLog) is { } first)
@@ -256,9 +277,11 @@ internal sealed class RestoreElsewhere(IStateDb state, IStateDb record, Func<str
         : $"{request.Store}:{request.Path}: not found; use --at TIME for an earlier version");
 
     /// <summary>What interrupted restores have left behind in a store.</summary>
-    private async ValueTask<Unfinished> UnfinishedAsync(IStore to, CancellationToken cancellation)
+    private async ValueTask<Unfinished> UnfinishedAsync(IStore to, List<RestoreMark> marks, CancellationToken cancellation)
     {
         var (unfinished, since) = (new HashSet<TreePath>(), long.MaxValue);
+        foreach (var mark in marks.Where(mark => mark.Started < DateTimeOffset.MaxValue))
+            since = Math.Min(since, (mark.Started - DateTimeOffset.UnixEpoch).Ticks * 100);
         var runs = (await record.Runs.ListAsync(Restorer.Kind, RunsRead, cancellation)).Where(run => run.Destination == to.Facts.Name && !run.IsPlanOnly);
         foreach (var run in runs.TakeWhile(run => run.State is not (RunState.Succeeded or RunState.Partial)).Reverse())
         {

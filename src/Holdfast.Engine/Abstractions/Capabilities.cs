@@ -70,6 +70,9 @@ public interface IInterruptedStore
 {
     /// <summary>Whether there are such files.</summary>
     bool IsInterrupted { get; }
+
+    /// <summary>Whether a run holds the lock of the store, and so was not interrupted.</summary>
+    bool IsLocked { get; }
 }
 
 /// <summary>A store whose content is encrypted before it is sent.</summary>

@@ -81,6 +81,9 @@ public enum RunReasons
 
     /// <summary>The plan removes directories whose names match no or few users.</summary>
     DirectoryNames = 1 << 23,
+
+    /// <summary>A restore into the source has not ended.</summary>
+    UnfinishedRestore = 1 << 24,
 }
 
 /// <summary>The names of reasons in messages and JSON. A name never changes.</summary>
@@ -113,6 +116,7 @@ public static class RunReasonNames
         "hook-error",
         "failed-parts",
         "directory-names",
+        "unfinished-restore",
     ];
 
     /// <summary>The name of each reason.</summary>

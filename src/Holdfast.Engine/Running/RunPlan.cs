@@ -23,7 +23,11 @@ internal sealed class RunPlan(IStateDb state, RunRequest request, SyncPair? pair
     private readonly PlanSum _streamed = new();
     private readonly StoredPlan _stored = new(state, request, pair);
     private readonly ChangeInspector _inspector = new(request, request.CommonFidelity, time);
+    private readonly List<TreePath> _marked = [];
     private PlanBuilder? _builder;
+
+    /// <summary>Directories in the source that have got the mark of a restore since the last run.</summary>
+    public IReadOnlyList<TreePath> Marked => _marked;
 
     /// <summary>Whether the plan is applied while it is made; known after <see cref="ChooseAsync"/>.</summary>
     public bool Streams { get; private set; }
@@ -210,7 +214,12 @@ internal sealed class RunPlan(IStateDb state, RunRequest request, SyncPair? pair
         }
         var mounts = pair is null ? [] : await state.Baselines.MountsAsync(pair, cancellation);
         _builder = new PlanBuilder(state, request, pair, _inspector, _stored.TopLevels, missing, new SourceFileSystems(mounts.Select(mount => mount.Path))) { AppliesWhileListing = Streams };
-        await foreach (var chunk in _builder.BuildAsync(cancellation)) yield return chunk;
+        await foreach (var chunk in _builder.BuildAsync(cancellation))
+        {
+            _marked.AddRange(chunk.Where(operation => operation.Kind is OperationKind.Create or OperationKind.Replace)
+                .Select(operation => RestoreMark.DirectoryOf(operation.Path)).OfType<TreePath>());
+            yield return chunk;
+        }
     }
 
     // Where the size of the source's file system leaves it open, names and sizes are read, which costs one more scan of the source. Files that the destination has already are counted too: the estimate is never too low.

@@ -1,4 +1,5 @@
 using Holdfast.Engine.Abstractions;
+using Holdfast.Engine.Guarding;
 using Holdfast.Engine.Model;
 using Holdfast.Engine.Planning;
 using Holdfast.Engine.Recording;
@@ -145,6 +146,15 @@ public sealed record RunRequest
 
     /// <summary>Continues a check after the current files; takes the findings so far and returns all. Optional.</summary>
     public Func<SyncPair, IReadOnlyList<Finding>, CancellationToken, Task<IReadOnlyList<Finding>>>? CheckKept { get; init; }
+
+    /// <summary>
+    /// Tells why the source is not trusted if a restore into it has not ended; null if nobody looks. It takes the
+    /// directories in the source that restores have marked.
+    /// </summary>
+    public Func<IReadOnlyList<TreePath>, CancellationToken, Task<Refusal?>>? FindRestore { get; init; }
+
+    /// <summary>Called before the first change, while the destination is locked; null for nobody.</summary>
+    public Func<CancellationToken, ValueTask>? BeforeChanges { get; init; }
 
     /// <summary>Called with the outcomes of each batch, before they are recorded; null for nobody.</summary>
     public Func<IReadOnlyList<Outcome>, CancellationToken, ValueTask>? Applied { get; init; }

@@ -126,6 +126,7 @@ internal sealed class TransferLog(IStateDb state, RunRequest request, TimeProvid
             if (!_isOpen && operation.Touches)
             {
                 await Writer.SignAsync(cancellation);
+                if (request.BeforeChanges is { } beforeChanges) await beforeChanges(cancellation);
                 await state.Transfers.OpenAsync(new OpenTransfer(request.Run.Id, request.BaselineJob, request.Destination.Facts.Uuid, []), cancellation);
                 _isOpen = true;
             }

@@ -61,6 +61,9 @@ public sealed partial class LocalStore
         }
     }
 
+    /// <inheritdoc/>
+    public bool IsLocked => Do(TreePath.Root, () => StoreLock.IsHeld(_tree), CancellationToken.None);
+
     /// <summary>The open tree, for watchers.</summary>
     internal TreeRoot Root => _tree.Root;
 

@@ -30,6 +30,22 @@ internal sealed class StoreLock : IAsyncDisposable
         return result == -Errno.EAGAIN ? null : throw new SystemCallException("flock", Shown, -result);
     }
 
+    /// <summary>Whether a run holds the lock for the whole store. Writes nothing.</summary>
+    public static bool IsHeld(LocalTree tree)
+    {
+        if (tree.Own.TryOpen() is not { } own) return false;
+        var number = tree.Calls.OpenAt2(own.Number, "lock"u8, new OpenHow
+        {
+            Flags = OpenFlags.NoFollow | OpenFlags.CloseOnExec | OpenFlags.NonBlocking,
+            Resolve = ResolveFlags.Beneath | ResolveFlags.NoSymlinks,
+        });
+        if (number == -Errno.ENOENT) return false;
+        using var file = new Descriptor(tree.Calls, SystemCallException.Check(number, "openat2", Shown));
+        var result = tree.Calls.Flock(file.Number, FlockOperations.Shared | FlockOperations.NonBlocking);
+        if (result >= 0) _ = tree.Calls.Flock(file.Number, FlockOperations.Unlock);
+        return result == -Errno.EAGAIN;
+    }
+
     /// <summary>Cleans up after an interrupted run: completes replacements, deletes temporary files, and moves files without a final name to the trash.</summary>
     public static void Clear(LocalTree tree, CancellationToken cancellation)
     {

@@ -18,7 +18,7 @@ internal static class RestoreElsewhereHandler
     private const string Own = ".holdfast";
 
     // In a .holdfast that a restore has made, until that restore or a repetition of it ends.
-    private const string MarkFolder = "restore";
+    private const string MarkFolder = RestoreMark.Folder;
     private const string MarkOfNew = "new-directory";
     private const string MarkOfExisting = "existing-directory";
 
@@ -91,7 +91,11 @@ internal static class RestoreElsewhereHandler
         }
         Entry? top;
         await using (var store = await call.Services.Stores.OpenDirectoryAsync(place, writable: false, cancellation))
+        {
+            // Another restore to this directory has not ended.
+            if ((await RestoreMark.ReadAsync(store, cancellation)).Count > 0) return;
             top = await store.StatAsync(TreePath.Root, cancellation);
+        }
         try { PrivateTree.RemoveAndSetTime(place, Own, top!.Mtime); }
         catch (IOException e) { await call.Sink.ErrorAsync($"{Path.Combine(place, Own)} is no longer needed, but cannot be removed: {e.Message}", cancellation); }
     }
@@ -121,6 +125,7 @@ internal static class RestoreElsewhereHandler
         var restore = new RestoreElsewhere(isKnown ? call.Services.State : record, record, call.Services.Ids.Next, call.Services.Time)
         {
             Disks = call.Services.State,
+            IsOfBackup = call.Has("backup"),
         };
         if (marks && !call.Has("dry-run")) restore.BeforeChanges = token => MarkAsync(to, request, token);
         var result = await ReportAsync(call, begun => restore.RunAsync(request, from, to, before, call.Has("dry-run"), begun, cancellation));

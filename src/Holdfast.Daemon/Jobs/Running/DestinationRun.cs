@@ -180,6 +180,11 @@ internal sealed class DestinationRun(RunParts parts, RunOrder order)
         }
         using var shown = parts.Live.Begin(run, request.Progress);
         order.Begun?.Invoke(run, request.Progress);
+        if (RestoresOf(stores) is { } restores)
+        {
+            var isUnfinished = !order.IsPlanOnly && await restores.WaitAsync(request.Progress, cancellation);
+            request = request with { FindRestore = restores.CheckAsync, MayStream = request.MayStream && !isUnfinished };
+        }
         var ended = await parts.Failures.EndedAsync(await RunEngineAsync(request, cancellation), cancellation);
         await SettleChecksAsync(ended, order.Scope, cancellation);
         if (ended.State == RunState.Refused) await Questions.KeepLatestAsync(parts.State, ended, cancellation);
@@ -193,6 +198,9 @@ internal sealed class DestinationRun(RunParts parts, RunOrder order)
         await parts.Renewal.AfterAsync(_job, stores.Source, stores.Destination, cancellation);
         return await RemoveArchivedAsync(ended, selects, clock.Any(finding => finding.Severity == Severity.Warning), cancellation);
     }
+
+    private SourceRestores? RestoresOf(OpenedStores stores) =>
+        stores.Source is { } source && !_job.IsReadOnly ? new SourceRestores(parts.Stores, source, parts.Time) : null;
 
     // A store that is over its quota takes not even the record of its writer. What has expired must go all the same.
     private async Task<RunRecord> RunEngineAsync(RunRequest request, CancellationToken cancellation)
@@ -223,6 +231,7 @@ internal sealed class DestinationRun(RunParts parts, RunOrder order)
     {
         var changes = order.FindChanges!(parts.Time.GetUtcNow());
         if (changes is null || changes == _seen) return null;
+        if (RestoresOf(stores) is { } restores && await restores.CheckAsync([], cancellation) is not null) return null;
         _seen = changes;
         return await BuildAsync(run, stores, changes, null, cancellation);
     }
@@ -241,6 +250,8 @@ internal sealed class DestinationRun(RunParts parts, RunOrder order)
         order.Begun?.Invoke(request.Run, request.Progress);
         var ended = await parts.Engine.ApplyPlanAsync(request, cancellation);
         if (ended.State is RunState.Succeeded or RunState.Partial) await Questions.AnswerAsync(parts.State, ended, cancellation);
+        if (waiting.Reasons.HasFlag(RunReasons.UnfinishedRestore) && RestoresOf(stores) is { } restores)
+            await restores.AbandonAsync(cancellation);
         await SettleChecksAsync(ended, Scope.All, cancellation);
         await RecordRoomAsync(request, ended, cancellation);
         return ended;

@@ -1,0 +1,35 @@
+using System.Globalization;
+using Holdfast.Adapters.Programs;
+using Holdfast.Engine.Abstractions;
+using Holdfast.Engine.Model;
+
+namespace Holdfast.Daemon.Restoring;
+
+/// <summary>Writes a restore as the command that repeats it.</summary>
+internal static class RestoreCommandLine
+{
+    /// <param name="request">The restore.</param>
+    /// <param name="from">The store that is read.</param>
+    /// <param name="to">The store or directory that is restored to.</param>
+    /// <param name="isOfBackup">Whether the first is named by its location.</param>
+    public static string Of(RestoreRequest request, IStore from, StoreFacts to, bool isOfBackup)
+    {
+        List<string> words =
+            isOfBackup ? ["--backup", from.Facts.Location, request.Path.ToString(), "--to", to.Name]
+            : request.KeepsPath ? [$"{to.Name}:{request.Path}", "--from", from.Facts.Name]
+            : [$"{from.Facts.Name}:{request.Path}", "--to", to.Name];
+        if (isOfBackup && from.GetCapability<IEncryptedStore>() is not null)
+            words.AddRange("--key", "KEY_FILE");
+        if (request.Snapshot is { } snapshot && snapshot.StoreUuid == from.Facts.Uuid)
+            words.AddRange("--at", snapshot.Number.ToString(CultureInfo.InvariantCulture));
+        else if (request.At is { } at)
+            words.AddRange("--at", at.ToString("yyyy-MM-dd'T'HH:mm:sszzz", CultureInfo.InvariantCulture));
+        else if (isOfBackup)
+            words.Add("--everything");
+        if (request.Force)
+            words.Add(request.IsExact ? "--exact" : "--force");
+        if (request.NumericOwners)
+            words.Add("--numeric-owners");
+        return $"holdfast restore {string.Join(' ', words.Select(word => ShellWord.Of(word)))}";
+    }
+}
