@@ -367,6 +367,8 @@ public sealed class SnapshotCommandTests : IDisposable
             await _stage.RunAsync(ExitCode.Done, [.. restore, "edited", "--at", number, "--to", $"./{number}"]);
             Assert.Equal(content, _stage.Read($"{number}/edited"));
         }
+        var rows = BackupFixture.Rows(await _stage.RunAsync(ExitCode.Done, "snapshots", "one", "--json"));
+        Assert.Equal(3, rows.DistinctBy(row => row.GetProperty("time").GetString()).Count());
     }
 
     [Fact]
