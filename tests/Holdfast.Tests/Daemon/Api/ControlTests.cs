@@ -124,6 +124,8 @@ public sealed class ControlTests : ICommandHandler
         var serving = Task.Run(async () =>
         {
             using var client = await socket.AcceptAsync(Token);
+            // Otherwise the client connects again, and waits for ever.
+            await client.ReceiveAsync(new byte[4096], Token);
             await client.SendAsync("{\"kind\":\"end\",\"exit_code\":64}\n"u8.ToArray(), Token);
         }, Token);
         using var stranger = await HoldfastClient.TryConnectAsync(place.Path + "/s", Token);
