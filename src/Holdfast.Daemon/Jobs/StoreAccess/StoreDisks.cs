@@ -13,7 +13,7 @@ internal static class StoreDisks
         StoreFacts connected,
         CancellationToken cancellation
     ) =>
-        StoreGuard.IsBare(connected)
+        connected.Kind != "local" || StoreGuard.IsBare(connected)
             ? []
             :
             [
