@@ -40,8 +40,8 @@ internal sealed class Model(JobRules job)
         foreach (var (path, old) in before.Items.Where(item => after.Find(item.Key) is null))
         {
             if (IsUnknown(path)) wrong.Add($"removed-unknown: {path} lies on a disk that is away, and left the destination");
-            // The record of a FIFO takes the place of that of the file, which becomes a version.
-            else if (job.KeepsVersions && old.Sort != Sort.Directory && source.Find(path) is { Sort: Sort.Special }) continue;
+            // The record of a FIFO takes the place of that of the file, which goes to the trash.
+            else if (old.Sort != Sort.Directory && source.Find(path) is { Sort: Sort.Special }) continue;
             else if (!job.Removes && !Has(source, path) && !MadeWay(path, source) && !WasRenamed(path, source)) wrong.Add($"removed: {path} left the destination, which keeps what the source loses");
         }
         var kept = after.Items.Values.Where(item => item.Sort == Sort.File).Select(item => item.Content).ToHashSet(StringComparer.Ordinal);

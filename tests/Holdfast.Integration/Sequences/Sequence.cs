@@ -66,13 +66,17 @@ internal sealed class Sequence(SequenceFixture bench, IReadOnlyList<JobRules> jo
         var (source, before) = (Snapshot.Of(bench.Source), Snapshot.Of(bench.Destination(job)));
         var (run, notDone) = await bench.RunAsync(job, cancellation);
         var reportsLoss = job.KeepsVersions && notDone.Count > 0 && notDone.All(one => IsLostCopy(one, source));
-        if (run.State != (reportsLoss ? RunState.Partial : RunState.Succeeded))
-            wrong.Add($"state: the run ended as {run.State}: {run.Message} [{Describe(notDone)}]");
         var after = Snapshot.Of(bench.Destination(job));
+        // A backup fails as long as something of another type keeps it from saving a name.
+        var isBlocked = job.KeepsVersions && source.Items.Any(item => item.Value.Sort != Sort.Special
+            && after.Find(item.Key) is { } there && (there.Sort == Sort.Directory) != (item.Value.Sort == Sort.Directory));
+        if (run.State != (reportsLoss ? RunState.Partial : RunState.Succeeded) && !(isBlocked && run.State == RunState.Partial))
+            wrong.Add($"state: the run ended as {run.State}: {run.Message} [{Describe(notDone)}]");
         wrong.AddRange(_models[job].Check(source, bench.Away, before, after, Contents(bench.Trash(job)), bench.Theirs));
 
         var (again, still) = await bench.RunAsync(job, cancellation);
-        if (again is not { State: RunState.Succeeded, Tally: { Touching: 0, Adopts: 0, Checks: 0, BytesDone: 0 } }) wrong.Add($"settles: the next run ended as {again.State} {again.Message} [{Describe(still)}] with {again.Tally}");
+        var hasSettled = again.State == RunState.Succeeded || (isBlocked && again.State == RunState.Partial);
+        if (!hasSettled || again.Tally is not { Touching: 0, Adopts: 0, Checks: 0, BytesDone: 0 }) wrong.Add($"settles: the next run ended as {again.State} {again.Message} [{Describe(still)}] with {again.Tally}");
         if (!Snapshot.Of(bench.Destination(job)).Items.SequenceEqual(after.Items)) wrong.Add("settles: the next run changed the destination");
         if (!Snapshot.Of(bench.Source).Items.SequenceEqual(source.Items)) wrong.Add("source: a run changed the source");
         if (_moments.TryGetValue(job, out var moments)) moments.Add(source, after);
