@@ -4,6 +4,7 @@ using Holdfast.Engine.Model;
 using Holdfast.Engine.Planning;
 using Holdfast.Engine.Recording;
 using Holdfast.Engine.Running;
+using Holdfast.Engine.Scanning;
 using Holdfast.Engine.Transferring;
 using Holdfast.Formatting;
 
@@ -175,7 +176,7 @@ public sealed class SyncEngine(IStateDb state, TimeProvider time)
     private async ValueTask<bool> LeavesOutdatedAsync(SyncPair pair, IReadOnlyList<Finding> findings, CancellationToken cancellation)
     {
         var limited = Scope.Of(findings.Where(finding => FileLimits.IsCode(finding.Code)).Select(finding => new ScopeItem(finding.Path, false)));
-        return findings.Any(finding => finding.Code == Finding.Conflict)
+        return findings.Any(finding => finding.Code is Finding.Conflict or MissingMounts.Finding)
             || await state.Baselines.ReadAsync(pair, limited, cancellation).AnyAsync(row => !row.IsDirectory && row.GoneAt == 0, cancellation);
     }
 

@@ -287,6 +287,9 @@ internal sealed class RestoredMetadata(IStateDb state, IStore past, IStore to, R
             );
         }
 
+        if (source.Mtime is long.MaxValue or -long.MaxValue)
+            Report("its modification time was outside the years 1678 to 2262, and is set to that limit");
+
         var isPlain =
             source.Kind != EntryKind.Symlink && source.Uid == Ownership.CurrentUser && (source.Mode & OthersRead) != 0;
         var isLimitedDisk = !_target.Mode && !request.KeepsPath && to.GetCapability<IRemoteStore>() is null;

@@ -34,8 +34,10 @@ public sealed class MissingMountTests : IDisposable
         Unmount();
         if (isRemoved) Directory.Delete(MountPoint);
         else File.WriteAllText(Path.Combine(MountPoint, "1"), "left behind in the empty directory");
+        _lab.Write("new", "beside the disk");
         for (var run = 0; run < 3; run++) (await _lab.RunAsync("run", "job")).Ended(0);
 
+        Assert.Contains("incomplete", (await _lab.RunAsync("snapshots", "copy", "--limit", "1")).Ended(0).Output, StringComparison.Ordinal);
         Assert.Equal(20, Directory.GetFiles(_lab.Copy("proj/data")).Length);
         Assert.Equal("1", await File.ReadAllTextAsync(_lab.Copy("proj/data/1"), Cancellation));
         Assert.Contains("mount-missing", (await _lab.RunAsync("findings", "--json")).Ended(0).Output, StringComparison.Ordinal);

@@ -186,6 +186,18 @@ public sealed class NewMachineTests : IDisposable
     }
 
     [Fact]
+    public async Task A_time_that_cannot_be_recorded_is_named()
+    {
+        _stage.Write("data/file", "1");
+        File.SetLastWriteTimeUtc(_stage.Place("data/file"), new DateTime(2300, 1, 1, 0, 0, 0, DateTimeKind.Utc));
+        await _stage.DayAsync();
+
+        var told = await _stage.RunAsync(ExitCode.Failed, "restore", "--backup", "one", "--to", "./back");
+
+        Assert.Contains("file: its modification time was outside", told, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Nothing_is_restored_into_an_encrypted_store()
     {
         await _stage.RunAsync(ExitCode.Done, "key", "create", _stage.Place("key"));
