@@ -21,6 +21,7 @@ public sealed partial class RestoreGuideTests : IDisposable
         { "holdfast restore /srv/photos/sub/b.txt", "data/sub/b.txt=22" },
         { "holdfast restore /srv/photos/sub/b.txt --at yesterday --force", "data/sub/b.txt=21" },
         { "holdfast restore /srv/photos/sub --at yesterday --exact", "data/sub/b.txt=21" },
+        { "holdfast restore /srv/photos --at last", "data/sub/b.txt=22" },
         { "holdfast restore --backup /mnt/disk --to ./back", "back/sub/b.txt=22" },
         { "holdfast versions /srv/photos/sub/b.txt", "" },
         { "holdfast ls /srv/photos --deleted", "" },
@@ -28,7 +29,7 @@ public sealed partial class RestoreGuideTests : IDisposable
         { "holdfast undo RUN", "aws/docs/a.odt=21" },
         { "holdfast restore aws:docs --to ./back", "back/docs/a.odt=22" },
         { "holdfast restore aws:docs --at 2026-11-20T18:00 --to ./back", "back/docs/a.odt=20" },
-        { "holdfast restore aws:. --to ./back", "back/docs/a.odt=22" },
+        { "holdfast restore aws:. --at last --to ./back", "back/docs/a.odt=22" },
         { "holdfast restore aws:docs/a.odt --to lab", "lab/a.odt=22" },
         { "holdfast restore aws:docs/a.odt", "aws/docs/a.odt=21" },
     };
