@@ -119,8 +119,11 @@ internal static class RestoreElsewhereHandler
         await using var from = await call.Services.OpenCopyAsync(request with { Store = store }, cancellation);
         await using var to = await call.Services.Stores.OpenDirectoryAsync(place, cancellation);
         // A read-only state cannot import the store's catalog: for an unknown store, and after an older state was restored, this temporary state does.
-        var isKnown = (await new RestorePlanner(call.Services.State).PairsAsync(null, from.Facts, cancellation)).Count > 0 && !await StoreRecords.HasNewsAsync(call.Services.State, call.Services.Time, from, cancellation);
-        var damage = isKnown || call.Has("backup") ? [] : await StoreRecords.ReadAsync(record, call.Services.Time, from, request.At, cancellation);
+        // With --backup the catalog was just read, although a run may have added to it since.
+        var isKnown = call.Has("backup")
+            || ((await new RestorePlanner(call.Services.State).PairsAsync(null, from.Facts, cancellation)).Count > 0
+                && !await StoreRecords.HasNewsAsync(call.Services.State, call.Services.Time, from, cancellation));
+        var damage = isKnown ? [] : await StoreRecords.ReadAsync(record, call.Services.Time, from, request.At, cancellation);
         await ShowAsync(call, damage, cancellation);
         var restore = new RestoreElsewhere(isKnown ? call.Services.State : record, record, call.Services.Ids.Next, call.Services.Time)
         {
