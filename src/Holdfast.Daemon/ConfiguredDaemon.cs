@@ -11,6 +11,7 @@ using Holdfast.Daemon.Jobs.Logging;
 using Holdfast.Daemon.Jobs.Running;
 using Holdfast.Daemon.Jobs.Scheduling;
 using Holdfast.Daemon.Jobs.StoreAccess;
+using Holdfast.Daemon.Legacy.Api;
 using Holdfast.Daemon.Monitoring;
 using Holdfast.Daemon.Monitoring.Reports;
 using Holdfast.Engine.Cluster;
@@ -69,7 +70,7 @@ internal sealed class ConfiguredDaemon(HoldfastConfig config, ConfigReloader rel
             // Commands given from here on wait for their answer no longer than the server takes to begin.
             var listener = before.Listener ?? await ControlSocket.ListenAsync(socket.Path, socket.Mode, replaces: false, cancellation);
             await loading;
-            await using var api = await ApiServer.StartAsync(config.Server, socket, listener, door, ApiContext.Of(services, scheduler, handler, reloader), null, cancellation);
+            await using var api = await ApiServer.StartAsync(config.Server, socket, listener, door, ApiContext.Of(services, scheduler, handler, reloader), LegacyRoutes.Map, null, cancellation);
             gate.Api = config.Server.Listen.IsOn ? new ServedApi([.. api.Urls], api.Trouble) : null;
             log.Info("daemon", isFirst ? "started" : "a new configuration is in effect", ("config", config.File), ("state", config.StateDirectory), ("jobs", config.Jobs.Count));
             if (isFirst) services.Events.Publish(DaemonEvents.Started(config, since));

@@ -5,7 +5,10 @@ using Holdfast.Cli.Host;
 using Holdfast.Cli.Rendering;
 using Holdfast.Contracts;
 using Holdfast.Daemon.Configuration;
-using Holdfast.Daemon.Configuration.Importers;
+using Holdfast.Daemon.Legacy;
+using Holdfast.Daemon.Legacy.DataSync;
+using Holdfast.Daemon.Legacy.DriveBackup;
+using Holdfast.Daemon.Legacy.Hosts;
 using Holdfast.Formatting;
 
 namespace Holdfast.Cli.Commands;

@@ -26,9 +26,6 @@ internal sealed record ApiContext : IDisposable
     /// <summary>How everything stands, read at most once a second.</summary>
     public required OverviewReader Overview { get; init; }
 
-    /// <summary>The same in the form of earlier backup programs.</summary>
-    public required SyncStatusReader SyncStatus { get; init; }
-
     /// <summary>What stores tell of parts of jobs that other nodes did.</summary>
     public required SharedRecords Records { get; init; }
 
@@ -65,17 +62,15 @@ internal sealed record ApiContext : IDisposable
     {
         var (door, feed, stopping) = (new Authenticator(services.State.Access, services.Accounts.Passwords, services.Time), new ProgressFeed(services.Live, services.Time), new CancellationTokenSource());
         services.Accounts.Changed += door.Forget;
-        var overview = new OverviewReader(services);
         return new ApiContext
         {
             Services = services,
             Scheduler = scheduler,
             BackgroundRuns = new BackgroundRuns(() => reloader.Refusal, services.Log, services.Time),
             Commands = new ActiveCommands(),
-            Overview = overview,
+            Overview = new OverviewReader(services),
             Records = new SharedRecords(services),
             Datasets = DatasetsApi.Cache(services),
-            SyncStatus = new SyncStatusReader(services, overview),
             Handler = handler,
             Door = door,
             SetupCode = new SetupCode(services.Config.StateDirectory),

@@ -54,11 +54,13 @@ internal sealed class ApiServer : IAsyncDisposable
     /// <param name="socket">The socket that listens there; the server's from now on.</param>
     /// <param name="door">The address on the network; the server's from now on.</param>
     /// <param name="parts">What routes work with.</param>
+    /// <param name="legacy">Adds the routes of the systems that Holdfast replaces.</param>
     /// <param name="more">Adds to the services; null for nothing.</param>
     /// <param name="cancellation">Gives up.</param>
-    public static async Task<ApiServer> StartAsync(ServerConfig server, ControlRules control, Socket socket, ApiListener door, ApiContext parts, Action<IServiceCollection>? more, CancellationToken cancellation)
+    public static async Task<ApiServer> StartAsync(ServerConfig server, ControlRules control, Socket socket, ApiListener door, ApiContext parts,
+        Action<IEndpointRouteBuilder, ApiContext> legacy, Action<IServiceCollection>? more, CancellationToken cancellation)
     {
-        var served = new ApiServer(Build(server, socket, door, parts, more), parts, control.Path, door.Trouble);
+        var served = new ApiServer(Build(server, socket, door, parts, legacy, more), parts, control.Path, door.Trouble);
         try { await served._app.StartAsync(cancellation); }
         catch
         {
@@ -101,7 +103,8 @@ internal sealed class ApiServer : IAsyncDisposable
         return builder;
     }
 
-    private static WebApplication Build(ServerConfig server, Socket socket, ApiListener door, ApiContext parts, Action<IServiceCollection>? more)
+    private static WebApplication Build(ServerConfig server, Socket socket, ApiListener door, ApiContext parts,
+        Action<IEndpointRouteBuilder, ApiContext> legacy, Action<IServiceCollection>? more)
     {
         var builder = Empty();
         builder.WebHost.ConfigureKestrel(kestrel => Listen(kestrel, socket, door, parts));
@@ -119,7 +122,7 @@ internal sealed class ApiServer : IAsyncDisposable
         app.Use((context, next) => gate.InvokeAsync(context, next));
         var dashboard = new Dashboard(typeof(ApiServer).Assembly);
         app.Use((context, next) => dashboard.InvokeAsync(context, next));
-        Routes.Map(app, parts);
+        Routes.Map(app, parts, legacy);
         return app;
     }
 

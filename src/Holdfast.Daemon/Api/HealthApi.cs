@@ -11,7 +11,6 @@ internal static class HealthApi
     /// <summary>Adds the routes.</summary>
     public static void Map(IEndpointRouteBuilder root, ApiContext parts)
     {
-        root.MapGet("/api/health", () => SourceApi.Health(parts)).AllowAnyone().WithSummary("Whether the daemon answers.");
         root.MapGet("/healthz", () => parts.Scheduler.IsTurning ? Ok : throw Stuck()).AllowAnyone().WithSummary("Liveness: whether the daemon answers and its scheduler is running.");
         root.MapGet("/readyz", async (CancellationToken cancellation) =>
         {

@@ -45,7 +45,9 @@ internal sealed class Problems(ILog log)
         context.Response.ContentType = "application/problem+json";
         var title = ReasonPhrases.GetReasonPhrase(status) is { Length: > 0 } phrase ? phrase : "Refused";
         var problem = new Problem { Title = title, Status = status, Detail = detail };
-        if (LegacyBackupApi.IsAsked(context.Request)) problem = problem with { Success = false, Message = detail ?? title, Error = detail ?? title };
+        // Clients of the routes in Legacy/Api read these fields.
+        if (context.Request.Path.StartsWithSegments("/api", out var rest) && !rest.StartsWithSegments("/v1"))
+            problem = problem with { Success = false, Message = detail ?? title, Error = detail ?? title };
         return JsonSerializer.SerializeAsync(context.Response.Body, problem, ApiJson.Default.Problem, context.RequestAborted);
     }
 

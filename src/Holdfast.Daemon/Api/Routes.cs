@@ -7,7 +7,7 @@ namespace Holdfast.Daemon.Api;
 internal static class Routes
 {
     /// <summary>Adds them.</summary>
-    public static void Map(IEndpointRouteBuilder root, ApiContext parts)
+    public static void Map(IEndpointRouteBuilder root, ApiContext parts, Action<IEndpointRouteBuilder, ApiContext> legacy)
     {
         var api = root.MapGroup("/api/v1");
         SessionApi.Map(api, parts);
@@ -31,9 +31,7 @@ internal static class Routes
         UsersApi.Map(api, parts);
         CommandsApi.Map(api, parts);
         SupportApi.Map(api, parts);
-        SourceApi.Map(root, parts);
-        LegacyBackupApi.Map(root, parts);
-        DatasetsApi.Map(root, parts);
+        legacy(root, parts);
         HealthApi.Map(root, parts);
         DocumentApi.Map(root);
     }

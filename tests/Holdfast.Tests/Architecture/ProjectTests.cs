@@ -19,12 +19,14 @@ public sealed class ProjectTests
     private static readonly Dictionary<string, string[]> DaemonLayers = new(StringComparer.Ordinal)
     {
         ["Configuration"] = [],
+        ["Legacy"] = ["Configuration"],
         ["Jobs"] = ["Configuration"],
         ["Restoring"] = ["Configuration", "Jobs"],
-        ["Cluster"] = ["Configuration", "Jobs"],
+        ["Cluster"] = ["Configuration", "Legacy", "Jobs"],
         ["Environments"] = ["Configuration", "Jobs", "Restoring"],
-        ["Monitoring"] = ["Configuration", "Jobs", "Restoring", "Cluster", "Environments"],
-        ["Api"] = ["Configuration", "Jobs", "Restoring", "Cluster", "Environments", "Monitoring"],
+        ["Monitoring"] = ["Configuration", "Legacy", "Jobs", "Restoring", "Cluster", "Environments"],
+        ["Api"] = ["Configuration", "Legacy", "Jobs", "Restoring", "Cluster", "Environments", "Monitoring"],
+        ["Legacy.Api"] = ["Configuration", "Jobs", "Monitoring", "Api"],
     };
 
     /// <summary>Uses of types in another layer of Holdfast.Daemon.</summary>
@@ -57,11 +59,12 @@ public sealed class ProjectTests
 
     [Fact]
     public void Commands_use_of_the_daemon_its_configuration_only() => SourceModel.Holds(
-        "The Cli uses Contracts and the types of Holdfast.Daemon.Configuration, with the secrets it refers to. Only DaemonFacade, which hosts the daemon in the process, uses the rest of the Daemon, and State, Adapters and Engine.",
+        "The Cli uses Contracts and the types of Holdfast.Daemon.Configuration, with the secrets it refers to, and the importers. Only DaemonFacade, which hosts the daemon in the process, uses the rest of the Daemon, and State, Adapters and Engine.",
         SourceModel.Assemblies["Holdfast.Cli"].MainModule.Types
             .SelectMany(TypeUses.Of)
             .Where(use => use.User != "Holdfast.Cli.DaemonFacade" && Beyond.Any(space => IsIn(use.UsedNamespace, space)) 
-                && !IsIn(use.UsedNamespace, "Holdfast.Daemon.Configuration") && !IsIn(use.UsedNamespace, "Holdfast.Adapters.Secrets"))
+                && !IsIn(use.UsedNamespace, "Holdfast.Daemon.Configuration") && LayerOf(use.UsedNamespace) != "Legacy"
+                && !IsIn(use.UsedNamespace, "Holdfast.Adapters.Secrets"))
             .Select(use => $"{use.User} uses {use.Used}"));
 
     [Fact]
@@ -80,7 +83,9 @@ public sealed class ProjectTests
     }
 
     // The folder below the project; null for types at its root and for other projects.
-    private static string? LayerOf(string space) => space.StartsWith("Holdfast.Daemon.", StringComparison.Ordinal) ? space.Split('.')[2] : null;
+    private static string? LayerOf(string space) =>
+        space == "Holdfast.Daemon.Legacy.Api" ? "Legacy.Api"
+        : space.StartsWith("Holdfast.Daemon.", StringComparison.Ordinal) ? space.Split('.')[2] : null;
 
     private static bool IsIn(string name, string space) => name == space || name.StartsWith(space + ".", StringComparison.Ordinal);
 

@@ -2,6 +2,7 @@ using Holdfast.Adapters.Files;
 using Holdfast.Daemon.Configuration;
 using Holdfast.Daemon.Jobs.Running;
 using Holdfast.Daemon.Jobs.StoreAccess;
+using Holdfast.Daemon.Legacy.DataSync;
 using Holdfast.Daemon.Monitoring.Health;
 using Holdfast.Daemon.Monitoring.Status;
 using Holdfast.Engine.Abstractions;

@@ -1,6 +1,6 @@
 using Holdfast.Adapters.Files;
-using Holdfast.Daemon.Api.Accounts;
 using Holdfast.Contracts.Commands;
+using Holdfast.Daemon.Api.Accounts;
 using Holdfast.Daemon.Cluster.Agent;
 using Holdfast.Daemon.Cluster.Archiving;
 using Holdfast.Daemon.Cluster.Copying;
@@ -12,14 +12,15 @@ using Holdfast.Daemon.Jobs;
 using Holdfast.Daemon.Jobs.Logging;
 using Holdfast.Daemon.Jobs.Running;
 using Holdfast.Daemon.Jobs.StoreAccess;
+using Holdfast.Daemon.Legacy.DataSync;
 using Holdfast.Daemon.Monitoring;
 using Holdfast.Daemon.Monitoring.Health;
 using Holdfast.Daemon.Monitoring.Reports;
 using Holdfast.Daemon.Monitoring.Status;
 using Holdfast.Daemon.Restoring;
 using Holdfast.Engine.Abstractions;
-using Holdfast.Engine.Model;
 using Holdfast.Engine.Cluster;
+using Holdfast.Engine.Model;
 using Holdfast.State;
 
 namespace Holdfast.Daemon.Api.Commands;

@@ -6,11 +6,11 @@ using Holdfast.Daemon.Cluster.Peers;
 using Holdfast.Daemon.Cluster.Sets;
 using Holdfast.Daemon.Cluster.Trees;
 using Holdfast.Daemon.Configuration;
-using Holdfast.Daemon.Configuration.Importers;
 using Holdfast.Daemon.Jobs.Archiving;
 using Holdfast.Daemon.Jobs.Logging;
 using Holdfast.Daemon.Jobs.Running;
 using Holdfast.Daemon.Jobs.StoreAccess;
+using Holdfast.Daemon.Legacy.Hosts;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Cluster;
 

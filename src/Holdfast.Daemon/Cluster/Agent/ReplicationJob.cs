@@ -2,7 +2,7 @@ using System.Globalization;
 using Holdfast.Adapters.Files;
 using Holdfast.Contracts.Commands;
 using Holdfast.Daemon.Configuration;
-using Holdfast.Daemon.Configuration.Importers;
+using Holdfast.Daemon.Legacy.Hosts;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Cluster;
 using Holdfast.Engine.Model;

@@ -1,6 +1,6 @@
 using Holdfast.Daemon.Configuration;
-using Holdfast.Daemon.Configuration.Importers;
 using Holdfast.Daemon.Jobs.Logging;
+using Holdfast.Daemon.Legacy.Hosts;
 using Holdfast.Engine.Cluster;
 
 namespace Holdfast.Daemon.Cluster.Trees;

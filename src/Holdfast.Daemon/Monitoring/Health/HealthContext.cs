@@ -5,6 +5,7 @@ using Holdfast.Daemon.Configuration;
 using Holdfast.Daemon.Environments.Platform;
 using Holdfast.Daemon.Jobs.Running;
 using Holdfast.Daemon.Jobs.StoreAccess;
+using Holdfast.Daemon.Legacy.DataSync;
 using Holdfast.Engine.Abstractions;
 using Holdfast.State.Sqlite;
 

@@ -1,5 +1,6 @@
 using Holdfast.Daemon.Configuration;
 using Holdfast.Daemon.Jobs;
+using Holdfast.Daemon.Legacy.DataSync;
 
 namespace Holdfast.Daemon.Monitoring.Health;
 

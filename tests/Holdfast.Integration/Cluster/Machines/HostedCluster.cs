@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using System.Globalization;
 using Holdfast.Adapters.Stores.Sftp;
-using Holdfast.Daemon.Configuration.Importers;
+using Holdfast.Daemon.Legacy.Hosts;
 using Holdfast.Engine.Cluster;
 using Holdfast.TestKit;
 using Holdfast.TestKit.Legacy;

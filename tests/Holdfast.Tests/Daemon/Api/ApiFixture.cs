@@ -14,6 +14,7 @@ using Holdfast.Daemon.Jobs.Logging;
 using Holdfast.Daemon.Jobs.Running;
 using Holdfast.Daemon.Jobs.Scheduling;
 using Holdfast.Daemon.Jobs.StoreAccess;
+using Holdfast.Daemon.Legacy.Api;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
 using Holdfast.TestKit;
@@ -102,7 +103,7 @@ internal sealed class ApiFixture : IAsyncDisposable
         stage.Parts = ApiContext.Of(stage._process.Services with { Accounts = book }, stage.Scheduler, handler ?? new CommandHandler(stage._process.Services with { Accounts = book }), stage.Reloader);
         var control = new ControlRules(stage.SocketPath);
         stage.Server = await ApiServer.StartAsync(stage.Config.Server, control, await ControlSocket.ListenAsync(control.Path, control.Mode, replaces: false, CancellationToken.None),
-            ApiListener.Open(stage.Config.Server, stage.Config.StateDirectory, stage.Time), stage.Parts, more, CancellationToken.None);
+            ApiListener.Open(stage.Config.Server, stage.Config.StateDirectory, stage.Time), stage.Parts, LegacyRoutes.Map, more, CancellationToken.None);
         return stage;
     }
 

@@ -1,5 +1,6 @@
 using Holdfast.Contracts.Commands;
 using Holdfast.Daemon.Configuration;
+using Holdfast.Daemon.Legacy.DataSync;
 using Holdfast.Daemon.Monitoring;
 using Holdfast.Daemon.Monitoring.Status;
 using Holdfast.Tests.Daemon.Configuration;

@@ -1,5 +1,6 @@
 using Holdfast.Daemon.Configuration;
 using Holdfast.Daemon.Jobs.Running;
+using Holdfast.Daemon.Legacy.DataSync;
 using Holdfast.Daemon.Monitoring;
 
 namespace Holdfast.Tests.Daemon.Monitoring;

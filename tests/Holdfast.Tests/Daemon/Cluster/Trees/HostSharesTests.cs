@@ -1,8 +1,8 @@
 using Holdfast.Daemon.Cluster.Trees;
 using Holdfast.Daemon.Configuration;
-using Holdfast.Daemon.Configuration.Importers;
 using Holdfast.Daemon.Jobs.Logging;
 using Holdfast.Daemon.Jobs.StoreAccess;
+using Holdfast.Daemon.Legacy.Hosts;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Cluster;
 using Holdfast.TestKit;
