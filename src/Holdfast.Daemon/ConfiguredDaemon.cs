@@ -182,13 +182,13 @@ internal sealed class ConfiguredDaemon(HoldfastConfig config, ConfigReloader rel
     private async Task AwaitFileAsync(CancellationToken cancellation)
     {
         var seen = "";
-        while (true)
+        await Task.Delay(FirstFileInterval, time, cancellation);
+        await PeriodicTask.PollAsync(FirstFileInterval, time, () =>
         {
-            await Task.Delay(FirstFileInterval, time, cancellation);
-            if (!reloader.File.Exists || reloader.File.Read() is var text && text == seen) continue;
-            if (Reload()) return;
+            if (!reloader.File.Exists || reloader.File.Read() is var text && text == seen) return Task.FromResult(false);
             seen = text;
-        }
+            return Task.FromResult(Reload());
+        }, cancellation);
     }
 
     // Without its configuration the daemon would run no jobs, and their data would no longer be protected.

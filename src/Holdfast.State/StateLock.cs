@@ -1,5 +1,6 @@
-using Holdfast.State.Sqlite;
 using System.Globalization;
+using Holdfast.Engine.Model;
+using Holdfast.State.Sqlite;
 
 namespace Holdfast.State;
 
@@ -62,12 +63,10 @@ public sealed class StateLock : IDisposable
     {
         ArgumentNullException.ThrowIfNull(time);
         var began = time.GetTimestamp();
-        while (true)
-        {
-            if (TryAcquire(stateDirectory) is { } held) return held;
-            if (time.GetElapsedTime(began) >= patience) return null;
-            await Task.Delay(Retry, time, cancellation);
-        }
+        StateLock? held = null;
+        await PeriodicTask.PollAsync(Retry, time,
+            () => Task.FromResult((held = TryAcquire(stateDirectory)) is not null || time.GetElapsedTime(began) >= patience), cancellation);
+        return held;
     }
 
     /// <summary>

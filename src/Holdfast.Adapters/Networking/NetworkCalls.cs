@@ -27,7 +27,7 @@ internal sealed class NetworkCalls(string store, NetworkRules rules, Func<Except
     private readonly RetryBudget _budget = new(rules);
     private readonly CircuitBreaker _breaker = new(rules, time);
     private readonly Throttle _throttle = new(time);
-    private readonly Lock _chance = new();
+    private readonly Backoff _backoff = new(rules.FirstDelay, rules.LongestDelay) { Jitter = (0.5, 1) };
     private long _calls;
     private long _tries;
 
@@ -74,14 +74,14 @@ internal sealed class NetworkCalls(string store, NetworkRules rules, Func<Except
                 _breaker.Succeeded();
                 if (time.GetElapsedTime(began) > rules.ThrottlePatience || failure.RetryAfter > rules.LongestRetryAfter) throw error;
                 note?.Invoke($"{store}: {what} {path}: the server limits the request rate; waiting");
-                _throttle.Pause(failure.RetryAfter ?? Delay(Math.Min(number, 10)));
+                _throttle.Pause(failure.RetryAfter ?? _backoff.After(Math.Min(number, 10), random));
                 continue;
             }
             _breaker.Failed(isRepeatedTimeout: tries > 1 && error is TimeoutException);
             if (tries++ >= rules.MaxAttempts || !_budget.TrySpend()) throw error;
             note?.Invoke($"{store}: {what} {path}: {error.Message}; retrying");
             if (failure.RetryAfter is { } asked) _throttle.Pause(asked < rules.LongestRetryAfter ? asked : throw error);
-            else await Task.Delay(Delay(number), time, cancellation);
+            else await Task.Delay(_backoff.After(number, random), time, cancellation);
         }
     }
 
@@ -95,11 +95,5 @@ internal sealed class NetworkCalls(string store, NetworkRules rules, Func<Except
             // HTTP connections that take too long end like this as well. Nobody asked for it, so it must not pass for a cancelled run.
             throw new TimeoutException(limit.Token.IsCancellationRequested ? "no response in time" : "no connection in time", e);
         }
-    }
-
-    private TimeSpan Delay(int number)
-    {
-        var longest = TimeSpan.FromTicks(Math.Min(rules.LongestDelay.Ticks, rules.FirstDelay.Ticks << Math.Min(number - 1, 20)));
-        lock (_chance) return longest * (0.5 + random.NextDouble() / 2);
     }
 }

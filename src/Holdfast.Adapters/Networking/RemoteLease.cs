@@ -109,21 +109,27 @@ internal sealed class RemoteLease : IAsyncDisposable
 
     private async Task RenewAsync()
     {
-        while (true)
+        try
         {
-            try
-            {
-                await Task.Delay(_length / 3, _time, _stop.Token);
-                var asked = _time.GetTimestamp();
-                if (HasExpired) _lost = Expired;
-                else if (!await _lock.RenewAsync(_stop.Token)) _lost = "another run took over the lock of the store, because this one had not renewed it in time";
-                // A process that was frozen in between may have overwritten another one's lock.
-                else if (HasExpired) _lost = Expired;
-                else Interlocked.Exchange(ref _renewedAt, asked);
-                if (_lost is not null) return;
-            }
-            catch (OperationCanceledException) { return; }
-            catch (StoreException) { /* tried again until the lock expires */ }
+            await Task.Delay(_length / 3, _time, _stop.Token);
+            await PeriodicTask.PollAsync(_length / 3, _time, RenewOnceAsync, _stop.Token);
         }
+        catch (OperationCanceledException) { /* released */ }
+    }
+
+    // Returns whether the lock is lost.
+    private async Task<bool> RenewOnceAsync()
+    {
+        try
+        {
+            var asked = _time.GetTimestamp();
+            if (HasExpired) _lost = Expired;
+            else if (!await _lock.RenewAsync(_stop.Token)) _lost = "another run took over the lock of the store, because this one had not renewed it in time";
+            // A process that was frozen in between may have overwritten another one's lock.
+            else if (HasExpired) _lost = Expired;
+            else Interlocked.Exchange(ref _renewedAt, asked);
+        }
+        catch (StoreException) { /* tried again until the lock expires */ }
+        return _lost is not null;
     }
 }

@@ -3,6 +3,7 @@ using System.Net;
 using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json;
+using Holdfast.Engine.Model;
 
 namespace Holdfast.Adapters.SigningIn;
 
@@ -78,15 +79,21 @@ internal sealed class GoogleOAuth(HttpMessageInvoker http, GoogleEndpoints endpo
     public async Task<GoogleToken> DeviceTokenAsync(GoogleClient client, DeviceCode code, CancellationToken cancellation)
     {
         var (since, interval) = (time.GetTimestamp(), code.Interval);
-        while (true)
+        GoogleToken? token = null;
+        await Task.Delay(NextPause(), time, cancellation);
+        await PeriodicTask.RunAsync(time, async () =>
         {
-            if (time.GetElapsedTime(since) + interval > code.Lasts) throw new SignInException("the code was not entered in time: start again", true);
-            await Task.Delay(interval, time, cancellation);
-            try { return await TokenAsync(Of(client, ("grant_type", "urn:ietf:params:oauth:grant-type:device_code"), ("device_code", code.Device)), cancellation); }
+            try { token = await TokenAsync(Of(client, ("grant_type", "urn:ietf:params:oauth:grant-type:device_code"), ("device_code", code.Device)), cancellation); }
             catch (SignInException e) when (e.Data["error"] is "authorization_pending") { /* asked again */ }
             catch (SignInException e) when (e.Data["error"] is "slow_down") { interval += Slower; }
             catch (SignInException e) when (!e.IsRefused) { interval += interval; }
-        }
+            return token is null ? NextPause() : null;
+        }, cancellation);
+        return token!;
+
+        TimeSpan NextPause() => time.GetElapsedTime(since) + interval <= code.Lasts
+            ? interval
+            : throw new SignInException("the code was not entered in time: start again", true);
     }
 
     /// <summary>A token for a service account.</summary>

@@ -2,6 +2,7 @@ using Holdfast.Daemon.Configuration;
 using Holdfast.Daemon.Jobs.Logging;
 using Holdfast.Daemon.Jobs.StoreAccess;
 using Holdfast.Engine.Abstractions;
+using Holdfast.Engine.Model;
 
 namespace Holdfast.Daemon.Jobs;
 
@@ -18,28 +19,24 @@ internal sealed class Housekeeping(HoldfastConfig config, IStateDb state, FileSi
     private static readonly TimeSpan WatchedRuns = TimeSpan.FromDays(8);
 
     /// <summary>Runs until cancelled.</summary>
-    public async Task RunAsync(CancellationToken cancellation)
+    public Task RunAsync(CancellationToken cancellation) => PeriodicTask.RunAsync(Every, time, async () =>
     {
-        while (true)
+        var now = await NowAsync(cancellation);
+        var dropped = await state.Runs.PruneAsync(now - config.LogKeep, cancellation);
+        dropped += await state.Runs.PruneWatchedAsync(now - WatchedDetails, now - WatchedRuns, cancellation);
+        if (dropped > 0) log.Info("daemon", "deleted the details of old runs", ("runs", dropped));
+        var past = await state.Events.PruneAsync(now - config.LogKeep, cancellation);
+        if (past > 0) log.Info("daemon", "deleted old events", ("events", past));
+        var audited = await state.Access.PruneAuditAsync(now - config.Server.AuditKeep, config.Server.AuditMost, cancellation);
+        if (audited > 0) log.Info("daemon", "deleted old entries of the audit log", ("entries", audited));
+        foreach (var file in logFile?.Sweep() ?? []) log.Info("daemon", "deleted an old log file", ("file", file));
+        ForgetLists();
+        if (records is not null && config.Jobs.Any(job => job.KindInfo.KeepsVersions))
         {
-            var now = await NowAsync(cancellation);
-            var dropped = await state.Runs.PruneAsync(now - config.LogKeep, cancellation);
-            dropped += await state.Runs.PruneWatchedAsync(now - WatchedDetails, now - WatchedRuns, cancellation);
-            if (dropped > 0) log.Info("daemon", "deleted the details of old runs", ("runs", dropped));
-            var past = await state.Events.PruneAsync(now - config.LogKeep, cancellation);
-            if (past > 0) log.Info("daemon", "deleted old events", ("events", past));
-            var audited = await state.Access.PruneAuditAsync(now - config.Server.AuditKeep, config.Server.AuditMost, cancellation);
-            if (audited > 0) log.Info("daemon", "deleted old entries of the audit log", ("entries", audited));
-            foreach (var file in logFile?.Sweep() ?? []) log.Info("daemon", "deleted an old log file", ("file", file));
-            ForgetLists();
-            if (records is not null && config.Jobs.Any(job => job.KindInfo.KeepsVersions))
-            {
-                await records.PruneAsync(now - config.LogKeep, cancellation);
-                foreach (var job in config.Jobs.Where(job => job.KindInfo.KeepsVersions)) await records.RefreshAsync(job, cancellation);
-            }
-            await Task.Delay(Every, time, cancellation);
+            await records.PruneAsync(now - config.LogKeep, cancellation);
+            foreach (var job in config.Jobs.Where(job => job.KindInfo.KeepsVersions)) await records.RefreshAsync(job, cancellation);
         }
-    }
+    }, cancellation);
 
     // The deleted records have clock times only. If the clock was set ahead, their age is counted from the oldest run that is kept,
     // so that a wrong clock does not delete everything.

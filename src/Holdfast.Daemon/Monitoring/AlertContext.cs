@@ -1,6 +1,7 @@
 using Holdfast.Daemon.Configuration;
 using Holdfast.Daemon.Jobs.Logging;
 using Holdfast.Engine.Abstractions;
+using Holdfast.Engine.Model;
 
 namespace Holdfast.Daemon.Monitoring;
 
@@ -25,11 +26,10 @@ internal sealed record AlertContext
 }
 
 /// <summary>Delays between attempts to send a notification.</summary>
-internal static class Backoff
+internal static class AlertBackoff
 {
-    private static readonly TimeSpan First = TimeSpan.FromSeconds(30);
-    private static readonly TimeSpan Mended = TimeSpan.FromMinutes(15);
-    private static readonly TimeSpan Longest = TimeSpan.FromHours(1);
+    private static readonly Backoff Temporary = new(TimeSpan.FromSeconds(30), TimeSpan.FromHours(1));
+    private static readonly Backoff Permanent = Temporary with { First = TimeSpan.FromMinutes(15) };
 
     /// <summary>The delay before the next attempt.</summary>
     /// <param name="failures">Number of earlier failures.</param>
@@ -38,8 +38,7 @@ internal static class Backoff
     public static TimeSpan Of(long failures, NotifyException problem, Random random)
     {
         // What only a person can correct takes longer.
-        var wait = (problem.IsPermanent ? Mended : First) * Math.Pow(2, Math.Min(failures, 10));
-        wait = (wait < Longest ? wait : Longest) * (0.75 + random.NextDouble() / 2);
+        var wait = (problem.IsPermanent ? Permanent : Temporary).After(failures + 1, random);
         return problem.RetryAfter is { } asked && asked > wait ? asked < TimeSpan.FromDays(1) ? asked : TimeSpan.FromDays(1) : wait;
     }
 }

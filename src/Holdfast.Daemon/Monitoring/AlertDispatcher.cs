@@ -151,7 +151,7 @@ internal sealed class AlertDispatcher(HoldfastConfig config, IStateDb state, Eve
             await state.Alerts.RemoveAsync(old, cancellation);
             parts.Log.Error("alerts", "dropped notifications older than three days", ("channel", channel.Name), ("events", old.Length));
         }
-        var wait = Backoff.Of(due.Max(message => message.Attempts), problem, parts.Random);
+        var wait = AlertBackoff.Of(due.Max(message => message.Attempts), problem, parts.Random);
         await state.Alerts.PutOffAsync([.. due.Select(message => message.Number).Except(old)], now + wait, problem.Message, cancellation);
         parts.Log.Warn("alerts", "could not send a notification; will retry", ("channel", channel.Name), ("error", problem.Message), ("after", wait));
         await StandAsync(channel, problem, cancellation);

@@ -32,14 +32,8 @@ internal sealed class ClosedDirectoryMonitor(HoldfastConfig config, IStateDb sta
     private long _last;
 
     /// <summary>Looks every minute until cancelled.</summary>
-    public async Task RunAsync(CancellationToken cancellation)
-    {
-        while (true)
-        {
-            await LookAsync(cancellation);
-            await Task.Delay(Every, time, cancellation);
-        }
-    }
+    public Task RunAsync(CancellationToken cancellation) =>
+        PeriodicTask.RunAsync(Every, time, () => LookAsync(cancellation), cancellation);
 
     /// <summary>Looks once.</summary>
     public async Task LookAsync(CancellationToken cancellation)

@@ -20,14 +20,8 @@ internal sealed class EnvironmentMonitor(HoldfastConfig config, Func<Cancellatio
     private static readonly TimeSpan Every = TimeSpan.FromMinutes(10);
 
     /// <summary>Looks every ten minutes until cancelled.</summary>
-    public async Task RunAsync(CancellationToken cancellation)
-    {
-        while (true)
-        {
-            await LookAsync(cancellation);
-            await Task.Delay(Every, time, cancellation);
-        }
-    }
+    public Task RunAsync(CancellationToken cancellation) =>
+        PeriodicTask.RunAsync(Every, time, () => LookAsync(cancellation), cancellation);
 
     /// <summary>Looks once. Findings about environments that cannot be tested now stay as they are.</summary>
     public async Task LookAsync(CancellationToken cancellation)

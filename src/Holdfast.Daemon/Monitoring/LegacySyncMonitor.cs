@@ -17,14 +17,8 @@ internal sealed class LegacySyncMonitor(HoldfastConfig config, LegacySyncFinder 
     private static readonly TimeSpan Every = TimeSpan.FromMinutes(10);
 
     /// <summary>Looks every ten minutes until cancelled.</summary>
-    public async Task RunAsync(CancellationToken cancellation)
-    {
-        while (true)
-        {
-            await LookAsync(cancellation);
-            await Task.Delay(Every, time, cancellation);
-        }
-    }
+    public Task RunAsync(CancellationToken cancellation) =>
+        PeriodicTask.RunAsync(Every, time, () => LookAsync(cancellation), cancellation);
 
     /// <summary>Looks once.</summary>
     public async Task LookAsync(CancellationToken cancellation)

@@ -21,14 +21,8 @@ internal sealed class ModeMonitor(HoldfastConfig config, JobStoreOpening open, I
     private DateTimeOffset? _looked;
 
     /// <summary>Looks at everything once a day, and at what was found every ten minutes, until cancelled.</summary>
-    public async Task RunAsync(CancellationToken cancellation)
-    {
-        while (true)
-        {
-            await LookAsync(cancellation);
-            await Task.Delay(Every, time, cancellation);
-        }
-    }
+    public Task RunAsync(CancellationToken cancellation) =>
+        PeriodicTask.RunAsync(Every, time, () => LookAsync(cancellation), cancellation);
 
     /// <summary>Looks once.</summary>
     public async Task LookAsync(CancellationToken cancellation)

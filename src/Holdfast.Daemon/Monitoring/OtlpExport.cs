@@ -3,6 +3,7 @@ using Holdfast.Contracts.Api;
 using Holdfast.Daemon.Configuration;
 using Holdfast.Daemon.Jobs.Running;
 using Holdfast.Daemon.Monitoring.Status;
+using Holdfast.Engine.Model;
 using OpenTelemetry;
 using OpenTelemetry.Exporter;
 using OpenTelemetry.Metrics;
@@ -39,14 +40,8 @@ internal sealed class OtlpExport : IDisposable
     }
 
     /// <summary>Keeps the numbers fresh until cancelled.</summary>
-    public async Task RunAsync(CancellationToken cancellation)
-    {
-        while (true)
-        {
-            _overview = await _read(cancellation);
-            await Task.Delay(Every, _time, cancellation);
-        }
-    }
+    public Task RunAsync(CancellationToken cancellation) =>
+        PeriodicTask.RunAsync(Every, _time, async () => _overview = await _read(cancellation), cancellation);
 
     /// <summary>Sends what is left.</summary>
     public void Dispose()

@@ -4,6 +4,7 @@ using Holdfast.Daemon.Configuration;
 using Holdfast.Daemon.Configuration.Loading;
 using Holdfast.Daemon.Jobs.Logging;
 using Holdfast.Engine.Abstractions;
+using Holdfast.Engine.Model;
 
 namespace Holdfast.Daemon.Monitoring;
 
@@ -24,11 +25,7 @@ internal sealed class Pinger(WatchdogConfig config, Func<CancellationToken, Task
     public async Task RunAsync(CancellationToken cancellation)
     {
         if (config.Ping is null) return;
-        while (true)
-        {
-            await PingAsync(cancellation);
-            await Task.Delay(config.Every, time, cancellation);
-        }
+        await PeriodicTask.RunAsync(config.Every, time, () => PingAsync(cancellation), cancellation);
     }
 
     /// <summary>Calls once, if all is well.</summary>

@@ -24,14 +24,8 @@ internal sealed class RegistryMonitor(Func<CancellationToken, ValueTask<IRegistr
     private bool _isReported;
 
     /// <summary>Looks every minute until cancelled.</summary>
-    public async Task RunAsync(CancellationToken cancellation)
-    {
-        while (true)
-        {
-            await LookAsync(cancellation);
-            await Task.Delay(Every, time, cancellation);
-        }
-    }
+    public Task RunAsync(CancellationToken cancellation) =>
+        PeriodicTask.RunAsync(Every, time, () => LookAsync(cancellation), cancellation);
 
     /// <summary>Looks once. A database that was only restarted is back at the next look.</summary>
     public async Task LookAsync(CancellationToken cancellation)

@@ -22,14 +22,11 @@ internal sealed class StallDetector(WatchdogConfig config, LiveRuns live, Func<s
     private readonly Dictionary<string, (string Mark, DateTimeOffset Since)> _seen = new(StringComparer.Ordinal);
 
     /// <summary>Looks every minute until cancelled.</summary>
-    public async Task RunAsync(CancellationToken cancellation)
+    public Task RunAsync(CancellationToken cancellation) => PeriodicTask.RunAsync(Every, time, () =>
     {
-        while (true)
-        {
-            Look();
-            await Task.Delay(Every, time, cancellation);
-        }
-    }
+        Look();
+        return Task.CompletedTask;
+    }, cancellation);
 
     /// <summary>Looks once.</summary>
     public void Look()

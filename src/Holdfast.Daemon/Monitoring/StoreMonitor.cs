@@ -32,14 +32,8 @@ internal sealed class StoreMonitor(HoldfastConfig config, IStateDb state, StoreO
     private readonly HashSet<string> _away = new(StringComparer.Ordinal);
 
     /// <summary>Looks every half minute until cancelled.</summary>
-    public async Task RunAsync(CancellationToken cancellation)
-    {
-        while (true)
-        {
-            await LookAsync(cancellation);
-            await Task.Delay(Every, time, cancellation);
-        }
-    }
+    public Task RunAsync(CancellationToken cancellation) =>
+        PeriodicTask.RunAsync(Every, time, () => LookAsync(cancellation), cancellation);
 
     /// <summary>Looks once.</summary>
     public async Task LookAsync(CancellationToken cancellation)

@@ -12,8 +12,7 @@ namespace Holdfast.Daemon.Monitoring;
 /// </summary>
 internal sealed class TaskSupervisor(EventLog events, ILog log, TimeProvider time)
 {
-    private static readonly TimeSpan First = TimeSpan.FromMinutes(1);
-    private static readonly TimeSpan Longest = TimeSpan.FromHours(1);
+    private static readonly Backoff Delay = new(TimeSpan.FromMinutes(1), TimeSpan.FromHours(1));
 
     /// <summary>Keeps one part going until cancelled.</summary>
     /// <param name="what">What it is, for people.</param>
@@ -21,7 +20,7 @@ internal sealed class TaskSupervisor(EventLog events, ILog log, TimeProvider tim
     /// <param name="cancellation">Ends it.</param>
     public async Task KeepAsync(string what, Func<CancellationToken, Task> part, CancellationToken cancellation)
     {
-        var wait = First;
+        var failures = 0L;
         while (!cancellation.IsCancellationRequested)
         {
             var began = time.GetUtcNow();
@@ -33,13 +32,12 @@ internal sealed class TaskSupervisor(EventLog events, ILog log, TimeProvider tim
             catch (OperationCanceledException) when (cancellation.IsCancellationRequested) { return; }
             catch (Exception e)
             {
-                log.Error("daemon", $"{what} stopped unexpectedly; restarting it", ("error", ErrorText.Of(e)), ("after", wait));
+                // One that went on for long before it failed did not fail because of what made it fail before.
+                failures = time.GetUtcNow() - began > Delay.Longest ? 1 : failures + 1;
+                log.Error("daemon", $"{what} stopped unexpectedly; restarting it", ("error", ErrorText.Of(e)), ("after", Delay.After(failures)));
             }
-            // One that went on for long before it failed did not fail because of what made it fail before.
-            if (time.GetUtcNow() - began > Longest) wait = First;
-            try { await Task.Delay(wait, time, cancellation); }
+            try { await Task.Delay(Delay.After(failures), time, cancellation); }
             catch (OperationCanceledException) { return; }
-            wait = wait * 2 < Longest ? wait * 2 : Longest;
             events.Publish(EventRecords.Of(
                 EventNames.JobRestarted, time.GetUtcNow(), Severity.Warning, $"{what} stopped unexpectedly and was restarted", new JobRestartedData("dead", 0, null, null), EventJson.Default.JobRestartedData));
         }

@@ -15,7 +15,7 @@ internal sealed partial class DriveService
 
     // Calls get more time for larger uploads: this is as much as five minutes.
     private const long ConversionTime = 5 * 60 * (64L << 10);
-    private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(30);
+    private static readonly Backoff Preparation = new(TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(30));
     private static readonly TimeSpan LongestPreparation = TimeSpan.FromMinutes(30);
     private static readonly TimeSpan UploadPatience = TimeSpan.FromMinutes(5);
     private readonly Lock _uploads = new();
@@ -78,13 +78,11 @@ internal sealed partial class DriveService
     private async Task<HttpResponseMessage> PrepareAsync(string id, string mime, TreePath path, CancellationToken cancellation)
     {
         var began = options.Time.GetTimestamp();
-        var pause = TimeSpan.FromSeconds(1);
         var made = await http.RequestAsync("prepare", path, () => NewRequest(HttpMethod.Post, $"files/{Escaped(id)}/download?mimeType={Escaped(mime)}"), ReadOperation, cancellation);
-        while (made.Link is null)
+        for (var polls = 1; made.Link is null; polls++)
         {
             if (options.Time.GetElapsedTime(began) > LongestPreparation) throw new StoreException(http.Store, path, StoreFault.Transient, "Google is still preparing it for download; it is tried again later");
-            await Task.Delay(pause, options.Time, cancellation);
-            pause = pause * 2 < LongestPause ? pause * 2 : LongestPause;
+            await Task.Delay(Preparation.After(polls), options.Time, cancellation);
             made = await http.RequestAsync("prepare", path, () => NewRequest(HttpMethod.Get, $"operations/{Escaped(made.Name)}"), ReadOperation, cancellation);
         }
         return await http.CallAsync("export", path, 0, (_, token) => http.FollowAsync(new Uri(made.Link), token), cancellation);

@@ -1,3 +1,5 @@
+using Holdfast.Engine.Model;
+
 namespace Holdfast.Adapters.Stores.Rclone;
 
 /// <summary>
@@ -8,7 +10,7 @@ internal sealed class RcloneHost : IAsyncDisposable
 {
     private const int Harmless = 2;
     private static readonly TimeSpan Soon = TimeSpan.FromSeconds(30);
-    private static readonly TimeSpan LongestPause = TimeSpan.FromMinutes(1);
+    private static readonly Backoff Restart = new(TimeSpan.FromSeconds(2), TimeSpan.FromMinutes(1));
     private readonly RcloneLaunch _launch;
     private readonly SemaphoreSlim _one = new(1, 1);
     private RcloneProcess? _process;
@@ -38,8 +40,7 @@ internal sealed class RcloneHost : IAsyncDisposable
             if (_isClosed) throw new RcloneGoneException("the store was closed", isFinal: true);
             if (_process is { IsAlive: true } meanwhile) return meanwhile;
             if (_process is { } dead) await BuryAsync(dead);
-            var pause = _endings <= Harmless ? TimeSpan.Zero : TimeSpan.FromTicks(Math.Min(LongestPause.Ticks, TimeSpan.TicksPerSecond << Math.Min(_endings - Harmless, 10)));
-            if (_endings > 0 && _launch.Time.GetElapsedTime(_endedAt) < pause)
+            if (_endings > 0 && _launch.Time.GetElapsedTime(_endedAt) < Restart.After(_endings - Harmless))
                 throw new RcloneGoneException($"rclone ended {_endings} times; it is started again later ({_why})");
             Version ??= await RcloneVersion.ReadAsync(_launch.Program, _launch.Time, cancellation);
             return _process = await StartAsync(cancellation);

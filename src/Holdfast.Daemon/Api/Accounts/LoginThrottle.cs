@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using Holdfast.Engine.Model;
 
 namespace Holdfast.Daemon.Api.Accounts;
 
@@ -9,7 +10,7 @@ namespace Holdfast.Daemon.Api.Accounts;
 internal sealed class LoginThrottle(int free, TimeProvider time)
 {
     private const int MaxKeys = 10_000;
-    private static readonly TimeSpan Longest = TimeSpan.FromMinutes(15);
+    private static readonly Backoff Delay = new(TimeSpan.FromSeconds(1), TimeSpan.FromMinutes(15));
     private static readonly TimeSpan Forgotten = TimeSpan.FromHours(1);
     private readonly Lock _gate = new();
     private readonly Dictionary<string, (int Failures, long Last)> _failed = new(StringComparer.Ordinal);
@@ -20,7 +21,7 @@ internal sealed class LoginThrottle(int free, TimeProvider time)
         lock (_gate)
         {
             if (!_failed.TryGetValue(key, out var failed) || failed.Failures < free) return TimeSpan.Zero;
-            var left = Delay(failed.Failures) - time.GetElapsedTime(failed.Last);
+            var left = Delay.After(failed.Failures - free + 1) - time.GetElapsedTime(failed.Last);
             return left > TimeSpan.Zero ? left : TimeSpan.Zero;
         }
     }
@@ -69,11 +70,5 @@ internal sealed class LoginThrottle(int free, TimeProvider time)
         // Somebody makes up names faster than they are forgotten: the oldest half goes.
         if (_failed.Count <= MaxKeys) return;
         foreach (var key in _failed.OrderBy(one => one.Value.Last).Take(MaxKeys / 2).Select(one => one.Key).ToArray()) _failed.Remove(key);
-    }
-
-    private TimeSpan Delay(int failures)
-    {
-        var seconds = Math.Pow(2, Math.Min(failures - free, 20));
-        return seconds > Longest.TotalSeconds ? Longest : TimeSpan.FromSeconds(seconds);
     }
 }

@@ -3,6 +3,7 @@ using Holdfast.Contracts;
 using Holdfast.Contracts.Commands;
 using Holdfast.Daemon.Cluster.Identity;
 using Holdfast.Engine.Cluster;
+using Holdfast.Engine.Model;
 
 namespace Holdfast.Daemon.Api.Commands;
 
@@ -31,17 +32,16 @@ internal static class ClusterNodesHandler
         await registry.SetStateAsync(node.Id, NodeState.Draining, cancellation);
         node = node with { State = NodeState.Draining };
         await call.NoteAsync("cluster drain", node.Name);
-        var shown = "";
-        while (true)
+        string? waiting = null;
+        await PeriodicTask.PollAsync(LookEvery, call.Services.Time, async () =>
         {
             var left = await LeftAsync(registry, node, call.Services.Time.GetUtcNow(), cancellation);
-            if (left.Count == 0) break;
-            var text = $"Waiting for copies of {string.Join(", ", left)}";
-            if (text != shown) await call.Sink.OutputAsync(text, cancellation);
-            shown = text;
-            if (call.Has("no-wait")) return ExitCode.Failed;
-            await Task.Delay(LookEvery, call.Services.Time, cancellation);
-        }
+            var text = left.Count == 0 ? null : $"Waiting for copies of {string.Join(", ", left)}";
+            if (text is not null && text != waiting) await call.Sink.OutputAsync(text, cancellation);
+            waiting = text;
+            return waiting is null || call.Has("no-wait");
+        }, cancellation);
+        if (waiting is not null) return ExitCode.Failed;
         await call.Sink.OutputAsync($"Nothing is only on {node.Name} any more. It can be switched off; then run: holdfast cluster revoke {node.Name}", cancellation);
         return ExitCode.Done;
     }

@@ -29,14 +29,13 @@ internal sealed class DividedJobStarter(HoldfastConfig config, ClusterParts part
     private async Task HelpAsync(JobConfig job, string destination, CancellationToken cancellation)
     {
         var (count, read) = (0, 0L);
-        while (true)
+        await PeriodicTask.RunLaterAsync(LookEvery, time, async () =>
         {
-            await Task.Delay(LookEvery, time, cancellation);
-            if (jobs().FirstOrDefault(activity => activity.Name == job.Name) is not { RunningSince: null, Hold.Switch: JobSwitch.On }) continue;
+            if (jobs().FirstOrDefault(activity => activity.Name == job.Name) is not { RunningSince: null, Hold.Switch: JobSwitch.On }) return;
             // Whoever begins the first run decides about the number of parts.
             if (count == 0 || time.GetElapsedTime(read) > ReadEvery) (count, read) = (await runner.FindDivisionAsync(job, destination, cancellation), time.GetTimestamp());
             if (count > 0 && await parts.HasWorkAsync(new DividedJob(job.Name, destination, count) { AtOnce = job.Parts }, cancellation))
                 await gate.RunAsync(job.Name, destination, Scope.All, token => runner.HelpAsync(job, destination, token), cancellation);
-        }
+        }, cancellation);
     }
 }

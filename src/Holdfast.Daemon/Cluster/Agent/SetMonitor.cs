@@ -1,5 +1,6 @@
 using Holdfast.Daemon.Configuration;
 using Holdfast.Engine.Cluster;
+using Holdfast.Engine.Model;
 
 namespace Holdfast.Daemon.Cluster.Agent;
 
@@ -20,18 +21,17 @@ internal sealed class SetMonitor(HoldfastConfig config, Func<CancellationToken, 
     public async Task RunAsync(CancellationToken cancellation)
     {
         var jobs = config.Jobs.Where(job => job.Kind == JobKind.Distribute).ToArray();
-        while (true)
+        await PeriodicTask.RunAsync(time, async () =>
         {
-            var pause = LookEvery;
             try
             {
                 var known = await (await open(cancellation)).SetsAsync(cancellation);
                 foreach (var job in jobs) Look(job, known);
             }
             // The runs of the jobs report why.
-            catch (RegistryException) { pause = Pause; }
-            await Task.Delay(pause, time, cancellation);
-        }
+            catch (RegistryException) { return Pause; }
+            return LookEvery;
+        }, cancellation);
     }
 
     private void Look(JobConfig job, SetOverview known)

@@ -52,8 +52,7 @@ internal sealed class TreeCopier(Assignment assignment, CopyServices services)
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
     // Another copy is asked while the origin cannot be, which is tried again soon.
     private static readonly TimeSpan Detour = TimeSpan.FromSeconds(5);
-    private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(20);
+    private static readonly Backoff Pause = new(TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(20));
     private static readonly TimeSpan Rescan = TimeSpan.FromHours(1);
     private readonly TreeId _tree = assignment.Tree;
     private readonly DeletionWatch _deletions = new(services.Baselines, (within, cancellation) => services.Network.ArchivedAsync(assignment.Tree, within, cancellation), services.Time);
@@ -71,21 +70,18 @@ internal sealed class TreeCopier(Assignment assignment, CopyServices services)
     public async Task RunAsync(CancellationToken retired, CancellationToken cancellation)
     {
         using var either = CancellationTokenSource.CreateLinkedTokenSource(retired, cancellation);
-        var pause = Pause;
+        var failures = 0L;
         try
         {
-            while (true)
+            await PeriodicTask.RunAsync(services.Time, async () =>
             {
-                var isCopied = await TryAsync(either.Token, cancellation);
+                failures = await TryAsync(either.Token, cancellation) ? 0 : failures + 1;
                 // Changes are collected: each run has a price of its own.
-                pause = isCopied ? Pause : Longer(pause);
-                await Task.Delay(pause, services.Time, either.Token);
-            }
+                return Pause.After(failures + 1);
+            }, either.Token);
         }
         catch (OperationCanceledException) when (either.IsCancellationRequested) { /* as asked */ }
     }
-
-    private static TimeSpan Longer(TimeSpan pause) => pause * 2 < LongestPause ? pause * 2 : LongestPause;
 
     // Tries one source after the other. The error of the last one is reported.
     private async Task<bool> TryAsync(CancellationToken waiting, CancellationToken cancellation)

@@ -31,13 +31,15 @@ internal static class JoinClient
     {
         using var keys = new NodeKeys();
         var began = time.GetTimestamp();
-        while (true)
+        ClusterIdentity? joined = null;
+        await PeriodicTask.PollAsync(Pause, time, async () =>
         {
-            var (identity, problems, mayStart) = await TryAsync(stateDirectory, keys, token, name, time, cancellation);
-            if (identity is not null) return identity;
+            (joined, var problems, var mayStart) = await TryAsync(stateDirectory, keys, token, name, time, cancellation);
+            if (joined is not null) return true;
             if (!mayStart || time.GetElapsedTime(began) >= Patience) throw new JoinException($"no coordinator answers: {string.Join("; ", problems)}");
-            await Task.Delay(Pause, time, cancellation);
-        }
+            return false;
+        }, cancellation);
+        return joined!;
     }
 
     private static async Task<(ClusterIdentity? Identity, IReadOnlyList<string> Problems, bool MayStart)> TryAsync(

@@ -3,6 +3,7 @@ using System.Text;
 using Holdfast.Daemon.Cluster.Identity;
 using Holdfast.Daemon.Jobs.Logging;
 using Holdfast.Engine.Cluster;
+using Holdfast.Engine.Model;
 
 namespace Holdfast.Daemon.Cluster.Peers;
 
@@ -15,8 +16,7 @@ internal sealed class ReverseDialer(ClusterIdentity identity, PeerDirectory dire
     public const string Protocol = "holdfast-peer-1";
 
     private const int MaxHead = 8 << 10;
-    private static readonly TimeSpan FirstDelay = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan LongestDelay = TimeSpan.FromSeconds(15);
+    private static readonly Backoff Delay = new(TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(15)) { Jitter = (0.5, 1) };
     private static readonly TimeSpan Steady = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
     private static readonly byte[] Request = Encoding.ASCII.GetBytes($"POST /peer/v1/reverse HTTP/1.1\r\nHost: node\r\nConnection: Upgrade\r\nUpgrade: {Protocol}\r\nContent-Length: 0\r\n\r\n");
@@ -81,15 +81,9 @@ internal sealed class ReverseDialer(ClusterIdentity identity, PeerDirectory dire
                 if (e.Message != lastError) log.Write(LogLevel.Warning, "cluster", $"cannot connect to {directory.NameOf(node)}: {e.Message}");
                 lastError = e.Message;
             }
-            try { await Task.Delay(Delay(failures), time, cancellation); }
+            try { await Task.Delay(Delay.After(failures + 1, random), time, cancellation); }
             catch (OperationCanceledException) { return; }
         }
-    }
-
-    private TimeSpan Delay(int failures)
-    {
-        var longest = TimeSpan.FromTicks(Math.Min(LongestDelay.Ticks, FirstDelay.Ticks << Math.Min(failures, 10)));
-        lock (_gate) return longest * (0.5 + (random.NextDouble() / 2));
     }
 
     private async Task<(Stream Stream, PeerCertificate Peer)> ConnectAsync(string node, CancellationToken cancellation)

@@ -1,5 +1,6 @@
 using Holdfast.Daemon.Jobs.Running;
 using Holdfast.Engine.Cluster;
+using Holdfast.Engine.Model;
 
 namespace Holdfast.Daemon.Cluster.Sets;
 
@@ -41,20 +42,16 @@ internal sealed class NodeSets(
         return report.Export is { IsRunning: true } ? report with { Set = null, Problem = "a new set is being made" } : report;
     }
 
-    private async Task ExportAsync(CancellationToken cancellation)
+    private Task ExportAsync(CancellationToken cancellation) => PeriodicTask.RunAsync(Look, time, async () =>
     {
-        while (true)
+        var asked = deliveries().FirstOrDefault(delivery => delivery.Export is { } export && export.Node == node && !IsDone(delivery));
+        if (asked is { Export: { } request })
         {
-            var asked = deliveries().FirstOrDefault(delivery => delivery.Export is { } export && export.Node == node && !IsDone(delivery));
-            if (asked is { Export: { } request })
-            {
-                Note(asked, new ExportReport(asked.Job, request.Number, IsRunning: true, Problem: null));
-                var problem = await hooks.ExportAsync(request.Hook, asked.Job, asked.Share, cancellation);
-                Note(asked, new ExportReport(asked.Job, request.Number, IsRunning: false, problem));
-            }
-            await Task.Delay(Look, time, cancellation);
+            Note(asked, new ExportReport(asked.Job, request.Number, IsRunning: true, Problem: null));
+            var problem = await hooks.ExportAsync(request.Hook, asked.Job, asked.Share, cancellation);
+            Note(asked, new ExportReport(asked.Job, request.Number, IsRunning: false, problem));
         }
-    }
+    }, cancellation);
 
     private bool IsDone(SetDelivery delivery)
     {

@@ -56,7 +56,7 @@ internal sealed class SetReceiver(StoreConfig store, SetServices services)
 {
     private const int Urgency = 2;
     private static readonly TimeSpan Look = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(30);
+    private static readonly Backoff Pause = new(Look, TimeSpan.FromSeconds(30));
     private static readonly TimeSpan ExamineEvery = TimeSpan.FromMinutes(1);
 
     // Listing takes a hundredth of the time at most.
@@ -88,12 +88,14 @@ internal sealed class SetReceiver(StoreConfig store, SetServices services)
     }
 
     /// <summary>Runs until cancelled.</summary>
-    public async Task RunAsync(CancellationToken cancellation)
+    public Task RunAsync(CancellationToken cancellation)
     {
-        var (pause, tried) = (Look, (string?)null);
-        while (true)
+        var (failures, tried, ended) = (0L, (string?)null, 0L);
+        return PeriodicTask.RunAsync(Look, services.Time, async () =>
         {
             var delivery = services.Deliveries().FirstOrDefault(one => one.IsFor(_report, services.Role));
+            // What is wrong with one set is nothing to wait for when there is a newer one.
+            if (failures > 0 && delivery?.Set?.Id == tried && services.Time.GetElapsedTime(ended) < Pause.After(failures + 1)) return;
             tried = delivery?.Set?.Id;
             try
             {
@@ -101,20 +103,16 @@ internal sealed class SetReceiver(StoreConfig store, SetServices services)
                 var isMissing = tried is not null && tried != _report.Set?.Id;
                 if (isMissing && !(delivery!.IsQueued && services.IsAnswered())) await ReceiveAsync(delivery, cancellation);
                 else if (!isMissing && _report.Problem is not null) Tell(_report with { Copying = null, Problem = null });
-                pause = Look;
+                failures = 0;
             }
             catch (Exception e) when (e is StoreException or JobException or IOException)
             {
                 var problem = e is StoreException cause && cause.Store == store.Name && cause.Path.IsRoot ? cause.Cause : e.Message;
                 if (_report.Problem != problem) services.Log.Warn("cluster", "could not receive a set; trying again", ("store", store.Name), ("share", store.Receive!), ("error", problem));
                 Tell(_report with { Copying = tried, Problem = problem });
-                pause = pause * 2 < LongestPause ? pause * 2 : LongestPause;
+                (failures, ended) = (failures + 1, services.Time.GetTimestamp());
             }
-            // What is wrong with one set is nothing to wait for when there is a newer one.
-            var ended = services.Time.GetTimestamp();
-            do await Task.Delay(Look, services.Time, cancellation);
-            while (services.Time.GetElapsedTime(ended) < pause && services.Deliveries().FirstOrDefault(one => one.IsFor(_report, services.Role))?.Set?.Id == tried);
-        }
+        }, cancellation);
     }
 
     private void Tell(ReceiverReport report)

@@ -37,7 +37,7 @@ internal sealed class SetSource(ShareWatch share, Func<bool> isWanted, TimeProvi
     public async Task RunAsync(CancellationToken cancellation)
     {
         var pause = Pause;
-        while (true)
+        await PeriodicTask.RunAsync(time, async () =>
         {
             var changes = share.Changes;
             if (isWanted() && (_known is null or { Listing: null } || changes != _known.Changes))
@@ -50,8 +50,8 @@ internal sealed class SetSource(ShareWatch share, Func<bool> isWanted, TimeProvi
             }
             // Files that are still being written are not read.
             else if (_known is { IsChecked: false, Listing: not null } known) _known = await CheckAsync(known, cancellation);
-            await Task.Delay(pause, time, cancellation);
-        }
+            return pause;
+        }, cancellation);
     }
 
     private async Task<(SetListing? Listing, string? Problem)> ListAsync(CancellationToken cancellation)

@@ -2,6 +2,7 @@ using Holdfast.Daemon.Configuration;
 using Holdfast.Daemon.Jobs.Logging;
 using Holdfast.Daemon.Legacy.Hosts;
 using Holdfast.Engine.Cluster;
+using Holdfast.Engine.Model;
 
 namespace Holdfast.Daemon.Cluster.Trees;
 
@@ -50,11 +51,7 @@ internal sealed class HostShares(HostShareServices services)
     {
         try
         {
-            while (true)
-            {
-                await LookAsync();
-                await Task.Delay(LookEvery, services.Time, cancellation);
-            }
+            await PeriodicTask.RunAsync(LookEvery, services.Time, LookAsync, cancellation);
         }
         finally { await EndAsync(); }
     }

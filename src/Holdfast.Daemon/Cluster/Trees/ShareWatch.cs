@@ -208,28 +208,31 @@ internal sealed class ShareWatch : IWatchSource
     }
 
     // While changes may be missed, the whole tree is compared again and again.
-    private async Task CompareAsync(StoreWatch watch, CancellationToken cancellation)
+    private Task CompareAsync(StoreWatch watch, CancellationToken cancellation)
     {
-        while (true)
+        var isFirst = true;
+        return PeriodicTask.RunAsync(_time, () =>
         {
-            await Task.Delay(IsEphemeral ? PollEphemeral : Poll, _time, cancellation);
-            if (watch is { WasTried: true, IsHealthy: false } || _host.Problem is not null) Add(Scope.All);
-        }
+            if (!isFirst && (watch is { WasTried: true, IsHealthy: false } || _host.Problem is not null)) Add(Scope.All);
+            isFirst = false;
+            return Task.FromResult<TimeSpan?>(IsEphemeral ? PollEphemeral : Poll);
+        }, cancellation);
     }
 
-    private async Task CountAsync(CancellationToken cancellation)
+    private Task CountAsync(CancellationToken cancellation)
     {
-        while (true)
+        var (counted, pause) = (-1L, CountEvery);
+        return PeriodicTask.RunAsync(_time, async () =>
         {
             var (began, changes) = (_time.GetTimestamp(), Interlocked.Read(ref _changes));
+            if (changes == counted) return pause;
+            counted = changes;
             // The next report contains the reason.
             try { await CountOnceAsync(cancellation); }
-            catch (StoreException) { changes = -1; }
+            catch (StoreException) { counted = -1; }
             _counted.TrySetResult();
-            var pause = _time.GetElapsedTime(began) * CountPause;
-            do await Task.Delay(pause > CountEvery ? pause : CountEvery, _time, cancellation);
-            while (Interlocked.Read(ref _changes) == changes);
-        }
+            return pause = _time.GetElapsedTime(began) * CountPause is var longer && longer > CountEvery ? longer : CountEvery;
+        }, cancellation);
     }
 
     private async Task CountOnceAsync(CancellationToken cancellation)

@@ -1,4 +1,5 @@
 using Holdfast.Contracts.Commands;
+using Holdfast.Engine.Model;
 using Holdfast.Formatting;
 
 namespace Holdfast.Daemon.Configuration.Loading;
@@ -93,21 +94,21 @@ internal sealed class ConfigReloader(SettingsFile file, HoldfastConfig first)
     public async Task WaitAsync(Func<Task> drain, Action release, TimeProvider time, CancellationToken cancellation)
     {
         await Requested.WaitAsync(cancellation);
-        while (true)
+        await PeriodicTask.PollAsync(Hold, time, async () =>
         {
             _isHolding = true;
             try
             {
                 await drain().WaitAsync(Hold, time, cancellation);
-                return;
+                return true;
             }
             catch (TimeoutException)
             {
                 _isHolding = false;
                 release();
+                return false;
             }
-            await Task.Delay(Hold, time, cancellation);
-        }
+        }, cancellation);
     }
 
     /// <summary>Puts the new configuration into effect, and returns it.</summary>

@@ -81,19 +81,20 @@ internal sealed class HeldPart : IAsyncDisposable
     {
         try
         {
-            while (true)
+            await Task.Delay(RenewEvery, _time, _end.Token);
+            await PeriodicTask.PollAsync(RenewEvery, _time, async () =>
             {
-                await Task.Delay(RenewEvery, _time, _end.Token);
                 var asked = _clock.GetTimestamp();
-                if (asked >= Volatile.Read(ref _ends)) break;
+                if (asked >= Volatile.Read(ref _ends)) return true;
                 try
                 {
-                    if (await _leases.ReportAsync(new PartReport("", _job, Lease.Part, Lease.Number) { Text = Describe() }, _end.Token) is not { } renewed) break;
+                    if (await _leases.ReportAsync(new PartReport("", _job, Lease.Part, Lease.Number) { Text = Describe() }, _end.Token) is not { } renewed) return true;
                     Extend(asked, renewed.Lasts);
                 }
                 // The coordinator may be back before the lease ends.
                 catch (RegistryException) { }
-            }
+                return false;
+            }, _end.Token);
             Volatile.Write(ref _ends, long.MinValue);
             await _stop.CancelAsync();
         }

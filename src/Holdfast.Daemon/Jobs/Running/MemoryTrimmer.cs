@@ -1,5 +1,6 @@
 using Holdfast.Adapters.Files;
 using Holdfast.Engine.Abstractions;
+using Holdfast.Engine.Model;
 
 namespace Holdfast.Daemon.Jobs.Running;
 
@@ -25,10 +26,9 @@ internal sealed class MemoryTrimmer(Func<bool> isIdle, IHeap heap, TimeProvider 
         var seen = 0L;
         // What is needed again right after a release stays; null until that was looked at.
         long? needed = 0L;
-        while (true)
+        await PeriodicTask.RunLaterAsync(Every, time, async () =>
         {
-            await Task.Delay(Every, time, cancellation);
-            if (!isIdle()) continue;
+            if (!isIdle()) return;
             if (heap.Allocated - seen >= Worthwhile)
             {
                 await heap.GiveBackAsync(cancellation);
@@ -40,7 +40,7 @@ internal sealed class MemoryTrimmer(Func<bool> isIdle, IHeap heap, TimeProvider 
                 heap.ReleaseProgram();
                 needed = null;
             }
-        }
+        }, cancellation);
     }
 }
 

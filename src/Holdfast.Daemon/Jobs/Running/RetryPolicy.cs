@@ -10,7 +10,8 @@ namespace Holdfast.Daemon.Jobs.Running;
 /// <param name="note">Called for each run that is repeated; optional.</param>
 internal sealed class RetryPolicy(TimeProvider time, Random random, Action<string>? note = null)
 {
-    private readonly Lock _gate = new();
+    // Timers cannot wait longer than 49 days.
+    private static readonly TimeSpan Longest = TimeSpan.FromDays(30);
 
     /// <summary>Runs until the run succeeds, fails permanently, or reaches the maximum number of attempts.</summary>
     /// <param name="job">The job.</param>
@@ -25,7 +26,7 @@ internal sealed class RetryPolicy(TimeProvider time, Random random, Action<strin
         var question = run.State == RunState.Refused ? run : null;
         for (var tried = 1; tried < job.MaxAttempts && run.MayPass; tried++)
         {
-            var wait = Wait(job.Backoff, tried);
+            var wait = new Backoff(job.Backoff, Longest).After(tried, random);
             note?.Invoke($"{job.Name} → {run.Destination}: {run.Message ?? "some files failed"}; retrying in {HumanFormat.Time(wait)}");
             await Task.Delay(wait, time, cancellation);
             // A run that did not start is repeated as a whole; otherwise only the failed paths are.
@@ -33,11 +34,5 @@ internal sealed class RetryPolicy(TimeProvider time, Random random, Action<strin
             run = await once(left, cancellation);
         }
         return question is not null && run.State is RunState.Succeeded or RunState.Partial ? question : run;
-    }
-
-    /// <summary>The delay after a number of attempts, with a random deviation of up to a quarter.</summary>
-    internal TimeSpan Wait(TimeSpan first, int tried)
-    {
-        lock (_gate) return first * Math.Pow(2, tried - 1) * (0.75 + (random.NextDouble() / 2));
     }
 }

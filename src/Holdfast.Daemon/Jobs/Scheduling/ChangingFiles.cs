@@ -184,11 +184,8 @@ internal sealed class ChangingFiles(Func<long, TimeSpan> longest, Func<long, Tim
     private static bool IsBusy(Copy last, Change file) => file.First - last.At < LongestQuiet(file.Size);
 
     // Each further copy in a row shows that the file will go on changing. One that was copied too early, because a program paused, is not held up for long.
-    private static TimeSpan QuietTime(long size, int copiesInARow)
-    {
-        var quiet = ShortestQuiet * Math.Pow(2, Math.Min(copiesInARow - 1, 16));
-        return quiet < LongestQuiet(size) ? quiet : LongestQuiet(size);
-    }
+    private static TimeSpan QuietTime(long size, int copiesInARow) =>
+        new Backoff(ShortestQuiet, LongestQuiet(size)).After(copiesInARow);
 
     // A second for each megabyte: a file that always changes again just after it was quiet costs a megabyte each second.
     private static TimeSpan LongestQuiet(long size) => TimeSpan.FromSeconds(Math.Max(size / 1_000_000d, ShortestQuiet.TotalSeconds));

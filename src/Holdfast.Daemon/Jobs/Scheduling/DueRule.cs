@@ -76,8 +76,6 @@ internal static class DueRule
 {
     // Changes are processed after this time at the latest, even if further ones keep coming.
     private static readonly TimeSpan LongestSettle = TimeSpan.FromSeconds(3);
-    private static readonly TimeSpan FirstBackoff = TimeSpan.FromSeconds(30);
-    private static readonly TimeSpan LongestBackoff = TimeSpan.FromHours(1);
 
     /// <summary>The next time a job starts by itself; null when nothing will start it.</summary>
     public static Due? Next(ScheduledJob job, in JobSituation now)
@@ -95,17 +93,6 @@ internal static class DueRule
         // A full run includes the changes, so it takes precedence when both are due.
         var next = reasons.MinBy(due => (due.At, !due.IsFull));
         return now.NotBefore is { } earliest && earliest > next.At ? next with { At = earliest } : next;
-    }
-
-    /// <summary>The delay after a number of consecutive failures.</summary>
-    public static TimeSpan Backoff(int failures) => Backoff(failures, FirstBackoff);
-
-    /// <summary>The delay after a number of consecutive failures, when it begins with another value.</summary>
-    public static TimeSpan Backoff(int failures, TimeSpan first)
-    {
-        if (failures <= 0) return TimeSpan.Zero;
-        var wait = first * Math.Pow(2, Math.Min(failures - 1, 16));
-        return wait < LongestBackoff ? wait : LongestBackoff;
     }
 
     /// <summary>The time of the next full run; null when none is scheduled.</summary>

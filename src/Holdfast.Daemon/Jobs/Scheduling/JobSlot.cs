@@ -192,7 +192,7 @@ internal sealed class JobSlot(ScheduledJob job, DateTimeOffset since, JobHold ho
         if (job.Watches.Count == 0)
         {
             // Its next turn may be a day away. Whoever runs a job by hand sees that it failed.
-            if (end is { NeedsApproval: false } && run.Start.Trigger != RunTrigger.Command) _retry ??= (run.Start.Scope, now + DueRule.Backoff(_setbacks, job.Backoff));
+            if (end is { NeedsApproval: false } && run.Start.Trigger != RunTrigger.Command) _retry ??= (run.Start.Scope, now + Backoff.After(_setbacks));
             return;
         }
         // The changes of the run still have to be processed.
@@ -231,7 +231,7 @@ internal sealed class JobSlot(ScheduledJob job, DateTimeOffset since, JobHold ho
             _hasFailedFiles = true;
             return;
         }
-        _retry = (failed, now + DueRule.Backoff(_attempts, job.Backoff));
+        _retry = (failed, now + Backoff.After(_attempts));
         LeaveToRetry();
     }
 
@@ -315,7 +315,9 @@ internal sealed class JobSlot(ScheduledJob job, DateTimeOffset since, JobHold ho
         NotBefore = NotBefore,
     };
 
-    private DateTimeOffset? NotBefore => _setbacks > 0 && LastEnd is { } end ? end + DueRule.Backoff(_setbacks, job.Backoff) : null;
+    private Backoff Backoff => new(job.Backoff, TimeSpan.FromHours(1));
+
+    private DateTimeOffset? NotBefore => _setbacks > 0 && LastEnd is { } end ? end + Backoff.After(_setbacks) : null;
 
     private ActiveRun Begin(ActiveRun run)
     {

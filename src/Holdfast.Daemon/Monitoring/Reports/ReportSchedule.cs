@@ -1,5 +1,6 @@
 using Holdfast.Daemon.Jobs.Logging;
 using Holdfast.Daemon.Jobs.Scheduling;
+using Holdfast.Engine.Model;
 
 namespace Holdfast.Daemon.Monitoring.Reports;
 
@@ -23,20 +24,19 @@ internal sealed class ReportSchedule(ReportWriter writer, TimeZoneInfo zone, ILo
     {
         var now = time.GetUtcNow();
         var due = TimeZoneInfo.ConvertTime(now, zone).Hour >= 6 && !writer.HasDaily ? now : Next(now);
-        while (true)
+        await PeriodicTask.RunAsync(time, async () =>
         {
             now = time.GetUtcNow();
-            if (now < due)
+            if (now >= due)
             {
-                // A clock that was set back does not put the report off until it has caught up.
-                if (Next(now) is var next && next < due) due = next;
-                var wait = due - now;
-                await Task.Delay(wait < LongestWait ? wait : LongestWait, time, cancellation);
-                continue;
+                await WriteAsync(cancellation);
+                due = Next(now);
+                return TimeSpan.Zero;
             }
-            await WriteAsync(cancellation);
-            due = Next(now);
-        }
+            // A clock that was set back does not put the report off until it has caught up.
+            if (Next(now) is var next && next < due) due = next;
+            return due - now < LongestWait ? due - now : LongestWait;
+        }, cancellation);
     }
 
     private DateTimeOffset Next(DateTimeOffset after) => Morning.Next(after, zone) ?? DateTimeOffset.MaxValue;

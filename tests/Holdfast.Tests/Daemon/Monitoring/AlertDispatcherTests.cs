@@ -146,7 +146,7 @@ public sealed class AlertDispatcherTests : IAsyncDisposable
     public void It_is_tried_again_after_longer_and_longer_times_that_differ(int failures, bool permanent, int least, int most)
     {
         var random = new Random(1);
-        var waits = Enumerable.Range(0, 100).Select(_ => Backoff.Of(failures, new NotifyException("x", permanent), random).TotalSeconds).ToArray();
+        var waits = Enumerable.Range(0, 100).Select(_ => AlertBackoff.Of(failures, new NotifyException("x", permanent), random).TotalSeconds).ToArray();
         Assert.All(waits, wait => Assert.InRange(wait, least, most));
         Assert.True(waits.Distinct().Count() > 50);
     }
@@ -154,8 +154,8 @@ public sealed class AlertDispatcherTests : IAsyncDisposable
     [Fact]
     public void Who_asks_to_be_left_alone_is()
     {
-        Assert.Equal(TimeSpan.FromHours(3), Backoff.Of(0, new NotifyException("x", false, TimeSpan.FromHours(3)), new Random(1)));
-        Assert.Equal(TimeSpan.FromDays(1), Backoff.Of(0, new NotifyException("x", false, TimeSpan.FromDays(900)), new Random(1)));
+        Assert.Equal(TimeSpan.FromHours(3), AlertBackoff.Of(0, new NotifyException("x", false, TimeSpan.FromHours(3)), new Random(1)));
+        Assert.Equal(TimeSpan.FromDays(1), AlertBackoff.Of(0, new NotifyException("x", false, TimeSpan.FromDays(900)), new Random(1)));
     }
 
     private Action<Notice>? _onSend;
