@@ -83,9 +83,12 @@ internal sealed class RestoredView(SnapshotStore past, RestoreRequest request)
         [EnumeratorCancellation] CancellationToken cancellation
     )
     {
-        Deleted = 0;
+        // A count runs beside the listing that is copied, and must not disturb what that one notes.
+        if (!listing.IsForTotals)
+            Deleted = 0;
         var open = new Stack<TreePath>();
-        await foreach (var entry in past.ListAsync(Scope.Of([new ScopeItem(request.Path, true)]), cancellation))
+        var scope = Scope.Of([new ScopeItem(request.Path, true)]);
+        await foreach (var entry in past.ListAsync(scope, willOpen: !listing.IsForTotals, cancellation))
         {
             if (entry.Path.IsRoot ? !IncludesTop : entry.Path != request.Path && !entry.Path.IsBelow(request.Path))
                 continue;
@@ -220,6 +223,8 @@ internal sealed class RestoredView(SnapshotStore past, RestoreRequest request)
             || !listing.Filters.DecideFromRoot(path, entry.IsDirectory).Included
         )
             return null;
+        if (listing.IsForTotals)
+            return _base.IsRoot ? entry : entry with { Path = path };
         if (!entry.IsDirectory)
         {
             _missing.Remove(path);
@@ -268,13 +273,16 @@ internal sealed class RestoredView(SnapshotStore past, RestoreRequest request)
     /// <summary>A content with the name and metadata that it is restored with.</summary>
     private sealed class Reader(IContentReader content, Entry listed, Action unreadable) : IContentReader
     {
+        // The entry stays in memory until the file is recorded, so the listed one is used where it says the same.
         public Entry Entry { get; } =
-            listed with
-            {
-                Size = content.Entry.Size,
-                Allocated = listed.IsSparse ? listed.Allocated : content.Entry.Allocated,
-                IsSizeUnknown = content.Entry.IsSizeUnknown,
-            };
+            content.Entry is { IsSparse: false, IsSizeUnknown: false } && content.Entry.Size == listed.Size
+                ? listed
+                : listed with
+                {
+                    Size = content.Entry.Size,
+                    Allocated = listed.IsSparse ? listed.Allocated : content.Entry.Allocated,
+                    IsSizeUnknown = content.Entry.IsSizeUnknown,
+                };
 
         public IContentReader Origin => content.Origin;
 

@@ -80,9 +80,12 @@ internal sealed class SnapshotStore : IAsyncDisposable
     }
 
     /// <summary>Lists entries in canonical order. Directories that are not recorded can be missing.</summary>
-    public IAsyncEnumerable<Entry> ListAsync(Scope scope, CancellationToken cancellation)
+    /// <param name="scope">What is listed.</param>
+    /// <param name="willOpen">Whether files are opened afterwards, so that it pays to remember their records.</param>
+    /// <param name="cancellation">Cancels the call.</param>
+    public IAsyncEnumerable<Entry> ListAsync(Scope scope, bool willOpen, CancellationToken cancellation)
     {
-        var own = ItemsAsync(scope, cancellation).Select(Remember);
+        var own = ItemsAsync(scope, cancellation).Select(item => willOpen ? Remember(item) : item.Entry);
         if (_added.Count == 0)
             return own;
         var added = _added
@@ -234,14 +237,10 @@ internal sealed class SnapshotStore : IAsyncDisposable
             _inexact[saved.Row.Path] = nearest is null ? null : Describe(nearest);
             saved = nearest ?? saved;
         }
-        var item = new Item(
-            Describe(saved) with
-            {
-                Unlisted = file?.Unlisted,
-                IsMountPoint = file?.IsMountPoint ?? false,
-            },
-            saved
-        );
+        var entry = Describe(saved);
+        if (file is { Unlisted: not null } or { IsMountPoint: true })
+            entry = entry with { Unlisted = file.Unlisted, IsMountPoint = file.IsMountPoint };
+        var item = new Item(entry, saved);
         // The mode depends on the access control list, which earlier releases kept only with the copy.
         return item.Entry.LacksAcl && await ReadXattrsAsync(item, cancellation) is { ContainsAcl: true } own
             ? item with

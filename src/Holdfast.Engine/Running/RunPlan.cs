@@ -230,12 +230,7 @@ internal sealed class RunPlan(IStateDb state, RunRequest request, SyncPair? pair
         // A destination without hard links takes each name of a file as a file of its own.
         if (request.KeepsHardLinks && request.Source.GetCapability<ICapacityStore>() is { } whole && (await whole.CapacityAsync(cancellation)).MaxCopySize is { } most
             && PlanGuard.CheckSpace(most.Bytes, most.Files, room, request.Guards).Count == 0) return true;
-        var (bytes, files) = (0L, 0L);
-        await foreach (var entry in request.Source.ListAsync(new ListRequest(request.Scope, request.Filters), cancellation))
-        {
-            bytes += entry.Data;
-            if (++files % ChunkSize == 0 && PlanGuard.CheckSpace(bytes, files, room, request.Guards).Count > 0) return false;
-        }
-        return PlanGuard.CheckSpace(bytes, files, room, request.Guards).Count == 0;
+        return await SourceTotal.CountAsync(
+            request, (bytes, files) => PlanGuard.CheckSpace(bytes, files, room, request.Guards).Count == 0, cancellation);
     }
 }

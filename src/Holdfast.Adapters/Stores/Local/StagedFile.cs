@@ -9,8 +9,8 @@ internal sealed class StagedFile(LocalTree tree, Publisher publisher, WriteReque
 {
     private bool _isGone;
 
-    /// <inheritdoc/>
-    public WriteRequest Request { get; } = request;
+    /// <summary>The request without its readers: thousands of files wait for a flush, and would keep them alive.</summary>
+    public WriteRequest Request { get; } = request with { Content = null };
 
     /// <inheritdoc/>
     public ContentHash? Hash { get; } = hash;
