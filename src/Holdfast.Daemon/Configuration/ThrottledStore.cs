@@ -4,31 +4,10 @@ using Holdfast.Engine.Model;
 namespace Holdfast.Daemon.Configuration;
 
 /// <summary>A source whose content is read no faster than a job may.</summary>
-internal sealed class ThrottledStore(IStore inner, BandwidthLimiter limiter) : IStore
+internal sealed class ThrottledStore(IStore inner, BandwidthLimiter limiter) : StoreWrapper(inner)
 {
     /// <inheritdoc/>
-    public StoreFacts Facts => inner.Facts;
-
-    /// <inheritdoc/>
-    public T? GetCapability<T>() where T : class => inner.GetCapability<T>();
-
-    /// <inheritdoc/>
-    public IAsyncEnumerable<Entry> ListAsync(ListRequest request, CancellationToken cancellation) => inner.ListAsync(request, cancellation);
-
-    /// <inheritdoc/>
-    public ValueTask<Entry?> StatAsync(TreePath path, CancellationToken cancellation) => inner.StatAsync(path, cancellation);
-
-    /// <inheritdoc/>
-    public async ValueTask<IContentReader> OpenReadAsync(Entry expected, CancellationToken cancellation) => new ThrottledReader(await inner.OpenReadAsync(expected, cancellation), limiter);
-
-    /// <inheritdoc/>
-    public ValueTask<Written> WriteAsync(WriteRequest request, CancellationToken cancellation) => inner.WriteAsync(request, cancellation);
-
-    /// <inheritdoc/>
-    public ValueTask DeleteAsync(Entry expected, CancellationToken cancellation) => inner.DeleteAsync(expected, cancellation);
-
-    /// <inheritdoc/>
-    public ValueTask DisposeAsync() => inner.DisposeAsync();
+    public override async ValueTask<IContentReader> OpenReadAsync(Entry expected, CancellationToken cancellation) => new ThrottledReader(await Inner.OpenReadAsync(expected, cancellation), limiter);
 
     private sealed class ThrottledReader(IContentReader reader, BandwidthLimiter limiter) : IContentReader
     {

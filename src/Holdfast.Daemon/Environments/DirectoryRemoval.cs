@@ -13,7 +13,7 @@ namespace Holdfast.Daemon.Environments;
 internal sealed class DirectoryRemoval(JobConfig job, IStore store, DirectorySurvey survey, DirectoryBackup backup, Func<CancellationToken, Task<OrphanCheck>> check, TimeZoneInfo zone, TimeProvider time)
 {
     private readonly IDirectoryTrashStore _trash = store.GetCapability<IDirectoryTrashStore>() ?? throw Unfit(job, store);
-    private readonly IStore _kept = store.GetCapability<IReadableTrashStore>()?.ReadTrash() ?? throw Unfit(job, store);
+    private readonly IStore _kept = store.GetCapability<IVersionStore>()?.ReadTrash() ?? throw Unfit(job, store);
 
     /// <summary>Removes a directory.</summary>
     /// <param name="run">The run.</param>

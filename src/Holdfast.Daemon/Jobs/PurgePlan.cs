@@ -215,7 +215,7 @@ internal sealed class PurgePlan(IStateDb state, IStore store, TreePath path)
             )
             .Select(version => version.Place)
             .ToHashSetAsync(null, cancellation);
-        var listed = store.GetCapability<IReadableTrashStore>()?.ReadTrash();
+        var listed = store.GetCapability<IVersionStore>()?.ReadTrash();
         await foreach (
             var entry in listed?.ListAsync(ListRequest.Everything, cancellation) ?? AsyncEnumerable.Empty<Entry>()
         )
@@ -244,7 +244,7 @@ internal sealed class PurgePlan(IStateDb state, IStore store, TreePath path)
     }
 
     private static async Task<bool> ExistsAsync(
-        IVersionReader kept,
+        IVersionStore kept,
         TreePath place,
         bool isListed,
         CancellationToken cancellation

@@ -127,7 +127,7 @@ internal sealed class KeptCheck(IStateDb state, CheckedRun check, SyncPair pair,
 
     private async Task<IEnumerable<Damage>> CheckVersionsAsync(CancellationToken cancellation)
     {
-        if (_store.GetCapability<IVersionReader>() is not { } reader)
+        if (_store.GetCapability<IVersionStore>() is not { } reader)
             return [];
         var found = new ConcurrentBag<Damage>();
         var parallel = new ParallelOptions
@@ -184,7 +184,7 @@ internal sealed class KeptCheck(IStateDb state, CheckedRun check, SyncPair pair,
             .AnyAsync(other => other.Place == version.Place, cancellation);
 
     private async ValueTask<string?> FindProblemAsync(
-        IVersionReader reader,
+        IVersionStore reader,
         TrashedVersion version,
         CancellationToken cancellation
     )

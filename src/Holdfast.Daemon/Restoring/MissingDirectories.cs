@@ -59,7 +59,7 @@ internal sealed class MissingDirectories(IStateDb state, IStore store, IReadOnly
     private async ValueTask<Entry?> RemovedAsync(TreePath path, TreePath directory, TreePath kept, CancellationToken cancellation)
     {
         for (; path != directory; path = path.Parent) kept = kept.Parent;
-        if (store.GetCapability<IReadableTrashStore>()?.ReadTrash() is not { } trash) return null;
+        if (store.GetCapability<IVersionStore>()?.ReadTrash() is not { } trash) return null;
         if (await trash.StatAsync(kept, cancellation) is not { IsDirectory: true } found) return null;
         return await WithXattrsAsync(trash, found, cancellation) with { Path = directory };
     }

@@ -49,7 +49,7 @@ internal sealed class RecordedHashes(IStateDb state, IStore store)
         if (await FindAsync(version, cancellation) is not { } recorded)
             return null;
 
-        var versions = store.GetCapability<IVersionReader>() ?? throw Error("its versions cannot be read");
+        var versions = store.GetCapability<IVersionStore>() ?? throw Error("its versions cannot be read");
         await using var content = new CheckedReader(
             await versions.OpenKeptAsync(version.Place, cancellation),
             recorded,

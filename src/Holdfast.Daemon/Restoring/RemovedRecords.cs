@@ -151,14 +151,9 @@ internal sealed class RemovedRecords : IAsyncDisposable
     private async ValueTask<BaselineEntry?> FindAsync(TreePath path, CancellationToken cancellation) =>
         _pair is null ? null : await _state.Baselines.FindFileAsync(_pair, Stored(path), cancellation);
 
-    private sealed class CheckedStore(IStore inner, RemovedRecords records, TreePath top) : IStore
+    private sealed class CheckedStore(IStore inner, RemovedRecords records, TreePath top) : StoreWrapper(inner)
     {
-        public StoreFacts Facts => inner.Facts;
-
-        public T? GetCapability<T>()
-            where T : class => inner.GetCapability<T>();
-
-        public async IAsyncEnumerable<Entry> ListAsync(
+        public override async IAsyncEnumerable<Entry> ListAsync(
             ListRequest request,
             [EnumeratorCancellation] CancellationToken cancellation
         )
@@ -168,7 +163,7 @@ internal sealed class RemovedRecords : IAsyncDisposable
                 .Select(row => row.AsSeen(row.Destination) with { Xattrs = Xattrs.None })
                 .GetAsyncEnumerator(cancellation);
             var hasRow = await rows.MoveNextAsync();
-            await foreach (var entry in inner.ListAsync(request, cancellation))
+            await foreach (var entry in Inner.ListAsync(request, cancellation))
             {
                 for (
                     int order;
@@ -185,16 +180,16 @@ internal sealed class RemovedRecords : IAsyncDisposable
                 yield return rows.Current;
         }
 
-        public async ValueTask<Entry?> StatAsync(TreePath path, CancellationToken cancellation) =>
-            await inner.StatAsync(path, cancellation)
+        public override async ValueTask<Entry?> StatAsync(TreePath path, CancellationToken cancellation) =>
+            await Inner.StatAsync(path, cancellation)
             ?? (await records.FindAsync(path, cancellation) is { } row ? row.AsSeen(row.Destination) : null);
 
-        public async ValueTask<IContentReader> OpenReadAsync(Entry expected, CancellationToken cancellation)
+        public override async ValueTask<IContentReader> OpenReadAsync(Entry expected, CancellationToken cancellation)
         {
             var row = await records.FindAsync(expected.Path, cancellation);
             try
             {
-                var content = await inner.OpenReadAsync(expected, cancellation);
+                var content = await Inner.OpenReadAsync(expected, cancellation);
                 return row?.Hash is { } hash
                     ? new CheckedReader(
                         content,
@@ -209,13 +204,7 @@ internal sealed class RemovedRecords : IAsyncDisposable
             }
         }
 
-        public ValueTask<Written> WriteAsync(WriteRequest request, CancellationToken cancellation) =>
-            inner.WriteAsync(request, cancellation);
-
-        public ValueTask DeleteAsync(Entry expected, CancellationToken cancellation) =>
-            inner.DeleteAsync(expected, cancellation);
-
-        public ValueTask DisposeAsync() => ValueTask.CompletedTask;
+        public override ValueTask DisposeAsync() => ValueTask.CompletedTask;
 
         private StoreException Error(Entry file, string cause) =>
             new(Facts.Name, file.Path, StoreFault.Other, cause) { IsPermanent = true };

@@ -154,18 +154,14 @@ internal sealed class RestoreDrill(HoldfastConfig config, IStateDb state, StoreO
     }
 
     /// <summary>Some files of a store and the directories above them.</summary>
-    private sealed class SampleStore(RestoredView inner, IReadOnlyList<BaselineEntry> sample) : IStore
+    private sealed class SampleStore(RestoredView inner, IReadOnlyList<BaselineEntry> sample) : StoreWrapper(inner)
     {
-        public StoreFacts Facts => inner.Facts;
-
-        public T? GetCapability<T>() where T : class => inner.GetCapability<T>();
-
-        public async IAsyncEnumerable<Entry> ListAsync(ListRequest request, [System.Runtime.CompilerServices.EnumeratorCancellation] CancellationToken cancellation)
+        public override async IAsyncEnumerable<Entry> ListAsync(ListRequest request, [System.Runtime.CompilerServices.EnumeratorCancellation] CancellationToken cancellation)
         {
             var last = TreePath.Root;
             foreach (var row in sample)
             {
-                if (await inner.StatAsync(row.Path, cancellation) is not { IsFile: true } entry) continue;
+                if (await Inner.StatAsync(row.Path, cancellation) is not { IsFile: true } entry) continue;
                 var above = new Stack<TreePath>();
                 for (var directory = row.Path.Parent; !directory.IsRoot && directory != last && !last.IsBelow(directory); directory = directory.Parent) above.Push(directory);
                 foreach (var directory in above) yield return new Entry { Path = directory, Kind = EntryKind.Directory, Mode = Modes.O700 };
@@ -174,14 +170,6 @@ internal sealed class RestoreDrill(HoldfastConfig config, IStateDb state, StoreO
             }
         }
 
-        public ValueTask<Entry?> StatAsync(TreePath path, CancellationToken cancellation) => inner.StatAsync(path, cancellation);
-
-        public ValueTask<IContentReader> OpenReadAsync(Entry expected, CancellationToken cancellation) => inner.OpenReadAsync(expected, cancellation);
-
-        public ValueTask<Written> WriteAsync(WriteRequest request, CancellationToken cancellation) => inner.WriteAsync(request, cancellation);
-
-        public ValueTask DeleteAsync(Entry expected, CancellationToken cancellation) => inner.DeleteAsync(expected, cancellation);
-
-        public ValueTask DisposeAsync() => ValueTask.CompletedTask;
+        public override ValueTask DisposeAsync() => ValueTask.CompletedTask;
     }
 }

@@ -33,7 +33,7 @@ internal sealed class RestorePlanner(IStateDb state)
         }
         if (request.Kept is { } place)
         {
-            var kept = store.GetCapability<IReadableTrashStore>()?.ReadTrash() is { } trash ? await trash.StatAsync(place, cancellation) : null;
+            var kept = store.GetCapability<IVersionStore>()?.ReadTrash() is { } trash ? await trash.StatAsync(place, cancellation) : null;
             if (kept is null) throw new RestoreException(await NothingAsync(request, cancellation));
             foreach (var step in await undo.BringBackAsync(request.Path, place, kept with { Path = request.Path }, null, "kept in the trash", _ => ValueTask.FromResult(false), cancellation, isOfWhole: true)) yield return step;
             yield break;

@@ -179,7 +179,7 @@ internal sealed class SavedContent(IStore store, IStateDb state)
         try
         {
             if (place.Copy is not { } copy)
-                return store.GetCapability<IVersionReader>() is { } versions
+                return store.GetCapability<IVersionStore>() is { } versions
                     ? await versions.OpenKeptAsync(place.Path, cancellation)
                     : null;
             var content = await OpenFileAsync(copy, cancellation);

@@ -131,7 +131,7 @@ internal sealed class UndoPlanner(IStateDb state, IStore store, IReadOnlyList<Sy
     // What the trash no longer keeps is told when it is to be brought back.
     private async ValueTask<IContentReader?> OpenKeptAsync(TreePath kept, CancellationToken cancellation)
     {
-        if (store.GetCapability<IVersionReader>() is not { } versions) return null;
+        if (store.GetCapability<IVersionStore>() is not { } versions) return null;
         try { return await versions.OpenKeptAsync(kept, cancellation); }
         catch (StoreException e) when (e.Fault is StoreFault.NotFound or StoreFault.Refused) { return null; }
     }

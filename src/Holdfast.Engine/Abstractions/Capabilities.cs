@@ -216,26 +216,18 @@ public interface IDirectoryDeletingStore
     ValueTask DeleteWholeAsync(TreePath path, CancellationToken cancellation);
 }
 
-/// <summary>A trash that can be listed and read.</summary>
-public interface IReadableTrashStore
+/// <summary>A trash with versions of files, which can be read and deleted one by one.</summary>
+public interface IVersionStore
 {
-    /// <summary>The trash as a read-only store; null if it does not exist. It is closed with this store.</summary>
-    IStore? ReadTrash();
-}
+    /// <summary>The trash as a read-only store; null if it is missing or cannot be listed. It is closed with this store.</summary>
+    IStore? ReadTrash() => null;
 
-/// <summary>A trash with versions of files, which can be read.</summary>
-public interface IVersionReader
-{
     /// <summary>Opens a file in the trash.</summary>
     /// <param name="trashPath">Its path in the trash.</param>
     /// <param name="cancellation">Cancels the call.</param>
     /// <exception cref="StoreException"><see cref="StoreFault.NotFound"/> if it does not exist.</exception>
     ValueTask<IContentReader> OpenKeptAsync(TreePath trashPath, CancellationToken cancellation);
-}
 
-/// <summary>A trash with versions of files, which can be read and deleted one by one.</summary>
-public interface IVersionStore : IVersionReader
-{
     /// <summary>Deletes a file or link in the trash permanently. It is no error if it does not exist.</summary>
     ValueTask DropKeptAsync(TreePath trashPath, CancellationToken cancellation);
 
@@ -322,6 +314,9 @@ public interface ILockingStore
     /// <summary>Locks the store, removes what an interrupted run left behind, and creates the marker if it is missing.</summary>
     /// <returns>Releases the lock when disposed; null if another process holds it.</returns>
     ValueTask<IAsyncDisposable?> TryLockAsync(CancellationToken cancellation);
+
+    /// <summary>Raises the version in the marker, so that older programs refuse the store. Durable. Needs the lock.</summary>
+    ValueTask MarkAsync(int version, CancellationToken cancellation);
 }
 
 /// <summary>A store that several processes can change at the same time, each of them another part.</summary>

@@ -97,6 +97,10 @@ public sealed partial class FaultyStore
         CallAsync(StoreCall.Lock, TreePath.Root, () => Inner<ILockingStore>().TryLockAsync(cancellation), cancellation);
 
     /// <inheritdoc/>
+    public ValueTask MarkAsync(int version, CancellationToken cancellation) =>
+        Inner<ILockingStore>().MarkAsync(version, cancellation);
+
+    /// <inheritdoc/>
     public ValueTask<IStoreWatcher> WatchAsync(FilterSet filters, CancellationToken cancellation) =>
         CallAsync(StoreCall.Watch, TreePath.Root, () => (Watched ?? Inner<IWatchingStore>()).WatchAsync(filters, cancellation), cancellation);
 

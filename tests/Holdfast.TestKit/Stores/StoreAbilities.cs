@@ -8,7 +8,6 @@ public static class StoreAbilities
     public const Ability Memory =
         Destination
         | MetadataStore
-        | VersionStore
         | StagingStore
         | LinkingStore
         | CapacityStore
@@ -26,14 +25,12 @@ public static class StoreAbilities
     public const Ability Local =
         Destination
         | MetadataStore
-        | VersionStore
         | StagingStore
         | LinkingStore
         | CapacityStore
         | WatchingStore
         | DirectoryStagingStore
         | DirectoryTrashStore
-        | ReadableTrashStore
         | VersionReducingStore
         | ReadbackStore
         | MountStore
@@ -56,7 +53,6 @@ public static class StoreAbilities
     public const Ability S3 =
         Remote
         | MetadataStore
-        | VersionStore
         | DirectoryDeletingStore
         | ReadbackStore
         | ArchivingStore
@@ -70,7 +66,6 @@ public static class StoreAbilities
     public const Ability Drive =
         Remote
         | MetadataStore
-        | VersionStore
         | DirectoryDeletingStore
         | CapacityStore
         | WatchingStore
@@ -84,7 +79,6 @@ public static class StoreAbilities
     public const Ability PlainSftp =
         Remote
         | MetadataStore
-        | VersionStore
         | StagingStore
         | DirectoryStagingStore
         | DirectoryTrashStore
@@ -96,17 +90,10 @@ public static class StoreAbilities
     public const Ability Sftp = PlainSftp | CapacityStore | Symlinks;
 
     /// <summary>On a remote that does not report its free space.</summary>
-    public const Ability Rclone = Remote | VersionStore | DirectoryDeletingStore;
+    public const Ability Rclone = Remote | DirectoryDeletingStore;
 
     private const Ability Destination =
-        DirectoryStore
-        | MovingStore
-        | TrashStore
-        | VersionReader
-        | LockingStore
-        | SystemFileStore
-        | MarkedStore
-        | CaseSensitive;
+        DirectoryStore | MovingStore | TrashStore | VersionStore | LockingStore | SystemFileStore | CaseSensitive;
 
     private const Ability Remote = Destination | RemoteStore | ProbingStore | MetadataOfOthers;
 }

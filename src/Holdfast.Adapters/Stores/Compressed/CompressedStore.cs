@@ -10,44 +10,33 @@ namespace Holdfast.Adapters.Stores.Compressed;
 /// <param name="inner">The store inside; disposed with this.</param>
 /// <param name="compresses">Whether new files are compressed.</param>
 /// <param name="spillDirectory">The directory in which long listings are sorted.</param>
-internal sealed partial class CompressedStore(IStore inner, bool compresses, string spillDirectory = "/tmp") : IStore, ILockingStore
+internal sealed partial class CompressedStore(IStore inner, bool compresses, string spillDirectory = "/tmp")
+    : TransformingStore(inner)
 {
-    // What these do is the same for all files.
-    private static readonly Type[] PassedOn =
-        [typeof(ICapacityStore), typeof(IRemoteStore), typeof(IProbingStore), typeof(IArchivingStore), typeof(IEncryptedStore), typeof(IMountStore), typeof(IInterruptedStore), typeof(ISystemFileStore), typeof(IMarkedStore),
-        typeof(IDirectoryTrashStore), typeof(IDirectoryDeletingStore)];
+    // Only the names of files change, and system files are not compressed.
+    protected override Type[] Unaffected { get; } =
+    [
+        typeof(IEncryptedStore),
+        typeof(IMountStore),
+        typeof(ISystemFileStore),
+        typeof(IDirectoryTrashStore),
+        typeof(IDirectoryDeletingStore),
+    ];
 
-    private Tuple<StoreFacts, StoreFacts>? _facts;
-
-    /// <inheritdoc/>
-    public StoreFacts Facts
-    {
-        get
+    protected override StoreFacts Transform(StoreFacts facts) =>
+        facts with
         {
-            var there = inner.Facts;
-            if (_facts is { } known && ReferenceEquals(known.Item1, there)) return known.Item2;
-            var own = there with { Fidelity = there.Fidelity with { HardLinks = false } };
-            _facts = Tuple.Create(there, own);
-            return own;
-        }
-    }
+            Fidelity = facts.Fidelity with { HardLinks = false },
+        };
 
-    private string Name => inner.Facts.Name;
-
-    /// <inheritdoc/>
-    public T? GetCapability<T>() where T : class
+    public override async ValueTask<IAsyncDisposable?> TryLockAsync(CancellationToken cancellation)
     {
-        if (Array.IndexOf(PassedOn, typeof(T)) >= 0) return inner.GetCapability<T>();
-        return this is T && inner.GetCapability<T>() is not null ? this as T : null;
-    }
-
-    /// <inheritdoc/>
-    public async ValueTask<IAsyncDisposable?> TryLockAsync(CancellationToken cancellation)
-    {
-        if (await Inside<ILockingStore>().TryLockAsync(cancellation) is not { } held) return null;
+        if (await Inside<ILockingStore>().TryLockAsync(cancellation) is not { } held)
+            return null;
         try
         {
-            if (compresses && !inner.Facts.HasCompressed) await Inside<IMarkedStore>().MarkAsync(MarkerText.CompressedVersion, cancellation);
+            if (compresses && !Inner.Facts.HasCompressed)
+                await MarkAsync(MarkerText.CompressedVersion, cancellation);
             return held;
         }
         catch
@@ -57,42 +46,64 @@ internal sealed partial class CompressedStore(IStore inner, bool compresses, str
         }
     }
 
-    /// <inheritdoc/>
-    public ValueTask DisposeAsync() => inner.DisposeAsync();
-
-    private T Inside<T>() where T : class => inner.GetCapability<T>() ?? throw new StoreException(Name, TreePath.Root, StoreFault.Refused, $"a {inner.Facts.Kind} store is no {typeof(T).Name}");
-
     /// <summary>Awaits a call of the inner store. Errors name the original path.</summary>
     private async ValueTask<T> Do<T>(TreePath path, ValueTask<T> call)
     {
-        try { return await call; }
-        catch (StoreException e) { throw Named(e, path); }
+        try
+        {
+            return await call;
+        }
+        catch (StoreException e)
+        {
+            throw Named(e, path);
+        }
     }
 
     private StoreException Named(StoreException e, TreePath path)
     {
-        if (e.Store != Name || e.Path == path || CompressedFormat.NameOf(path) != e.Path) return e;
-        if (e is PreconditionFailedException) return new PreconditionFailedException(Name, path, e.Cause);
-        return e.GetType() == typeof(StoreException) ? new StoreException(Name, path, e.Fault, e.Cause, e) { Advice = e.Advice, IsPermanent = e.IsPermanent, IsOfDirectory = e.IsOfDirectory } : e;
+        if (e.Store != Name || e.Path == path || CompressedFormat.NameOf(path) != e.Path)
+            return e;
+        if (e is PreconditionFailedException)
+            return new PreconditionFailedException(Name, path, e.Cause);
+        return e.GetType() == typeof(StoreException)
+            ? new StoreException(Name, path, e.Fault, e.Cause, e)
+            {
+                Advice = e.Advice,
+                IsPermanent = e.IsPermanent,
+                IsOfDirectory = e.IsOfDirectory,
+            }
+            : e;
     }
 
     /// <summary>An entry as it is shown, of one in the store inside.</summary>
-    private static Entry Shown(Entry there, long size) => there with { Path = CompressedFormat.OriginalOf(there.Path), Size = size, Allocated = -1, IsSizeUnknown = false };
+    private static Entry Shown(Entry there, long size) =>
+        there with
+        {
+            Path = CompressedFormat.OriginalOf(there.Path),
+            Size = size,
+            Allocated = -1,
+            IsSizeUnknown = false,
+        };
 
     /// <summary>The compressed file of a name; null if there is none.</summary>
     private async ValueTask<Entry?> FindCompressedAsync(TreePath path, CancellationToken cancellation) =>
-        CompressedFormat.NameOf(path) is { } name && await Do(path, inner.StatAsync(name, cancellation)) is { IsFile: true } there ? there : null;
+        CompressedFormat.NameOf(path) is { } name
+        && await Do(path, Inner.StatAsync(name, cancellation)) is { IsFile: true } there
+            ? there
+            : null;
 
     /// <summary>What the store inside has for an entry that is expected to be there: its name and size, with the times and numbers that the caller knows.</summary>
     /// <param name="expected">The entry.</param>
-    /// <param name="cancellation">Gives up.</param>
+    /// <param name="cancellation">Cancels the call.</param>
     /// <param name="isRead">Whether it is only read: then its size need not be the expected one.</param>
     /// <exception cref="PreconditionFailedException">It has another size.</exception>
     private async ValueTask<Entry> InnerAsync(Entry expected, CancellationToken cancellation, bool isRead = false)
     {
-        if (!expected.IsFile || await FindCompressedAsync(expected.Path, cancellation) is not { } there) return expected;
+        if (!expected.IsFile || await FindCompressedAsync(expected.Path, cancellation) is not { } there)
+            return expected;
         // Where files have no numbers, only their sizes tell apart those that were written within a second.
-        if (!isRead && there.Inode == 0 && await SizeOfAsync(there, cancellation) != expected.Size) throw StoreErrors.Changed(Name, expected.Path);
+        if (!isRead && there.Inode == 0 && await SizeOfAsync(there, cancellation) != expected.Size)
+            throw StoreErrors.Changed(Name, expected.Path);
         return expected with { Path = there.Path, Size = there.Size, Allocated = there.Allocated };
     }
 }

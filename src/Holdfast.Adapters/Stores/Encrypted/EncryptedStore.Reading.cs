@@ -4,76 +4,108 @@ using Holdfast.Engine.Model;
 
 namespace Holdfast.Adapters.Stores.Encrypted;
 
-/// Listing and reading.
+/// <content>Listing and reading.</content>
 internal sealed partial class EncryptedStore : IReadbackStore, IVersionStore
 {
-    /// <inheritdoc/>
-    public IAsyncEnumerable<Entry> ListAsync(ListRequest request, CancellationToken cancellation) =>
+    public override IAsyncEnumerable<Entry> ListAsync(ListRequest request, CancellationToken cancellation) =>
         _paths.IsOn ? ListSortedAsync(request, cancellation) : ListPlainAsync(request, cancellation);
 
-    /// <inheritdoc/>
-    public async ValueTask<Entry?> StatAsync(TreePath path, CancellationToken cancellation) =>
-        StoreChecks.IsReserved(path) ? null : await Do(path, () => _inner.StatAsync(_paths.Close(path), cancellation)) is { } there ? _entries.Open(there, path) : null;
+    public override async ValueTask<Entry?> StatAsync(TreePath path, CancellationToken cancellation) =>
+        StoreChecks.IsReserved(path) ? null
+        : await Do(path, () => Inner.StatAsync(_paths.Close(path), cancellation)) is { } there
+            ? _entries.Open(there, path)
+        : null;
 
-    /// <inheritdoc/>
-    public async ValueTask<IContentReader> OpenReadAsync(Entry expected, CancellationToken cancellation)
+    public override async ValueTask<IContentReader> OpenReadAsync(Entry expected, CancellationToken cancellation)
     {
         CheckName(expected.Path);
-        return await OpenAsync(expected.Path, await Do(expected.Path, () => _inner.OpenReadAsync(_entries.Close(expected), cancellation)));
+        return await OpenAsync(
+            expected.Path,
+            await Do(expected.Path, () => Inner.OpenReadAsync(_entries.Close(expected), cancellation))
+        );
     }
 
-    /// <inheritdoc/>
     public async ValueTask<IContentReader> OpenReadbackAsync(Entry expected, CancellationToken cancellation)
     {
         CheckName(expected.Path);
-        return await OpenAsync(expected.Path, await Do(expected.Path, () => Inside<IReadbackStore>().OpenReadbackAsync(_entries.Close(expected), cancellation)));
+        return await OpenAsync(
+            expected.Path,
+            await Do(
+                expected.Path,
+                () => Inside<IReadbackStore>().OpenReadbackAsync(_entries.Close(expected), cancellation)
+            )
+        );
     }
 
-    /// <inheritdoc/>
     public async ValueTask<IContentReader> OpenKeptAsync(TreePath trashPath, CancellationToken cancellation) =>
-        await OpenAsync(trashPath, await Inside<IVersionReader>().OpenKeptAsync(trashPath, cancellation));
-
-    /// <inheritdoc/>
-    public ValueTask<long?> MeasureOldestAsync(TreePath trashPath, CancellationToken cancellation) =>
-        Inside<IVersionStore>().MeasureOldestAsync(trashPath, cancellation);
-
-    /// <inheritdoc/>
-    public ValueTask DropKeptAsync(TreePath trashPath, CancellationToken cancellation) => Inside<IVersionStore>().DropKeptAsync(trashPath, cancellation);
+        await OpenAsync(trashPath, await Inside<IVersionStore>().OpenKeptAsync(trashPath, cancellation));
 
     private async ValueTask<IContentReader> OpenAsync(TreePath path, IContentReader content)
     {
         if (_entries.Open(content.Entry, path).IsFile && !EntryCipher.IsEmptied(content.Entry))
-            return new DecryptingReader(_inner.Facts.Name, content, _keys, there => _entries.Open(there, path));
+            return new DecryptingReader(Name, content, _keys, there => _entries.Open(there, path));
         await content.DisposeAsync();
-        throw Fail(path, StoreFault.Other, "nothing that is encrypted has its size: it is truncated, or was never encrypted");
+        throw Fail(
+            path,
+            StoreFault.Other,
+            "nothing that is encrypted has its size: it is truncated, or was never encrypted"
+        );
     }
 
     // Names are not encrypted, so the order is right already.
-    private async IAsyncEnumerable<Entry> ListPlainAsync(ListRequest request, [EnumeratorCancellation] CancellationToken cancellation)
+    private async IAsyncEnumerable<Entry> ListPlainAsync(
+        ListRequest request,
+        [EnumeratorCancellation] CancellationToken cancellation
+    )
     {
         var known = request.Known;
-        var inside = known is null ? request : request with { Known = token => known(token).Select(entry => _entries.Close(entry)) };
-        await foreach (var there in _inner.ListAsync(inside, cancellation)) yield return _entries.Open(there, there.Path);
+        var inside = known is null
+            ? request
+            : request with
+            {
+                Known = token => known(token).Select(entry => _entries.Close(entry)),
+            };
+        await foreach (var there in Inner.ListAsync(inside, cancellation))
+            yield return _entries.Open(there, there.Path);
     }
 
     // The order of encrypted names differs from that of the real ones.
-    private async IAsyncEnumerable<Entry> ListSortedAsync(ListRequest request, [EnumeratorCancellation] CancellationToken cancellation)
+    private async IAsyncEnumerable<Entry> ListSortedAsync(
+        ListRequest request,
+        [EnumeratorCancellation] CancellationToken cancellation
+    )
     {
-        using var sorter = new EntrySorter(_inner.Facts.Name, _options.SpillDirectory, _options.SortInMemory);
-        var scope = request.Scope.Items is { } items ? Scope.Of(items.Select(item => new ScopeItem(_paths.Close(item.Path), item.Deep))) : Scope.All;
+        using var sorter = new EntrySorter(Name, _options.SpillDirectory, _options.SortInMemory);
+        var scope = request.Scope.Items is { } items
+            ? Scope.Of(items.Select(item => new ScopeItem(_paths.Close(item.Path), item.Deep)))
+            : Scope.All;
         var known = request.Known;
-        var inside = new ListRequest(scope, FilterSet.Empty) { Known = known is null ? null : token => SortKnownAsync(known, token), OmitsMetadata = request.OmitsMetadata };
-        await foreach (var there in _inner.ListAsync(inside, cancellation))
+        var inside = new ListRequest(scope, FilterSet.Empty)
         {
-            if (_entries.Open(there) is { } entry && request.Filters.DecideFromRoot(entry.Path, entry.IsDirectory).Included) sorter.Add(entry);
+            Known = known is null ? null : token => SortKnownAsync(known, token),
+            OmitsMetadata = request.OmitsMetadata,
+        };
+        await foreach (var there in Inner.ListAsync(inside, cancellation))
+        {
+            if (
+                _entries.Open(there) is { } entry
+                && request.Filters.DecideFromRoot(entry.Path, entry.IsDirectory).Included
+            )
+                sorter.Add(entry);
         }
-        await foreach (var entry in sorter.ReadAsync(cancellation)) yield return entry;
+        await foreach (var entry in sorter.ReadAsync(cancellation))
+            yield return entry;
     }
 
-    private async IAsyncEnumerable<Entry> SortKnownAsync(Func<CancellationToken, IAsyncEnumerable<Entry>> known, [EnumeratorCancellation] CancellationToken cancellation)
+    private async IAsyncEnumerable<Entry> SortKnownAsync(
+        Func<CancellationToken, IAsyncEnumerable<Entry>> known,
+        [EnumeratorCancellation] CancellationToken cancellation
+    )
     {
-        using var sorter = new EntrySorter(_inner.Facts.Name, _options.SpillDirectory, _options.SortInMemory);
-        await foreach (var entry in known(cancellation)) sorter.Add(_entries.Close(entry));
-        await foreach (var entry in sorter.ReadAsync(cancellation)) yield return entry;
+        using var sorter = new EntrySorter(Name, _options.SpillDirectory, _options.SortInMemory);
+        await foreach (var entry in known(cancellation))
+            sorter.Add(_entries.Close(entry));
+        await foreach (var entry in sorter.ReadAsync(cancellation))
+            yield return entry;
     }
 }

@@ -3,45 +3,74 @@ using Holdfast.Engine.Model;
 
 namespace Holdfast.Adapters.Stores.Encrypted;
 
-/// Writing.
+/// <content>Writing.</content>
 internal sealed partial class EncryptedStore : IStagingStore
 {
-    /// <inheritdoc/>
-    public async ValueTask<Written> WriteAsync(WriteRequest request, CancellationToken cancellation)
+    public override async ValueTask<Written> WriteAsync(WriteRequest request, CancellationToken cancellation)
     {
         CheckName(request.Wanted.Path);
         await using var content = Encrypt(request);
         var closed = await CloseAsync(request, content, cancellation);
-        return Opened(await Do(request.Wanted.Path, () => _inner.WriteAsync(closed, cancellation)), request.Wanted.Path, content?.Hash);
+        return Opened(
+            await Do(request.Wanted.Path, () => Inner.WriteAsync(closed, cancellation)),
+            request.Wanted.Path,
+            content?.Hash
+        );
     }
 
-    /// <inheritdoc/>
     public async ValueTask<IStagedWrite> StageAsync(WriteRequest request, CancellationToken cancellation)
     {
         CheckName(request.Wanted.Path);
         await using var content = Encrypt(request);
         var closed = await CloseAsync(request, content, cancellation);
-        return new EncryptedStage(this, request, await Do(request.Wanted.Path, () => Inside<IStagingStore>().StageAsync(closed, cancellation)), content?.Hash);
+        return new EncryptedStage(
+            this,
+            request,
+            await Do(request.Wanted.Path, () => Inside<IStagingStore>().StageAsync(closed, cancellation)),
+            content?.Hash
+        );
     }
 
-    /// <inheritdoc/>
-    public ValueTask FlushAsync(CancellationToken cancellation) => Inside<IStagingStore>().FlushAsync(cancellation);
+    // The limit of the inner store is one for encrypted sizes.
+    public override long SizeGathered => -1;
 
-    private EncryptingReader? Encrypt(WriteRequest request) => request.Wanted.IsFile ? new EncryptingReader(request.Content, request.Wanted, _keys[0], _options.RandomBytes) : null;
+    private EncryptingReader? Encrypt(WriteRequest request) =>
+        request.Wanted.IsFile
+            ? new EncryptingReader(request.Content, request.Wanted, _keys[0], _options.RandomBytes)
+            : null;
 
-    private async ValueTask<WriteRequest> CloseAsync(WriteRequest request, EncryptingReader? content, CancellationToken cancellation)
+    private async ValueTask<WriteRequest> CloseAsync(
+        WriteRequest request,
+        EncryptingReader? content,
+        CancellationToken cancellation
+    )
     {
         var replaces = request.Replaces is { } old ? _entries.Close(old) : null;
-        if (request.Replaces is { IsFile: true, Size: 0 } empty
-            && await Do(empty.Path, () => _inner.StatAsync(replaces!.Path, cancellation)) is { } there && EntryCipher.IsEmptied(there))
+        if (
+            request.Replaces is { IsFile: true, Size: 0 } empty
+            && await Do(empty.Path, () => Inner.StatAsync(replaces!.Path, cancellation)) is { } there
+            && EntryCipher.IsEmptied(there)
+        )
             replaces = replaces! with { Size = 0 };
-        return new() { Wanted = _entries.Close(request.Wanted), Content = content, Replaces = replaces, TrashRun = request.TrashRun };
+        return new()
+        {
+            Wanted = _entries.Close(request.Wanted),
+            Content = content,
+            Replaces = replaces,
+            TrashRun = request.TrashRun,
+        };
     }
 
-    private Written Opened(Written there, TreePath path, ContentHash? hash) => new(_entries.Open(there.Entry, path), hash, there.TrashPath);
+    private Written Opened(Written there, TreePath path, ContentHash? hash) =>
+        new(_entries.Open(there.Entry, path), hash, there.TrashPath);
 
     /// <summary>A staged file in the inner store.</summary>
-    private sealed class EncryptedStage(EncryptedStore store, WriteRequest request, IStagedWrite staged, ContentHash? hash) : IStagedWrite
+    private sealed class EncryptedStage(
+        EncryptedStore store,
+        WriteRequest request,
+        IStagedWrite staged,
+        ContentHash? hash
+    ) : IStagedWrite
     {
         public WriteRequest Request => request;
 
@@ -50,7 +79,11 @@ internal sealed partial class EncryptedStore : IStagingStore
         public Entry? Made => staged.Made is { } made ? store._entries.Open(made, request.Wanted.Path) : null;
 
         public async ValueTask<Written> PublishAsync(CancellationToken cancellation) =>
-            store.Opened(await store.Do(request.Wanted.Path, () => staged.PublishAsync(cancellation)), request.Wanted.Path, hash);
+            store.Opened(
+                await store.Do(request.Wanted.Path, () => staged.PublishAsync(cancellation)),
+                request.Wanted.Path,
+                hash
+            );
 
         public ValueTask DisposeAsync() => staged.DisposeAsync();
     }

@@ -12,7 +12,7 @@ namespace Holdfast.Adapters.Stores.GoogleDrive;
 /// only when they are complete, so no staging is needed.
 /// </summary>
 internal sealed partial class DriveStore
-    : IStore, IDirectoryStore, IMetadataStore, IMovingStore, ITrashStore, IDirectoryDeletingStore, ILockingStore, IRemoteStore, ICapacityStore, IWatchingStore, IProbingStore, IMarkedStore, IVersionStore
+    : IStore, IDirectoryStore, IMetadataStore, IMovingStore, ITrashStore, IDirectoryDeletingStore, ILockingStore, IRemoteStore, ICapacityStore, IWatchingStore, IProbingStore, IVersionStore
 {
     private const int Stripes = 64;
     private readonly string _name;

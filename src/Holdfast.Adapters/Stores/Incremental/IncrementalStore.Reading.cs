@@ -7,41 +7,70 @@ namespace Holdfast.Adapters.Stores.Incremental;
 /// <content>Lists and reads files.</content>
 internal sealed partial class IncrementalStore : IReadbackStore
 {
-    /// <inheritdoc/>
-    public async IAsyncEnumerable<Entry> ListAsync(ListRequest request, [EnumeratorCancellation] CancellationToken cancellation)
+    public override async IAsyncEnumerable<Entry> ListAsync(
+        ListRequest request,
+        [EnumeratorCancellation] CancellationToken cancellation
+    )
     {
         await _chains.ReadAsync(true, cancellation);
         var known = request.Known;
-        var inside = request with { MayPack = false, Known = known is null ? null : token => known(token).Select(Inner) };
-        await foreach (var there in _inner.ListAsync(inside, cancellation)) yield return Shown(there);
+        var inside = request with
+        {
+            MayPack = false,
+            Known = known is null ? null : token => known(token).Select(ToInner),
+        };
+        await foreach (var there in Inner.ListAsync(inside, cancellation))
+            yield return Shown(there);
     }
 
-    /// <inheritdoc/>
-    public async ValueTask<Entry?> StatAsync(TreePath path, CancellationToken cancellation)
+    public override async ValueTask<Entry?> StatAsync(TreePath path, CancellationToken cancellation)
     {
         await _chains.ReadAsync(false, cancellation);
-        return await _inner.StatAsync(path, cancellation) is { } there ? Shown(there) : null;
+        return await Inner.StatAsync(path, cancellation) is { } there ? Shown(there) : null;
     }
 
-    /// <inheritdoc/>
-    public ValueTask<IContentReader> OpenReadAsync(Entry expected, CancellationToken cancellation) => OpenAsync(expected, _inner.OpenReadAsync, true, cancellation);
+    public override ValueTask<IContentReader> OpenReadAsync(Entry expected, CancellationToken cancellation) =>
+        OpenAsync(expected, Inner.OpenReadAsync, true, cancellation);
 
-    /// <inheritdoc/>
     public ValueTask<IContentReader> OpenReadbackAsync(Entry expected, CancellationToken cancellation) =>
         OpenAsync(expected, Inside<IReadbackStore>().OpenReadbackAsync, false, cancellation);
 
-    private async ValueTask<IContentReader> OpenAsync(Entry expected, Func<Entry, CancellationToken, ValueTask<IContentReader>> open, bool isChecked, CancellationToken cancellation)
+    private async ValueTask<IContentReader> OpenAsync(
+        Entry expected,
+        Func<Entry, CancellationToken, ValueTask<IContentReader>> open,
+        bool isChecked,
+        CancellationToken cancellation
+    )
     {
         await _chains.ReadAsync(false, cancellation);
-        if (_chains[expected.Path] is not { } chain) return await open(expected, cancellation);
-        var whole = await open(Inner(expected), cancellation);
+        if (_chains[expected.Path] is not { } chain)
+            return await open(expected, cancellation);
+        var whole = await open(ToInner(expected), cancellation);
         // If another program replaced the whole file, its content is the newest and the changes no longer apply.
-        return FileIdentity.IsStill(chain.Whole, whole.Entry, Fidelity) ? Read(chain, chain.States.Count - 1, expected.Path, whole, isChecked) : whole;
+        return FileIdentity.IsStill(chain.Whole, whole.Entry, Fidelity)
+            ? Read(chain, chain.States.Count - 1, expected.Path, whole, isChecked)
+            : whole;
     }
 
     private IncrementalReader Read(FileChain chain, int state, TreePath path, IContentReader whole, bool isChecked) =>
-        new(Name, chain.States[state].Entry with { Path = path }, chain, state, whole, _chains.Files.ReadPartAsync, NewSpill(), isChecked, () => _lists.Forget(_inner.Facts.Uuid, chain.Path));
+        new(
+            Name,
+            chain.States[state].Entry with
+            {
+                Path = path,
+            },
+            chain,
+            state,
+            whole,
+            _chains.Files.ReadPartAsync,
+            NewSpill(),
+            isChecked,
+            () => _lists.Forget(Inner.Facts.Uuid, chain.Path)
+        );
 
     // Converts an entry that a caller knows to the one of the wrapped store, which compares it with its own.
-    private Entry Inner(Entry known) => known.IsFile && _chains[known.Path] is { } chain && FileIdentity.IsStill(chain.Current.Entry, known, Fidelity) ? chain.Whole : known;
+    private Entry ToInner(Entry known) =>
+        known.IsFile && _chains[known.Path] is { } chain && FileIdentity.IsStill(chain.Current.Entry, known, Fidelity)
+            ? chain.Whole
+            : known;
 }

@@ -13,11 +13,7 @@ internal sealed partial class IncrementalStore : IStagingStore, IIncrementalStor
     // Chains for which changes are being sent. They are not recorded yet, and must not be swept as left over.
     private readonly ConcurrentDictionary<string, bool> _sending = new(StringComparer.Ordinal);
 
-    /// <inheritdoc/>
-    public long SizeGathered => Inside<IStagingStore>().SizeGathered;
-
-    /// <inheritdoc/>
-    public async ValueTask<Written> WriteAsync(WriteRequest request, CancellationToken cancellation)
+    public override async ValueTask<Written> WriteAsync(WriteRequest request, CancellationToken cancellation)
     {
         if (await FindBaseAsync(request, cancellation) is { } basis)
         {
@@ -26,76 +22,104 @@ internal sealed partial class IncrementalStore : IStagingStore, IIncrementalStor
         }
         var whole = await PrepareWholeAsync(request, cancellation);
         await BeginWholeAsync(whole, cancellation);
-        return await EndWholeAsync(whole, await _inner.WriteAsync(whole.Inside, cancellation), cancellation);
+        return await EndWholeAsync(whole, await Inner.WriteAsync(whole.Inside, cancellation), cancellation);
     }
 
-    /// <inheritdoc/>
     public async ValueTask<IStagedWrite> StageAsync(WriteRequest request, CancellationToken cancellation)
     {
-        if (await FindBaseAsync(request, cancellation) is { } basis) return await StageChangesAsync(request, basis, cancellation);
+        if (await FindBaseAsync(request, cancellation) is { } basis)
+            return await StageChangesAsync(request, basis, cancellation);
         var whole = await PrepareWholeAsync(request, cancellation);
         return new WholeStage(this, whole, await Inside<IStagingStore>().StageAsync(whole.Inside, cancellation));
     }
 
-    /// <inheritdoc/>
-    public ValueTask FlushAsync(CancellationToken cancellation) => Inside<IStagingStore>().FlushAsync(cancellation);
-
-    /// <inheritdoc/>
     public async ValueTask<IReadOnlyList<IncrementalFile>> ListChangedAsync(CancellationToken cancellation)
     {
         await _chains.ReadAsync(false, cancellation);
-        return [.. _chains.Current.Where(chain => chain.States.Count > 1).Select(chain => new IncrementalFile(chain.Current.Entry with { Path = chain.Path }, chain.WholeSince))];
+        return
+        [
+            .. _chains
+                .Current.Where(chain => chain.States.Count > 1)
+                .Select(chain => new IncrementalFile(chain.Current.Entry with { Path = chain.Path }, chain.WholeSince)),
+        ];
     }
 
-    /// <inheritdoc/>
     public async ValueTask<IReadOnlyCollection<TreePath>> ListIncompleteAsync(CancellationToken cancellation)
     {
         await _chains.ReadAsync(false, cancellation);
         return [.. (await _chains.FindIncompleteAsync(cancellation)).Values];
     }
 
-    /// <inheritdoc/>
     public async ValueTask RewriteAsync(Entry expected, IContentReader? content, CancellationToken cancellation)
     {
-        if (await FindExpectedAsync(expected, cancellation) is not { } chain) throw StoreErrors.Changed(Name, expected.Path);
+        if (await FindExpectedAsync(expected, cancellation) is not { } chain)
+            throw StoreErrors.Changed(Name, expected.Path);
         await using var own = content is null ? await OpenReadAsync(expected, cancellation) : null;
         var (current, list) = (chain.Current, new BlockList(BlockList.SizeFor(expected.Size, _options.SmallestBlock)));
         var rewriting = await _chains.ChangeAsync(chain, now => now with { IsRewriting = true }, cancellation);
-        var written = await _inner.WriteAsync(new WriteRequest
-        {
-            Wanted = current.Entry with { Path = expected.Path },
-            Content = new BlockListingReader(new ExpectedContent(Name, content ?? own!, current), list),
-            Replaces = chain.Whole,
-            TrashRun = chain.IsKept ? chain.TrashRun : null,
-        }, cancellation);
+        var written = await Inner.WriteAsync(
+            new WriteRequest
+            {
+                Wanted = current.Entry with { Path = expected.Path },
+                Content = new BlockListingReader(new ExpectedContent(Name, content ?? own!, current), list),
+                Replaces = chain.Whole,
+                TrashRun = chain.IsKept ? chain.TrashRun : null,
+            },
+            cancellation
+        );
         var since = _time.GetUtcNow();
-        await _chains.ChangeAsync(rewriting.Renewed(NewId(), written.Entry, since) with { BlockSize = list.BlockSize }, same => same, cancellation);
+        await _chains.ChangeAsync(
+            rewriting.Renewed(NewId(), written.Entry, since) with
+            {
+                BlockSize = list.BlockSize,
+            },
+            same => same,
+            cancellation
+        );
         await _chains.EndAsync(rewriting, written.TrashPath, null, cancellation);
-        _lists.Save(_inner.Facts.Uuid, expected.Path, list.Of(current.Entry, current.Hash, since));
+        _lists.Save(Inner.Facts.Uuid, expected.Path, list.Of(current.Entry, current.Hash, since));
     }
 
     /// <summary>The version that changes can build on; null when the file has to be written as a whole.</summary>
     private async ValueTask<Basis?> FindBaseAsync(WriteRequest request, CancellationToken cancellation)
     {
-        if (!IsListed(request) || request.IsReplacedDamaged || request.Replaces is not { IsFile: true } old || old.Size < _options.MinSize) return null;
+        if (
+            !IsListed(request)
+            || request.IsReplacedDamaged
+            || request.Replaces is not { IsFile: true } old
+            || old.Size < _options.MinSize
+        )
+            return null;
         var chain = await FindExpectedAsync(old, cancellation);
-        if (_lists.Find(_inner.Facts.Uuid, old.Path) is not { Entry: { } listed } list) return null;
+        if (_lists.Find(Inner.Facts.Uuid, old.Path) is not { Entry: { } listed } list)
+            return null;
         // With a chain, the hash decides: its metadata can change without its content.
-        var isSame = chain is null ? FileIdentity.IsStill(listed, old, Fidelity) : list.Hash.Equals(chain.Current.Hash) && list.BlockSize == chain.BlockSize;
+        var isSame = chain is null
+            ? FileIdentity.IsStill(listed, old, Fidelity)
+            : list.Hash.Equals(chain.Current.Hash) && list.BlockSize == chain.BlockSize;
         var age = _time.GetUtcNow() - (chain?.WholeSince ?? list.WholeSince);
         var isDue = age < TimeSpan.Zero || age >= _options.WholeEvery;
         // Each change makes reading the file slower, so their number and size are limited.
-        var isLong = chain is not null && (chain.States.Count > _options.MaxChanges || chain.ChangedBytes > chain.Whole.Size);
-        if (!isSame || isDue || isLong || list.IsTooLong) return null;
+        var isLong =
+            chain is not null && (chain.States.Count > _options.MaxChanges || chain.ChangedBytes > chain.Whole.Size);
+        if (!isSame || isDue || isLong || list.IsTooLong)
+            return null;
         // Further changes could not be read either.
         var isIncomplete = chain is not null && (await _chains.FindIncompleteAsync(cancellation)).ContainsKey(chain.Id);
         return isIncomplete ? null : new Basis(list, chain);
     }
 
     private bool IsListed(WriteRequest request) =>
-        _options.WholeEvery is not null && request.Wanted.IsFile && request.Content?.Entry is { IsSizeUnknown: false } content && content.Size >= _options.MinSize;
+        _options.WholeEvery is not null
+        && request.Wanted.IsFile
+        && request.Content?.Entry is { IsSizeUnknown: false } content
+        && content.Size >= _options.MinSize;
 
-    private async ValueTask<ChangesStage> StageChangesAsync(WriteRequest request, Basis basis, CancellationToken cancellation)
+    private async ValueTask<ChangesStage> StageChangesAsync(
+        WriteRequest request,
+        Basis basis,
+        CancellationToken cancellation
+    )
     {
         var id = basis.Chain?.Id ?? NewId();
         var (state, next) = (basis.Chain?.States.Count ?? 1, new BlockList(basis.List.BlockSize));
@@ -113,12 +137,15 @@ internal sealed partial class IncrementalStore : IStagingStore, IIncrementalStor
                 for (var from = 0; from < filled; from += next.BlockSize)
                 {
                     var block = buffer.AsMemory(from, Math.Min(next.BlockSize, filled - from));
-                    if (next.Add(block.Span, basis.List)) changes.Add(next.Count - 1, block.Span);
-                    if (changes.IsFull) await staged.SendAsync(changes, cancellation);
+                    if (next.Add(block.Span, basis.List))
+                        changes.Add(next.Count - 1, block.Span);
+                    if (changes.IsFull)
+                        await staged.SendAsync(changes, cancellation);
                 }
                 staged.Size += filled;
             }
-            if (!changes.IsEmpty) await staged.SendAsync(changes, cancellation);
+            if (!changes.IsEmpty)
+                await staged.SendAsync(changes, cancellation);
             staged.Hash = parts.Finish();
             return staged;
         }
@@ -127,37 +154,56 @@ internal sealed partial class IncrementalStore : IStagingStore, IIncrementalStor
             await staged.DisposeAsync();
             throw;
         }
-        finally { ArrayPool<byte>.Shared.Return(buffer); }
+        finally
+        {
+            ArrayPool<byte>.Shared.Return(buffer);
+        }
     }
 
     /// <summary>The entry of the file after the write.</summary>
-    private Entry Made(Entry wanted, Entry whole, long size, ulong number) => new()
-    {
-        Path = wanted.Path,
-        Kind = EntryKind.File,
-        Size = size,
-        Mtime = Fidelity.MtimeGrain > 0 ? wanted.Mtime - wanted.Mtime % Fidelity.MtimeGrain : wanted.Mtime,
-        Mode = Fidelity.Mode ? wanted.Mode & Modes.O7777 & ~Entry.SetIds : whole.Mode,
-        Uid = Fidelity.Owner ? wanted.Uid : whole.Uid,
-        Gid = Fidelity.Owner ? wanted.Gid : whole.Gid,
-        Headers = Fidelity.Headers ? wanted.Headers : "",
-        Inode = whole.Inode == 0 ? 0 : number,
-    };
+    private Entry Made(Entry wanted, Entry whole, long size, ulong number) =>
+        new()
+        {
+            Path = wanted.Path,
+            Kind = EntryKind.File,
+            Size = size,
+            Mtime = Fidelity.MtimeGrain > 0 ? wanted.Mtime - wanted.Mtime % Fidelity.MtimeGrain : wanted.Mtime,
+            Mode = Fidelity.Mode ? wanted.Mode & Modes.O7777 & ~Entry.SetIds : whole.Mode,
+            Uid = Fidelity.Owner ? wanted.Uid : whole.Uid,
+            Gid = Fidelity.Owner ? wanted.Gid : whole.Gid,
+            Headers = Fidelity.Headers ? wanted.Headers : "",
+            Inode = whole.Inode == 0 ? 0 : number,
+        };
 
     private async ValueTask<WholeWrite> PrepareWholeAsync(WriteRequest request, CancellationToken cancellation)
     {
         var chain = await FindExpectedAsync(request.Replaces, cancellation);
-        var listing = IsListed(request) ? new BlockListingReader(request.Content!, new BlockList(BlockList.SizeFor(request.Content!.Entry.Size, _options.SmallestBlock))) : null;
+        var listing = IsListed(request)
+            ? new BlockListingReader(
+                request.Content!,
+                new BlockList(BlockList.SizeFor(request.Content!.Entry.Size, _options.SmallestBlock))
+            )
+            : null;
         var inside = request with { Content = listing ?? request.Content };
         // Versions that are kept build on the whole file, so it has a place in the trash that does not depend on a run.
-        if (chain is not null) inside = inside with { Replaces = chain.Whole, TrashRun = request.TrashRun is not null || chain.IsKept ? chain.TrashRun : null };
+        if (chain is not null)
+            inside = inside with
+            {
+                Replaces = chain.Whole,
+                TrashRun = request.TrashRun is not null || chain.IsKept ? chain.TrashRun : null,
+            };
         return new WholeWrite(request, inside, chain, listing?.List);
     }
 
     // Recorded first: if the process ends during the write, the next one knows which run keeps the replaced version.
     private async ValueTask BeginWholeAsync(WholeWrite write, CancellationToken cancellation)
     {
-        if (write.Chain is { } chain) await _chains.ChangeAsync(chain, now => now with { EndingRun = write.Request.TrashRun ?? "" }, cancellation);
+        if (write.Chain is { } chain)
+            await _chains.ChangeAsync(
+                chain,
+                now => now with { EndingRun = write.Request.TrashRun ?? "" },
+                cancellation
+            );
     }
 
     private async ValueTask<Written> EndWholeAsync(WholeWrite write, Written written, CancellationToken cancellation)
@@ -169,9 +215,16 @@ internal sealed partial class IncrementalStore : IStagingStore, IIncrementalStor
             await _chains.Files.SweepAsync(_sending.ContainsKey, cancellation);
         }
         // The chain was not found before the write because another program had replaced or removed the whole file.
-        else if (_chains[path] is { } lost) await _chains.EndAsync(lost, null, null, cancellation);
-        if (write.List is not null && written.Hash is { } hash) _lists.Save(_inner.Facts.Uuid, path, write.List.Of(written.Entry, hash, _time.GetUtcNow()));
-        return write.Chain is null ? written : written with { TrashPath = run is null ? null : FileChain.PlaceOf(run, write.Chain.Id, write.Chain.States.Count - 1) };
+        else if (_chains[path] is { } lost)
+            await _chains.EndAsync(lost, null, null, cancellation);
+        if (write.List is not null && written.Hash is { } hash)
+            _lists.Save(Inner.Facts.Uuid, path, write.List.Of(written.Entry, hash, _time.GetUtcNow()));
+        return write.Chain is null
+            ? written
+            : written with
+            {
+                TrashPath = run is null ? null : FileChain.PlaceOf(run, write.Chain.Id, write.Chain.States.Count - 1),
+            };
     }
 
     private sealed record Basis(BlockList List, FileChain? Chain);
@@ -201,7 +254,14 @@ internal sealed partial class IncrementalStore : IStagingStore, IIncrementalStor
     }
 
     /// <summary>Changes that were sent but are not part of the file yet.</summary>
-    private sealed class ChangesStage(IncrementalStore store, WriteRequest request, Basis basis, string id, int state, BlockList next) : IStagedWrite
+    private sealed class ChangesStage(
+        IncrementalStore store,
+        WriteRequest request,
+        Basis basis,
+        string id,
+        int state,
+        BlockList next
+    ) : IStagedWrite
     {
         private int _parts;
         private long _bytes;
@@ -233,37 +293,59 @@ internal sealed partial class IncrementalStore : IStagingStore, IIncrementalStor
         {
             var (path, run, hash) = (request.Wanted.Path, request.TrashRun, Hash!);
             // The file may have changed while the changes were sent. They fit only the version that they were made from.
-            var there = await store._inner.StatAsync(path, cancellation) ?? throw StoreErrors.Gone(store.Name, path);
-            var isCurrent = basis.Chain is null ? FileIdentity.IsStill(Whole, there, store.Fidelity) : store._chains.Find(there)?.Current == basis.Chain.Current;
-            if (!isCurrent) throw StoreErrors.Changed(store.Name, path);
-            if (!store._inner.Facts.HasChanges) await store.Inside<IMarkedStore>().MarkAsync(MarkerText.IncrementalVersion, cancellation);
+            var there = await store.Inner.StatAsync(path, cancellation) ?? throw StoreErrors.Gone(store.Name, path);
+            var isCurrent = basis.Chain is null
+                ? FileIdentity.IsStill(Whole, there, store.Fidelity)
+                : store._chains.Find(there)?.Current == basis.Chain.Current;
+            if (!isCurrent)
+                throw StoreErrors.Changed(store.Name, path);
+            if (!store.Inner.Facts.HasChanges)
+                await store.MarkAsync(MarkerText.IncrementalVersion, cancellation);
             var made = Made;
-            var chain = basis.Chain ?? new FileChain
-            {
-                Id = id,
-                Whole = there,
-                WholeSince = basis.List.WholeSince,
-                BlockSize = next.BlockSize,
-                States = [new ChainState(there, basis.List.Hash, 0, 0, null)],
-            };
-            await store._chains.ChangeAsync(chain, now => now.With(state - 1, old => old with { Run = run }) with
-            {
-                EndingRun = null,
-                States = [.. now.With(state - 1, old => old with { Run = run }).States, new ChainState(made, hash with { Parts = null }, _parts, _bytes, null)],
-            }, cancellation);
+            var chain =
+                basis.Chain
+                ?? new FileChain
+                {
+                    Id = id,
+                    Whole = there,
+                    WholeSince = basis.List.WholeSince,
+                    BlockSize = next.BlockSize,
+                    States = [new ChainState(there, basis.List.Hash, 0, 0, null)],
+                };
+            await store._chains.ChangeAsync(
+                chain,
+                now =>
+                    now.With(state - 1, old => old with { Run = run }) with
+                    {
+                        EndingRun = null,
+                        States =
+                        [
+                            .. now.With(state - 1, old => old with { Run = run }).States,
+                            new ChainState(made, hash with { Parts = null }, _parts, _bytes, null),
+                        ],
+                    },
+                cancellation
+            );
             _isDone = true;
-            store._lists.Save(store._inner.Facts.Uuid, path, next.Of(made, hash, chain.WholeSince));
+            store._lists.Save(store.Inner.Facts.Uuid, path, next.Of(made, hash, chain.WholeSince));
             return new Written(made, hash, run is null ? null : FileChain.PlaceOf(run, id, state - 1));
         }
 
         public async ValueTask DisposeAsync()
         {
             store._sending.TryRemove(id, out _);
-            if (_isDone || _parts == 0) return;
+            if (_isDone || _parts == 0)
+                return;
             _isDone = true;
-            try { await store._chains.Files.DeletePartsAsync(id, state, _parts, CancellationToken.None); }
+            try
+            {
+                await store._chains.Files.DeletePartsAsync(id, state, _parts, CancellationToken.None);
+            }
             // Not thrown, because it would hide why the write failed. The next sweep deletes them.
-            catch (StoreException e) { store._note?.Invoke($"changes that are not needed could not be deleted: {e.Message}"); }
+            catch (StoreException e)
+            {
+                store._note?.Invoke($"changes that are not needed could not be deleted: {e.Message}");
+            }
         }
     }
 }

@@ -10,7 +10,7 @@ namespace Holdfast.Adapters.Stores.Local;
 /// Calls are completed before they return.
 /// </summary>
 public sealed partial class LocalStore
-    : IStore, IStagingStore, IDirectoryStagingStore, IDirectoryStore, IMetadataStore, IMovingStore, ILinkingStore, ITrashStore, IDirectoryTrashStore, IReadableTrashStore, IVersionStore, IVersionReducingStore, ICapacityStore, ILockingStore, IReadbackStore, IMountStore, IProbingStore, IUnusedFileStore, IMarkedStore, IInterruptedStore, IDividedStore,
+    : IStore, IStagingStore, IDirectoryStagingStore, IDirectoryStore, IMetadataStore, IMovingStore, ILinkingStore, ITrashStore, IDirectoryTrashStore, IVersionStore, IVersionReducingStore, ICapacityStore, ILockingStore, IReadbackStore, IMountStore, IProbingStore, IUnusedFileStore, IInterruptedStore, IDividedStore,
         IFormatCheckingStore
 {
     private readonly LocalTree _tree;
@@ -38,7 +38,7 @@ public sealed partial class LocalStore
     public StoreFacts Facts { get; private set; }
 
     /// <inheritdoc/>
-    async ValueTask IMarkedStore.MarkAsync(int version, CancellationToken cancellation) => await Change(MarkerText.Shown, () =>
+    public async ValueTask MarkAsync(int version, CancellationToken cancellation) => await Change(MarkerText.Shown, () =>
     {
         Marker.Raise(_tree, version);
         return Facts = MarkerText.Marked(Facts, version);

@@ -8,7 +8,7 @@ namespace Holdfast.Adapters.Stores.Memory;
 /// A store in memory, for tests. It fulfils the contract of <see cref="IStore"/> and has all features of a local store,
 /// so that code that works with it also works with others.
 /// </summary>
-internal sealed partial class MemoryStore : IStore, IMarkedStore
+internal sealed partial class MemoryStore : IStore
 {
     private readonly MemoryDisk _disk;
     private readonly Fidelity _fidelity;

@@ -9,7 +9,7 @@ namespace Holdfast.Adapters.Stores.Rclone;
 /// A folder of a remote, accessed through the remote control of rclone. The features of the remote are determined when the store is
 /// opened. docs/stores/rclone.md describes the guarantees, and which remotes cannot fulfil them.
 /// </summary>
-internal sealed partial class RcloneStore : IStore, IDirectoryStore, IMovingStore, ITrashStore, IDirectoryDeletingStore, IVersionStore, ICapacityStore, ILockingStore, IRemoteStore, IProbingStore, IMarkedStore
+internal sealed partial class RcloneStore : IStore, IDirectoryStore, IMovingStore, ITrashStore, IDirectoryDeletingStore, IVersionStore, ICapacityStore, ILockingStore, IRemoteStore, IProbingStore
 {
     private const int Stripes = 64;
     private readonly string _name;

@@ -10,7 +10,7 @@ namespace Holdfast.Adapters.Stores.S3;
 /// files are needed. docs/stores/s3.md explains the guarantees.
 /// </summary>
 internal sealed partial class S3Store
-    : IStore, IDirectoryStore, IMetadataStore, IMovingStore, ITrashStore, IDirectoryDeletingStore, IVersionStore, ILockingStore, IReadbackStore, IRemoteStore, IProbingStore, IArchivingStore, IMarkedStore, IDividedStore
+    : IStore, IDirectoryStore, IMetadataStore, IMovingStore, ITrashStore, IDirectoryDeletingStore, IVersionStore, ILockingStore, IReadbackStore, IRemoteStore, IProbingStore, IArchivingStore, IDividedStore
 {
     private readonly string _name;
     private readonly S3StoreOptions _options;

@@ -10,7 +10,7 @@ namespace Holdfast.Adapters.Stores.Sftp;
 /// atomically. docs/stores/sftp.md explains the guarantees, and what differs on servers without OpenSSH's extensions.
 /// </summary>
 internal sealed partial class SftpStore
-    : IStore, IStagingStore, IDirectoryStagingStore, IDirectoryStore, IMetadataStore, IMovingStore, ITrashStore, IDirectoryTrashStore, IVersionStore, ICapacityStore, ILockingStore, IRemoteStore, IProbingStore, IMarkedStore
+    : IStore, IStagingStore, IDirectoryStagingStore, IDirectoryStore, IMetadataStore, IMovingStore, ITrashStore, IDirectoryTrashStore, IVersionStore, ICapacityStore, ILockingStore, IRemoteStore, IProbingStore
 {
     private const uint Private = Modes.O700;
     private readonly string _name;

@@ -80,7 +80,7 @@ internal static class RemovedDirectoryHandler
             var before = await StoresBefore.ReadAsync(services.State.Stores, token);
             await using var to = await services.Restorer.OpenAsync(name, writable: true, token);
             await using var from = backup is null ? null : await services.Restorer.OpenAsync(backup, writable: false, token, request.Retrieval);
-            var holder = from ?? to.GetCapability<IReadableTrashStore>()?.ReadTrash() ?? throw RestoreElsewhere.Nothing(request);
+            var holder = from ?? to.GetCapability<IVersionStore>()?.ReadTrash() ?? throw RestoreElsewhere.Nothing(request);
             IStore source = View(holder, from is null ? removed.Kept : removed.Copy, removed, request);
             source = records?.Check(source, request.Path) ?? source;
             if (await source.StatAsync(request.Path, token) is null) throw RestoreElsewhere.Nothing(request);
@@ -120,7 +120,7 @@ internal static class RemovedDirectoryHandler
         CommandCall call, RestoreRequest request, RemovedDirectory removed, RemovedRecords? records, CancellationToken cancellation)
     {
         await using var opened = await call.Services.Restorer.OpenAsync(request.Store!, writable: false, cancellation);
-        if (opened.GetCapability<IReadableTrashStore>()?.ReadTrash() is not { } trash) return false;
+        if (opened.GetCapability<IVersionStore>()?.ReadTrash() is not { } trash) return false;
         var kept = View(trash, removed.Kept, removed, request);
         if (await opened.StatAsync(request.Path, cancellation) is not null || await kept.StatAsync(request.Path, cancellation) is null) return false;
         if (records is null || await records.IsIntactAsync(kept, request.Path, cancellation)) return true;

@@ -73,7 +73,7 @@ internal sealed class CopyRuns(HoldfastConfig config, StoreOpener stores, Create
     {
         await using var store = await OpenAsync(copy, cancellation);
         var reduced = store.GetCapability<IVersionStore>() is { } versions ? await versions.MeasureReducedAsync(cancellation) : 0;
-        return reduced + await SumAsync(store) + (store.GetCapability<IReadableTrashStore>()?.ReadTrash() is { } kept ? await SumAsync(kept) : 0);
+        return reduced + await SumAsync(store) + (store.GetCapability<IVersionStore>()?.ReadTrash() is { } kept ? await SumAsync(kept) : 0);
 
         async Task<long> SumAsync(IStore files)
         {

@@ -68,7 +68,7 @@ internal sealed class RecordEditor(IStateDb state, StoreOpener stores, TimeProvi
     {
         await using var store = await stores.OpenAsync(name, null, writable: false, cancellation);
         return await state.Versions.OfStoreAsync(store.Facts.Uuid, cancellation).AnyAsync(cancellation)
-            || store.GetCapability<IReadableTrashStore>()?.ReadTrash() is { } trash
+            || store.GetCapability<IVersionStore>()?.ReadTrash() is { } trash
                 && await trash
                     .ListAsync(ListRequest.Everything, cancellation)
                     .AnyAsync(one => one.IsFile, cancellation);

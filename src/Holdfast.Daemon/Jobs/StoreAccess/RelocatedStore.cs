@@ -9,43 +9,37 @@ namespace Holdfast.Daemon.Jobs.StoreAccess;
 /// <param name="inside">The directory in that store.</param>
 /// <param name="path">The path under which it is seen.</param>
 /// <param name="above">What the directories above that path look like.</param>
-internal sealed class RelocatedStore(IStore inner, TreePath inside, TreePath path, Entry above) : IStore, IMetadataStore
+internal sealed class RelocatedStore(IStore inner, TreePath inside, TreePath path, Entry above) : ReadOnlyWrapper(inner), IMetadataStore
 {
     /// <summary>Whether the store belongs to this one, and is disposed with it.</summary>
     public bool OwnsInner { get; init; }
 
-    public StoreFacts Facts => inner.Facts;
+    public override T? GetCapability<T>() where T : class =>
+        typeof(T) == typeof(IRemoteStore) ? Inner.GetCapability<T>() : typeof(T) == typeof(IMetadataStore) && Inner.GetCapability<T>() is not null ? this as T : null;
 
-    public T? GetCapability<T>() where T : class =>
-        typeof(T) == typeof(IRemoteStore) ? inner.GetCapability<T>() : typeof(T) == typeof(IMetadataStore) && inner.GetCapability<T>() is not null ? this as T : null;
-
-    public async IAsyncEnumerable<Entry> ListAsync(ListRequest request, [EnumeratorCancellation] CancellationToken cancellation)
+    public override async IAsyncEnumerable<Entry> ListAsync(ListRequest request, [EnumeratorCancellation] CancellationToken cancellation)
     {
         var holders = new Stack<TreePath>();
         for (var holder = path.Parent; !holder.IsRoot; holder = holder.Parent) holders.Push(holder);
         foreach (var holder in holders) yield return Above(holder);
-        await foreach (var entry in inner.ListAsync(new ListRequest(Scope.Of([new ScopeItem(inside, true)]), FilterSet.Empty), cancellation)) yield return Shown(entry);
+        await foreach (var entry in Inner.ListAsync(new ListRequest(Scope.Of([new ScopeItem(inside, true)]), FilterSet.Empty), cancellation)) yield return Shown(entry);
     }
 
-    public async ValueTask<Entry?> StatAsync(TreePath name, CancellationToken cancellation) =>
-        path.IsBelow(name) ? Above(name) : await inner.StatAsync(Inside(name), cancellation) is { } entry ? Shown(entry) : null;
+    public override async ValueTask<Entry?> StatAsync(TreePath name, CancellationToken cancellation) =>
+        path.IsBelow(name) ? Above(name) : await Inner.StatAsync(Inside(name), cancellation) is { } entry ? Shown(entry) : null;
 
-    public async ValueTask<IContentReader> OpenReadAsync(Entry expected, CancellationToken cancellation)
+    public override async ValueTask<IContentReader> OpenReadAsync(Entry expected, CancellationToken cancellation)
     {
         ArgumentNullException.ThrowIfNull(expected);
-        return new RelocatedReader(await inner.OpenReadAsync(expected with { Path = Inside(expected.Path) }, cancellation), this);
+        return new RelocatedReader(await Inner.OpenReadAsync(expected with { Path = Inside(expected.Path) }, cancellation), this);
     }
 
     public async ValueTask<Entry> ReadXattrsAsync(Entry entry, CancellationToken cancellation) =>
-        path.IsBelow(entry.Path) ? entry with { Xattrs = Xattrs.None } : Shown(await inner.GetCapability<IMetadataStore>()!.ReadXattrsAsync(entry with { Path = Inside(entry.Path) }, cancellation));
+        path.IsBelow(entry.Path) ? entry with { Xattrs = Xattrs.None } : Shown(await Inner.GetCapability<IMetadataStore>()!.ReadXattrsAsync(entry with { Path = Inside(entry.Path) }, cancellation));
 
     public ValueTask<Entry> SetMetadataAsync(Entry expected, Metadata metadata, AclRule acl, CancellationToken cancellation) => throw ReadOnly(expected.Path);
 
-    public ValueTask<Written> WriteAsync(WriteRequest request, CancellationToken cancellation) => throw ReadOnly(request.Wanted.Path);
-
-    public ValueTask DeleteAsync(Entry expected, CancellationToken cancellation) => throw ReadOnly(expected.Path);
-
-    public ValueTask DisposeAsync() => OwnsInner ? inner.DisposeAsync() : ValueTask.CompletedTask;
+    public override ValueTask DisposeAsync() => OwnsInner ? Inner.DisposeAsync() : ValueTask.CompletedTask;
 
     // Directories that are there only because something lies in them have no time of their own.
     private Entry Above(TreePath holder) => above with { Path = holder, Kind = EntryKind.Directory, Mtime = 0, Ctime = 0, Btime = 0, Inode = 0 };
@@ -60,8 +54,6 @@ internal sealed class RelocatedStore(IStore inner, TreePath inside, TreePath pat
         var rest = from.IsRoot ? name.Bytes : name.Bytes[(from.Bytes.Length + 1)..];
         return to.IsRoot ? TreePath.FromBytes([.. rest]) : TreePath.FromBytes([.. to.Bytes, (byte)'/', .. rest]);
     }
-
-    private StoreException ReadOnly(TreePath name) => new(Facts.Name, name, StoreFault.Denied, "this is open for reading only");
 
     private sealed class RelocatedReader(IContentReader content, RelocatedStore store) : IContentReader
     {

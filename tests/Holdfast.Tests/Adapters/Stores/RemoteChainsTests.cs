@@ -36,7 +36,7 @@ public sealed class RemoteChainsTests : IDisposable
         await using var store = await CopyAsync(kind);
 
         var missing = await Assert.ThrowsAsync<StoreException>(async () =>
-            await store.GetCapability<IVersionReader>()!.OpenKeptAsync(TreePath.From("run/other"), Cancellation)
+            await store.GetCapability<IVersionStore>()!.OpenKeptAsync(TreePath.From("run/other"), Cancellation)
         );
         Assert.Equal(StoreFault.NotFound, missing.Fault);
         foreach (var (content, file) in contents.Zip(chain))
@@ -63,9 +63,7 @@ public sealed class RemoteChainsTests : IDisposable
     private static async Task<string> ReadAsync(IStore store, string file)
     {
         var run = ChainLink.Parse(System.Text.Encoding.UTF8.GetBytes(Path.GetFileName(file)))!.Value.Run;
-        var reader = await store
-            .GetCapability<IVersionReader>()!
-            .OpenKeptAsync(TreePath.From($"{run}/f"), Cancellation);
+        var reader = await store.GetCapability<IVersionStore>()!.OpenKeptAsync(TreePath.From($"{run}/f"), Cancellation);
         return System.Text.Encoding.UTF8.GetString(await S3Fixture.ReadAsync(reader));
     }
 

@@ -60,7 +60,7 @@ public sealed class RemoteMarkerTests
         await using var store = await OpenAsync(kind);
         await using var held = await store.GetCapability<ILockingStore>()!.TryLockAsync(Cancellation);
         if (version is { } raised)
-            await store.GetCapability<IMarkedStore>()!.MarkAsync(raised, Cancellation);
+            await store.GetCapability<ILockingStore>()!.MarkAsync(raised, Cancellation);
         return store.Facts.Uuid;
     }
 

@@ -4,7 +4,7 @@ using Holdfast.Engine.Model;
 namespace Holdfast.Tests.Engine.Transferring;
 
 /// <summary>A store behind a network, where a staged file gets its name only once so many ask for theirs.</summary>
-internal sealed class FarStore(IStore inner, int meet) : IStore, IStagingStore, IRemoteStore
+internal sealed class FarStore(IStore inner, int meet) : StoreWrapper(inner), IStagingStore, IRemoteStore
 {
     private readonly TaskCompletionSource _met = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private int _asking;
@@ -12,31 +12,17 @@ internal sealed class FarStore(IStore inner, int meet) : IStore, IStagingStore, 
     /// <summary>Awaited before a file is staged.</summary>
     public Func<WriteRequest, Task> BeforeStage { get; init; } = _ => Task.CompletedTask;
 
-    public StoreFacts Facts => inner.Facts;
-
     public int Parallel => 4;
 
-    public T? GetCapability<T>() where T : class => this as T ?? inner.GetCapability<T>();
-
-    public IAsyncEnumerable<Entry> ListAsync(ListRequest request, CancellationToken cancellation) => inner.ListAsync(request, cancellation);
-
-    public ValueTask<Entry?> StatAsync(TreePath path, CancellationToken cancellation) => inner.StatAsync(path, cancellation);
-
-    public ValueTask<IContentReader> OpenReadAsync(Entry expected, CancellationToken cancellation) => inner.OpenReadAsync(expected, cancellation);
-
-    public ValueTask<Written> WriteAsync(WriteRequest request, CancellationToken cancellation) => inner.WriteAsync(request, cancellation);
-
-    public ValueTask DeleteAsync(Entry expected, CancellationToken cancellation) => inner.DeleteAsync(expected, cancellation);
+    public override T? GetCapability<T>() where T : class => this as T ?? Inner.GetCapability<T>();
 
     public async ValueTask<IStagedWrite> StageAsync(WriteRequest request, CancellationToken cancellation)
     {
         await BeforeStage(request);
-        return new Stage(this, await inner.GetCapability<IStagingStore>()!.StageAsync(request, cancellation));
+        return new Stage(this, await Inner.GetCapability<IStagingStore>()!.StageAsync(request, cancellation));
     }
 
-    public ValueTask FlushAsync(CancellationToken cancellation) => inner.GetCapability<IStagingStore>()!.FlushAsync(cancellation);
-
-    public ValueTask DisposeAsync() => inner.DisposeAsync();
+    public ValueTask FlushAsync(CancellationToken cancellation) => Inner.GetCapability<IStagingStore>()!.FlushAsync(cancellation);
 
     private async Task MeetAsync()
     {

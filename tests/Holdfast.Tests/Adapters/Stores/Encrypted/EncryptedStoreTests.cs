@@ -18,7 +18,7 @@ public abstract class SealedContract : StoreContract
 {
     /// <summary>The abilities of the inner store that are lost if names are encrypted.</summary>
     public const Ability Lost =
-        Ability.DirectoryStagingStore | Ability.DividedStore | Ability.MountStore | Ability.ReadableTrashStore
+        Ability.DirectoryStagingStore | Ability.DividedStore | Ability.MountStore
         | Ability.UnusedFileStore | Ability.VersionReducingStore | Ability.WatchingStore | Ability.Headers
         | Ability.Xattrs | Ability.AccountStore | Ability.PrivilegeStore;
 

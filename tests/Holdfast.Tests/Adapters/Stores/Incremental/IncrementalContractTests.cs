@@ -22,7 +22,7 @@ public abstract class IncrementalContract : StoreContract
 {
     /// <summary>The abilities of the inner store that this layer does not have.</summary>
     protected const Ability Lost =
-        Ability.DirectoryStagingStore | Ability.DividedStore | Ability.LinkingStore | Ability.MarkedStore
+        Ability.DirectoryStagingStore | Ability.DividedStore | Ability.LinkingStore
         | Ability.HardLinks | Ability.Xattrs;
 
     private readonly TempDirectory _lists = new();
