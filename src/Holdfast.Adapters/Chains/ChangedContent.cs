@@ -1,4 +1,5 @@
 using Holdfast.Adapters.Files;
+using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
 
 namespace Holdfast.Adapters.Chains;
@@ -22,8 +23,15 @@ internal sealed class ChangedContent(
     /// <summary>Bytes of the content.</summary>
     public long Size => changes.Count == 0 ? wholeSize : changes[0].Header.Entry.Size;
 
-    /// <summary>The header of the version's own changes file; null for a whole file.</summary>
-    public ChangesHeader? Header => changes.Count == 0 ? null : changes[0].Header;
+    /// <summary>Reads the version with verification, instead of <see cref="Read"/>. The reader disposes this.</summary>
+    public IContentReader ToReader(TreePath place, Func<Exception, Exception> translate)
+    {
+        var entry = changes[0].Header.Entry with { Path = place };
+        return new ChangedVersionReader(entry, new WholeFile(this, entry), changes, this, translate)
+        {
+            IsSparse = entry.Allocated < entry.Size,
+        };
+    }
 
     /// <summary>Reads the next bytes: as many as fit, unless the content ends.</summary>
     /// <exception cref="InvalidDataException">A changes file is damaged.</exception>
@@ -31,11 +39,11 @@ internal sealed class ChangedContent(
     public int Read(Span<byte> buffer)
     {
         var content = buffer[..(int)Math.Min(buffer.Length, Size - _position)];
-        ReadWhole(content);
-        // The nearer a changes file is to the version, the later it applies.
-        for (var i = changes.Count - 1; i >= 0; i--)
-            changes[i].Apply(content, _position);
-        _position += content.Length;
+        var offset = _position;
+        // What is behind its end is in one of the changes files.
+        content[ReadWhole(content)..].Clear();
+        ChangesReader.Apply(changes, content, offset);
+        _position = offset + content.Length;
         return content.Length;
     }
 
@@ -47,22 +55,30 @@ internal sealed class ChangedContent(
             one.Dispose();
     }
 
-    private void ReadWhole(Span<byte> content)
+    private int ReadWhole(Span<byte> content)
     {
-        var offset = _position;
-        while (!content.IsEmpty && offset < wholeSize)
+        var start = _position;
+        while (!content.IsEmpty && _position < wholeSize)
         {
             var read = SystemCallException.Check(
-                calls.PRead(whole.Number, content[..(int)Math.Min(content.Length, wholeSize - offset)], offset),
+                calls.PRead(whole.Number, content[..(int)Math.Min(content.Length, wholeSize - _position)], _position),
                 "pread",
                 path
             );
             if (read == 0)
                 break;
             content = content[read..];
-            offset += read;
+            _position += read;
         }
-        // What is behind its end is in one of the changes files.
-        content.Clear();
+        return (int)(_position - start);
+    }
+
+    private sealed class WholeFile(ChangedContent content, Entry entry) : ContentReader(entry)
+    {
+        public override ValueTask<ContentBlock> ReadAsync(Memory<byte> buffer, CancellationToken cancellation)
+        {
+            cancellation.ThrowIfCancellationRequested();
+            return ValueTask.FromResult(new ContentBlock(content.ReadWhole(buffer.Span), 0));
+        }
     }
 }

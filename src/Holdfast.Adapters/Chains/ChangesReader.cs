@@ -97,10 +97,17 @@ internal sealed class ChangesReader : IDisposable
         }
     }
 
-    /// <summary>Replaces the bytes of a part of the content that are stored. Parts must come in order.</summary>
+    /// <summary>Applies changes files to a part of the whole file. Parts must come in order.</summary>
     /// <exception cref="InvalidDataException">The file is damaged.</exception>
     /// <exception cref="SystemCallException">It cannot be read.</exception>
-    public void Apply(Span<byte> content, long offset)
+    public static void Apply(IReadOnlyList<ChangesReader> changes, Span<byte> content, long offset)
+    {
+        // The nearer a changes file is to the version, the later it applies.
+        for (var i = changes.Count - 1; i >= 0; i--)
+            changes[i].Apply(content, offset);
+    }
+
+    private void Apply(Span<byte> content, long offset)
     {
         var end = offset + content.Length;
         if (Offset >= end)

@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.IO.Pipelines;
 using System.Runtime.InteropServices;
+using Holdfast.Adapters.Chains;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
 
@@ -17,10 +18,9 @@ internal sealed class DifferenceSender(IContentReader reader, Stream basis, Pipe
     private const int MaxBlocks = 64;
     private readonly Queue<byte[]> _hashes = new();
     private readonly List<(byte[] Block, int Length)> _held = [];
+    private readonly BlockReader _content = new(reader);
     private bool _basisEnded;
     private int _blocks;
-    private long _hole;
-    private bool _contentEnded;
 
     /// <summary>Sends the content and its end.</summary>
     public async Task SendAsync(CancellationToken cancellation)
@@ -111,24 +111,8 @@ internal sealed class DifferenceSender(IContentReader reader, Stream basis, Pipe
     }
 
     // The next block of the file: a hole when all of it is one, else with zeros where holes are.
-    private async ValueTask<(int Length, bool IsHole)> FillAsync(byte[] block, CancellationToken cancellation)
-    {
-        var (filled, hasData) = (0, false);
-        while (filled < BlockHashes.Block)
-        {
-            if (_hole > 0)
-            {
-                var zeros = (int)Math.Min(_hole, BlockHashes.Block - filled);
-                block.AsSpan(filled, zeros).Clear();
-                (_hole, filled) = (_hole - zeros, filled + zeros);
-                continue;
-            }
-            if (_contentEnded) break;
-            var next = await reader.ReadAsync(block.AsMemory(filled, BlockHashes.Block - filled), cancellation);
-            (_contentEnded, _hole, hasData, filled) = (next.IsEnd, next.Hole, hasData || next.Length > 0, filled + next.Length);
-        }
-        return (filled, !hasData);
-    }
+    private async ValueTask<(int Length, bool IsHole)> FillAsync(byte[] block, CancellationToken cancellation) =>
+        (await _content.FillAsync(block.AsMemory(0, BlockHashes.Block), cancellation), !_content.HadData);
 
     private async ValueTask<byte[]?> NextHashAsync(CancellationToken cancellation)
     {

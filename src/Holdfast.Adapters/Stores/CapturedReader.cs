@@ -8,15 +8,12 @@ namespace Holdfast.Adapters.Stores;
 /// <param name="captured">The state.</param>
 /// <param name="entry">The database as it is shown.</param>
 /// <param name="store">Name of its store.</param>
-internal sealed class CapturedReader(CapturedDatabase captured, Entry entry, string store) : IContentReader
+internal sealed class CapturedReader(CapturedDatabase captured, Entry entry, string store) : ContentReader(entry)
 {
     private long _offset;
 
     /// <inheritdoc/>
-    public Entry Entry => entry;
-
-    /// <inheritdoc/>
-    public async ValueTask<ContentBlock> ReadAsync(Memory<byte> buffer, CancellationToken cancellation)
+    public override async ValueTask<ContentBlock> ReadAsync(Memory<byte> buffer, CancellationToken cancellation)
     {
         cancellation.ThrowIfCancellationRequested();
         var wanted = (int)Math.Min(buffer.Length, captured.Size - _offset);
@@ -28,18 +25,15 @@ internal sealed class CapturedReader(CapturedDatabase captured, Entry entry, str
                 return default;
             }
             var read = captured.Read(buffer.Span[..wanted], _offset);
-            if (read == 0) throw new IOException($"{entry.Path}: the copy made of it ended after {_offset} of {captured.Size} bytes");
+            if (read == 0) throw new IOException($"{Entry.Path}: the copy made of it ended after {_offset} of {captured.Size} bytes");
             _offset += read;
             return new ContentBlock(read, 0);
         }
-        catch (CaptureException failure) { throw CaptureErrors.Translate(failure, store, entry.Path); }
+        catch (CaptureException failure) { throw CaptureErrors.Translate(failure, store, Entry.Path); }
     }
 
     /// <inheritdoc/>
-    public ValueTask<Entry> StatAsync(CancellationToken cancellation) => ValueTask.FromResult(entry);
-
-    /// <inheritdoc/>
-    public ValueTask DisposeAsync()
+    public override ValueTask DisposeAsync()
     {
         captured.Dispose();
         return ValueTask.CompletedTask;

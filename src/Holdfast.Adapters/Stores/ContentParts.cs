@@ -1,4 +1,5 @@
 using System.Security.Cryptography;
+using Holdfast.Adapters.Chains;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
 
@@ -10,33 +11,19 @@ namespace Holdfast.Adapters.Stores;
 internal sealed class ContentParts(IContentReader? content, IncrementalHash? also = null) : IDisposable
 {
     private readonly ContentHasher _hasher = new(content is null ? HashKind.Sha256 : ContentHasher.KindFor(content.Entry));
-    private long _hole;
+    private BlockReader? _blocks;
 
     /// <summary>Whether the whole file was read.</summary>
-    public bool HasEnded { get; private set; } = content is null;
+    public bool HasEnded => _blocks?.HasEnded ?? content is null;
 
     /// <summary>Fills a buffer from an offset on, up to the end of the file.</summary>
     /// <returns>End of the data in the buffer.</returns>
     public async ValueTask<int> FillAsync(byte[] buffer, int from, int to, CancellationToken cancellation)
     {
-        var start = from;
-        while (from < to && !HasEnded)
-        {
-            if (_hole > 0)
-            {
-                var zeros = (int)Math.Min(_hole, to - from);
-                buffer.AsSpan(from, zeros).Clear();
-                (from, _hole) = (from + zeros, _hole - zeros);
-                continue;
-            }
-            var block = await content!.ReadAsync(buffer.AsMemory(from, to - from), cancellation);
-            HasEnded = block.IsEnd;
-            if (block.Hole > 0) _hasher.AppendHole(_hole = block.Hole);
-            else _hasher.Append(buffer.AsSpan(from, block.Length));
-            from += block.Length;
-        }
-        also?.AppendData(buffer.AsSpan(start, from - start));
-        return from;
+        _blocks ??= new BlockReader(content, _hasher);
+        var length = await _blocks.FillAsync(buffer.AsMemory(from..Math.Max(from, to)), cancellation);
+        also?.AppendData(buffer.AsSpan(from, length));
+        return from + length;
     }
 
     /// <summary>Hash of the file, after all of it was read.</summary>

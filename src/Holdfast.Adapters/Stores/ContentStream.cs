@@ -1,3 +1,4 @@
+using Holdfast.Adapters.Chains;
 using Holdfast.Engine.Abstractions;
 
 namespace Holdfast.Adapters.Stores;
@@ -8,7 +9,7 @@ namespace Holdfast.Adapters.Stores;
 public sealed class ContentStream(IContentReader content, ReadOnlyMemory<byte> begin = default) : Stream
 {
     private ReadOnlyMemory<byte> _begin = begin;
-    private long _hole;
+    private readonly BlockReader _content = new(content);
 
     /// <inheritdoc/>
     public override bool CanRead => true;
@@ -35,16 +36,7 @@ public sealed class ContentStream(IContentReader content, ReadOnlyMemory<byte> b
             _begin = _begin[length..];
             return length;
         }
-        if (_hole == 0)
-        {
-            var block = await content.ReadAsync(buffer, cancellationToken);
-            if (block.Hole == 0) return block.Length;
-            _hole = block.Hole;
-        }
-        var zeros = (int)Math.Min(_hole, buffer.Length);
-        buffer.Span[..zeros].Clear();
-        _hole -= zeros;
-        return zeros;
+        return await _content.ReadAtLeastAsync(buffer, Math.Min(1, buffer.Length), cancellationToken);
     }
 
     /// <inheritdoc/>

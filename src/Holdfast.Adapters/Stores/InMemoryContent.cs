@@ -4,15 +4,12 @@ using Holdfast.Engine.Model;
 namespace Holdfast.Adapters.Stores;
 
 /// <summary>A file whose content is in memory.</summary>
-internal sealed class InMemoryContent(ReadOnlyMemory<byte> content, TreePath path) : IContentReader
+internal sealed class InMemoryContent(ReadOnlyMemory<byte> content, TreePath path) : ContentReader(new Entry { Path = path, Kind = EntryKind.File, Size = content.Length })
 {
     private ReadOnlyMemory<byte> _left = content;
 
     /// <inheritdoc/>
-    public Entry Entry { get; } = new() { Path = path, Kind = EntryKind.File, Size = content.Length };
-
-    /// <inheritdoc/>
-    public ValueTask<ContentBlock> ReadAsync(Memory<byte> buffer, CancellationToken cancellation)
+    public override ValueTask<ContentBlock> ReadAsync(Memory<byte> buffer, CancellationToken cancellation)
     {
         cancellation.ThrowIfCancellationRequested();
         var length = Math.Min(_left.Length, buffer.Length);
@@ -20,10 +17,4 @@ internal sealed class InMemoryContent(ReadOnlyMemory<byte> content, TreePath pat
         _left = _left[length..];
         return ValueTask.FromResult(new ContentBlock(length, 0));
     }
-
-    /// <inheritdoc/>
-    public ValueTask<Entry> StatAsync(CancellationToken cancellation) => ValueTask.FromResult(Entry);
-
-    /// <inheritdoc/>
-    public ValueTask DisposeAsync() => ValueTask.CompletedTask;
 }

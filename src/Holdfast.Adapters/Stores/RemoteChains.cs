@@ -1,4 +1,3 @@
-using System.IO.Hashing;
 using System.Text;
 using Holdfast.Adapters.Chains;
 using Holdfast.Adapters.Files;
@@ -92,7 +91,14 @@ internal sealed class RemoteChains(
                     )
                 );
             }
-            return new Reader(this, await open(needed[^1], place, cancellation), changes, fetched);
+            var entry = changes[0].Header.Entry with { Allocated = -1 };
+            return new ChangedVersionReader(
+                entry,
+                await open(needed[^1], place, cancellation),
+                changes,
+                fetched,
+                e => Translate(e, place)
+            );
         }
         catch
         {
@@ -114,58 +120,4 @@ internal sealed class RemoteChains(
             {
                 Advice = "make room there",
             };
-
-    /// <summary>Applies changes to a whole file while it is read, and compares the hash at the end.</summary>
-    private sealed class Reader(
-        RemoteChains chains,
-        IContentReader whole,
-        List<ChangesReader> changes,
-        SpillBuffer fetched
-    ) : IContentReader
-    {
-        private readonly ContentStream _whole = new(whole);
-        private readonly XxHash128 _hash = new();
-        private long _position;
-
-        public Entry Entry { get; } = changes[0].Header.Entry with { Allocated = -1 };
-
-        public async ValueTask<ContentBlock> ReadAsync(Memory<byte> buffer, CancellationToken cancellation)
-        {
-            var content = buffer[..(int)Math.Min(buffer.Length, Entry.Size - _position)];
-            if (content.IsEmpty)
-                return default;
-            var read = await _whole.ReadAtLeastAsync(content, content.Length, throwOnEndOfStream: false, cancellation);
-            // What is behind its end is in one of the changes files.
-            content.Span[read..].Clear();
-            try
-            {
-                Apply(content.Span);
-            }
-            catch (Exception e) when (e is InvalidDataException or SystemCallException)
-            {
-                throw chains.Translate(e, Entry.Path);
-            }
-            return new ContentBlock(content.Length, 0);
-        }
-
-        public ValueTask<Entry> StatAsync(CancellationToken cancellation) => ValueTask.FromResult(Entry);
-
-        public async ValueTask DisposeAsync()
-        {
-            fetched.Dispose();
-            await _whole.DisposeAsync();
-            await whole.DisposeAsync();
-        }
-
-        private void Apply(Span<byte> content)
-        {
-            // The nearer a changes file is to the version, the later it applies.
-            for (var i = changes.Count - 1; i >= 0; i--)
-                changes[i].Apply(content, _position);
-            _position += content.Length;
-            _hash.Append(content);
-            if (_position == Entry.Size && !_hash.GetCurrentHash().AsSpan().SequenceEqual(changes[0].Header.Hash.Span))
-                throw new InvalidDataException("its content does not match its hash");
-        }
-    }
 }

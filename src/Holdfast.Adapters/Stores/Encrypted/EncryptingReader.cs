@@ -1,4 +1,5 @@
 using System.Buffers;
+using Holdfast.Adapters.Chains;
 using Holdfast.Adapters.Encryption;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
@@ -11,15 +12,14 @@ internal sealed class EncryptingReader : IContentReader
     private const int MaxChunks = 15;
     private readonly IContentReader? _content;
     private readonly ContentHasher _hasher;
+    private readonly BlockReader _blocks;
     private readonly ChunkCipher _cipher;
     private readonly byte[] _plain;
     private readonly byte[] _made;
     private readonly int _room;
     private ReadOnlyMemory<byte> _due;
-    private long _hole;
     private int _from;
     private int _to;
-    private bool _hasEnded;
     private bool _isDone;
 
     /// <summary>Starts with the header.</summary>
@@ -30,9 +30,10 @@ internal sealed class EncryptingReader : IContentReader
     public EncryptingReader(IContentReader? content, Entry entry, EncryptionKey key, RandomBytes chance)
     {
         var size = content?.Entry.Size ?? 0;
-        (_content, Entry, _hasEnded) = (content,
-            entry with { Size = EncryptionFormat.EncryptedSize(size), Allocated = -1, IsSizeUnknown = content?.Entry.IsSizeUnknown ?? false }, content is null);
+        _content = content;
+        Entry = entry with { Size = EncryptionFormat.EncryptedSize(size), Allocated = -1, IsSizeUnknown = content?.Entry.IsSizeUnknown ?? false };
         _hasher = new ContentHasher(content is null ? HashKind.Sha256 : ContentHasher.KindFor(content.Entry));
+        _blocks = new BlockReader(content, _hasher);
         // One byte more than whole chunks, to see whether another chunk follows.
         _room = (int)Math.Clamp((size + EncryptionFormat.ChunkSize) / EncryptionFormat.ChunkSize, 1, MaxChunks) * EncryptionFormat.ChunkSize + 1;
         _plain = ArrayPool<byte>.Shared.Rent(_room);
@@ -83,7 +84,7 @@ internal sealed class EncryptingReader : IContentReader
     private int Seal(Span<byte> to)
     {
         var length = Math.Min(_to - _from, EncryptionFormat.ChunkSize);
-        _isDone = _hasEnded && _to - _from == length;
+        _isDone = _blocks.HasEnded && _to - _from == length;
         var made = length + EncryptionFormat.TagSize;
         var isFitting = to.Length >= made;
         _cipher.Seal(_plain.AsSpan(_from, length), _isDone, isFitting ? to[..made] : _made);
@@ -96,28 +97,10 @@ internal sealed class EncryptingReader : IContentReader
     // Reads more than a chunk, or up to the end.
     private async ValueTask FillAsync(CancellationToken cancellation)
     {
-        if (_hasEnded || _to - _from > EncryptionFormat.ChunkSize) return;
+        if (_blocks.HasEnded || _to - _from > EncryptionFormat.ChunkSize) return;
         _plain.AsSpan(_from, _to - _from).CopyTo(_plain);
         (_from, _to) = (0, _to - _from);
-        while (!_hasEnded && _to <= EncryptionFormat.ChunkSize)
-        {
-            if (_hole > 0)
-            {
-                var zeros = (int)Math.Min(_hole, _room - _to);
-                _plain.AsSpan(_to, zeros).Clear();
-                (_to, _hole) = (_to + zeros, _hole - zeros);
-                continue;
-            }
-            var block = await _content!.ReadAsync(_plain.AsMemory(_to, _room - _to), cancellation);
-            if (block.IsEnd)
-            {
-                _hasEnded = true;
-                continue;
-            }
-            if (block.Hole > 0) _hasher.AppendHole(_hole = block.Hole);
-            else _hasher.Append(_plain.AsSpan(_to, block.Length));
-            _to += block.Length;
-        }
-        if (_hasEnded) Hash = _hasher.Finish();
+        _to += await _blocks.ReadAtLeastAsync(_plain.AsMemory(_to.._room), EncryptionFormat.ChunkSize + 1 - _to, cancellation);
+        if (_blocks.HasEnded) Hash = _hasher.Finish();
     }
 }

@@ -15,7 +15,7 @@ internal sealed partial class IncrementalStore : TransformingStore
     private readonly IncrementalOptions _options;
     private readonly BlockLists _lists;
     private readonly TimeProvider _time;
-    private readonly Chains _chains;
+    private readonly ChainIndex _chains;
     private readonly Action<string>? _note;
 
     /// <summary>Wraps a store.</summary>
@@ -34,7 +34,7 @@ internal sealed partial class IncrementalStore : TransformingStore
         : base(inner)
     {
         (_lists, _time, _options, _note) = (lists, time, options ?? new IncrementalOptions(), note);
-        _chains = new Chains(inner, NewId, time, note);
+        _chains = new ChainIndex(inner, NewId, time, note);
     }
 
     protected override StoreFacts Transform(StoreFacts facts) =>
@@ -100,7 +100,7 @@ internal sealed partial class IncrementalStore : TransformingStore
 
     private SpillBuffer NewSpill() => new(LinuxSystemCalls.Instance, _options.SpillDirectory, _options.SpillInMemory);
 
-    private sealed class Hold(Chains chains, IAsyncDisposable held) : IAsyncDisposable
+    private sealed class Hold(ChainIndex chains, IAsyncDisposable held) : IAsyncDisposable
     {
         public async ValueTask DisposeAsync()
         {

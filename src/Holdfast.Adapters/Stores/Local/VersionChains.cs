@@ -37,7 +37,10 @@ internal sealed class VersionChains(LocalTree tree)
         {
             using var chain = Open(place, out var run);
             if (chain?.Find(run) is not { } link) return null;
-            if (!link.IsWhole) return Translate(place, () => chain.Open(run)) is { } content ? new ChangedContentReader(tree, content, place) : null;
+            if (!link.IsWhole)
+                return Translate(place, () => chain.Open(run))?.ToReader(place, e => e is InvalidDataException damage
+                    ? StoreErrors.DamagedVersion(tree.Name, place, damage)
+                    : tree.Translate((SystemCallException)e, place));
             try { return LocalContentReader.Open(tree.OfChains()!, new Entry { Path = chain.Path.Child(link.Name), Kind = EntryKind.File }, false); }
             // It was stored as changes in the meantime.
             catch (SystemCallException e) when (e.Error == Errno.ENOENT && tries < MaxTries) { }

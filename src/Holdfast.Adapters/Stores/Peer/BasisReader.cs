@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Net;
 using System.Runtime.InteropServices;
 using System.Threading.Channels;
+using Holdfast.Adapters.Chains;
 using Holdfast.Adapters.Peers;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
@@ -158,22 +159,9 @@ internal sealed class BasisReader : IAsyncDisposable
         {
             await using var reader = await _store.OpenReadAsync(_copy, _end.Token);
             var hash = new byte[BlockHashes.Length];
-            for (var (hole, isEnd) = (0L, false); ;)
+            var blocks = new BlockReader(reader);
+            while (await blocks.FillAsync(block.AsMemory(0, BlockHashes.Block), _end.Token) is > 0 and var filled)
             {
-                var filled = 0;
-                while (filled < BlockHashes.Block && (hole > 0 || !isEnd))
-                {
-                    if (hole > 0)
-                    {
-                        var zeros = (int)Math.Min(hole, BlockHashes.Block - filled);
-                        block.AsSpan(filled, zeros).Clear();
-                        (hole, filled) = (hole - zeros, filled + zeros);
-                        continue;
-                    }
-                    var next = await reader.ReadAsync(block.AsMemory(filled, BlockHashes.Block - filled), _end.Token);
-                    (isEnd, hole, filled) = (next.IsEnd, next.Hole, filled + next.Length);
-                }
-                if (filled == 0) break;
                 var pieces = new ulong[BlockHashes.Pieces];
                 BlockHashes.OfBlock(block.AsSpan(0, filled), hash);
                 BlockHashes.OfPieces(block.AsSpan(0, filled), pieces);

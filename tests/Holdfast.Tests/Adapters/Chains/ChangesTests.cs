@@ -252,10 +252,8 @@ public sealed class ChangesTests : IDisposable
         for (var length = content.Read(buffer); length > 0; length = content.Read(buffer))
             all.Write(buffer, 0, length);
         var read = all.ToArray();
-        if (
-            content.Header is { } header
-            && !System.IO.Hashing.XxHash128.Hash(read).AsSpan().SequenceEqual(header.Hash.Span)
-        )
+        using var own = at < files.Count - 1 ? Open(files[at]) : null;
+        if (own is not null && !System.IO.Hashing.XxHash128.Hash(read).AsSpan().SequenceEqual(own.Header.Hash.Span))
             throw new InvalidDataException("another content");
         return read;
     }

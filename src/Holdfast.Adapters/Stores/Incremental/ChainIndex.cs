@@ -12,7 +12,7 @@ namespace Holdfast.Adapters.Stores.Incremental;
 /// <param name="newId">Creates ids of chains.</param>
 /// <param name="time">The clock.</param>
 /// <param name="note">Receives lines for the log; null for none.</param>
-internal sealed class Chains(IStore inner, Func<string> newId, TimeProvider time, Action<string>? note) : IDisposable
+internal sealed class ChainIndex(IStore inner, Func<string> newId, TimeProvider time, Action<string>? note) : IDisposable
 {
     private const int Stripes = 64;
     private readonly SemaphoreSlim _reading = new(1, 1);
