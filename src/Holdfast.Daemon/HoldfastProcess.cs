@@ -10,16 +10,21 @@ using Holdfast.Daemon.Cluster.Archiving;
 using Holdfast.Daemon.Configuration;
 using Holdfast.Daemon.Configuration.Loading;
 using Holdfast.Daemon.Environments;
-using Holdfast.Daemon.Environments.Platform;
 using Holdfast.Daemon.Jobs;
 using Holdfast.Daemon.Jobs.Logging;
 using Holdfast.Daemon.Jobs.Merging;
 using Holdfast.Daemon.Jobs.Running;
 using Holdfast.Daemon.Jobs.Scheduling;
 using Holdfast.Daemon.Jobs.StoreAccess;
+using Holdfast.Daemon.Kinds.Consolidate;
+using Holdfast.Daemon.Kinds.Distribute;
+using Holdfast.Daemon.Kinds.Orphans;
+using Holdfast.Daemon.Kinds.Replicate;
+using Holdfast.Daemon.Kinds.RestoreDrill;
+using Holdfast.Daemon.Kinds.SelfBackup;
+using Holdfast.Daemon.Kinds.Tracking;
 using Holdfast.Daemon.Monitoring;
 using Holdfast.Daemon.Restoring;
-using Holdfast.Daemon.Restoring.SelfBackup;
 using Holdfast.State;
 using Holdfast.State.Sqlite;
 
@@ -96,7 +101,7 @@ internal sealed class HoldfastProcess : IAsyncDisposable
                 [JobKind.Replicate] = new ReplicationJob(telling, new ClusterReader(config.StateDirectory, registry.OpenAsync, time), config, time).RunAsync,
                 [JobKind.Distribute] = new DistributionJob(config.StateDirectory, telling, registry.OpenAsync, live, time).RunAsync,
                 [JobKind.Consolidate] = consolidation.RunAsync,
-                [JobKind.RestoreDrill] = new RestoreDrill(config, telling, stores, requests, live, time, new Random(random.Next())).RunAsync,
+                [JobKind.RestoreDrill] = new RestoreDrillJob(config, telling, stores, requests, live, time, new Random(random.Next())).RunAsync,
                 [JobKind.Orphans] = new OrphansJob(config, telling, stores, environments ?? new EnvironmentSources(config, secrets, time).ListAsync, new SystemPathResolver(), events, live, ids.Next, time).RunAsync,
                 [JobKind.SelfBackup] = new SelfBackupJob(config, telling, stores, secrets, accounts, live, state.SnapshotAsync, time).RunAsync,
                 [JobKind.Tracking] = new TrackingJob(config, telling, new EnvironmentSources(config, secrets, time), live, time).RunAsync,
@@ -114,7 +119,7 @@ internal sealed class HoldfastProcess : IAsyncDisposable
         JobRunner CreateRunner(HoldfastConfig own, StoreOpener opener, MakeRoom? makeRoom)
         {
             var ownRequests = new JobRequests(own, accounts, time, MachineId.Current);
-            var drill = new RestoreDrill(own, telling, opener, ownRequests, live, time, new Random(time.GetUtcNow().Ticks.GetHashCode()));
+            var drill = new RestoreDrillJob(own, telling, opener, ownRequests, live, time, new Random(time.GetUtcNow().Ticks.GetHashCode()));
             var runners = new Dictionary<JobKind, SpecialRun>(options.Runners) { [JobKind.RestoreDrill] = drill.RunAsync };
             return new(own, telling, opener, ownRequests, ids, live, time, options with { MakeRoom = makeRoom, Turns = turns, Runners = runners });
         }

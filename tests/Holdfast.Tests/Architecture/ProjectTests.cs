@@ -24,6 +24,7 @@ public sealed class ProjectTests
         ["Restoring"] = ["Configuration", "Jobs"],
         ["Cluster"] = ["Configuration", "Legacy", "Jobs"],
         ["Environments"] = ["Configuration", "Jobs", "Restoring"],
+        ["Kinds"] = ["Configuration", "Legacy", "Jobs", "Restoring", "Cluster", "Environments"],
         ["Monitoring"] = ["Configuration", "Legacy", "Jobs", "Restoring", "Cluster", "Environments"],
         ["Api"] = ["Configuration", "Legacy", "Jobs", "Restoring", "Cluster", "Environments", "Monitoring"],
         ["Legacy.Api"] = ["Configuration", "Jobs", "Monitoring", "Api"],

@@ -1,6 +1,7 @@
 using Holdfast.Daemon.Cluster.Agent;
 using Holdfast.Daemon.Cluster.Identity;
 using Holdfast.Daemon.Configuration;
+using Holdfast.Daemon.Kinds.Replicate;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Cluster;
 using Holdfast.Engine.Model;

@@ -2,6 +2,7 @@ using Holdfast.Daemon.Cluster.Agent;
 using Holdfast.Daemon.Cluster.Identity;
 using Holdfast.Daemon.Configuration;
 using Holdfast.Daemon.Jobs.Running;
+using Holdfast.Daemon.Kinds.Distribute;
 using Holdfast.Engine.Cluster;
 using Holdfast.Engine.Model;
 using Holdfast.State;

@@ -1,5 +1,6 @@
 using Holdfast.Adapters.Files;
 using Holdfast.Daemon.Environments.Platform;
+using Holdfast.Daemon.Kinds.Tracking;
 using Holdfast.TestKit;
 
 namespace Holdfast.Tests.Daemon.Environments.Platform;

@@ -2,6 +2,7 @@ using Holdfast.Daemon.Configuration;
 using Holdfast.Daemon.Environments;
 using Holdfast.Daemon.Environments.Platform;
 using Holdfast.Daemon.Jobs.Running;
+using Holdfast.Daemon.Kinds.Tracking;
 using Holdfast.Engine.Model;
 using Holdfast.State;
 using Holdfast.TestKit;

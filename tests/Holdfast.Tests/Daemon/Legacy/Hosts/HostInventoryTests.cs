@@ -1,4 +1,5 @@
 using Holdfast.Daemon.Cluster.Agent;
+using Holdfast.Daemon.Kinds.Replicate;
 using Holdfast.Daemon.Legacy.Hosts;
 using Holdfast.Engine.Model;
 using Holdfast.TestKit.Legacy;

@@ -1,4 +1,5 @@
 using Holdfast.Daemon.Configuration;
+using Holdfast.Daemon.Environments;
 using Holdfast.Daemon.Jobs.StoreAccess;
 using Holdfast.Daemon.Restoring;
 using Holdfast.Engine;
@@ -9,7 +10,7 @@ using Holdfast.Engine.Planning;
 using Holdfast.Engine.Running;
 using Holdfast.State;
 
-namespace Holdfast.Daemon.Environments;
+namespace Holdfast.Daemon.Kinds.Orphans;
 
 /// <summary>
 /// Copies a removed directory from the trash to a store and proves that the copy is complete: what is written is read back, and runs are

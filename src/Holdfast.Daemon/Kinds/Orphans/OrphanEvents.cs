@@ -1,8 +1,9 @@
 using Holdfast.Contracts.Events;
+using Holdfast.Daemon.Environments;
 using Holdfast.Daemon.Jobs;
 using Holdfast.Engine.Model;
 
-namespace Holdfast.Daemon.Environments;
+namespace Holdfast.Daemon.Kinds.Orphans;
 
 /// <summary>What is told of removed directories.</summary>
 internal static class OrphanEvents

@@ -1,6 +1,8 @@
 using System.Globalization;
 using Holdfast.Adapters.Files;
 using Holdfast.Contracts.Commands;
+using Holdfast.Daemon.Cluster;
+using Holdfast.Daemon.Cluster.Agent;
 using Holdfast.Daemon.Configuration;
 using Holdfast.Daemon.Legacy.Hosts;
 using Holdfast.Engine.Abstractions;
@@ -8,7 +10,7 @@ using Holdfast.Engine.Cluster;
 using Holdfast.Engine.Model;
 using Holdfast.Formatting;
 
-namespace Holdfast.Daemon.Cluster.Agent;
+namespace Holdfast.Daemon.Kinds.Replicate;
 
 /// <summary>Checks whether all files have the copies that a replication job asks for. Copying itself never stops, and needs no runs.</summary>
 /// <param name="state">Takes runs and findings.</param>

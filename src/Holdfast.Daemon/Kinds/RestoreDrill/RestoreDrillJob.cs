@@ -2,6 +2,7 @@ using System.Security.Cryptography;
 using Holdfast.Daemon.Configuration;
 using Holdfast.Daemon.Jobs.Running;
 using Holdfast.Daemon.Jobs.StoreAccess;
+using Holdfast.Daemon.Restoring;
 using Holdfast.Engine;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
@@ -10,13 +11,13 @@ using Holdfast.Engine.Running;
 using Holdfast.Formatting;
 using Holdfast.State;
 
-namespace Holdfast.Daemon.Restoring;
+namespace Holdfast.Daemon.Kinds.RestoreDrill;
 
 /// <summary>
 /// Brings a sample of what a store keeps back into a directory of its own, by the same way a restore goes, and compares each file with what
 /// is recorded of it. A backup that was never restored is a hope.
 /// </summary>
-internal sealed class RestoreDrill(HoldfastConfig config, IStateDb state, StoreOpener stores, JobRequests requests, LiveRuns live, TimeProvider time, Random random)
+internal sealed class RestoreDrillJob(HoldfastConfig config, IStateDb state, StoreOpener stores, JobRequests requests, LiveRuns live, TimeProvider time, Random random)
 {
     private readonly Lock _gate = new();
 

@@ -1,12 +1,14 @@
 using Holdfast.Adapters.Environments;
 using Holdfast.Adapters.Files;
 using Holdfast.Daemon.Configuration;
+using Holdfast.Daemon.Environments;
+using Holdfast.Daemon.Environments.Platform;
 using Holdfast.Daemon.Jobs.Running;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
 using Holdfast.Formatting;
 
-namespace Holdfast.Daemon.Environments.Platform;
+namespace Holdfast.Daemon.Kinds.Tracking;
 
 /// <summary>
 /// Compares a platform's record of its users' environments with the containers, has the platform remove containers that were never started, and

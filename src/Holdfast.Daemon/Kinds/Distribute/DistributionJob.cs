@@ -1,4 +1,6 @@
 using System.Text;
+using Holdfast.Daemon.Cluster;
+using Holdfast.Daemon.Cluster.Agent;
 using Holdfast.Daemon.Cluster.Identity;
 using Holdfast.Daemon.Configuration;
 using Holdfast.Daemon.Jobs.Running;
@@ -10,7 +12,7 @@ using Holdfast.Engine.Recording;
 using Holdfast.Engine.Running;
 using Holdfast.Formatting;
 
-namespace Holdfast.Daemon.Cluster.Agent;
+namespace Holdfast.Daemon.Kinds.Distribute;
 
 /// <summary>
 /// Decides which set of a share the nodes of a cluster receive, and reports those that lack it. Nodes copy it from each other; a run by command waits until they have.

@@ -5,13 +5,15 @@ using Holdfast.Daemon.Configuration;
 using Holdfast.Daemon.Configuration.Loading;
 using Holdfast.Daemon.Jobs.Running;
 using Holdfast.Daemon.Jobs.StoreAccess;
+using Holdfast.Daemon.Restoring;
+using Holdfast.Daemon.Restoring.SelfBackup;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
 using Holdfast.Engine.Running;
 using Holdfast.State;
 using Holdfast.State.Registry;
 
-namespace Holdfast.Daemon.Restoring.SelfBackup;
+namespace Holdfast.Daemon.Kinds.SelfBackup;
 
 /// <summary>Copies a database as it is at one moment into a new file, beside those who write it.</summary>
 internal delegate Task CopyState(string file, CancellationToken cancellation);

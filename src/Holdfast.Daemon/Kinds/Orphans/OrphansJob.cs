@@ -1,5 +1,6 @@
 using Holdfast.Adapters.Files;
 using Holdfast.Daemon.Configuration;
+using Holdfast.Daemon.Environments;
 using Holdfast.Daemon.Jobs;
 using Holdfast.Daemon.Jobs.Running;
 using Holdfast.Daemon.Jobs.StoreAccess;
@@ -11,7 +12,7 @@ using Holdfast.Engine.Recording;
 using Holdfast.Engine.Running;
 using Holdfast.Formatting;
 
-namespace Holdfast.Daemon.Environments;
+namespace Holdfast.Daemon.Kinds.Orphans;
 
 /// <summary>What is known of users at one moment.</summary>
 /// <param name="Planner">Tells who has a directory.</param>

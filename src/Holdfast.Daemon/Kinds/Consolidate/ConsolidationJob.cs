@@ -1,6 +1,8 @@
 using Holdfast.Adapters.Captures;
 using Holdfast.Adapters.Merging;
 using Holdfast.Daemon.Configuration;
+using Holdfast.Daemon.Jobs;
+using Holdfast.Daemon.Jobs.Merging;
 using Holdfast.Daemon.Jobs.Running;
 using Holdfast.Daemon.Jobs.StoreAccess;
 using Holdfast.Engine.Abstractions;
@@ -9,7 +11,7 @@ using Holdfast.Engine.Running;
 using Holdfast.Formatting;
 using Holdfast.State.Merging;
 
-namespace Holdfast.Daemon.Jobs.Merging;
+namespace Holdfast.Daemon.Kinds.Consolidate;
 
 /// <summary>Merges the databases of a store into databases that have the rows of all of them.</summary>
 internal sealed class ConsolidationJob(HoldfastConfig config, IStateDb state, StoreOpener stores, MergeProcess process, LiveRuns live, TimeProvider time) : IDisposable

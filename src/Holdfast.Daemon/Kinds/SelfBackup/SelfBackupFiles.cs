@@ -2,10 +2,12 @@ using Holdfast.Adapters.Files;
 using Holdfast.Adapters.Secrets;
 using Holdfast.Daemon.Configuration;
 using Holdfast.Daemon.Jobs.StoreAccess;
+using Holdfast.Daemon.Restoring;
+using Holdfast.Daemon.Restoring.SelfBackup;
 using Holdfast.State;
 using Holdfast.State.Registry;
 
-namespace Holdfast.Daemon.Restoring.SelfBackup;
+namespace Holdfast.Daemon.Kinds.SelfBackup;
 
 /// <summary>Finds everything of Holdfast's own that a new machine needs: the configuration, every file it names, and what lies in the state directory.</summary>
 internal sealed class SelfBackupFiles(HoldfastConfig config, IPathResolver paths, IAccounts accounts)

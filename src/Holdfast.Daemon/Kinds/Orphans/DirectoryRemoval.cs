@@ -1,10 +1,11 @@
 using System.Globalization;
 using Holdfast.Daemon.Configuration;
+using Holdfast.Daemon.Environments;
 using Holdfast.Daemon.Jobs.StoreAccess;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
 
-namespace Holdfast.Daemon.Environments;
+namespace Holdfast.Daemon.Kinds.Orphans;
 
 /// <summary>
 /// Removes orphaned directories: each goes to the trash first, so that nobody writes into it any more, and is copied from there. Before every

@@ -1,7 +1,9 @@
 using System.Globalization;
 using Holdfast.Adapters.Files;
+using Holdfast.Daemon.Environments;
+using Holdfast.Daemon.Environments.Platform;
 
-namespace Holdfast.Daemon.Environments.Platform;
+namespace Holdfast.Daemon.Kinds.Tracking;
 
 /// <summary>
 /// Backups of a platform's tracking file, which lie beside it: <c>NAME.json.backup.DATE</c>, as Holdfast and the platform's scripts write them, and

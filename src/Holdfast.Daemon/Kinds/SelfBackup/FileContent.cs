@@ -1,7 +1,9 @@
+using Holdfast.Daemon.Restoring;
+using Holdfast.Daemon.Restoring.SelfBackup;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
 
-namespace Holdfast.Daemon.Restoring.SelfBackup;
+namespace Holdfast.Daemon.Kinds.SelfBackup;
 
 /// <summary>A file of ours as content for a store.</summary>
 internal sealed class FileContent(string path, Entry entry) : IContentReader
