@@ -1,6 +1,5 @@
 using Holdfast.Adapters.Captures;
 using Holdfast.Adapters.Files;
-using Holdfast.Adapters.Merging;
 using Holdfast.Adapters.Networking;
 using Holdfast.Adapters.Stores;
 using Holdfast.Daemon.Api.Accounts;
@@ -12,17 +11,9 @@ using Holdfast.Daemon.Configuration.Loading;
 using Holdfast.Daemon.Environments;
 using Holdfast.Daemon.Jobs;
 using Holdfast.Daemon.Jobs.Logging;
-using Holdfast.Daemon.Jobs.Merging;
 using Holdfast.Daemon.Jobs.Running;
 using Holdfast.Daemon.Jobs.Scheduling;
 using Holdfast.Daemon.Jobs.StoreAccess;
-using Holdfast.Daemon.Kinds.Consolidate;
-using Holdfast.Daemon.Kinds.Distribute;
-using Holdfast.Daemon.Kinds.Orphans;
-using Holdfast.Daemon.Kinds.Replicate;
-using Holdfast.Daemon.Kinds.RestoreDrill;
-using Holdfast.Daemon.Kinds.SelfBackup;
-using Holdfast.Daemon.Kinds.Tracking;
 using Holdfast.Daemon.Monitoring;
 using Holdfast.Daemon.Restoring;
 using Holdfast.State;
@@ -88,25 +79,15 @@ internal sealed class HoldfastProcess : IAsyncDisposable
         var records = writes ? new SyncRecords(new SyncStateDb(config.StateDirectory), telling, log, time) : null;
         var registry = new RegistryAccess(config, secrets, time);
         var parts = new ClusterParts(config.StateDirectory, isDaemon: gate is not null);
-        var consolidation = new ConsolidationJob(config, telling, stores, new MergeProcess([.. CurrentProgram.Words(), MergeProgram.Word], TimeSpan.FromMinutes(2), time), live, time);
+        // Some kinds make runs of other jobs, so they are created after the runners.
+        JobKindRunners kinds = null!;
         var options = new RunnerOptions
         {
-            FindMerged = consolidation.FindMergedAsync,
+            Kinds = kind => kinds.Of(kind),
             Hooks = hooks,
             Reporter = new RunReporter(telling, events, time),
             Records = records,
             UnavailableStores = unavailableStores,
-            Runners = new Dictionary<JobKind, SpecialRun>
-            {
-                [JobKind.Replicate] = new ReplicationJob(telling, new ClusterReader(config.StateDirectory, registry.OpenAsync, time), config, time).RunAsync,
-                [JobKind.Distribute] = new DistributionJob(config.StateDirectory, telling, registry.OpenAsync, live, time).RunAsync,
-                [JobKind.Consolidate] = consolidation.RunAsync,
-                [JobKind.RestoreDrill] = new RestoreDrillJob(config, telling, stores, requests, live, time, new Random(random.Next())).RunAsync,
-                [JobKind.Orphans] = new OrphansJob(config, telling, stores, environments ?? new EnvironmentSources(config, secrets, time).ListAsync, new SystemPathResolver(), events, live, ids.Next, time).RunAsync,
-                [JobKind.SelfBackup] = new SelfBackupJob(config, telling, stores, secrets, accounts, live, state.SnapshotAsync, time).RunAsync,
-                [JobKind.Tracking] = new TrackingJob(config, telling, new EnvironmentSources(config, secrets, time), live, time).RunAsync,
-            },
-            CheckKept = (check, pair, findings, token) => new KeptCheck(telling, check, pair, time).RunAsync(findings, token),
             OpenLeases = parts.Open,
             Random = new Random(random.Next()),
             Retrying = text =>
@@ -119,23 +100,9 @@ internal sealed class HoldfastProcess : IAsyncDisposable
         JobRunner CreateRunner(HoldfastConfig own, StoreOpener opener, MakeRoom? makeRoom)
         {
             var ownRequests = new JobRequests(own, accounts, time, MachineId.Current);
-            var drill = new RestoreDrillJob(own, telling, opener, ownRequests, live, time, new Random(time.GetUtcNow().Ticks.GetHashCode()));
-            var runners = new Dictionary<JobKind, SpecialRun>(options.Runners) { [JobKind.RestoreDrill] = drill.RunAsync };
-            return new(own, telling, opener, ownRequests, ids, live, time, options with { MakeRoom = makeRoom, Turns = turns, Runners = runners });
+            return new(own, telling, opener, ownRequests, ids, live, time, options with { MakeRoom = makeRoom, Turns = turns });
         }
-        var copyChecks = new CopyChecks(config, telling, stores, CreateRunner, time);
-        var archiver = new CopyArchiver
-        {
-            Config = config,
-            State = telling,
-            Stores = stores,
-            Archives = new CopyArchives(config),
-            Runs = new ArchiveRuns(config, telling, stores, CreateRunner, time),
-            OpenRegistry = registry.OpenAsync,
-            FindUnmerged = consolidation.FindUnmergedAsync,
-            Time = time,
-        };
-        return new HoldfastProcess(new Services
+        var services = new Services
         {
             Config = config,
             State = telling,
@@ -156,8 +123,8 @@ internal sealed class HoldfastProcess : IAsyncDisposable
             Delays = delays,
             UnavailableStores = unavailableStores,
             Requests = requests,
-            Runner = new JobRunner(config, telling, stores, requests, ids, live, time, options with { ArchiveCopies = archiver.RunAsync, CheckCopies = copyChecks.AddAsync }),
-            CopyChecks = copyChecks,
+            Runner = new JobRunner(config, telling, stores, requests, ids, live, time, options),
+            CopyChecks = new CopyChecks(config, telling, stores, CreateRunner, time),
             CreateRunner = CreateRunner,
             OpenRegistry = writes ? registry.OpenAsync : null,
             Registry = registry,
@@ -173,7 +140,9 @@ internal sealed class HoldfastProcess : IAsyncDisposable
             Ring = ring,
             Integrity = writes ? state.CheckAsync : null,
             Time = time,
-        }, consolidation, archiver);
+        };
+        kinds = new JobKindRunners(services, state.SnapshotAsync, environments, new Random(random.Next()));
+        return new HoldfastProcess(services, kinds);
     }
 
     /// <summary>The handler of all commands.</summary>

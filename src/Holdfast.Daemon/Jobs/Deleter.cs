@@ -81,9 +81,8 @@ internal sealed class Deleter(IStateDb state, IStore store, JobConfig job)
         // Runs that copy files have checked that the store is ours.
         if (!job.WritesDestinations && await StoreWriter.IsOthersAsync(state, store, cancellation))
             return;
-        var locking = store.GetCapability<ILockingStore>();
-        await using var held = locking is null ? null : await locking.TryLockAsync(cancellation);
-        if (locking is not null && held is null)
+        await using var held = await StoreLocking.TryLockAsync(store, cancellation);
+        if (held is null)
             return;
         await work();
         // The catalogs of other parts belong to the nodes that have their leases.

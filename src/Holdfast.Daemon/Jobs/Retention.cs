@@ -99,7 +99,7 @@ internal sealed class Retention(HoldfastConfig config, IStateDb state, Func<stri
         await plan.Deleter.WithLockAsync(
             async () =>
             {
-                var run = new RetentionRun(state, store.Facts, nextId, time);
+                await using var run = new RetentionRun(state, store.Facts, nextId, time);
                 if (job.KindInfo.KeepsVersions)
                     await RemoveStaleLogsAsync(plan, run, cancellation);
                 while (await plan.ListGoneAsync(job.Keep.Deleted, 500, cancellation) is { Count: > 0 } gone)
@@ -110,7 +110,7 @@ internal sealed class Retention(HoldfastConfig config, IStateDb state, Func<stri
                     plan.Planner.IsTrash ? null : run,
                     cancellation
                 );
-                await run.EndAsync(cancellation);
+                await run.EndAsync();
                 if (plan.Deleter.Own is { } pair)
                 {
                     // A burst is recognized by the two snapshots that follow the pause.

@@ -5,85 +5,98 @@ using Holdfast.Engine.Running;
 
 namespace Holdfast.Daemon.Jobs;
 
-/// <summary>The run that records what retention deletes in a store. It starts with the first deletion.</summary>
+/// <summary>The run that records what retention deletes in a store. It begins with the first deletion.</summary>
 internal sealed class RetentionRun(IStateDb state, StoreFacts store, Func<string> nextId, TimeProvider time)
+    : IAsyncDisposable
 {
-    private RunRecord? _run;
+    private RunLifecycle? _lifecycle;
     private long _seq;
 
-    /// <summary>The present moment.</summary>
     public DateTimeOffset Now => time.GetUtcNow();
 
     /// <summary>The number of the next operation.</summary>
     public long Next() => ++_seq;
 
-    /// <summary>Returns the id of the run, and starts it if necessary.</summary>
-    public async ValueTask<string> IdAsync(CancellationToken cancellation) => (await BegunAsync(cancellation)).Id;
+    /// <summary>Returns the id of the run, and begins it if necessary.</summary>
+    public async ValueTask<string> IdAsync(CancellationToken cancellation)
+    {
+        _lifecycle ??= new RunLifecycle(
+            state,
+            new RunRecord
+            {
+                Id = nextId(),
+                Job = Retention.Kind,
+                Kind = Retention.Kind,
+                Destination = store.Name,
+                DestinationUuid = store.Uuid,
+                Trigger = RunTrigger.Schedule,
+                Started = Now,
+                WasFull = false,
+            },
+            time
+        );
+        await _lifecycle.BeginAsync(cancellation);
+        return _lifecycle.Run.Id;
+    }
 
     /// <summary>Records removed files.</summary>
-    public async Task CommitAsync(SyncPair pair, IReadOnlyList<Outcome> outcomes, IReadOnlyList<BaselineChange> changes, CancellationToken cancellation)
+    public async Task CommitAsync(
+        SyncPair? pair,
+        IReadOnlyList<Outcome> outcomes,
+        IReadOnlyList<BaselineChange> changes,
+        CancellationToken cancellation
+    )
     {
-        var run = await BegunAsync(cancellation);
-        await state.Runs.CommitAsync(run.Id, pair, outcomes, changes, cancellation);
-        _run = run with
+        await state.Runs.CommitAsync(await IdAsync(cancellation), pair, outcomes, changes, cancellation);
+        var run = _lifecycle!.Run;
+        _lifecycle.Run = run with
         {
-            Tally = run.Tally with
-            {
-                Removes = run.Tally.Removes + outcomes.Count,
-                Done = run.Tally.Done + outcomes.Count(outcome => outcome.Kind == OutcomeKind.Done),
-                Failed = run.Tally.Failed + outcomes.Count(outcome => outcome.Kind == OutcomeKind.Failed),
-                Changed = run.Tally.Changed + outcomes.Count(outcome => outcome.Kind == OutcomeKind.Changed),
-            },
+            Tally = run.Tally.With(outcomes) with { Removes = run.Tally.Removes + outcomes.Count },
         };
     }
 
     /// <summary>Records deleted versions, and why they were deleted.</summary>
-    public async Task DroppedAsync(IReadOnlyList<Verdict> versions, CancellationToken cancellation)
+    public Task DroppedAsync(IReadOnlyList<Verdict> versions, CancellationToken cancellation)
     {
-        var run = await BegunAsync(cancellation);
-        var outcomes = versions.Select(one => new Outcome(
-            new Operation { Seq = Next(), Kind = OperationKind.Forget, Path = one.Version.Path, Reason = ReasonOf(one) }, OutcomeKind.Done)).ToList();
-        await state.Runs.CommitAsync(run.Id, null, outcomes, [], cancellation);
-        _run = run with { Tally = run.Tally with { Removes = run.Tally.Removes + versions.Count, Done = run.Tally.Done + versions.Count } };
-    }
-
-    /// <summary>Ends the run, if it was started.</summary>
-    public async Task EndAsync(CancellationToken cancellation)
-    {
-        if (_run is null) return;
-        var unfinished = _run.Tally.Failed + _run.Tally.Changed > 0;
-        var ended = _run with
+        var operations = versions.Select(one => new Operation
         {
-            State = unfinished ? RunState.Partial : RunState.Succeeded,
-            Ended = time.GetUtcNow(),
-            Reasons = Shortfall.ReasonsOf(_run.Tally),
-            Message = Shortfall.Of(_run.Tally),
-        };
-        await state.Runs.UpdateAsync(ended, cancellation);
+            Seq = Next(),
+            Kind = OperationKind.Forget,
+            Path = one.Version.Path,
+            Reason = ReasonOf(one),
+        });
+        return CommitAsync(null, [.. operations.Select(one => new Outcome(one, OutcomeKind.Done))], [], cancellation);
     }
 
-    private static string ReasonOf(Verdict one) => $"version of run {one.Version.Run}, " + one.Code switch
+    /// <summary>Ends the run, if it has begun.</summary>
+    public async Task EndAsync()
     {
-        RetentionReason.NoRule => "no longer kept by any rule",
-        RetentionReason.Thinned => "the file has enough other versions of that time",
-        _ => "deleted to make room",
-    };
+        if (_lifecycle is not { Run: var run })
+            return;
+        var rest = Shortfall.Of(run.Tally);
+        await _lifecycle.EndAsync(
+            run with
+            {
+                State = rest is null ? RunState.Succeeded : RunState.Partial,
+                Reasons = Shortfall.ReasonsOf(run.Tally),
+                Message = rest,
+            }
+        );
+    }
 
-    private async ValueTask<RunRecord> BegunAsync(CancellationToken cancellation)
+    /// <summary>Ends the run if an exception has stopped it. The run of the job reports the cause.</summary>
+    public async ValueTask DisposeAsync()
     {
-        if (_run is not null) return _run;
-        _run = new RunRecord
+        if (_lifecycle is { HasBegun: true, HasEnded: false, Run: var run })
+            await _lifecycle.EndAsync(run with { State = RunState.Cancelled, Message = _lifecycle.CancelledMessage });
+    }
+
+    private static string ReasonOf(Verdict one) =>
+        $"version of run {one.Version.Run}, "
+        + one.Code switch
         {
-            Id = nextId(),
-            Job = Retention.Kind,
-            Kind = Retention.Kind,
-            Destination = store.Name,
-            DestinationUuid = store.Uuid,
-            Trigger = RunTrigger.Schedule,
-            Started = time.GetUtcNow(),
-            WasFull = false,
+            RetentionReason.NoRule => "no longer kept by any rule",
+            RetentionReason.Thinned => "the file has enough other versions of that time",
+            _ => "deleted to make room",
         };
-        await state.Runs.BeginAsync(_run, cancellation);
-        return _run;
-    }
 }

@@ -85,7 +85,7 @@ internal sealed class RoomMaker(
         var gone = await plan.ListExpiredGoneAsync(job.Keep.Deleted, run, cancellation);
         Reclaim drop = async (chosen, token) =>
         {
-            var record = new RetentionRun(state, store.Facts, nextId, time);
+            await using var record = new RetentionRun(state, store.Facts, nextId, time);
             await plan.Deleter.DropAsync(
                 chosen.Select(one => one.Verdict).OfType<Verdict>().ToAsyncEnumerable(),
                 record,
@@ -97,7 +97,7 @@ internal sealed class RoomMaker(
                 var removed = plan.ListAsync(Scope.Of([.. rows.Select(row => new ScopeItem(row.Path, false))]), token);
                 await plan.Deleter.DropAsync(removed.Where(one => one.IsExpired), record, token);
             }
-            await record.EndAsync(token);
+            await record.EndAsync();
         };
         var expired = await OfferAsync(store, all, one => one.IsExpired, drop, cancellation);
         // Nobody asked for the loss of a first version, so it must be sure to free its size.

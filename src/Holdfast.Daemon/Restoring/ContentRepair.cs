@@ -227,10 +227,9 @@ internal sealed class ContentRepair(
         _opened.Push(store);
         if (store.Facts.Uuid != facts.Uuid)
             throw Refused("another store has taken its place");
-        if (store.GetCapability<ILockingStore>() is { } locking)
-            _opened.Push(
-                await locking.TryLockAsync(cancellation) ?? throw Refused("another run is changing this store")
-            );
+        _opened.Push(
+            await StoreLocking.TryLockAsync(store, cancellation) ?? throw Refused("another run is changing this store")
+        );
         return store;
 
         StoreException Refused(string cause) => new(facts.Name, TreePath.Root, StoreFault.Refused, cause);

@@ -39,15 +39,7 @@ internal sealed class RemovedRecords : IAsyncDisposable
         CancellationToken cancellation
     )
     {
-        await using var held = store.GetCapability<ILockingStore>() is not { } locking
-            ? null
-            : await locking.TryLockAsync(cancellation)
-                ?? throw new StoreException(
-                    store.Facts.Name,
-                    TreePath.Root,
-                    StoreFault.Unavailable,
-                    "another run is changing this store"
-                );
+        await using var held = await StoreLocking.LockAsync(store, cancellation);
         var folder = FolderOf(copy);
         var keeper = new CatalogKeeper(records, time, folder);
         // An interrupted attempt may have left some.

@@ -241,7 +241,7 @@ internal sealed class RestoreElsewhere(IStateDb state, IStateDb record, Func<str
             && left.Find(finding => finding.Code is Finding.Conflict or StaleLog) is { } first)
         {
             ended = ended with { State = RunState.Partial, Message = $"{first.Path}: {first.Message}" };
-            await record.Runs.UpdateAsync(ended, cancellation);
+            await RunLifecycle.AmendAsync(record.Runs, ended);
         }
         return new ElsewhereResult(ended, left) { Failed = ended.Tally.Failed == 0 ? [] : await FailedAsync(ended.Id, cancellation) };
     }

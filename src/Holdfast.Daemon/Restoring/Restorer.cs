@@ -52,20 +52,33 @@ public sealed class Restorer(IStateDb state, StoreOpening open, Func<string> nex
         var undone = request.Run is { } id ? await _planner.FindRunAsync(id, cancellation) : null;
         await using var store = await OpenAsync(StoreOf(request, undone), writable: true, cancellation, request.Retrieval);
         await CheckIsOfAsync(undone, store.Facts, cancellation);
-        await using var held = await HoldAsync(store, cancellation);
+        await using var held = await StoreLocking.LockAsync(store, cancellation);
         await _catalog.ReadAllAsync(store, cancellation);
         var run = new RunRecord { Id = nextId(), Job = Kind, Kind = Kind, Destination = store.Facts.Name, DestinationUuid = store.Facts.Uuid, Started = time.GetUtcNow(), WasFull = false };
         var progress = new RunProgress { Phase = "plan" };
-        await state.Runs.BeginAsync(run, cancellation);
-        begun?.Invoke(run, progress);
         var pairs = await _planner.PairsAsync(undone, store.Facts, cancellation);
         var recorder = new RestoreRecorder(state, store, run.Id, pairs);
-        run = await EndAsync(run, recorder, async () =>
+        var lifecycle = new RunLifecycle(state, run, time)
         {
-            await StoreStepsAsync(_planner.PlanAsync(request, store, undone, pairs, cancellation), run.Id, recorder, cancellation);
-            await ApplyAsync(store, run.Id, recorder, progress, cancellation);
-        }, cancellation);
-        return new RestoreResult(run, Hint(undone, run));
+            CancelledMessage = "cancelled; completed operations are recorded, and the same restore continues from there",
+        };
+        var ended = await lifecycle.RunAsync(RestoreAsync, cancellation);
+        return new RestoreResult(ended, Hint(undone, ended));
+
+        async Task<RunRecord> RestoreAsync()
+        {
+            await lifecycle.BeginAsync(cancellation);
+            begun?.Invoke(run, progress);
+            try
+            {
+                var steps = _planner.PlanAsync(request, store, undone, pairs, cancellation);
+                await StoreStepsAsync(steps, run.Id, recorder, cancellation);
+                await ApplyAsync(store, run.Id, recorder, progress, cancellation);
+            }
+            finally { lifecycle.Run = run with { Tally = recorder.Tally }; }
+            var rest = Unfinished(recorder.Tally);
+            return lifecycle.Run with { State = rest is null ? RunState.Succeeded : RunState.Partial, Message = rest };
+        }
     }
 
     private async Task StoreStepsAsync(IAsyncEnumerable<RestoreStep> steps, string run, RestoreRecorder recorder, CancellationToken cancellation)
@@ -104,29 +117,6 @@ public sealed class Restorer(IStateDb state, StoreOpening open, Func<string> nex
             }
         }
         finally { await recorder.RecordAsync(); }
-    }
-
-    private async Task<RunRecord> EndAsync(RunRecord run, RestoreRecorder recorder, Func<Task> body, CancellationToken cancellation)
-    {
-        try
-        {
-            await body();
-            var tally = recorder.Tally;
-            var unfinished = tally.Failed + tally.Changed + tally.Skipped;
-            run = run with { State = unfinished == 0 ? RunState.Succeeded : RunState.Partial, Message = Unfinished(tally) };
-        }
-        catch (OperationCanceledException) when (cancellation.IsCancellationRequested)
-        {
-            run = run with { State = RunState.Cancelled, Message = "cancelled; completed operations are recorded, and the same restore continues from there" };
-        }
-        catch (Exception e)
-        {
-            await state.Runs.UpdateAsync(run with { State = RunState.Failed, Ended = time.GetUtcNow(), Message = e.Message, Tally = recorder.Tally }, CancellationToken.None);
-            throw;
-        }
-        run = run with { Ended = time.GetUtcNow(), Tally = recorder.Tally };
-        await state.Runs.UpdateAsync(run, CancellationToken.None);
-        return run;
     }
 
     /// <summary>Opens a store, once it is sure that it is the one it was.</summary>
@@ -168,8 +158,7 @@ public sealed class Restorer(IStateDb state, StoreOpening open, Func<string> nex
         {
             await using var store = await open(name, true, cancellation);
             // Another run that holds the lock completes them itself.
-            var held = store.GetCapability<ILockingStore>() is { } locking ? await locking.TryLockAsync(cancellation) : null;
-            if (held is not null) await held.DisposeAsync();
+            await using var held = await StoreLocking.TryLockAsync(store, cancellation);
         }
         catch (StoreException) { /* a disk that is mounted read-only can still be read */ }
         return await open(name, false, cancellation);
@@ -182,10 +171,6 @@ public sealed class Restorer(IStateDb state, StoreOpening open, Func<string> nex
         if ((await state.Stores.ListAsync(cancellation)).Any(known => known.IsMarked && known.Uuid == undone.DestinationUuid))
             throw new RestoreException($"run {undone.Id} changed another disk than the one that is connected as {store.Name}: connect that one");
     }
-
-    private static async ValueTask<IAsyncDisposable?> HoldAsync(IStore store, CancellationToken cancellation) =>
-        store.GetCapability<ILockingStore>() is not { } locking ? null
-        : await locking.TryLockAsync(cancellation) ?? throw StoreException.Locked(store);
 
     private static string? Unfinished(Tally tally)
     {

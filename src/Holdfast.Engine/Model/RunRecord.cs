@@ -109,6 +109,15 @@ public sealed record Tally
 
     /// <summary>Whether more than metadata is changed.</summary>
     public bool ChangesEntries => Touching > Metadata;
+
+    /// <summary>The counts with some outcomes added.</summary>
+    public Tally With(IReadOnlyList<Outcome> outcomes) => this with
+    {
+        Done = Done + outcomes.Count(outcome => outcome.Kind == OutcomeKind.Done),
+        Failed = Failed + outcomes.Count(outcome => outcome.Kind == OutcomeKind.Failed),
+        Changed = Changed + outcomes.Count(outcome => outcome.Kind == OutcomeKind.Changed),
+        Skipped = Skipped + outcomes.Count(outcome => outcome.Kind == OutcomeKind.Skipped),
+    };
 }
 
 /// <summary>One execution of a job to one destination.</summary>
@@ -172,6 +181,16 @@ public sealed record RunRecord
     /// <summary>The run as it continues after its plan was approved: the question is gone.</summary>
     public RunRecord Approved() =>
         this with { ApprovedDigest = PlanDigest, Reasons = RunReasons.None, Message = null, Ended = null };
+
+    /// <summary>The run with a text added to its message; null adds nothing.</summary>
+    public RunRecord WithNote(string? note) =>
+        note is null ? this : this with { Message = Message is null ? note : $"{Message}; {note}" };
+
+    /// <summary>Whether its work was done, as far as that was possible.</summary>
+    public bool IsApplied => State is RunState.Succeeded or RunState.Partial;
+
+    /// <summary>Work that it left out because it was not possible, although nothing failed. It is not kept.</summary>
+    public long Blocked { get; init; }
 
     /// <summary>Whether somebody only wanted to see the plan.</summary>
     public bool IsPlanOnly => Trigger == RunTrigger.Plan || State == RunState.Planned;

@@ -34,6 +34,9 @@ public sealed class RunRecorder(IStateDb state, RunRecord run, SyncPair? pair, b
     /// <summary>Operations that failed because the destination has no room.</summary>
     public long Lacking { get; private set; }
 
+    /// <summary>Files that the destination refused to take.</summary>
+    public long Blocked { get; private set; }
+
     /// <summary>Files whose content was replaced by another, and is in the trash now.</summary>
     public long Replaced { get; private set; }
 
@@ -153,6 +156,8 @@ public sealed class RunRecorder(IStateDb state, RunRecord run, SyncPair? pair, b
         if (outcome.Kind != OutcomeKind.Done) _undone.Add(outcome.Operation);
         MayPass |= outcome.MayPass;
         if (outcome.IsLacking) Lacking++;
+        if (outcome is { Kind: OutcomeKind.Skipped, Operation.Kind: OperationKind.Create or OperationKind.Replace })
+            Blocked++;
         if ((outcome.MayPass || outcome.IsLacking) && _failing.Count < KeptFailing) _failing.Add(outcome.Operation.Path);
         if (outcome.Kind is OutcomeKind.Failed or OutcomeKind.Changed && _missed.Count < KeptFailing) _missed.Add(outcome.Operation.Path);
         if (WithoutAcl(outcome) is { } limited && _findings.Count < KeptMessages) _findings.Add(limited);

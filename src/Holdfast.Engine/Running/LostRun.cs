@@ -12,7 +12,8 @@ namespace Holdfast.Engine.Running;
 /// <param name="state">The records, with the catalog.</param>
 /// <param name="request">The first run after it.</param>
 /// <param name="last">What it wrote about itself when it began.</param>
-internal sealed class LostRun(IStateDb state, RunRequest request, WriterRecord last)
+/// <param name="time">The clock.</param>
+internal sealed class LostRun(IStateDb state, RunRequest request, WriterRecord last, TimeProvider time)
 {
     private const int ChunkSize = 1000;
 
@@ -26,14 +27,15 @@ internal sealed class LostRun(IStateDb state, RunRequest request, WriterRecord l
         if (outcomes.Count == 0)
             return false;
         var run = request.Run with { Id = last.Run, Started = last.Started };
-        await state.Runs.BeginAsync(run, cancellation);
+        var lifecycle = new RunLifecycle(state, run, time);
+        await lifecycle.BeginAsync(cancellation);
         foreach (var chunk in outcomes.Chunk(ChunkSize))
         {
             await state.Runs.AddOperationsAsync(run.Id, [.. chunk.Select(one => one.Operation)], cancellation);
             await state.Runs.CommitAsync(run.Id, pair, chunk, [.. chunk.SelectMany(ChangesOf)], cancellation);
         }
         var ended = run with { State = RunState.Failed, Ended = last.Started, Message = "it was lost with its state" };
-        await state.Runs.UpdateAsync(ended, cancellation);
+        await lifecycle.EndAsync(ended);
         return true;
     }
 

@@ -80,7 +80,7 @@ public static class Questions
         {
             if (run.Id == approved.Id) continue;
             await state.Runs.DropPlanAsync(run.Id, cancellation);
-            await state.Runs.UpdateAsync(Answered(run, $"approved with run {approved.Id}"), cancellation);
+            await RunLifecycle.AmendAsync(state.Runs, Answered(run, $"approved with run {approved.Id}"));
         }
     }
 
@@ -101,7 +101,7 @@ public static class Questions
         foreach (var run in await state.Runs.QuestionsAsync(job, destination, QuestionFilter.All, cancellation))
         {
             if ((await OfPartsAsync(state, run, cancellation)).Count == 0)
-                await state.Runs.UpdateAsync(Answered(run, "approved"), cancellation);
+                await RunLifecycle.AmendAsync(state.Runs, Answered(run, "approved"));
         }
     }
 

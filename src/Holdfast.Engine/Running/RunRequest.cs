@@ -12,6 +12,9 @@ public sealed record RunRequest
     /// <summary>The record of the run as it starts.</summary>
     public required RunRecord Run { get; init; }
 
+    /// <summary>Records the run, if the caller has more to do in it; null for the engine to begin and end it.</summary>
+    public RunLifecycle? Lifecycle { get; init; }
+
     /// <summary>The job whose baseline is used: the run's own, or the job that copied the files which a verify job checks.</summary>
     public string BaselineJob { get => field ?? Run.Job; init; }
 
@@ -161,4 +164,16 @@ public sealed record RunRequest
 
     /// <summary>Progress, updated during the run.</summary>
     public RunProgress Progress { get; init; } = new();
+
+    /// <summary>Why one of the stores may be another one than before; null if both are the known ones.</summary>
+    internal Refusal? CheckStores() =>
+        Stores.Select(store => Before.Check(store.Facts)).FirstOrDefault(refusal => refusal is not null);
+
+    /// <summary>Records the identity of a store, unless the run only plans.</summary>
+    internal async Task SaveStoreAsync(IStateDb state, IStore store, TimeProvider time, CancellationToken cancellation)
+    {
+        if (PlanOnly) return;
+        await state.Stores.SaveAsync(KnownStore.Of(store.Facts, time.GetUtcNow()), cancellation);
+        if (StoreNames.Count > 0) await state.Stores.FollowAsync(store.Facts, StoreNames, cancellation);
+    }
 }

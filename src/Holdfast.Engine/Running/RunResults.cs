@@ -31,6 +31,10 @@ internal static class RunResults
         LacksRoom = false,
     };
 
+    /// <summary>Turns a success into a partial one. Other results stay.</summary>
+    public static RunRecord Incomplete(this RunRecord run, string message) =>
+        run.State == RunState.Succeeded ? run with { State = RunState.Partial, Message = message } : run;
+
     /// <summary>The plan was only made.</summary>
     public static RunRecord PlannedWith(this RunRecord run, IReadOnlyList<Refusal> refusals) =>
         run with { State = RunState.Planned, Reasons = ReasonsOf(refusals), Message = Text(refusals) };

@@ -60,7 +60,7 @@ internal sealed class TransferLog(IStateDb state, RunRequest request, TimeProvid
         }
         var cut = await state.Transfers.FindAsync(request.BaselineJob, request.Destination.Facts.Uuid, cancellation);
         var wasLost = pair is not null && request is { HasCatalog: true, PlanOnly: false, IsReadOnly: false } && Writer.Unknown is { } last
-            && await new LostRun(state, request, last).RecordAsync(pair, cancellation);
+            && await new LostRun(state, request, last, time).RecordAsync(pair, cancellation);
         if (!wasLost) await Writer.ForgetLostAsync(cancellation);
         if (cut.Count == 0 && !wasLost) return pair;
         request.Progress.Phase = "recover";

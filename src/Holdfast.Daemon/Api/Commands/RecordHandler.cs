@@ -7,6 +7,7 @@ using Holdfast.Daemon.Restoring;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Cluster;
 using Holdfast.Engine.Model;
+using Holdfast.Engine.Running;
 
 namespace Holdfast.Daemon.Api.Commands;
 
@@ -165,7 +166,7 @@ internal static class RecordHandler
                         Message = await NoteAbsentAsync(services, store, where.Path, isDry, cancellation) ?? e.Message,
                     }
                 );
-                await services.State.Runs.BeginAsync(runs[^1], cancellation);
+                await RunLifecycle.RecordAsync(services.State.Runs, runs[^1], cancellation);
             }
         }
         return runs.Count > 0

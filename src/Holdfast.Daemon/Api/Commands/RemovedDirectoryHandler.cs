@@ -138,7 +138,7 @@ internal static class RemovedDirectoryHandler
     // Everything is back: nobody has to be told any more where its copy is.
     private static async Task ForgetAsync(IStore store, RemovedDirectory removed, CancellationToken cancellation)
     {
-        await using var held = store.GetCapability<ILockingStore>() is { } locking ? await locking.TryLockAsync(cancellation) : null;
+        await using var held = await StoreLocking.TryLockAsync(store, cancellation);
         if (held is not null) await RemovedDirectories.DeleteAsync(store, removed, cancellation);
     }
 

@@ -173,7 +173,7 @@ internal static class RestoreElsewhereHandler
         {
             var cause = call.LacksRecords ? "the catalog is missing or damaged" : "not everything is as it was saved";
             run = run with { State = RunState.Partial, Message = cause };
-            await record.Runs.UpdateAsync(run, cancellation);
+            await RunLifecycle.AmendAsync(record.Runs, run);
         }
         var isPlan = run.State == RunState.Planned;
         if (isPlan) run = run with { Tally = await PreviewAsync(record, run, cancellation) };

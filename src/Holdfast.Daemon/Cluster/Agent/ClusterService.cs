@@ -159,7 +159,7 @@ internal sealed class ClusterService
     private ShareWatch Watch(StoreConfig store, bool isEphemeral, StoreOpener stores) =>
         new(store, store.IsEphemeral ?? isEphemeral, stores, Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(8)), Time, Log)
         {
-            Archived = (within, cancellation) => SourceRemoval.ListAsync(State, store.Name, Time.GetUtcNow() - within, cancellation),
+            Archived = (within, cancellation) => RemovalRuns.ListAsync(State, store.Name, Time.GetUtcNow() - within, cancellation),
         };
 
     private Coordinator CoordinatorOf(ClusterIdentity identity) => new(

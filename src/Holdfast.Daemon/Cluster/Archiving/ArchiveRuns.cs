@@ -5,6 +5,7 @@ using Holdfast.Daemon.Jobs.StoreAccess;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Guarding;
 using Holdfast.Engine.Model;
+using Holdfast.Engine.Running;
 
 namespace Holdfast.Daemon.Cluster.Archiving;
 
@@ -56,7 +57,7 @@ internal sealed class ArchiveRuns(HoldfastConfig config, IStateDb state, StoreOp
         if (await destination.StatAsync(TreePath.From(directory), cancellation) is null)
         {
             // The lock writes the marker, by which later runs tell the store from the place of a disk that is not mounted.
-            await using var held = await CopyRuns.LockAsync(destination, cancellation);
+            await using var held = await StoreLocking.LockAsync(destination, cancellation);
             await state.Stores.SaveAsync(KnownStore.Of(destination.Facts, time.GetUtcNow()), cancellation);
             await NestedStore.CreateAsync(destination, directory, cancellation);
         }

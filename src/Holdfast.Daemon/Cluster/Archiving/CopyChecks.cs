@@ -70,19 +70,22 @@ internal sealed class CopyChecks(
         return RunAsync(copy, check, trigger, begun, cancellation);
     }
 
-    /// <summary>Checks those in the store of a verify job or a restore drill.</summary>
-    /// <returns>The run of that job with their results added; null if the store has none.</returns>
-    public async Task<RunRecord?> AddAsync(
-        JobConfig job,
-        Func<Task<RunRecord>> own,
-        string store,
-        CancellationToken cancellation
-    )
+    /// <summary>
+    /// Checks those in the store of a verify job or a restore drill, and adds their results to its run.
+    /// </summary>
+    /// <param name="check">The run.</param>
+    /// <param name="own">Checks what a job of this machine copied to the store.</param>
+    /// <param name="cancellation">Cancels the checks.</param>
+    public async Task<RunRecord> AddToAsync(JobRun check, Func<Task<RunRecord>> own, CancellationToken cancellation)
     {
-        var copies = List().Where(copy => copy.Place.Store == store).ToList();
+        var (job, requests) = (check.Job, check.Services.Requests);
+        var isWhole = job is { Store: not null, Part: null } && check.Order is { IsPlanOnly: false, Approved: null };
+        var copies = isWhole ? List().Where(copy => copy.Place.Store == job.Store).ToList() : [];
         if (copies.Count == 0)
-            return null;
-        var run = await own();
+            return await own();
+        var hasOwn = requests.FindWriter(job, job.Store!) is { } writer && requests.HasSource(writer);
+        var run = hasOwn ? await own() : check.Record with { State = RunState.Succeeded };
+        await check.BeginNestedAsync(cancellation);
         var damaged = new List<string>();
         foreach (var copy in copies)
         {
@@ -107,14 +110,11 @@ internal sealed class CopyChecks(
             damaged.Count == 0
                 ? $"{HumanFormat.Of(copies.Count, "copy", "copies")} of other nodes verified"
                 : $"damaged or unreadable: {string.Join(", ", damaged)}; see: holdfast findings";
-        run = run with
+        return run.WithNote(message) with
         {
             State = damaged.Count > 0 && run.State == RunState.Succeeded ? RunState.Partial : run.State,
-            Ended = time.GetUtcNow(),
-            Message = run.Message is null ? message : $"{run.Message}; {message}",
+            Ended = null,
         };
-        await state.Runs.UpdateAsync(run, cancellation);
-        return run;
     }
 
     private async Task<RunRecord?> RunAsync(

@@ -2,6 +2,7 @@ using Holdfast.Daemon.Jobs.Logging;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Cluster;
 using Holdfast.Engine.Model;
+using Holdfast.Engine.Running;
 
 namespace Holdfast.Daemon.Cluster.Copying;
 
@@ -138,9 +139,11 @@ internal sealed class CopyDropper(DropServices services)
             Source = $"{copy.Share}@{services.Copies.View()?.Nodes.FirstOrDefault(node => node.Id == copy.Node)?.Name ?? ClusterNode.ShortId(copy.Node)}",
             Destination = $"{copy.Store}/{copy.Directory}",
             Started = now,
+            State = RunState.Succeeded,
+            Ended = now,
+            Tally = new Tally { Entries = copy.Files, Removes = copy.Files, Done = copy.Files },
+            Message = $"dropped this copy: {reason}",
         };
-        await services.Records.BeginAsync(record, cancellation);
-        var tally = new Tally { Entries = copy.Files, Removes = copy.Files, Done = copy.Files };
-        await services.Records.UpdateAsync(record with { State = RunState.Succeeded, Ended = now, Tally = tally, Message = $"dropped this copy: {reason}" }, cancellation);
+        await RunLifecycle.RecordAsync(services.Records, record, cancellation);
     }
 }

@@ -5,6 +5,7 @@ using Holdfast.Daemon.Jobs.StoreAccess;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Cluster;
 using Holdfast.Engine.Model;
+using Holdfast.Engine.Running;
 
 namespace Holdfast.Daemon.Cluster.Copying;
 
@@ -54,7 +55,7 @@ internal sealed class CopyRuns(HoldfastConfig config, StoreOpener stores, Create
     public ValueTask<IStore> OpenAsync(HeldCopy copy, bool writable, CancellationToken cancellation)
     {
         var store = StoreOf(copy);
-        return stores.For(config with { Stores = [store], Jobs = [] }, NoOthers).OpenAsync(store.Name, null, writable, cancellation);
+        return stores.For(config with { Stores = [store], Jobs = [] }).OpenAsync(store.Name, null, writable, cancellation);
     }
 
     /// <summary>Creates the directory of a copy, unless it is there.</summary>
@@ -93,7 +94,7 @@ internal sealed class CopyRuns(HoldfastConfig config, StoreOpener stores, Create
     public async Task<bool> DiscardAsync(HeldCopy copy, string run, Func<bool> isAllowed, CancellationToken cancellation)
     {
         await using var store = await stores.OpenAsync(copy.Store, null, writable: true, cancellation);
-        await using var held = await LockAsync(store, cancellation);
+        await using var held = await StoreLocking.LockAsync(store, cancellation);
         var trash = store.GetCapability<IDirectoryTrashStore>();
         if (trash is null && store.GetCapability<IDirectoryDeletingStore>() is null) throw new StoreException(copy.Store, TreePath.Root, StoreFault.Refused, "stores of this kind cannot drop copies");
         if (await store.StatAsync(TreePath.From(copy.Directory), cancellation) is not { IsDirectory: true } directory || !isAllowed()) return false;
@@ -110,7 +111,7 @@ internal sealed class CopyRuns(HoldfastConfig config, StoreOpener stores, Create
     public async Task<bool> RemoveAsync(HeldCopy copy, CancellationToken cancellation)
     {
         await using var store = await stores.OpenAsync(copy.Store, null, writable: true, cancellation);
-        await using var held = await LockAsync(store, cancellation);
+        await using var held = await StoreLocking.LockAsync(store, cancellation);
         var path = TreePath.From(copy.Directory);
         if (copy.Drop!.IsDeleting) await store.GetCapability<IDirectoryDeletingStore>()!.DeleteWholeAsync(path, cancellation);
         if (await store.StatAsync(path, cancellation) is not null) return false;
@@ -120,11 +121,6 @@ internal sealed class CopyRuns(HoldfastConfig config, StoreOpener stores, Create
         await store.GetCapability<ITrashStore>()!.EmptyTrashAsync(copy.Drop.Run, cancellation);
         return true;
     }
-
-    /// <summary>Locks a store; null for one that has no locks.</summary>
-    /// <exception cref="StoreException">It is in use.</exception>
-    public static async ValueTask<IAsyncDisposable?> LockAsync(IStore store, CancellationToken cancellation) => store.GetCapability<ILockingStore>() is not { } locking ? null
-        : await locking.TryLockAsync(cancellation) ?? throw StoreException.Locked(store);
 
     /// <summary>Copies what changed.</summary>
     /// <param name="copy">The copy.</param>
@@ -149,14 +145,15 @@ internal sealed class CopyRuns(HoldfastConfig config, StoreOpener stores, Create
             Conflict = ConflictRule.Overwrite,
             // A copy removes nothing for good, so no run needs approval.
             Guards = new GuardRules { MaxDelete = MassLimit.None, MaxOverwrite = MassLimit.None, AllowsEmptySource = true, MinFreePercent = store.MinFree },
-            MaxAttempts = 1,
         };
-        var own = config with { Stores = [new StoreConfig { Name = source, Kind = StoreConfig.MemoryKind }, store], Jobs = [job] };
-        var runner = create(own, stores.For(own, new Dictionary<string, Func<CancellationToken, ValueTask<IStore>>> { [source] = open }), makeRoom);
-        return (await runner.RunAsync(job, RunTrigger.Watch, scope, planOnly: false, (_, progress) => begun(progress), cancellation))[0];
+        var own = config with { Stores = [store], Jobs = [job] };
+        var order = new RunOrder(job, store.Name, RunTrigger.Watch, scope)
+        {
+            OpenSource = open,
+            Begun = (_, progress) => begun(progress),
+        };
+        return await create(own, stores.For(own), makeRoom).RunOnceAsync(order, cancellation);
     }
-
-    private static IReadOnlyDictionary<string, Func<CancellationToken, ValueTask<IStore>>> NoOthers => new Dictionary<string, Func<CancellationToken, ValueTask<IStore>>>();
 
     private StoreConfig StoreOf(HeldCopy copy) => copy.Place.ConfigIn(config);
 }

@@ -60,7 +60,7 @@ internal sealed class VersionRoom(IStateDb state, TreeCopies copies, CopyRuns ru
     private async ValueTask DropAsync(HeldCopy copy, IStore? locked, IReadOnlyList<Reclaimable> chosen, CancellationToken cancellation)
     {
         await using var opened = locked is null ? await runs.OpenAsync(copy, writable: true, cancellation) : null;
-        await using var held = opened is null ? null : await CopyRuns.LockAsync(opened, cancellation);
+        await using var held = opened is null ? null : await StoreLocking.LockAsync(opened, cancellation);
         var deleter = await DeleterOfAsync(copy, locked ?? opened!, cancellation);
         var freed = await deleter.DropAsync(chosen.Select(one => one.Verdict!).ToAsyncEnumerable(), null, cancellation);
         log.Info("cluster", "removed the oldest versions of files to make room for new data", ("store", copy.Store), ("versions", chosen.Count), ("size", HumanFormat.Bytes(freed)));

@@ -41,7 +41,7 @@ internal sealed class SetCopier(HoldfastConfig config, IStateDb state, StoreOpen
         // An earlier attempt may have ended before the last step, or the set may be the one before the current one.
         if (await SetDirectory.FindAsync(store, set.Id, cancellation) is { } known) return await SwitchAsync(store, known, cancellation);
         var current = await SetDirectory.CurrentAsync(store, cancellation);
-        await using (await LockAsync(store, cancellation))
+        await using (await StoreLocking.LockAsync(store, cancellation))
         {
             await state.Stores.SaveAsync(KnownStore.Of(store.Facts, time.GetUtcNow()), cancellation);
             await PruneAsync(place, store, current, set.Bytes, cancellation);
@@ -54,7 +54,7 @@ internal sealed class SetCopier(HoldfastConfig config, IStateDb state, StoreOpen
         await CompareAsync(tree, set, cancellation);
         await CompleteAsync(tree, store, set, cancellation);
         string name;
-        await using (await LockAsync(store, cancellation)) name = await SetDirectory.NameAsync(store, set.Id, cancellation);
+        await using (await StoreLocking.LockAsync(store, cancellation)) name = await SetDirectory.NameAsync(store, set.Id, cancellation);
         return await SwitchAsync(store, name, cancellation);
     }
 
@@ -129,10 +129,7 @@ internal sealed class SetCopier(HoldfastConfig config, IStateDb state, StoreOpen
 
     private async Task<string> SwitchAsync(IStore store, string name, CancellationToken cancellation)
     {
-        await using (await LockAsync(store, cancellation)) await SetDirectory.SwitchAsync(store, name, time.GetUtcNow(), cancellation);
+        await using (await StoreLocking.LockAsync(store, cancellation)) await SetDirectory.SwitchAsync(store, name, time.GetUtcNow(), cancellation);
         return name;
     }
-
-    private static async ValueTask<IAsyncDisposable?> LockAsync(IStore store, CancellationToken cancellation) => store.GetCapability<ILockingStore>() is not { } locking ? null
-        : await locking.TryLockAsync(cancellation) ?? throw StoreException.Locked(store);
 }

@@ -1,19 +1,10 @@
 using Holdfast.Daemon.Configuration;
 using Holdfast.Daemon.Jobs.StoreAccess;
-using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
 using Holdfast.Engine.Planning;
 using Holdfast.Engine.Running;
 
 namespace Holdfast.Daemon.Jobs.Running;
-
-/// <summary>Checks what a store keeps beside its current files, and returns all findings of the check.</summary>
-internal delegate Task<IReadOnlyList<Finding>> CheckKept(
-    CheckedRun check,
-    SyncPair pair,
-    IReadOnlyList<Finding> findings,
-    CancellationToken cancellation
-);
 
 /// <summary>A run of a verify job.</summary>
 /// <param name="Request">The run, with its open stores.</param>

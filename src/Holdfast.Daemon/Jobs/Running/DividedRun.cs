@@ -12,14 +12,14 @@ using Holdfast.Formatting;
 namespace Holdfast.Daemon.Jobs.Running;
 
 /// <summary>
-/// A run of a job with <c>parts</c>. This machine does one part after the other, each with a run of its own, and so do other nodes of the cluster. The run ends when all
-/// parts are done, by whom ever.
+/// A run of a job with <c>parts</c>. This machine does one part after the other, each with a run of its own, and so do
+/// other nodes of the cluster. The run ends when all parts are done, by any node.
 /// </summary>
-internal sealed class DividedRun(RunParts parts, RunOrder order)
+internal sealed class DividedRun(RunServices services, RunOrder order)
 {
     private const int MostNamed = 3;
-    private static readonly TimeSpan LookEvery = TimeSpan.FromSeconds(2);
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromMinutes(2);
 
     // Nodes do not start at the same moment. What one has done just now, another one need not do again.
     private static readonly TimeSpan Tolerance = TimeSpan.FromMinutes(5);
@@ -27,154 +27,236 @@ internal sealed class DividedRun(RunParts parts, RunOrder order)
     private DividedJob _job = new(order.Job.Name, order.Destination, order.Job.Parts);
     private readonly List<RunRecord> _made = [];
 
-    /// <summary>Makes the run.</summary>
-    public async Task<RunRecord> RunAsync(RunRecord run, CancellationToken cancellation)
+    private TimeProvider Clock => services.Options.Clock;
+
+    /// <summary>Does the work of the run of the whole job.</summary>
+    public async Task<RunRecord> RunAsync(JobRun run, CancellationToken cancellation)
     {
-        await parts.State.Runs.BeginAsync(run, cancellation);
-        try { run = await MakeAsync(run, cancellation); }
-        catch (OperationCanceledException) when (cancellation.IsCancellationRequested)
+        await run.BeginNestedAsync(cancellation);
+        try
         {
-            run = Sum(run) with { State = RunState.Cancelled, Message = "cancelled; completed operations are recorded, and the next run continues from there" };
+            return await MakeAsync(run.Record, cancellation);
         }
-        run = run with { Ended = parts.Time.GetUtcNow() };
-        await parts.State.Runs.UpdateAsync(run, CancellationToken.None);
-        return run;
+        finally
+        {
+            run.Lifecycle.Run = Sum(run.Record);
+        }
     }
 
     /// <summary>Applies the plan of a waiting run of one part.</summary>
-    public async Task<RunRecord> ApproveAsync(RunRecord waiting, int part, CancellationToken cancellation)
+    public async Task<RunRecord> ApproveAsync(int part, CancellationToken cancellation)
     {
-        var leases = parts.OpenLeases(_job);
-        var asked = parts.Clock.GetTimestamp();
+        var leases = services.Options.OpenLeases(_job);
+        var asked = Clock.GetTimestamp();
         var answer = await TakeAsync(() => leases.TakeAsync(null, part, cancellation));
-        if (answer.Lease is not { } lease) throw new JobException($"another node is doing {waiting.Job}; repeat the command when it is done");
-        var ended = await DoAsync(leases, lease, asked, (made, token) => made.ApproveAsync(waiting, token), cancellation);
-        await Questions.AnswerPartsAsync(parts.State, order.Job.Name, order.Destination, cancellation);
+        if (answer.Lease is not { } lease)
+            throw new JobException($"another node is doing {order.Approved!.Job}; repeat the command when it is done");
+        var ended = await DoAsync(leases, lease, asked, cancellation);
+        await Questions.AnswerPartsAsync(services.State, order.Job.Name, order.Destination, cancellation);
         return ended;
     }
 
     private async Task<RunRecord> MakeAsync(RunRecord run, CancellationToken cancellation)
     {
         var isCheck = order.Job.IsReadOnly;
-        // The destination has the parts of its first run. What is configured only limits how many are done at the same time.
+        // The destination has the parts of its first run. What is configured only limits how many are done at the same
+        // time.
         _whole = order.Job.InParts(isCheck ? order.Job.Parts : (await DivideAsync(cancellation)).Parts);
         _job = new DividedJob(order.Job.Name, order.Destination, _whole.Parts) { AtOnce = order.Job.Parts };
-        var leases = isCheck ? new OwnLeases(_job) : parts.OpenLeases(_job);
-        var lastAnswer = parts.Clock.GetTimestamp();
+        var leases = isCheck ? new OwnLeases(_job) : services.Options.OpenLeases(_job);
+        var lastAnswer = Clock.GetTimestamp();
         var began = order.Began ?? lastAnswer;
-        for (var isFirst = true; ;)
+        for (var isFirst = true; ; )
         {
-            var asked = parts.Clock.GetTimestamp();
+            var asked = Clock.GetTimestamp();
             PartAnswer answer;
-            try { answer = await leases.TakeAsync(isFirst && !order.IsHelp ? parts.Clock.GetElapsedTime(began) + Due : null, null, cancellation); }
-            // The run would keep others from the destination.
-            catch (RegistryException e) when (e.Refusal is RegistryRefusal.Unavailable or RegistryRefusal.Standby && parts.Clock.GetElapsedTime(lastAnswer) < Patience)
+            try
             {
-                await Task.Delay(LookEvery, parts.Time, cancellation);
+                answer = await leases.TakeAsync(
+                    isFirst && !order.IsHelp ? Clock.GetElapsedTime(began) + Due : null,
+                    null,
+                    cancellation
+                );
+            }
+            // The run would keep others from the destination.
+            catch (RegistryException e)
+                when (e.Refusal is RegistryRefusal.Unavailable or RegistryRefusal.Standby
+                    && Clock.GetElapsedTime(lastAnswer) < MaxWait
+                )
+            {
+                await Task.Delay(PollInterval, services.Time, cancellation);
                 continue;
             }
-            catch (RegistryException e) { return Sum(run) with { State = RunState.Failed, Message = e.Message, MayPass = true }; }
-            (isFirst, lastAnswer) = (false, parts.Clock.GetTimestamp());
-            if (answer.Lease is { } lease) _made.Add(await DoAsync(leases, lease, asked, (part, token) => part.RunAsync(token), cancellation));
-            else if (answer.Held > 0) await Task.Delay(LookEvery, parts.Time, cancellation);
+            catch (RegistryException e)
+            {
+                return Sum(run) with { State = RunState.Failed, Message = e.Message, MayPass = true };
+            }
+            (isFirst, lastAnswer) = (false, Clock.GetTimestamp());
+            if (answer.Lease is { } lease)
+                _made.Add(await DoAsync(leases, lease, asked, cancellation));
+            else if (answer.Held > 0)
+                await Task.Delay(PollInterval, services.Time, cancellation);
             else
             {
                 var ended = Summarize(run, answer.Open);
-                if (isCheck) return ended;
-                if (ended.State is RunState.Succeeded or RunState.Partial && _made.Count > 0) await ReportAsync(cancellation);
+                if (isCheck)
+                    return ended;
+                if (ended.State is RunState.Succeeded or RunState.Partial && _made.Count > 0)
+                    await ReportAsync(cancellation);
                 await CloseFindingsAsync(cancellation);
                 return ended;
             }
         }
     }
 
-    private TimeSpan Due => order.Trigger == RunTrigger.Command ? TimeSpan.Zero : order.Job.Every is { } every && every / 2 < Tolerance ? every / 2 : Tolerance;
+    private TimeSpan Due =>
+        order.Trigger == RunTrigger.Command ? TimeSpan.Zero
+        : order.Job.Every is { } every && every / 2 < Tolerance ? every / 2
+        : Tolerance;
 
-    private async Task<RunRecord> DoAsync(IPartLeases leases, PartLease lease, long asked, Func<DestinationRun, CancellationToken, Task<RunRecord>> make, CancellationToken cancellation)
+    private async Task<RunRecord> DoAsync(
+        IPartLeases leases,
+        PartLease lease,
+        long asked,
+        CancellationToken cancellation
+    )
     {
         var job = _whole.OfPart(lease.Part);
         if (!job.IsReadOnly && await FindNumberAsync(job, cancellation) is var seen && seen >= lease.Number)
         {
             // The registry was replaced by one that does not know how far the numbers are.
-            asked = parts.Clock.GetTimestamp();
-            lease = await TakeAsync(() => leases.ReportAsync(new PartReport("", _job, lease.Part, lease.Number) { Seen = seen }, cancellation)) ?? throw new JobException($"another node has taken {job.Name}");
+            asked = Clock.GetTimestamp();
+            lease =
+                await TakeAsync(() =>
+                    leases.ReportAsync(new PartReport("", _job, lease.Part, lease.Number) { Seen = seen }, cancellation)
+                ) ?? throw new JobException($"another node has taken {job.Name}");
         }
-        await using var held = new HeldPart(_job, lease, asked, leases, parts.Time, parts.Clock, cancellation);
-        var own = parts.ForPart(job, order.Destination, () => held.MayChange);
-        var part = new DestinationRun(own, order with
-        {
-            Job = job,
-            Source = null,
-            FindChanges = null,
-            Claim = job.IsReadOnly ? null : new PartClaim(job.Division!, lease.Number, leases.Cluster),
-            Begun = (run, progress) =>
+        await using var held = new HeldPart(_job, lease, asked, leases, services.Time, Clock, cancellation);
+        var own = services.ForPart(job, order.Destination, () => held.MayChange);
+        var part = new JobRun(
+            own,
+            order with
             {
-                held.Progress = progress;
-                order.Begun?.Invoke(run, progress);
-            },
-        });
+                Job = job,
+                Source = null,
+                FindChanges = null,
+                Claim = job.IsReadOnly ? null : new PartClaim(job.Division!, lease.Number, leases.Cluster),
+                Begun = (run, progress) =>
+                {
+                    held.Progress = progress;
+                    order.Begun?.Invoke(run, progress);
+                },
+            }
+        );
         RunRecord? made = null;
         try
         {
-            made = await make(part, held.Cancellation);
+            made = await part.RunAsync(held.Cancellation);
             if (held.IsLost)
             {
-                made = made with { State = RunState.Cancelled, MayPass = false, Message = "the lease of the part ended: no coordinator answered in time, or this machine stood still; another node continues" };
-                await parts.State.Runs.UpdateAsync(made, CancellationToken.None);
+                made = made with
+                {
+                    State = RunState.Cancelled,
+                    MayPass = false,
+                    Message =
+                        "the lease of the part ended: no coordinator answered in time, or this machine stood still; another node continues",
+                };
+                await RunLifecycle.AmendAsync(services.State.Runs, made);
             }
-            if (parts.Records is not null && job.KindInfo.KeepsVersions) await parts.Records.AfterAsync(job, [made.Id], cancellation);
+            if (services.Options.Records is { } records && job.KindInfo.KeepsVersions)
+                await records.AfterAsync(job, [made.Id], cancellation);
             return made;
         }
         finally
         {
-            var isDone = made is { State: RunState.Succeeded or RunState.Partial } or { State: RunState.Refused, PlanDigest: not null };
-            await held.EndAsync(new PartReport("", _job, lease.Part, lease.Number)
-            {
-                IsDone = isDone,
-                IsUnable = made is not null && !isDone && made.State != RunState.Cancelled,
-                Text = made is null ? "" : made.Message ?? HumanFormat.Of(made.Tally.Done, "operation"),
-            }, CancellationToken.None);
+            var isDone =
+                made
+                is { State: RunState.Succeeded or RunState.Partial }
+                    or { State: RunState.Refused, PlanDigest: not null };
+            await held.EndAsync(
+                new PartReport("", _job, lease.Part, lease.Number)
+                {
+                    IsDone = isDone,
+                    IsUnable = made is not null && !isDone && made.State != RunState.Cancelled,
+                    Text = made is null ? "" : made.Message ?? HumanFormat.Of(made.Tally.Done, "operation"),
+                },
+                CancellationToken.None
+            );
         }
     }
 
-    /// <summary>Records in the destination that it is written in parts, unless it is. While another node does the same, this one waits.</summary>
+    /// <summary>
+    /// Records in the destination that it is written in parts, unless it is. While another node does the same, this one
+    /// waits.
+    /// </summary>
     /// <returns>How it is divided.</returns>
     private async Task<StoreDivision> DivideAsync(CancellationToken cancellation)
     {
         var division = new StoreDivision(order.Job.Name, order.Job.Parts);
-        for (var began = parts.Clock.GetTimestamp(); ;)
+        for (var began = Clock.GetTimestamp(); ; )
         {
-            await using (var store = await parts.Stores.OpenAsync(order.Destination, order.Job, writable: true, cancellation))
+            await using (
+                var store = await services.Stores.OpenAsync(order.Destination, order.Job, writable: true, cancellation)
+            )
             {
-                if (store.Facts.Division is { } known && known.Job == division.Job) return known;
-                if (store.GetCapability<IDividedStore>() is not { } divided || store.GetCapability<ILockingStore>() is not { } locking)
-                    throw new StoreException(order.Destination, TreePath.Root, StoreFault.Refused, "stores of this kind cannot be written in parts; remove 'parts'");
-                var isRight = (await StoresBefore.ReadAsync(parts.State.Stores, cancellation)).Check(store.Facts) is null;
-                await using var held = await locking.TryLockAsync(cancellation);
+                if (store.Facts.Division is { } known && known.Job == division.Job)
+                    return known;
+                if (
+                    store.GetCapability<IDividedStore>() is not { } divided
+                    || store.GetCapability<ILockingStore>() is null
+                )
+                    throw new StoreException(
+                        order.Destination,
+                        TreePath.Root,
+                        StoreFault.Refused,
+                        "stores of this kind cannot be written in parts; remove 'parts'"
+                    );
+                var isRight =
+                    (await StoresBefore.ReadAsync(services.State.Stores, cancellation)).Check(store.Facts) is null;
+                await using var held = await StoreLocking.TryLockAsync(store, cancellation);
                 // Locking a new store reads the marker that another node has written since it was opened.
-                if (store.Facts.Division is { } late && late.Job == division.Job) return late;
+                if (store.Facts.Division is { } late && late.Job == division.Job)
+                    return late;
                 if (held is not null && store.Facts.Division is null && !await IsUsedAsync(store, cancellation))
                 {
                     await divided.DivideAsync(division, cancellation);
-                    // Its marker may have been renamed. The runs of the parts find the new one, and would take it for that of another store.
-                    if (isRight) await parts.State.Stores.SaveAsync(KnownStore.Of(store.Facts, parts.Time.GetUtcNow()), cancellation);
+                    // Its marker may have been renamed. The runs of the parts find the new one, and would take it for
+                    // that of another store.
+                    if (isRight)
+                        await services.State.Stores.SaveAsync(
+                            KnownStore.Of(store.Facts, services.Time.GetUtcNow()),
+                            cancellation
+                        );
                     // Another node may have done it since the store was opened, with another number.
-                    await using var now = await parts.Stores.OpenAsync(order.Destination, order.Job, writable: false, cancellation);
+                    await using var now = await services.Stores.OpenAsync(
+                        order.Destination,
+                        order.Job,
+                        writable: false,
+                        cancellation
+                    );
                     return now.Facts.Division ?? division;
                 }
-                if (held is not null || store.Facts.Division is not null) throw new JobException(WriterGuard.CheckDivision(store.Facts, division)!.Message);
+                if (held is not null || store.Facts.Division is not null)
+                    throw new JobException(WriterGuard.CheckDivision(store.Facts, division)!.Message);
             }
-            if (parts.Clock.GetElapsedTime(began) > Patience) throw new StoreException(order.Destination, TreePath.Root, StoreFault.Unavailable, "another run is changing this store");
-            await Task.Delay(LookEvery, parts.Time, cancellation);
+            if (Clock.GetElapsedTime(began) > MaxWait)
+                throw new StoreException(
+                    order.Destination,
+                    TreePath.Root,
+                    StoreFault.Unavailable,
+                    "another run is changing this store"
+                );
+            await Task.Delay(PollInterval, services.Time, cancellation);
         }
     }
 
     // Whatever else wrote there has records that do not fit the parts.
-    private static async ValueTask<bool> IsUsedAsync(IStore store, CancellationToken cancellation) => (await StoreWriter.ReadAsync(store, cancellation)).IsThere;
+    private static async ValueTask<bool> IsUsedAsync(IStore store, CancellationToken cancellation) =>
+        (await StoreWriter.ReadAsync(store, cancellation)).IsThere;
 
     private async ValueTask<long> FindNumberAsync(JobConfig job, CancellationToken cancellation)
     {
-        await using var store = await parts.Stores.OpenAsync(order.Destination, job, writable: false, cancellation);
+        await using var store = await services.Stores.OpenAsync(order.Destination, job, writable: false, cancellation);
         return (await StoreWriter.FindLastAsync(store, job.Name, job.From!, cancellation))?.Number ?? 0;
     }
 
@@ -182,43 +264,96 @@ internal sealed class DividedRun(RunParts parts, RunOrder order)
     private async ValueTask ReportAsync(CancellationToken cancellation)
     {
         var findings = new List<Finding>();
-        if (!order.Job.Guards.AllowsEmptySource && await IsSourceEmptyAsync(cancellation)) findings.Add(EmptySource.Finding(order.Job.From!, order.Job.Filters, _made.Exists(made => made.ApprovedDigest is not null)));
+        if (!order.Job.Guards.AllowsEmptySource && await IsSourceEmptyAsync(cancellation))
+            findings.Add(
+                EmptySource.Finding(
+                    order.Job.From!,
+                    order.Job.Filters,
+                    _made.Exists(made => made.ApprovedDigest is not null)
+                )
+            );
         if (order.Job.Parts > _job.Parts)
         {
-            findings.Add(new Finding(
-                "parts", Severity.Info, TreePath.Root, string.Create(CultureInfo.InvariantCulture, $"{order.Destination} has {_job.Parts} parts since its first run, so no more of the configured {order.Job.Parts} are done at the same time"),
-                "for more parts, use a new destination"));
+            findings.Add(
+                new Finding(
+                    "parts",
+                    Severity.Info,
+                    TreePath.Root,
+                    string.Create(
+                        CultureInfo.InvariantCulture,
+                        $"{order.Destination} has {_job.Parts} parts since its first run, so no more of the configured {order.Job.Parts} are done at the same time"
+                    ),
+                    "for more parts, use a new destination"
+                )
+            );
         }
-        await parts.State.Findings.ReplaceAsync(order.Job.Name, order.Destination, Scope.All, [.. findings.Select(finding => finding with { Store = order.Destination })], parts.Time.GetUtcNow(), cancellation);
+        await services.State.Findings.ReplaceAsync(
+            order.Job.Name,
+            order.Destination,
+            Scope.All,
+            [.. findings.Select(finding => finding with { Store = order.Destination })],
+            services.Time.GetUtcNow(),
+            cancellation
+        );
     }
 
     // Parts without files are common, so only all of them together tell that the source shows nothing.
     private async ValueTask<bool> IsSourceEmptyAsync(CancellationToken cancellation)
     {
-        await using var source = await parts.Stores.OpenSourceAsync(order.Job.From!, order.Job, cancellation);
+        await using var source = await services.Stores.OpenSourceAsync(order.Job.From!, order.Job, cancellation);
         // What cannot be listed may have files; the runs of the parts report it.
-        return !await source.ListAsync(new ListRequest(Scope.All, order.Job.Filters), cancellation).AnyAsync(entry => !entry.IsDirectory || entry.Unlisted is not null, cancellation);
+        return !await source
+            .ListAsync(new ListRequest(Scope.All, order.Job.Filters), cancellation)
+            .AnyAsync(entry => !entry.IsDirectory || entry.Unlisted is not null, cancellation);
     }
 
     // What this machine found in a part is out of date once another one has done it.
     private async ValueTask CloseFindingsAsync(CancellationToken cancellation)
     {
-        var open = await parts.State.Findings.ListAsync(FindingFilter.Open, int.MaxValue, cancellation);
-        var names = open.Where(one => one.Finding.Store == order.Destination && SharePart.ShareOf(one.Job) == order.Job.Name).Select(one => one.Job).Except(_made.Select(made => made.Job), StringComparer.Ordinal).ToArray();
-        if (names.Length == 0) return;
-        await using var store = await parts.Stores.OpenAsync(order.Destination, order.Job, writable: false, cancellation);
+        var open = await services.State.Findings.ListAsync(FindingFilter.Open, int.MaxValue, cancellation);
+        var names = open.Where(one =>
+                one.Finding.Store == order.Destination && SharePart.ShareOf(one.Job) == order.Job.Name
+            )
+            .Select(one => one.Job)
+            .Except(_made.Select(made => made.Job), StringComparer.Ordinal)
+            .ToArray();
+        if (names.Length == 0)
+            return;
+        await using var store = await services.Stores.OpenAsync(
+            order.Destination,
+            order.Job,
+            writable: false,
+            cancellation
+        );
         foreach (var name in names)
         {
             // The records of the destination may have been renamed to get another number of parts.
-            if (SharePart.Parse(name)!.Value.Part.Count != _job.Parts || await StoreWriter.FindLastAsync(store, name, order.Job.From!, cancellation) is { } last && last.Installation != parts.Requests.Installation)
-                await parts.State.Findings.ReplaceAsync(name, order.Destination, Scope.All, [], parts.Time.GetUtcNow(), cancellation);
+            if (
+                SharePart.Parse(name)!.Value.Part.Count != _job.Parts
+                || await StoreWriter.FindLastAsync(store, name, order.Job.From!, cancellation) is { } last
+                    && last.Installation != services.Requests.Installation
+            )
+                await services.State.Findings.ReplaceAsync(
+                    name,
+                    order.Destination,
+                    Scope.All,
+                    [],
+                    services.Time.GetUtcNow(),
+                    cancellation
+                );
         }
     }
 
     private static async ValueTask<T> TakeAsync<T>(Func<ValueTask<T>> ask)
     {
-        try { return await ask(); }
-        catch (RegistryException e) { throw new JobException(e.Message); }
+        try
+        {
+            return await ask();
+        }
+        catch (RegistryException e)
+        {
+            throw new JobException(e.Message);
+        }
     }
 
     private RunRecord Summarize(RunRecord run, int open)
@@ -227,48 +362,85 @@ internal sealed class DividedRun(RunParts parts, RunOrder order)
         var waiting = _made.Where(made => made.State == RunState.Refused).ToArray();
         var failed = _made.Where(made => made.State is RunState.Partial or RunState.Failed).ToArray();
         var messages = new List<string>();
-        if (open > 0) messages.Add($"{HumanFormat.Of(open, "part")} of {_job.Parts} could not be done by any node");
+        if (open > 0)
+            messages.Add($"{HumanFormat.Of(open, "part")} of {_job.Parts} could not be done by any node");
         messages.AddRange(failed.Select(made => $"{made.Job}: {made.Message ?? "some files failed"}").Take(MostNamed));
         sum = sum with
         {
-            Reasons = waiting.Concat(failed).Aggregate(
-                messages.Count > 0 ? RunReasons.FailedParts : RunReasons.None, (all, made) => all | made.Reasons),
+            Reasons = waiting
+                .Concat(failed)
+                .Aggregate(
+                    messages.Count > 0 ? RunReasons.FailedParts : RunReasons.None,
+                    (all, made) => all | made.Reasons
+                ),
         };
-        if (waiting.Length > 0 && open == 0) return Ask(sum, waiting, messages);
-        if (waiting.Length > 0) messages.Add($"some changes need approval: {string.Join(", ", waiting.Select(made => $"holdfast approve {made.Id}"))}");
-        if (messages.Count == 0) return sum with { State = RunState.Succeeded, Message = string.Create(CultureInfo.InvariantCulture, $"{_made.Where(made => made.State != RunState.Cancelled).DistinctBy(made => made.Job).Count()} of {_job.Parts} parts were done here") };
-        return sum with { State = open > 0 && sum.Tally.Done == 0 ? RunState.Failed : RunState.Partial, Message = string.Join("; ", messages), MayPass = _made.Exists(made => made.MayPass) };
+        if (waiting.Length > 0 && open == 0)
+            return Ask(sum, waiting, messages);
+        if (waiting.Length > 0)
+            messages.Add(
+                $"some changes need approval: {string.Join(", ", waiting.Select(made => $"holdfast approve {made.Id}"))}"
+            );
+        if (messages.Count == 0)
+            return sum with
+            {
+                State = RunState.Succeeded,
+                Message = string.Create(
+                    CultureInfo.InvariantCulture,
+                    $"{_made.Where(made => made.State != RunState.Cancelled).DistinctBy(made => made.Job).Count()} of {_job.Parts} parts were done here"
+                ),
+            };
+        return sum with
+        {
+            State = open > 0 && sum.Tally.Done == 0 ? RunState.Failed : RunState.Partial,
+            Message = string.Join("; ", messages),
+            MayPass = _made.Exists(made => made.MayPass),
+        };
     }
 
     // One question about all parts, which is recognized when the next run repeats it.
     private RunRecord Ask(RunRecord sum, RunRecord[] waiting, List<string> messages)
     {
         // A part that holds changes back is named first. With such a part, the job has not saved everything.
-        var asked = waiting.OrderBy(made => made.Reasons.HasFlag(RunReasons.Overwritten)).ThenBy(made => made.Job, StringComparer.Ordinal).ToArray();
+        var asked = waiting
+            .OrderBy(made => made.Reasons.HasFlag(RunReasons.Overwritten))
+            .ThenBy(made => made.Job, StringComparer.Ordinal)
+            .ToArray();
         var named = asked.Take(1).Select(made => $"{made.Message} ({made.Job})");
         var rest = asked.Length > 1 ? [HumanFormat.Of(asked.Length - 1, "more part")] : Array.Empty<string>();
-        var digests = string.Join('\n', waiting.Select(made => $"{made.Job} {made.PlanDigest}").Order(StringComparer.Ordinal));
+        var digests = string.Join(
+            '\n',
+            waiting.Select(made => $"{made.Job} {made.PlanDigest}").Order(StringComparer.Ordinal)
+        );
         return sum with
         {
             State = RunState.Refused,
             PlanDigest = Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(digests))),
-            Reasons = asked[0].Reasons.HasFlag(RunReasons.Overwritten) ? sum.Reasons : sum.Reasons & ~RunReasons.Overwritten,
+            Reasons = asked[0].Reasons.HasFlag(RunReasons.Overwritten)
+                ? sum.Reasons
+                : sum.Reasons & ~RunReasons.Overwritten,
             Message = string.Join("; ", [.. named, .. rest, .. messages]),
             MayPass = _made.Exists(made => made.MayPass),
             LacksRoom = Array.TrueForAll(waiting, made => made.LacksRoom),
         };
     }
 
-    private RunRecord Sum(RunRecord run) => run with
-    {
-        Tally = _made.Select(made => made.Tally).Aggregate(new Tally(), (sum, one) => PlanSum.Total(sum, one) with
+    private RunRecord Sum(RunRecord run) =>
+        run with
         {
-            Entries = sum.Entries + one.Entries,
-            Done = sum.Done + one.Done,
-            BytesDone = sum.BytesDone + one.BytesDone,
-            Failed = sum.Failed + one.Failed,
-            Changed = sum.Changed + one.Changed,
-            Skipped = sum.Skipped + one.Skipped,
-        }),
-    };
+            Tally = _made
+                .Select(made => made.Tally)
+                .Aggregate(
+                    new Tally(),
+                    (sum, one) =>
+                        PlanSum.Total(sum, one) with
+                        {
+                            Entries = sum.Entries + one.Entries,
+                            Done = sum.Done + one.Done,
+                            BytesDone = sum.BytesDone + one.BytesDone,
+                            Failed = sum.Failed + one.Failed,
+                            Changed = sum.Changed + one.Changed,
+                            Skipped = sum.Skipped + one.Skipped,
+                        }
+                ),
+        };
 }

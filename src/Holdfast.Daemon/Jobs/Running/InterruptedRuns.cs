@@ -1,6 +1,7 @@
 using Holdfast.Daemon.Jobs.Logging;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
+using Holdfast.Engine.Running;
 
 namespace Holdfast.Daemon.Jobs.Running;
 
@@ -10,13 +11,27 @@ internal static class InterruptedRuns
     private const int RunsRead = 100;
     private const string Message = "interrupted: the process ended during the run";
 
-    /// <summary>Records their end. Only the process that holds the lock of the state may do so, before it starts runs.</summary>
-    public static async Task EndAsync(IStateDb state, EventLog events, ILog log, TimeProvider time, CancellationToken cancellation)
+    /// <summary>
+    /// Records their end. Only the process that holds the lock of the state may do so, before it starts runs.
+    /// </summary>
+    public static async Task EndAsync(
+        IStateDb state,
+        EventLog events,
+        ILog log,
+        TimeProvider time,
+        CancellationToken cancellation
+    )
     {
-        foreach (var run in await state.Runs.ListAsync(null, RunsRead, cancellation))
+        // Other jobs may have made any number of runs during a long one.
+        var running = new RunQuery(null, RunState.Running, null, RunsRead);
+        await foreach (var run in state.Views.AllRunsAsync(running, cancellation))
         {
-            if (run.State != RunState.Running) continue;
-            log.Warn("daemon", "a run was interrupted when its process ended; the next run continues from there", ("run", run.Id), ("job", run.Job));
+            log.Warn(
+                "daemon",
+                "a run was interrupted when its process ended; the next run continues from there",
+                ("run", run.Id),
+                ("job", run.Job)
+            );
             var ended = run with
             {
                 State = RunState.Failed,
@@ -24,8 +39,9 @@ internal static class InterruptedRuns
                 Reasons = RunReasons.Interrupted,
                 Message = Message,
             };
-            await state.Runs.UpdateAsync(ended, cancellation);
-            if (RunEvents.Ended(ended, recovered: false) is { } happened) events.Publish(happened);
+            await RunLifecycle.AmendAsync(state.Runs, ended);
+            if (RunEvents.Ended(ended, recovered: false) is { } happened)
+                events.Publish(happened);
         }
     }
 }

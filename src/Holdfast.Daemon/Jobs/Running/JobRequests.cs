@@ -27,11 +27,11 @@ public sealed class JobRequests(HoldfastConfig config, IAccounts accounts, TimeP
     }
 
     /// <summary>The store a job reads for one of its destinations; null for a job on one store.</summary>
-    public string? SourceOf(JobConfig job, string destination)
-    {
-        ArgumentNullException.ThrowIfNull(job);
-        return job.KindInfo.ChecksAnotherJob ? WriterOf(job, destination).From : job.From;
-    }
+    internal string? FindSource(JobConfig job, string destination) =>
+        (job.KindInfo.ChecksAnotherJob ? FindWriter(job, destination) ?? job : job).From;
+
+    /// <summary>Whether the data of a job is on this machine. A share can be on other nodes only.</summary>
+    internal bool HasSource(JobConfig job) => !job.KindInfo.RemovesSource || config.FindStore(job.From!) is not null;
 
     /// <summary>Creates a verify job for the files that another job copied.</summary>
     /// <param name="writer">The job that copied the files.</param>

@@ -1,9 +1,6 @@
-using Holdfast.Adapters.Files;
 using Holdfast.Daemon.Configuration;
-using Holdfast.Daemon.Jobs.Archiving;
 using Holdfast.Daemon.Jobs.Scheduling;
 using Holdfast.Daemon.Jobs.StoreAccess;
-using Holdfast.Engine;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Cluster;
 using Holdfast.Engine.Model;
@@ -15,90 +12,99 @@ namespace Holdfast.Daemon.Jobs.Running;
 /// <summary>Called when a run starts, so that its progress can be shown.</summary>
 public delegate void RunBegun(RunRecord run, RunProgress progress);
 
-/// <summary>Runs configured jobs, with one <see cref="DestinationRun"/> for each of their destinations.</summary>
-public sealed class JobRunner
+/// <summary>Runs jobs, with one <see cref="JobRun"/> for each destination, in its turn and with retries.</summary>
+internal sealed class JobRunner(
+    HoldfastConfig config,
+    IStateDb state,
+    StoreOpener stores,
+    JobRequests requests,
+    RunIds ids,
+    LiveRuns live,
+    TimeProvider time,
+    RunnerOptions? options = null
+)
 {
-    private readonly HoldfastConfig _config;
-    private readonly RunParts _parts;
-    private readonly RetryPolicy _retryPolicy;
-    private readonly SyncRecords? _records;
+    private readonly RunServices _services = new(config, state, stores, requests, ids, live, time, options ?? new());
+    private readonly RetryPolicy _retryPolicy = new(time, options?.Random ?? new Random(0), options?.Retrying);
 
-    /// <summary>Creates a runner.</summary>
-    public JobRunner(HoldfastConfig config, IStateDb state, StoreOpener stores, JobRequests requests, RunIds ids, LiveRuns live, TimeProvider time, RunnerOptions? options = null)
-    {
-        ArgumentNullException.ThrowIfNull(ids);
-        _config = config;
-        _retryPolicy = new RetryPolicy(time, options?.Random ?? new Random(0), options?.Retrying);
-        _records = options?.Records;
-        _parts = Create(stores, ids, options?.Hooks, options?.Reporter);
+    private HoldfastConfig Config => _services.Config;
 
-        RunParts Create(StoreOpener stores, RunIds ids, HookRunner? hooks, RunReporter? reporter) => new()
-        {
-            State = state,
-            Stores = stores,
-            Engine = new SyncEngine(state, time),
-            Requests = requests,
-            OverlappingJobs = new OverlappingJobs(config, state),
-            Checks = new CheckFindings(state),
-            Reduction = new VersionReduction(state, time),
-            Renewal = new WholeFileRenewal(config, state, time),
-            Trash = new TrashSweepSchedule(config, state, time),
-            Retention = new Retention(config, state, ids.Next, time),
-            Archiving = new ArchiveRules(config, options?.FindMerged, time),
-            Removal = new SourceRemoval(state, stores, ids.Next, time),
-            ArchiveCopies = options?.ArchiveCopies,
-            CheckCopies = options?.CheckCopies,
-            CheckKept = options?.CheckKept,
-            Turns = options?.Turns,
-            RoomMakers = (job, run, store) => new RoomMaker(config, state, job, run.Id, store, ids.Next, time) { MakeMore = options?.MakeRoom },
-            Failures = new RunFailureHandler(config, state, stores, options?.UnavailableStores ?? new UnavailableStores(time, isLasting: false), time),
-            Runners = options?.Runners ?? new Dictionary<JobKind, SpecialRun>(),
-            Hooks = hooks,
-            Reporter = reporter,
-            Ids = ids,
-            Live = live,
-            Time = time,
-            Records = options?.Records,
-            OpenLeases = options?.OpenLeases ?? (job => new OwnLeases(job)),
-            Clock = options?.Clock ?? BootClock.Instance,
-            ForPart = (job, destination, mayChange) => Create(stores.ForPart(job.Name, destination, mayChange), ids.OfPart(job.Part!.Value.Number), null, null),
-        };
-    }
+    private IStateDb State => _services.State;
 
     /// <summary>Returns a job by its name.</summary>
     /// <exception cref="JobException">There is none.</exception>
-    public JobConfig Find(string name) => _config.FindJob(name)
-        ?? throw new JobException($"unknown job '{name}' in {_config.File}. Jobs: {string.Join(", ", _config.Jobs.Select(j => j.Name))}");
+    public JobConfig Find(string name) =>
+        Config.FindJob(name)
+        ?? throw new JobException(
+            $"unknown job '{name}' in {Config.File}. Jobs: {string.Join(", ", Config.Jobs.Select(j => j.Name))}"
+        );
 
     /// <summary>Runs a job for all its destinations. The failure of one does not stop the others.</summary>
     /// <returns>The runs, in the order of the destinations.</returns>
-    public Task<IReadOnlyList<RunRecord>> RunAsync(string name, RunTrigger trigger, Scope scope, bool planOnly, RunBegun? begun, CancellationToken cancellation) =>
-        RunAsync(Find(name), trigger, scope, planOnly, begun, cancellation);
+    public Task<IReadOnlyList<RunRecord>> RunAsync(
+        string name,
+        RunTrigger trigger,
+        Scope scope,
+        bool planOnly,
+        RunBegun? begun,
+        CancellationToken cancellation
+    ) => RunAsync(Find(name), trigger, scope, planOnly, begun, cancellation);
 
     /// <summary>Runs a job for all its destinations, whether it is configured or not.</summary>
-    public Task<IReadOnlyList<RunRecord>> RunAsync(JobConfig job, RunTrigger trigger, Scope scope, bool planOnly, RunBegun? begun, CancellationToken cancellation)
-    {
-        ArgumentNullException.ThrowIfNull(job);
-        return RunAsync(null, new RunOrder(job, "", trigger, scope) { IsPlanOnly = planOnly, Begun = begun }, cancellation);
-    }
+    public Task<IReadOnlyList<RunRecord>> RunAsync(
+        JobConfig job,
+        RunTrigger trigger,
+        Scope scope,
+        bool planOnly,
+        RunBegun? begun,
+        CancellationToken cancellation
+    ) => RunAsync(null, new RunOrder(job, "", trigger, scope) { IsPlanOnly = planOnly, Begun = begun }, cancellation);
 
     /// <summary>Runs or plans a job by command, for each destination when no other run changes it.</summary>
-    internal Task<IReadOnlyList<RunRecord>> RunAsync(IJobGate gate, string name, bool planOnly, RunBegun? begun, CancellationToken cancellation) =>
-        RunAsync(gate, new RunOrder(Find(name), "", RunTrigger.Command, Scope.All) { IsPlanOnly = planOnly, Begun = begun }, cancellation);
+    public Task<IReadOnlyList<RunRecord>> RunAsync(
+        IJobGate gate,
+        string name,
+        bool planOnly,
+        RunBegun? begun,
+        CancellationToken cancellation
+    ) =>
+        RunAsync(
+            gate,
+            new RunOrder(Find(name), "", RunTrigger.Command, Scope.All) { IsPlanOnly = planOnly, Begun = begun },
+            cancellation
+        );
 
-    /// <summary>Runs a job by command, and deletes the trash of the last day, or the oldest versions of a backup, as far as new files need their space.</summary>
-    internal Task<IReadOnlyList<RunRecord>> MakeRoomAsync(IJobGate gate, string name, bool planOnly, RunBegun? begun, CancellationToken cancellation) =>
-        RunAsync(gate, new RunOrder(Find(name), "", RunTrigger.Command, Scope.All) { MakesRoom = true, IsPlanOnly = planOnly, Begun = begun }, cancellation);
+    /// <summary>
+    /// Runs a job by command. Recent trash, or the oldest versions of a backup, make room for new files.
+    /// </summary>
+    public Task<IReadOnlyList<RunRecord>> MakeRoomAsync(
+        IJobGate gate,
+        string name,
+        bool planOnly,
+        RunBegun? begun,
+        CancellationToken cancellation
+    ) =>
+        RunAsync(
+            gate,
+            new RunOrder(Find(name), "", RunTrigger.Command, Scope.All)
+            {
+                MakesRoom = true,
+                IsPlanOnly = planOnly,
+                Begun = begun,
+            },
+            cancellation
+        );
 
     /// <summary>Helps other nodes with the parts of a job.</summary>
-    internal Task<RunRecord> HelpAsync(JobConfig job, string destination, CancellationToken cancellation) =>
+    public Task<RunRecord> HelpAsync(JobConfig job, string destination, CancellationToken cancellation) =>
         RunOnceAsync(new RunOrder(job, destination, RunTrigger.Schedule, Scope.All) { IsHelp = true }, cancellation);
 
-    /// <summary>Makes the run that the scheduler starts: for one destination, or for all stores of a job whose destinations have no turns of their own.</summary>
-    internal async Task<IReadOnlyList<RunRecord>> RunAsync(JobStart start, CancellationToken cancellation)
+    /// <summary>Makes the run that the scheduler starts: for one destination, or for all stores of the job.</summary>
+    public async Task<IReadOnlyList<RunRecord>> RunAsync(JobStart start, CancellationToken cancellation)
     {
         var job = Find(start.Job);
-        if (start.Destination is null) return await RunAsync(job, start.Trigger, start.Scope, planOnly: false, null, cancellation);
+        if (start.Destination is null)
+            return await RunAsync(job, start.Trigger, start.Scope, planOnly: false, null, cancellation);
         await using var source = start.Group?.Share(parties => Share(job, parties)).Take();
         var order = new RunOrder(job, start.Destination, start.Trigger, start.Scope)
         {
@@ -109,14 +115,21 @@ public sealed class JobRunner
         return [await RunOnceAsync(order, cancellation)];
     }
 
-    /// <summary>Finds a run that needs approval: one that was refused or only planned, or that found file systems of its source missing.</summary>
-    /// <exception cref="JobException">There is no such run, nothing to approve, or the digest is that of another plan.</exception>
+    /// <summary>
+    /// Finds a run that was refused or only planned, or that found file systems of its source missing.
+    /// </summary>
+    /// <exception cref="JobException">
+    /// There is no such run, nothing to approve, or the digest is that of another plan.
+    /// </exception>
     public async Task<RunRecord> WaitingAsync(string id, string? digest, CancellationToken cancellation)
     {
-        var run = await _parts.State.Runs.FindAsync(id, cancellation) ?? throw new JobException($"run '{id}' not found; see: holdfast history");
+        var run =
+            await State.Runs.FindAsync(id, cancellation)
+            ?? throw new JobException($"run '{id}' not found; see: holdfast history");
         if (!HasPlan(run) && (run.State == RunState.Running || !await MissesMountsAsync(run, cancellation)))
             throw new JobException($"run {id} does not need approval; it is {run.State.ToString().ToLowerInvariant()}");
-        if (digest is not null && digest != run.PlanDigest) throw new JobException($"the plan of run {id} has digest {run.PlanDigest}, not {digest}");
+        if (digest is not null && digest != run.PlanDigest)
+            throw new JobException($"the plan of run {id} has digest {run.PlanDigest}, not {digest}");
         return run;
     }
 
@@ -125,64 +138,125 @@ public sealed class JobRunner
     /// <param name="run">The run.</param>
     /// <param name="begun">Called when the run starts; optional.</param>
     /// <param name="cancellation">Cancels the run.</param>
-    internal async Task<RunRecord> ApproveAsync(IJobGate? gate, RunRecord run, RunBegun? begun, CancellationToken cancellation)
+    public async Task<RunRecord> ApproveAsync(
+        IJobGate? gate,
+        RunRecord run,
+        RunBegun? begun,
+        CancellationToken cancellation
+    )
     {
-        ArgumentNullException.ThrowIfNull(run);
         if (run.Kind == RecordEditor.Purge)
         {
-            Task<RunRecord> PurgeAsync(CancellationToken token) => new RecordEditor(_parts.State, _parts.Stores, _parts.Time).ApplyPurgeAsync(run, token);
-            return await (gate is null ? PurgeAsync(cancellation) : gate.ReserveAsync([run.Destination], PurgeAsync, cancellation));
+            Task<RunRecord> PurgeAsync(CancellationToken token) =>
+                new RecordEditor(State, _services.Stores, _services.Time).ApplyPurgeAsync(run, token);
+            return await (
+                gate is null ? PurgeAsync(cancellation) : gate.ReserveAsync([run.Destination], PurgeAsync, cancellation)
+            );
         }
         var job = Find(run.Job);
         if (!HasPlan(run))
         {
-            // The missing file systems are gone for good: their files count as deleted from now on, in all destinations.
-            var runs = await RunAsync(gate, new RunOrder(job, "", RunTrigger.Command, Scope.All) { MountsAreGone = true, Begun = begun }, cancellation);
+            // The missing file systems are gone for good: their files count as deleted from now on, in all
+            // destinations.
+            var runs = await RunAsync(
+                gate,
+                new RunOrder(job, "", RunTrigger.Command, Scope.All) { MountsAreGone = true, Begun = begun },
+                cancellation
+            );
             return runs.FirstOrDefault(made => made.Destination == run.Destination) ?? runs[0];
         }
-        if (await Questions.OfPartsAsync(_parts.State, run, cancellation) is { Count: > 0 } asking)
+        if (await Questions.OfPartsAsync(State, run, cancellation) is { Count: > 0 } asking)
         {
             var ended = new List<RunRecord>();
-            foreach (var question in asking) ended.Add(await ApproveAsync(gate, question, begun, cancellation));
-            return ended.Find(one => one.State != RunState.Succeeded) ?? await _parts.State.Runs.FindAsync(run.Id, cancellation) ?? run;
+            foreach (var question in asking)
+                ended.Add(await ApproveAsync(gate, question, begun, cancellation));
+            return ended.Find(one => one.State != RunState.Succeeded)
+                ?? await State.Runs.FindAsync(run.Id, cancellation)
+                ?? run;
         }
         var waiting = run.Trigger == RunTrigger.Plan ? run with { Trigger = RunTrigger.Command } : run;
         var whole = job.Part is { Count: var count } ? Find(SharePart.ShareOf(job.Name)!).InParts(count) : job;
-        var order = new RunOrder(whole, run.Destination, waiting.Trigger, Scope.All) { Begun = begun };
-        Func<CancellationToken, Task<RunRecord>> approve = job.Part is { } part
-            ? token => new DividedRun(_parts, order).ApproveAsync(waiting, part.Number, token)
-            : token => new DestinationRun(_parts, order).ApproveAsync(waiting, token);
-        return await (gate is null ? approve(cancellation) : gate.RunAsync(whole.Name, run.Destination, Scope.All, approve, cancellation));
+        var order = new RunOrder(whole, run.Destination, waiting.Trigger, Scope.All)
+        {
+            Begun = begun,
+            Approved = waiting,
+        };
+        return await (
+            gate?.RunAsync(whole.Name, run.Destination, Scope.All, ApplyAsync, cancellation) ?? ApplyAsync(cancellation)
+        );
+
+        Task<RunRecord> ApplyAsync(CancellationToken token) =>
+            job.Part is { } part
+                ? new DividedRun(_services, order).ApproveAsync(part.Number, token)
+                : MakeAsync(order, token);
     }
 
     private static bool HasPlan(RunRecord run) => run.State is RunState.Refused or RunState.Planned;
 
     private async ValueTask<bool> MissesMountsAsync(RunRecord run, CancellationToken cancellation) =>
-        (await _parts.State.Findings.OpenAsync(run.Job, int.MaxValue, cancellation)).Any(open => open.Finding.Code == MissingMounts.Finding);
+        (await State.Findings.OpenAsync(run.Job, int.MaxValue, cancellation)).Any(open =>
+            open.Finding.Code == MissingMounts.Finding
+        );
 
     // Without a gate, nothing else changes the stores.
-    private async Task<IReadOnlyList<RunRecord>> RunAsync(IJobGate? gate, RunOrder order, CancellationToken cancellation)
+    private async Task<IReadOnlyList<RunRecord>> RunAsync(
+        IJobGate? gate,
+        RunOrder order,
+        CancellationToken cancellation
+    )
     {
         var job = order.Job;
-        if (order.IsPlanOnly && job.KindInfo.NotPlannable is { } reason) throw new JobException($"job '{job.Name}' cannot be planned: {reason}");
+        if (order.IsPlanOnly && job.KindInfo.NotPlannable is { } reason)
+            throw new JobException($"job '{job.Name}' cannot be planned: {reason}");
         var names = JobRequests.DestinationsOf(job);
-        if (job.Part is not null) throw new JobException($"{job.Name} is a part of a job; run all of it with: holdfast run {SharePart.ShareOf(job.Name)}");
-        if (order.IsPlanOnly) return await PlanAsync(gate, order, names, cancellation);
-        if (job.WritesDestinations) return await RunInParallelAsync(gate, order, names, cancellation);
-        if (gate is null) return await RunInOrderAsync(order, names, cancellation);
-        return await gate.RunAsync(job.Name, null, order.Scope, token => RunInOrderAsync(order, names, token), cancellation);
+        if (job.Part is not null)
+            throw new JobException(
+                $"{job.Name} is a part of a job; run all of it with: holdfast run {SharePart.ShareOf(job.Name)}"
+            );
+        if (order.IsPlanOnly)
+            return await PlanAsync(gate, order, names, cancellation);
+        if (job.WritesDestinations)
+            return await RunInParallelAsync(gate, order, names, cancellation);
+        if (gate is null)
+            return await RunInOrderAsync(order, names, cancellation);
+        return await gate.RunAsync(
+            job.Name,
+            null,
+            order.Scope,
+            token => RunInOrderAsync(order, names, token),
+            cancellation
+        );
     }
 
-    private async Task<IReadOnlyList<RunRecord>> PlanAsync(IJobGate? gate, RunOrder order, IReadOnlyList<string> names, CancellationToken cancellation)
+    private async Task<IReadOnlyList<RunRecord>> PlanAsync(
+        IJobGate? gate,
+        RunOrder order,
+        IReadOnlyList<string> names,
+        CancellationToken cancellation
+    )
     {
-        if (gate is null) return await RunInOrderAsync(order, names, cancellation);
-        if (!order.Job.WritesDestinations) return await gate.LookAsync(order.Job.Name, null, token => RunInOrderAsync(order, names, token), cancellation);
+        if (gate is null)
+            return await RunInOrderAsync(order, names, cancellation);
+        if (!order.Job.WritesDestinations)
+            return await gate.LookAsync(
+                order.Job.Name,
+                null,
+                token => RunInOrderAsync(order, names, token),
+                cancellation
+            );
         var planned = new List<RunRecord>();
-        foreach (var name in names) planned.AddRange(await gate.LookAsync(order.Job.Name, name, token => RunInOrderAsync(order, [name], token), cancellation));
+        foreach (var name in names)
+            planned.AddRange(
+                await gate.LookAsync(order.Job.Name, name, token => RunInOrderAsync(order, [name], token), cancellation)
+            );
         return planned;
     }
 
-    private async Task<IReadOnlyList<RunRecord>> RunInOrderAsync(RunOrder order, IReadOnlyList<string> names, CancellationToken cancellation)
+    private async Task<IReadOnlyList<RunRecord>> RunInOrderAsync(
+        RunOrder order,
+        IReadOnlyList<string> names,
+        CancellationToken cancellation
+    )
     {
         var ended = new List<RunRecord>();
         foreach (var name in names)
@@ -191,66 +265,146 @@ public sealed class JobRunner
             {
                 // Nothing is changed, so no lease is needed.
                 var whole = order.Job.InParts(count);
+                var claim = whole.IsReadOnly ? null : new PartClaim(whole.Division!, long.MaxValue, "");
                 foreach (var part in Enumerable.Range(1, count))
-                    ended.Add(await new DestinationRun(_parts, order with { Job = whole.OfPart(part), Destination = name, Claim = whole.IsReadOnly ? null : new PartClaim(whole.Division!, long.MaxValue, "") }).RunAsync(cancellation));
+                    ended.Add(
+                        await MakeAsync(
+                            order with
+                            {
+                                Job = whole.OfPart(part),
+                                Destination = name,
+                                Claim = claim,
+                            },
+                            cancellation
+                        )
+                    );
             }
-            else ended.Add(await new DestinationRun(_parts, order with { Destination = name }).RunAsync(cancellation));
+            else
+                ended.Add(await MakeAsync(order with { Destination = name }, cancellation));
         }
         return ended;
     }
 
-    /// <summary>Number of parts that a destination has since the first run of a job in parts; 0 for none, and while it cannot be opened.</summary>
-    internal async ValueTask<int> FindDivisionAsync(JobConfig job, string destination, CancellationToken cancellation) =>
-        await FindFactsAsync(job, destination, cancellation) is { Division: { } division } && division.Job == job.Name ? division.Parts : 0;
+    /// <summary>Number of parts that a destination has; 0 for none, and while it cannot be opened.</summary>
+    public async ValueTask<int> FindDivisionAsync(JobConfig job, string destination, CancellationToken cancellation) =>
+        await FindFactsAsync(job, destination, cancellation) is { Division: { } division } && division.Job == job.Name
+            ? division.Parts
+            : 0;
 
     // Number of parts in which a job does its work for a destination.
     private async ValueTask<int> FindPartsAsync(JobConfig job, string destination, CancellationToken cancellation)
     {
-        if (!job.KindInfo.MayHaveParts && !job.KindInfo.ChecksAnotherJob) return 1;
-        return await FindFactsAsync(job, destination, cancellation) is { } facts ? _parts.Requests.PartsOf(job, facts) : job.Parts;
+        if (!job.KindInfo.MayHaveParts && !job.KindInfo.ChecksAnotherJob)
+            return 1;
+        return await FindFactsAsync(job, destination, cancellation) is { } facts
+            ? _services.Requests.PartsOf(job, facts)
+            : job.Parts;
     }
 
-    private async ValueTask<StoreFacts?> FindFactsAsync(JobConfig job, string destination, CancellationToken cancellation)
+    private async ValueTask<StoreFacts?> FindFactsAsync(
+        JobConfig job,
+        string destination,
+        CancellationToken cancellation
+    )
     {
         try
         {
-            await using var store = await _parts.Stores.OpenAsync(destination, job, writable: false, cancellation);
+            await using var store = await _services.Stores.OpenAsync(destination, job, writable: false, cancellation);
             return store.Facts;
         }
         // The run tells why.
-        catch (StoreException) { return null; }
+        catch (StoreException)
+        {
+            return null;
+        }
     }
 
-    private async Task<IReadOnlyList<RunRecord>> RunInParallelAsync(IJobGate? gate, RunOrder order, IReadOnlyList<string> names, CancellationToken cancellation)
+    private async Task<IReadOnlyList<RunRecord>> RunInParallelAsync(
+        IJobGate? gate,
+        RunOrder order,
+        IReadOnlyList<string> names,
+        CancellationToken cancellation
+    )
     {
         var source = names.Count < 2 ? null : Share(order.Job, names.Count);
-        return await Task.WhenAll(names.Select(name => Task.Run(() => RunWithRetriesAsync(gate, order with { Destination = name, Source = source?.Take() }, cancellation), CancellationToken.None)));
+        return await Task.WhenAll(
+            names.Select(name =>
+                Task.Run(
+                    () =>
+                        RunWithRetriesAsync(
+                            gate,
+                            order with
+                            {
+                                Destination = name,
+                                Source = source?.Take(),
+                            },
+                            cancellation
+                        ),
+                    CancellationToken.None
+                )
+            )
+        );
     }
 
     private async Task<RunRecord> RunWithRetriesAsync(IJobGate? gate, RunOrder order, CancellationToken cancellation)
     {
         await using var first = order.Source;
-        if (!order.Job.KindInfo.HasRetries) return await RunInTurnAsync(gate, order, cancellation);
-        var next = order = order with { Began = _parts.Clock.GetTimestamp() };
-        return await _retryPolicy.RunAsync(order.Job, order.Scope, async (scope, token) =>
-        {
-            var current = next with { Scope = scope };
-            // Later attempts start at different times for each destination.
-            next = order with { Source = null };
-            try { return await RunInTurnAsync(gate, current, token); }
-            finally { if (first is not null) await first.DisposeAsync(); }
-        }, cancellation);
+        if (!order.Job.KindInfo.HasRetries)
+            return await RunInTurnAsync(gate, order, cancellation);
+        var next = order = order with { Began = _services.Options.Clock.GetTimestamp() };
+        return await _retryPolicy.RunAsync(
+            order.Job,
+            order.Scope,
+            async (scope, token) =>
+            {
+                var current = next with { Scope = scope };
+                // Later attempts start at different times for each destination.
+                next = order with
+                {
+                    Source = null,
+                };
+                try
+                {
+                    return await RunInTurnAsync(gate, current, token);
+                }
+                finally
+                {
+                    if (first is not null)
+                        await first.DisposeAsync();
+                }
+            },
+            cancellation
+        );
     }
 
     private Task<RunRecord> RunInTurnAsync(IJobGate? gate, RunOrder order, CancellationToken cancellation) =>
-        gate is null ? RunOnceAsync(order, cancellation) : gate.RunAsync(order.Job.Name, order.Destination, order.Scope, token => RunOnceAsync(order, token), cancellation);
+        gate is null
+            ? RunOnceAsync(order, cancellation)
+            : gate.RunAsync(
+                order.Job.Name,
+                order.Destination,
+                order.Scope,
+                token => RunOnceAsync(order, token),
+                cancellation
+            );
 
-    private async Task<RunRecord> RunOnceAsync(RunOrder order, CancellationToken cancellation)
+    /// <summary>Makes one run to one destination, without retries.</summary>
+    public async Task<RunRecord> RunOnceAsync(RunOrder order, CancellationToken cancellation)
     {
-        var run = await new DestinationRun(_parts, order).RunAsync(cancellation);
-        if (_records is not null && order.Job is { KindInfo.KeepsVersions: true, Parts: 1 } && run.State != RunState.Waiting) await _records.AfterAsync(order.Job, [run.Id], cancellation);
+        var run = await MakeAsync(order, cancellation);
+        var isBackup = order.Job is { KindInfo.KeepsVersions: true, Parts: 1 };
+        if (_services.Options.Records is { } records && isBackup && run.State != RunState.Waiting)
+            await records.AfterAsync(order.Job, [run.Id], cancellation);
         return run;
     }
 
-    private SharedSource Share(JobConfig job, int parties) => new(job, parties, _parts.State, _parts.Stores, _parts.Time);
+    private Task<RunRecord> MakeAsync(RunOrder order, CancellationToken cancellation)
+    {
+        return _services.Options.Turns?.RunAsync(order.Destination, NowAsync, cancellation) ?? NowAsync();
+
+        Task<RunRecord> NowAsync() => new JobRun(_services, order).RunAsync(cancellation);
+    }
+
+    private SharedSource Share(JobConfig job, int parties) =>
+        new(job, parties, State, _services.Stores, _services.Time);
 }

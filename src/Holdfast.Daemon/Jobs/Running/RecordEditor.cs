@@ -40,27 +40,29 @@ internal sealed class RecordEditor(IStateDb state, StoreOpener stores, TimeProvi
             Started = time.GetUtcNow(),
             WasFull = false,
         };
-        using var digest = new PlanDigest();
-        foreach (var some in plan.Operations.Chunk(1000))
-        {
-            if (digest.Count == 0)
-                await state.Runs.BeginAsync(run, cancellation);
-            foreach (var operation in some)
-                digest.Add(operation);
-            await state.Runs.AddOperationsAsync(id, some, cancellation);
-        }
-        if (digest.Count == 0)
+        if (!plan.Operations.Any())
             return elsewhere is null ? null : throw new StoreException(name, path, StoreFault.Unavailable, elsewhere);
-        run = run with
+        var lifecycle = new RunLifecycle(state, run, time) { CancelledMessage = "cancelled; nothing was deleted" };
+        return await lifecycle.RunAsync(StoreAsync, cancellation);
+
+        async Task<RunRecord> StoreAsync()
         {
-            State = isDry ? RunState.Planned : RunState.Refused,
-            Ended = time.GetUtcNow(),
-            Tally = new Tally { Removes = digest.Count },
-            PlanDigest = digest.Finish(),
-            Message = elsewhere is null ? plan.Message : $"{plan.Message}. {elsewhere}",
-        };
-        await state.Runs.UpdateAsync(run, cancellation);
-        return run;
+            await lifecycle.BeginAsync(cancellation);
+            using var digest = new PlanDigest();
+            foreach (var some in plan.Operations.Chunk(1000))
+            {
+                foreach (var operation in some)
+                    digest.Add(operation);
+                await state.Runs.AddOperationsAsync(id, some, cancellation);
+            }
+            return run with
+            {
+                State = isDry ? RunState.Planned : RunState.Refused,
+                Tally = new Tally { Removes = digest.Count },
+                PlanDigest = digest.Finish(),
+                Message = elsewhere is null ? plan.Message : $"{plan.Message}. {elsewhere}",
+            };
+        }
     }
 
     /// <summary>Whether the trash of a source has anything. Restores put there what they replace.</summary>
@@ -79,7 +81,15 @@ internal sealed class RecordEditor(IStateDb state, StoreOpener stores, TimeProvi
     public async Task<RunRecord> ApplyPurgeAsync(RunRecord run, CancellationToken cancellation)
     {
         await using var store = await OpenAsync(run.Destination, run.DestinationUuid, cancellation);
-        await using var held = await LockAsync(store, cancellation);
+        await using var held = await StoreLocking.LockAsync(store, cancellation);
+        var lifecycle = RunLifecycle.Approve(state, run with { Trigger = RunTrigger.Command }, time);
+        lifecycle.CancelledMessage = "cancelled; run 'holdfast purge' again to delete the rest";
+        await lifecycle.BeginAsync(cancellation);
+        return await lifecycle.RunAsync(() => PurgeAsync(lifecycle.Run, store, cancellation), cancellation);
+    }
+
+    private async Task<RunRecord> PurgeAsync(RunRecord run, IStore store, CancellationToken cancellation)
+    {
         var path = (await state.Runs.OutcomesAsync(run.Id, cancellation).FirstOrDefaultAsync(cancellation))
             ?.Operation
             .Path;
@@ -103,10 +113,9 @@ internal sealed class RecordEditor(IStateDb state, StoreOpener stores, TimeProvi
                 [],
                 CancellationToken.None
             );
-        run = run.Approved() with
+        run = run with
         {
             State = RunState.Succeeded,
-            Trigger = RunTrigger.Command,
             Tally = run.Tally with { Done = run.Tally.Removes },
             Message = PendingPurges.Describe(plan!.Elsewhere),
         };
@@ -124,8 +133,6 @@ internal sealed class RecordEditor(IStateDb state, StoreOpener stores, TimeProvi
                 Message = $"the files are deleted, but the catalog names them until the next run: {e.Message}",
             };
         }
-        run = run with { Ended = time.GetUtcNow() };
-        await state.Runs.UpdateAsync(run, CancellationToken.None);
         return run;
     }
 
@@ -134,7 +141,7 @@ internal sealed class RecordEditor(IStateDb state, StoreOpener stores, TimeProvi
     public async Task WriteCatalogsAsync(string name, string uuid, CancellationToken cancellation)
     {
         await using var store = await OpenAsync(name, uuid, cancellation);
-        await using var held = await LockAsync(store, cancellation);
+        await using var held = await StoreLocking.LockAsync(store, cancellation);
         await new CatalogKeeper(state, time).WriteAllAsync(store, cancellation);
     }
 
@@ -162,15 +169,4 @@ internal sealed class RecordEditor(IStateDb state, StoreOpener stores, TimeProvi
             throw;
         }
     }
-
-    private static async ValueTask<IAsyncDisposable?> LockAsync(IStore store, CancellationToken cancellation) =>
-        store.GetCapability<ILockingStore>() is not { } locking
-            ? null
-            : await locking.TryLockAsync(cancellation)
-                ?? throw new StoreException(
-                    store.Facts.Name,
-                    TreePath.Root,
-                    StoreFault.Unavailable,
-                    "another run is changing this store"
-                );
 }

@@ -18,11 +18,11 @@ internal sealed class ScheduledRunner(JobRunner runner, HoldfastConfig config, I
         try
         {
             var end = End(await runner.RunAsync(start, both.Token), start.Scope);
-            return end with { WasClosed = !end.Succeeded && window.IsCancellationRequested };
+            return end with { WasCancelled = end.WasCancelled || (!end.Succeeded && window.IsCancellationRequested) };
         }
         catch (OperationCanceledException) when (window.IsCancellationRequested && !cancellation.IsCancellationRequested)
         {
-            return new JobEnd(false, false, "its time window ended") { WasClosed = true };
+            return new JobEnd(false, false, "its time window ended") { WasCancelled = true };
         }
     }
 
@@ -43,6 +43,7 @@ internal sealed class ScheduledRunner(JobRunner runner, HoldfastConfig config, I
         var succeeded = made.Length > 0 && Array.TrueForAll(made, run => run.State == RunState.Succeeded);
         return new JobEnd(succeeded, Array.Exists(made, run => run.State == RunState.Refused), string.Join("; ", runs.Select(RunLog.Summary)))
         {
+            WasCancelled = made.Length > 0 && Array.TrueForAll(made, run => run.State == RunState.Cancelled),
             Waits = made.Length == 0 && runs.Count > 0,
             // An error of some files does not delay others.
             KeepsPace = made.Length > 0 && Array.TrueForAll(made, run => run.State is RunState.Succeeded or RunState.Partial || run is { State: RunState.Refused, PlanDigest: not null }),

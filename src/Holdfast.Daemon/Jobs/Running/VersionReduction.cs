@@ -2,6 +2,7 @@ using Holdfast.Daemon.Configuration;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
 using Holdfast.Engine.Planning;
+using Holdfast.Engine.Running;
 
 namespace Holdfast.Daemon.Jobs.Running;
 
@@ -17,7 +18,7 @@ internal sealed class VersionReduction(IStateDb state, TimeProvider time)
         await foreach (var outcome in state.Runs.OutcomesAsync(run.Id, cancellation))
             if (outcome is { TrashPath: not null, Operation: { Kind: OperationKind.Replace or OperationKind.Remove, Destination: { IsFile: true } was } } && was.Size >= reducing.MinReducedSize) paths.Add(outcome.Operation.Path);
         if (paths.Count == 0) return 0;
-        await using var held = store.GetCapability<ILockingStore>() is { } locking ? await locking.TryLockAsync(cancellation) : null;
+        await using var held = await StoreLocking.TryLockAsync(store, cancellation);
         // Another run has begun. The versions are reduced after the next change.
         if (held is null) return 0;
         var freed = 0L;

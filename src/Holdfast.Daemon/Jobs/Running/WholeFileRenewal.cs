@@ -1,6 +1,7 @@
 using Holdfast.Daemon.Configuration;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
+using Holdfast.Engine.Running;
 using Holdfast.Formatting;
 
 namespace Holdfast.Daemon.Jobs.Running;
@@ -38,7 +39,7 @@ internal sealed class WholeFileRenewal(HoldfastConfig config, IStateDb state, Ti
         var due = changed.Where(file => time.GetUtcNow() - file.WholeSince >= every || incomplete.Contains(file.Entry.Path)).ToArray();
         if (due.Length > 0)
         {
-            await using var held = destination.GetCapability<ILockingStore>() is { } locking ? await locking.TryLockAsync(cancellation) : null;
+            await using var held = await StoreLocking.TryLockAsync(destination, cancellation);
             // Another run has begun. It is done after that one.
             if (held is null) return;
             foreach (var file in due) await RenewAsync(job, file.Entry, source, destination, store, cancellation);

@@ -37,8 +37,8 @@ internal sealed record JobEnd(bool Succeeded, bool NeedsApproval, string Summary
     /// <summary>Whether the job waits for a removable store. That is not a failure, and it is not repeated before the store is back.</summary>
     public bool Waits { get; init; }
 
-    /// <summary>Whether it was cancelled because its time window ended.</summary>
-    public bool WasClosed { get; init; }
+    /// <summary>Whether it was cancelled, by a user or by the end of its time window.</summary>
+    public bool WasCancelled { get; init; }
 }
 
 /// <summary>Runs jobs. Failures are part of the result; an exception means that the run could not start, and is logged.</summary>

@@ -179,8 +179,8 @@ internal sealed class JobSlot(ScheduledJob job, DateTimeOffset since, JobHold ho
         if (end is { Succeeded: false, KeepsPace: true, Retry: null }) _hasFailedFiles = true;
         else if (end is { Succeeded: true } && run.Start.Scope.IsAll) _hasFailedFiles = false;
         if (end is { Succeeded: true } or { KeepsPace: true }) _changing?.Copied(now);
-        // The end of the time window is not a failure: the job continues in the next one.
-        if (end is { WasClosed: true }) end = null;
+        // A cancellation is not a failure. After the end of its time window, the job continues in the next one.
+        if (end is { WasCancelled: true }) end = null;
         (Running, LastStart, LastEnd, _lastTrigger, _wasCancelled) = (null, run.Since, now, run.Start.Trigger, end is null);
         if (end is not null)
         {
@@ -206,7 +206,7 @@ internal sealed class JobSlot(ScheduledJob job, DateTimeOffset since, JobHold ho
         var retried = _retried;
         _retried = null;
         // A cancelled run did not answer whether the error is still there.
-        if (end is null or { Waits: true } or { WasClosed: true })
+        if (end is null or { Waits: true } or { WasCancelled: true })
         {
             if (retried is not null) _retry = (_retry is { } other ? PendingChanges.Union(other.Scope, retried) : retried, now);
             return;

@@ -52,7 +52,7 @@ public sealed class StoreOpener(HoldfastConfig config, TimeProvider time, string
     /// <summary>Changes how stores are opened: tests put their own system calls in.</summary>
     internal Func<StoreSettings, StoreSettings>? Adjust { get; init; }
 
-    /// <summary>Opens stores that are not of this machine, by their names in the configuration.</summary>
+    /// <summary>Opens stores in place of the configured ones of these names, for tests.</summary>
     internal IReadOnlyDictionary<string, Func<CancellationToken, ValueTask<IStore>>> Others { get; init; } = new Dictionary<string, Func<CancellationToken, ValueTask<IStore>>>();
 
     /// <summary>Whether a request to a server that fails is an error at once.</summary>

@@ -1,7 +1,6 @@
 using Holdfast.Adapters.Captures;
 using Holdfast.Adapters.Merging;
 using Holdfast.Daemon.Configuration;
-using Holdfast.Daemon.Jobs;
 using Holdfast.Daemon.Jobs.Merging;
 using Holdfast.Daemon.Jobs.Running;
 using Holdfast.Daemon.Jobs.StoreAccess;
@@ -14,7 +13,7 @@ using Holdfast.State.Merging;
 namespace Holdfast.Daemon.Kinds.Consolidate;
 
 /// <summary>Merges the databases of a store into databases that have the rows of all of them.</summary>
-internal sealed class ConsolidationJob(HoldfastConfig config, IStateDb state, StoreOpener stores, MergeProcess process, LiveRuns live, TimeProvider time) : IDisposable
+internal sealed class ConsolidationJob(HoldfastConfig config, IStateDb state, StoreOpener stores, MergeProcess process, TimeProvider time) : IJobKind, IDisposable
 {
     private const string NotesName = "merged";
     private const int MinDatabase = 512;
@@ -24,31 +23,13 @@ internal sealed class ConsolidationJob(HoldfastConfig config, IStateDb state, St
     // Runs to several destinations of an archive compare at the same time, and would remove each other's notes.
     private readonly SemaphoreSlim _comparing = new(1, 1);
 
-    /// <summary>Makes a run, or only its plan.</summary>
-    public async Task<RunRecord> RunAsync(JobConfig job, RunRecord run, CancellationToken cancellation)
+    /// <inheritdoc/>
+    public async Task<RunRecord> RunAsync(JobRun run, CancellationToken cancellation)
     {
-        var isPlan = run.Trigger == RunTrigger.Plan;
-        var progress = new RunProgress { Phase = "scan" };
-        using var shown = live.Begin(run, progress);
-        await state.Runs.BeginAsync(run, cancellation);
-        try
-        {
-            var before = await StoresBefore.ReadAsync(state.Stores, cancellation);
-            await using var to = await stores.OpenAsync(run.Destination, job, writable: !isPlan, cancellation);
-            StorePresence.Check(before, to.Facts);
-            await using var held = isPlan || to.GetCapability<ILockingStore>() is not { } locking ? null
-                : await locking.TryLockAsync(cancellation) ?? throw StoreException.Locked(to);
-            if (!isPlan) await state.Stores.SaveAsync(KnownStore.Of(to.Facts, time.GetUtcNow()), cancellation);
-            run = await MergeAsync(job, run, before, to, progress, cancellation);
-        }
-        catch (MergeFailedException failure) { throw new JobException($"job '{job.Name}': {failure.Message}"); }
-        catch (OperationCanceledException) when (cancellation.IsCancellationRequested)
-        {
-            run = run with { State = RunState.Cancelled, Message = "cancelled; the next run continues from there" };
-        }
-        run = run with { Ended = time.GetUtcNow() };
-        await state.Runs.UpdateAsync(run, CancellationToken.None);
-        return run;
+        var before = await StoresBefore.ReadAsync(state.Stores, cancellation);
+        var to = await run.LockDestinationAsync(cancellation);
+        try { return await MergeAsync(run.Job, run.Record, before, to, run.Progress, cancellation); }
+        catch (MergeFailedException failure) { throw new JobException($"job '{run.Job.Name}': {failure.Message}"); }
     }
 
     /// <summary>Finds databases of which the merged databases have all rows. Those that the condition of the job rejects do not count.</summary>
@@ -147,8 +128,7 @@ internal sealed class ConsolidationJob(HoldfastConfig config, IStateDb state, St
         foreach (var store in read.Append(to.Facts.Name).Distinct(StringComparer.Ordinal))
             await state.Findings.ReplaceAsync(job.Name, store, Scope.All, [.. findings.Where(finding => finding.Store == store)], time.GetUtcNow(), cancellation);
         var ended = run with { State = merged.HasProblems ? RunState.Partial : RunState.Succeeded, Tally = merged.Tally, Message = merged.Text };
-        await new TrashSweepSchedule(config, state, time).AfterAsync(job, ended, to, cancellation);
-        return ended;
+        return merged.Tally.Entries > 0 ? ended : ended with { Blocked = findings.Count(one => one.Code == Finding.Unlisted) };
     }
 
     /// <summary>Opens a store with databases; null for one with copies that is away. Those of the other stores are merged meanwhile.</summary>

@@ -20,9 +20,8 @@ namespace Holdfast.Daemon.Kinds.Distribute;
 /// <param name="stateDirectory">The state directory.</param>
 /// <param name="state">Takes records and findings.</param>
 /// <param name="open">Opens the registry.</param>
-/// <param name="live">Shows how far runs are.</param>
 /// <param name="time">The clock.</param>
-internal sealed class DistributionJob(string stateDirectory, IStateDb state, Func<CancellationToken, ValueTask<IRegistry>> open, LiveRuns live, TimeProvider time)
+internal sealed class DistributionJob(string stateDirectory, IStateDb state, Func<CancellationToken, ValueTask<IRegistry>> open, TimeProvider time) : IJobKind
 {
     private readonly SetExports _exports = new(time);
     private const string Stale = "set-stale";
@@ -38,22 +37,15 @@ internal sealed class DistributionJob(string stateDirectory, IStateDb state, Fun
     // A set that never gets complete must not keep a command for ever.
     private static readonly TimeSpan LongestMaking = TimeSpan.FromMinutes(2);
 
-    /// <summary>Makes a run, or only its plan.</summary>
-    public async Task<RunRecord> RunAsync(JobConfig job, RunRecord run, CancellationToken cancellation)
+    /// <inheritdoc/>
+    public async Task<RunRecord> RunAsync(JobRun run, CancellationToken cancellation)
     {
-        var progress = new RunProgress { Phase = "transfer" };
-        using var shown = live.Begin(run, progress);
-        if (run.ApprovedDigest is null) await state.Runs.BeginAsync(run, cancellation);
-        else await state.Runs.UpdateAsync(run = run with { State = RunState.Running }, cancellation);
-        try { run = await DistributeAsync(job, run, progress, cancellation); }
-        catch (RegistryException e) when (e.Refusal == RegistryRefusal.Standby) { run = run with { State = RunState.Succeeded, Message = "this node is on standby; the first coordinator distributes the set" }; }
-        catch (RegistryException e) { run = run with { State = RunState.Failed, Message = e.Message, MayPass = true }; }
-        catch (OperationCanceledException) when (cancellation.IsCancellationRequested) { run = run with { State = RunState.Cancelled, Message = "cancelled; nodes go on copying the set" }; }
-        run = run with { Ended = time.GetUtcNow() };
-        await state.Runs.UpdateAsync(run, CancellationToken.None);
-        if (run.State == RunState.Refused) await Questions.KeepLatestAsync(state, run, CancellationToken.None);
-        else if (run.ApprovedDigest is not null && run.State is RunState.Succeeded or RunState.Partial) await Questions.AnswerAsync(state, run, CancellationToken.None);
-        return run;
+        run.Progress.Phase = "transfer";
+        run.Lifecycle.CancelledMessage = "cancelled; nodes go on copying the set";
+        await run.BeginAsync(cancellation);
+        try { return await DistributeAsync(run.Job, run.Record, run.Progress, cancellation); }
+        catch (RegistryException e) when (e.Refusal == RegistryRefusal.Standby) { return run.Record with { State = RunState.Succeeded, Message = "this node is on standby; the first coordinator distributes the set" }; }
+        catch (RegistryException e) { return run.Record with { State = RunState.Failed, Message = e.Message, MayPass = true }; }
     }
 
     private async Task<RunRecord> DistributeAsync(JobConfig job, RunRecord run, RunProgress progress, CancellationToken cancellation)

@@ -4,6 +4,7 @@ using Holdfast.Contracts.Commands;
 using Holdfast.Daemon.Cluster;
 using Holdfast.Daemon.Cluster.Agent;
 using Holdfast.Daemon.Configuration;
+using Holdfast.Daemon.Jobs.Running;
 using Holdfast.Daemon.Legacy.Hosts;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Cluster;
@@ -17,15 +18,13 @@ namespace Holdfast.Daemon.Kinds.Replicate;
 /// <param name="reader">Knows the cluster.</param>
 /// <param name="config">The configuration.</param>
 /// <param name="time">The clock.</param>
-internal sealed class ReplicationJob(IStateDb state, ClusterReader reader, HoldfastConfig config, TimeProvider time)
+internal sealed class ReplicationJob(IStateDb state, ClusterReader reader, HoldfastConfig config, TimeProvider time) : IJobKind
 {
-    /// <summary>Makes a run.</summary>
-    public async Task<RunRecord> RunAsync(JobConfig job, RunRecord run, CancellationToken cancellation)
+    /// <inheritdoc/>
+    public async Task<RunRecord> RunAsync(JobRun run, CancellationToken cancellation)
     {
-        await state.Runs.BeginAsync(run, cancellation);
-        run = await CheckAsync(job, run, cancellation) with { Ended = time.GetUtcNow() };
-        await state.Runs.UpdateAsync(run, cancellation);
-        return run;
+        await run.BeginAsync(cancellation);
+        return await CheckAsync(run.Job, run.Record, cancellation);
     }
 
     private async Task<RunRecord> CheckAsync(JobConfig job, RunRecord run, CancellationToken cancellation)

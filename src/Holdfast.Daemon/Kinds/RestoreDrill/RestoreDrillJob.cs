@@ -1,4 +1,5 @@
 using System.Security.Cryptography;
+using Holdfast.Daemon.Cluster.Archiving;
 using Holdfast.Daemon.Configuration;
 using Holdfast.Daemon.Jobs.Running;
 using Holdfast.Daemon.Jobs.StoreAccess;
@@ -14,46 +15,68 @@ using Holdfast.State;
 namespace Holdfast.Daemon.Kinds.RestoreDrill;
 
 /// <summary>
-/// Brings a sample of what a store keeps back into a directory of its own, by the same way a restore goes, and compares each file with what
-/// is recorded of it. A backup that was never restored is a hope.
+/// Restores a sample of a store's files and versions into a temporary directory, and compares each with its record.
+/// What does not come back right is a finding, and the run is partial.
 /// </summary>
-internal sealed class RestoreDrillJob(HoldfastConfig config, IStateDb state, StoreOpener stores, JobRequests requests, LiveRuns live, TimeProvider time, Random random)
+internal sealed class RestoreDrillJob(IStateDb state, CopyChecks copies, TimeProvider time, Random random) : IJobKind
 {
     private readonly Lock _gate = new();
 
-    /// <summary>Makes a drill; what does not come back right is a finding, and the run is partial.</summary>
-    public async Task<RunRecord> RunAsync(JobConfig job, RunRecord run, CancellationToken cancellation)
+    /// <inheritdoc/>
+    public Task<RunRecord> RunAsync(JobRun run, CancellationToken cancellation) =>
+        copies.AddToAsync(run, () => DrillAsync(run, cancellation), cancellation);
+
+    private async Task<RunRecord> DrillAsync(JobRun drill, CancellationToken cancellation)
     {
-        var progress = new RunProgress();
-        using var shown = live.Begin(run, progress);
-        await state.Runs.BeginAsync(run, cancellation);
+        var (job, run, progress) = (drill.Job, drill.Record, drill.Progress);
+        var (config, stores, requests) = (drill.Services.Config, drill.Services.Stores, drill.Services.Requests);
         var writer = requests.WriterOf(job, run.Destination);
-        await using var store = await stores.OpenAsync(run.Destination, job, writable: false, cancellation);
+        var store = await drill.OpenAsync(run.Destination, writable: false, cancellation);
+        await drill.BeginAsync(cancellation);
         writer = writer.InParts(requests.PartsOf(writer, store.Facts));
         if (writer.Parts > 1)
         {
-            writer = writer.OfPart(random.Next(writer.Parts) + 1);
+            lock (_gate)
+                writer = writer.OfPart(random.Next(writer.Parts) + 1);
             // Other machines may have done it last.
             await new CatalogKeeper(state, time).ReadAllAsync(store, cancellation);
         }
         // A state that was lost has no records until the next run.
-        await using var catalogs = await state.Baselines.FindPairAsync(writer.Name, store.Facts.Uuid, cancellation) is null
+        await using var catalogs = await state.Baselines.FindPairAsync(writer.Name, store.Facts.Uuid, cancellation)
+            is null
             ? await CatalogRecords.ReadAsync(state, store, time, cancellation)
             : null;
         var records = catalogs?.State ?? state;
-        var pair = await records.Baselines.FindPairAsync(writer.Name, store.Facts.Uuid, cancellation)
-            ?? throw new JobException($"job '{job.Name}': no records of {run.Destination} yet; run '{writer.Name}' first");
-        var (sample, versions) = await SampleAsync(records, pair, job.OptionsOf<RestoreDrillOptions>().Sample, cancellation);
+        var pair =
+            await records.Baselines.FindPairAsync(writer.Name, store.Facts.Uuid, cancellation)
+            ?? throw new JobException(
+                $"job '{job.Name}': no records of {run.Destination} yet; run '{writer.Name}' first"
+            );
+        var (sample, versions) = await SampleAsync(
+            records,
+            pair,
+            job.OptionsOf<RestoreDrillOptions>().Sample,
+            cancellation
+        );
         progress.Phase = "transfer";
         progress.TotalOperations = sample.Count + versions.Count;
         using var place = ScratchDirectory.Make(TemporaryDirectory.Of(config), $"drill-{job.Name}");
-        var outcomes = await CarryAsync(records, run, store, sample, place, progress, cancellation);
+        var outcomes = await RestoreAsync(records, stores, run, store, sample, place, progress, cancellation);
         outcomes.AddRange(await ReadVersionsAsync(records, store, pair, versions, outcomes.Count, cancellation));
         await state.Runs.CommitAsync(run.Id, null, outcomes, [], cancellation);
-        return await EndAsync(job, run, outcomes, cancellation);
+        return await ReportAsync(job, run, outcomes, cancellation);
     }
 
-    private async Task<List<Outcome>> CarryAsync(IStateDb records, RunRecord run, IStore store, IReadOnlyList<BaselineEntry> sample, ScratchDirectory place, RunProgress progress, CancellationToken cancellation)
+    private async Task<List<Outcome>> RestoreAsync(
+        IStateDb records,
+        StoreOpener stores,
+        RunRecord run,
+        IStore store,
+        IReadOnlyList<BaselineEntry> sample,
+        ScratchDirectory place,
+        RunProgress progress,
+        CancellationToken cancellation
+    )
     {
         await using var scratch = SqliteStateDb.Open(place.Place("state"));
         await using var to = await stores.OpenDirectoryAsync(place.Place("files"), cancellation);
@@ -66,16 +89,35 @@ internal sealed class RestoreDrillJob(HoldfastConfig config, IStateDb state, Sto
             Source = chosen,
             Destination = to,
             Before = await StoresBefore.ReadAsync(scratch.Stores, cancellation),
-            Planner = new MirrorPlanner(new MirrorRules { IsCopy = true }, Fidelity.Common(store.Facts.Fidelity, to.Facts.Fidelity)),
+            Planner = new MirrorPlanner(
+                new MirrorRules { IsCopy = true },
+                Fidelity.Common(store.Facts.Fidelity, to.Facts.Fidelity)
+            ),
             MayStream = true,
             Progress = progress,
         };
         await new SyncEngine(scratch, time).RunAsync(copy, cancellation);
+        // Files that were not tried are no damage.
+        cancellation.ThrowIfCancellationRequested();
         var outcomes = new List<Outcome>();
         foreach (var (row, i) in sample.Select((row, i) => (row, i)))
         {
-            var operation = new Operation { Seq = i + 1, Kind = OperationKind.Check, Path = row.Path, Baseline = row, Source = row.AsSeen(row.Source), Destination = row.AsSeen(row.Destination), Reason = "restore and compare" };
-            var problem = await ProblemAsync(to, row, await scratch.Runs.HistoryAsync(row.Path, 1, cancellation), cancellation);
+            var operation = new Operation
+            {
+                Seq = i + 1,
+                Kind = OperationKind.Check,
+                Path = row.Path,
+                Baseline = row,
+                Source = row.AsSeen(row.Source),
+                Destination = row.AsSeen(row.Destination),
+                Reason = "restore and compare",
+            };
+            var problem = await ProblemAsync(
+                to,
+                row,
+                await scratch.Runs.HistoryAsync(row.Path, 1, cancellation),
+                cancellation
+            );
             outcomes.Add(new Outcome(operation, problem is null ? OutcomeKind.Done : OutcomeKind.Failed, problem));
         }
         return outcomes;
@@ -83,12 +125,21 @@ internal sealed class RestoreDrillJob(HoldfastConfig config, IStateDb state, Sto
 
     // A restore reads a version in the same way, and writes it like the files above.
     private static async Task<List<Outcome>> ReadVersionsAsync(
-        IStateDb records, IStore store, SyncPair pair, IReadOnlyList<TrashedVersion> versions, int seq, CancellationToken cancellation)
+        IStateDb records,
+        IStore store,
+        SyncPair pair,
+        IReadOnlyList<TrashedVersion> versions,
+        int seq,
+        CancellationToken cancellation
+    )
     {
         var (hashes, damages, outcomes) = (new RecordedHashes(records, store), new List<Damage>(), new List<Outcome>());
         foreach (var version in versions)
         {
-            try { await hashes.CheckAsync(version, cancellation); }
+            try
+            {
+                await hashes.CheckAsync(version, cancellation);
+            }
             catch (StoreException e) when (e.Fault != StoreFault.Unavailable)
             {
                 damages.Add(await KeptCheck.DescribeAsync(hashes, version, e.Cause, cancellation));
@@ -97,57 +148,126 @@ internal sealed class RestoreDrillJob(HoldfastConfig config, IStateDb state, Sto
         var needs = await ContentNeeds.ReadAsync(records, pair, damages, cancellation);
         foreach (var version in versions)
         {
-            var read = new Operation { Seq = ++seq, Kind = OperationKind.Check, Path = version.Path, Destination = version.Was, Reason = "read a version" };
-            outcomes.Add(damages.Find(damage => damage.Version == version) is { } found
-                ? new Outcome(read, OutcomeKind.Failed, (await needs.NameSnapshotsAsync(found, cancellation)).Message)
-                : new Outcome(read, OutcomeKind.Done));
+            var read = new Operation
+            {
+                Seq = ++seq,
+                Kind = OperationKind.Check,
+                Path = version.Path,
+                Destination = version.Was,
+                Reason = "read a version",
+            };
+            outcomes.Add(
+                damages.Find(damage => damage.Version == version) is { } found
+                    ? new Outcome(
+                        read,
+                        OutcomeKind.Failed,
+                        (await needs.NameSnapshotsAsync(found, cancellation)).Message
+                    )
+                    : new Outcome(read, OutcomeKind.Done)
+            );
         }
         return outcomes;
     }
 
-    private static async ValueTask<string?> ProblemAsync(IStore to, BaselineEntry row, IReadOnlyList<(RunRecord Run, Outcome Outcome)> history, CancellationToken cancellation)
+    private static async ValueTask<string?> ProblemAsync(
+        IStore to,
+        BaselineEntry row,
+        IReadOnlyList<(RunRecord Run, Outcome Outcome)> history,
+        CancellationToken cancellation
+    )
     {
         if (await to.StatAsync(row.Path, cancellation) is not { } back)
-            return history.Count > 0 && history[0].Outcome.Message is { } why ? $"restore failed: {why}" : "restore failed: the store does not have it";
-        if (back.Size != row.Size) return $"restored with {back.Size} bytes instead of {row.Size}";
-        if (row.Hash is not { Kind: HashKind.Sha256 } recorded) return null;
+            return history.Count > 0 && history[0].Outcome.Message is { } why
+                ? $"restore failed: {why}"
+                : "restore failed: the store does not have it";
+        if (back.Size != row.Size)
+            return $"restored with {back.Size} bytes instead of {row.Size}";
+        if (row.Hash is not { Kind: HashKind.Sha256 } recorded)
+            return null;
         await using var reader = await to.OpenReadAsync(back, cancellation);
         using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
         var buffer = new byte[256 * 1024];
         while (await reader.ReadAsync(buffer, cancellation) is { IsEnd: false } block)
         {
-            if (block.Hole > 0) for (var left = block.Hole; left > 0; left -= Math.Min(left, buffer.Length)) hash.AppendData(new byte[Math.Min(left, buffer.Length)]);
-            else hash.AppendData(buffer.AsSpan(0, block.Length));
+            if (block.Hole > 0)
+                for (var left = block.Hole; left > 0; left -= Math.Min(left, buffer.Length))
+                    hash.AppendData(new byte[Math.Min(left, buffer.Length)]);
+            else
+                hash.AppendData(buffer.AsSpan(0, block.Length));
         }
-        return hash.GetHashAndReset().AsSpan().SequenceEqual(recorded.Value.Span) ? null : "restored with wrong content";
+        return hash.GetHashAndReset().AsSpan().SequenceEqual(recorded.Value.Span)
+            ? null
+            : "restored with wrong content";
     }
 
-    private async Task<RunRecord> EndAsync(JobConfig job, RunRecord run, List<Outcome> outcomes, CancellationToken cancellation)
+    private async Task<RunRecord> ReportAsync(
+        JobConfig job,
+        RunRecord run,
+        List<Outcome> outcomes,
+        CancellationToken cancellation
+    )
     {
         var failed = outcomes.Where(outcome => outcome.Kind == OutcomeKind.Failed).ToList();
-        var tally = new Tally { Checks = outcomes.Count, Done = outcomes.Count - failed.Count, Failed = failed.Count, Bytes = outcomes.Sum(o => o.Operation.Bytes), BytesDone = outcomes.Where(o => o.Kind == OutcomeKind.Done).Sum(o => o.Operation.Bytes) };
-        var findings = failed.ConvertAll(outcome => new Finding("restore-drill", Severity.Error, outcome.Operation.Path, $"{outcome.Message}", "this backup cannot be restored; 'holdfast verify --read' finds all damage, and repairs it from other copies") { Store = run.Destination });
-        await state.Findings.ReplaceAsync(job.Name, run.Destination, Scope.All, findings, time.GetUtcNow(), cancellation);
-        run = run with { State = failed.Count == 0 ? RunState.Succeeded : RunState.Partial, Tally = tally, Ended = time.GetUtcNow(), Message = failed.Count == 0 ? null : $"{failed.Count} of {HumanFormat.Of(outcomes.Count, "file")} could not be restored correctly" };
-        await state.Runs.UpdateAsync(run, cancellation);
-        return run;
+        var tally = new Tally
+        {
+            Checks = outcomes.Count,
+            Done = outcomes.Count - failed.Count,
+            Failed = failed.Count,
+            Bytes = outcomes.Sum(o => o.Operation.Bytes),
+            BytesDone = outcomes.Where(o => o.Kind == OutcomeKind.Done).Sum(o => o.Operation.Bytes),
+        };
+        var findings = failed.ConvertAll(outcome => new Finding(
+            "restore-drill",
+            Severity.Error,
+            outcome.Operation.Path,
+            $"{outcome.Message}",
+            "this backup cannot be restored; 'holdfast verify --read' finds all damage, and repairs it from other copies"
+        )
+        {
+            Store = run.Destination,
+        });
+        await state.Findings.ReplaceAsync(
+            job.Name,
+            run.Destination,
+            Scope.All,
+            findings,
+            time.GetUtcNow(),
+            cancellation
+        );
+        return run with
+        {
+            State = failed.Count == 0 ? RunState.Succeeded : RunState.Partial,
+            Tally = tally,
+            Message =
+                failed.Count == 0
+                    ? null
+                    : $"{failed.Count} of {HumanFormat.Of(outcomes.Count, "file")} could not be restored correctly",
+        };
     }
 
     // Each file and each version has the same chance, and no list of all of them is held.
     private async Task<(List<BaselineEntry> Files, List<TrashedVersion> Versions)> SampleAsync(
-        IStateDb records, SyncPair pair, int count, CancellationToken cancellation)
+        IStateDb records,
+        SyncPair pair,
+        int count,
+        CancellationToken cancellation
+    )
     {
         var files = records.Baselines.ReadAsync(pair, Scope.All, cancellation).Where(row => row.Kind == EntryKind.File);
-        var versions = records.Versions.OfStoreAsync(pair.DestinationUuid, cancellation)
+        var versions = records
+            .Versions.OfStoreAsync(pair.DestinationUuid, cancellation)
             .Where(version => KeptCheck.IsRestored(version) && version.Hash is not null);
         var sample = new List<object>(count);
         var seen = 0;
         await foreach (var content in files.Concat<object>(versions))
         {
             int place;
-            lock (_gate) place = random.Next(++seen);
-            if (sample.Count < count) sample.Add(content);
-            else if (place < count) sample[place] = content;
+            lock (_gate)
+                place = random.Next(++seen);
+            if (sample.Count < count)
+                sample.Add(content);
+            else if (place < count)
+                sample[place] = content;
         }
         var rows = sample.OfType<BaselineEntry>().ToList();
         rows.Sort((a, b) => CanonicalOrder.Compare(a.Path.Bytes, false, b.Path.Bytes, false));
@@ -157,15 +277,30 @@ internal sealed class RestoreDrillJob(HoldfastConfig config, IStateDb state, Sto
     /// <summary>Some files of a store and the directories above them.</summary>
     private sealed class SampleStore(RestoredView inner, IReadOnlyList<BaselineEntry> sample) : StoreWrapper(inner)
     {
-        public override async IAsyncEnumerable<Entry> ListAsync(ListRequest request, [System.Runtime.CompilerServices.EnumeratorCancellation] CancellationToken cancellation)
+        public override async IAsyncEnumerable<Entry> ListAsync(
+            ListRequest request,
+            [System.Runtime.CompilerServices.EnumeratorCancellation] CancellationToken cancellation
+        )
         {
             var last = TreePath.Root;
             foreach (var row in sample)
             {
-                if (await Inner.StatAsync(row.Path, cancellation) is not { IsFile: true } entry) continue;
+                if (await Inner.StatAsync(row.Path, cancellation) is not { IsFile: true } entry)
+                    continue;
                 var above = new Stack<TreePath>();
-                for (var directory = row.Path.Parent; !directory.IsRoot && directory != last && !last.IsBelow(directory); directory = directory.Parent) above.Push(directory);
-                foreach (var directory in above) yield return new Entry { Path = directory, Kind = EntryKind.Directory, Mode = Modes.O700 };
+                for (
+                    var directory = row.Path.Parent;
+                    !directory.IsRoot && directory != last && !last.IsBelow(directory);
+                    directory = directory.Parent
+                )
+                    above.Push(directory);
+                foreach (var directory in above)
+                    yield return new Entry
+                    {
+                        Path = directory,
+                        Kind = EntryKind.Directory,
+                        Mode = Modes.O700,
+                    };
                 last = row.Path;
                 yield return entry;
             }

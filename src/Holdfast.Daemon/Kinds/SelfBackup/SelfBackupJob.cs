@@ -4,7 +4,6 @@ using Holdfast.Adapters.Secrets;
 using Holdfast.Daemon.Configuration;
 using Holdfast.Daemon.Configuration.Loading;
 using Holdfast.Daemon.Jobs.Running;
-using Holdfast.Daemon.Jobs.StoreAccess;
 using Holdfast.Daemon.Restoring;
 using Holdfast.Daemon.Restoring.SelfBackup;
 using Holdfast.Engine.Abstractions;
@@ -19,10 +18,17 @@ namespace Holdfast.Daemon.Kinds.SelfBackup;
 internal delegate Task CopyState(string file, CancellationToken cancellation);
 
 /// <summary>
-/// Backs Holdfast's own configuration, state and keys up: an encrypted archive in each destination, opened again where it lies before
-/// it counts, of which the newest are kept. Archives that this state has no run of, as another machine of the same name writes them, are left alone.
+/// Writes an encrypted archive of Holdfast's own configuration, state and keys, reads it back, and deletes the oldest.
+/// Archives without a run in this state are left alone: another machine of the same name may have written them.
 /// </summary>
-internal sealed class SelfBackupJob(HoldfastConfig config, IStateDb state, StoreOpener stores, SecretReader secrets, IAccounts accounts, LiveRuns live, CopyState snapshot, TimeProvider time)
+internal sealed class SelfBackupJob(
+    HoldfastConfig config,
+    IStateDb state,
+    SecretReader secrets,
+    IAccounts accounts,
+    CopyState snapshot,
+    TimeProvider time
+) : IJobKind
 {
     /// <summary>How the directories begin in which archives are made.</summary>
     public const string Scratch = "own-state-";
@@ -31,30 +37,47 @@ internal sealed class SelfBackupJob(HoldfastConfig config, IStateDb state, Store
     private const int MaxRuns = 100_000;
     private readonly SelfBackupFiles _files = new(config, new SystemPathResolver(), accounts);
 
-    /// <summary>Makes an archive and brings it to a destination.</summary>
-    public async Task<RunRecord> RunAsync(JobConfig job, RunRecord run, CancellationToken cancellation)
+    /// <inheritdoc/>
+    public async Task<RunRecord> RunAsync(JobRun run, CancellationToken cancellation)
     {
-        var before = await StoresBefore.ReadAsync(state.Stores, cancellation);
-        await using var store = await stores.OpenAsync(run.Destination, job, writable: true, cancellation);
-        StorePresence.Check(before, store.Facts);
+        var (job, destination, progress) = (run.Job, run.Order.Destination, run.Progress);
+        var store = await run.OpenAsync(destination, writable: true, cancellation);
         var passphrase = await PassphraseAsync(job, cancellation);
-        using var place = ScratchDirectory.Make(config.StateDirectory, $"{Scratch}{run.Destination}-{run.Id}");
-        var ours = await OursAsync(job, run.Destination, cancellation);
-        run = run with { Started = await FreeMomentAsync(store, ours, run.Started, cancellation) };
-        // Before the run is recorded: an archive must not tell of a run that is at work for ever.
-        var archive = await MakeAsync(place, run, passphrase, cancellation);
-        await state.Runs.BeginAsync(run, cancellation);
-        var progress = new RunProgress { Phase = "transfer", TotalOperations = 1, TotalBytes = new FileInfo(archive).Length };
-        using var shown = live.Begin(run, progress);
-        await using var held = store.GetCapability<ILockingStore>() is { } locking
-            ? await locking.TryLockAsync(cancellation) ?? throw new StoreException(run.Destination, TreePath.Root, StoreFault.Unavailable, "another run is changing this store") : null;
-        await state.Stores.SaveAsync(KnownStore.Of(store.Facts, time.GetUtcNow()), cancellation);
-        var name = ArchiveName.Of(Environment.MachineName, run.Started);
+        using var place = ScratchDirectory.Make(config.StateDirectory, $"{Scratch}{destination}-{run.Record.Id}");
+        var ours = await OursAsync(job, destination, cancellation);
+        run.Lifecycle.Run = run.Record with
+        {
+            Started = await FreeMomentAsync(store, ours, run.Record.Started, cancellation),
+        };
+        // Before the run begins: the state in the archive must not have a run that never ends.
+        var archive = await MakeAsync(place, run.Record, passphrase, cancellation);
+        (progress.Phase, progress.TotalOperations, progress.TotalBytes) = ("transfer", 1, new FileInfo(archive).Length);
+        await run.LockAsync(store, cancellation);
+        var name = ArchiveName.Of(Environment.MachineName, run.Record.Started);
         await WriteAsync(store, name, archive, mayReplace: ours.Contains(name), cancellation);
         await ProveAsync(store, name, passphrase, cancellation);
         ours.Add(name);
-        var removed = await PruneAsync(store, name.Machine, ours, job.OptionsOf<SelfBackupOptions>().Archives, time.GetUtcNow(), cancellation);
-        return await EndAsync(job, run, new Tally { Creates = 1, Removes = removed, Done = 1 + removed, Bytes = progress.TotalBytes, BytesDone = progress.TotalBytes }, cancellation);
+        var removed = await PruneAsync(
+            store,
+            name.Machine,
+            ours,
+            job.OptionsOf<SelfBackupOptions>().Archives,
+            time.GetUtcNow(),
+            cancellation
+        );
+        return await ReportAsync(
+            job,
+            run.Record,
+            new Tally
+            {
+                Creates = 1,
+                Removes = removed,
+                Done = 1 + removed,
+                Bytes = progress.TotalBytes,
+                BytesDone = progress.TotalBytes,
+            },
+            cancellation
+        );
     }
 
     private async ValueTask<string> PassphraseAsync(JobConfig job, CancellationToken cancellation)
@@ -62,18 +85,32 @@ internal sealed class SelfBackupJob(HoldfastConfig config, IStateDb state, Store
         try
         {
             var passphrase = await secrets.ReadAsync(job.OptionsOf<SelfBackupOptions>().Passphrase!, cancellation);
-            return passphrase.Length >= MinPassphrase ? passphrase : throw new JobException($"job '{job.Name}': the passphrase must have at least {MinPassphrase} characters");
+            return passphrase.Length >= MinPassphrase
+                ? passphrase
+                : throw new JobException(
+                    $"job '{job.Name}': the passphrase must have at least {MinPassphrase} characters"
+                );
         }
-        catch (SecretException e) { throw new JobException($"job '{job.Name}': cannot read the passphrase: {e.Message}"); }
+        catch (SecretException e)
+        {
+            throw new JobException($"job '{job.Name}': cannot read the passphrase: {e.Message}");
+        }
     }
 
-    private async Task<string> MakeAsync(ScratchDirectory place, RunRecord run, string passphrase, CancellationToken cancellation)
+    private async Task<string> MakeAsync(
+        ScratchDirectory place,
+        RunRecord run,
+        string passphrase,
+        CancellationToken cancellation
+    )
     {
         var databases = new List<OwnFile> { _files.Database(SqliteStateDb.FileName) };
         await snapshot(In(place, SqliteStateDb.FileName), cancellation);
         await RecordAsync(place, run, cancellation);
-        if (await new SyncStateDb(config.StateDirectory).SnapshotAsync(In(place, SyncStateDb.FileName), cancellation)) databases.Add(_files.Database(SyncStateDb.FileName));
-        if (Registry.Snapshot(config.StateDirectory, In(place, Registry.FileName))) databases.Add(_files.Database(Registry.FileName));
+        if (await new SyncStateDb(config.StateDirectory).SnapshotAsync(In(place, SyncStateDb.FileName), cancellation))
+            databases.Add(_files.Database(SyncStateDb.FileName));
+        if (Registry.Snapshot(config.StateDirectory, In(place, Registry.FileName)))
+            databases.Add(_files.Database(Registry.FileName));
         var manifest = new Manifest
         {
             Program = ProgramVersion.Text,
@@ -85,68 +122,195 @@ internal sealed class SelfBackupJob(HoldfastConfig config, IStateDb state, Store
             Files = [.. _files.Find(), .. databases],
         };
         var archive = In(place, "archive");
-        await Archive.WriteAsync(manifest, PathOf, In(place, "plain"), archive, passphrase, cancellation);
+        await Restoring.SelfBackup.Archive.WriteAsync(
+            manifest,
+            PathOf,
+            In(place, "plain"),
+            archive,
+            passphrase,
+            cancellation
+        );
         return archive;
 
         string PathOf(OwnFile own)
         {
-            if (databases.Contains(own)) return In(place, own.Path);
+            if (databases.Contains(own))
+                return In(place, own.Path);
             return own.IsState ? Path.Combine(config.StateDirectory, own.Path) : own.Path;
         }
     }
 
-    /// <summary>Records the run in the copy, as one that succeeded: nobody gets anything from an archive that does not lie whole where it belongs.</summary>
+    /// <summary>Records the run in the copy as succeeded: only a complete archive can be restored.</summary>
     private async Task RecordAsync(ScratchDirectory place, RunRecord run, CancellationToken cancellation)
     {
         await using var copy = SqliteStateDb.Open(place.Path);
-        await copy.Runs.BeginAsync(run, cancellation);
-        await copy.Runs.UpdateAsync(run with { State = RunState.Succeeded, Ended = time.GetUtcNow(), Tally = new Tally { Creates = 1, Done = 1 } }, cancellation);
+        await RunLifecycle.RecordAsync(
+            copy.Runs,
+            run with
+            {
+                State = RunState.Succeeded,
+                Ended = time.GetUtcNow(),
+                Tally = new Tally { Creates = 1, Done = 1 },
+            },
+            cancellation
+        );
     }
 
     /// <summary>The archives that runs of a job wrote to a destination, by the record of these runs.</summary>
-    private async Task<HashSet<ArchiveName>> OursAsync(JobConfig job, string destination, CancellationToken cancellation) =>
-        [.. (await state.Runs.ListAsync(job.Name, MaxRuns, cancellation)).Where(run => run.Destination == destination).Select(run => ArchiveName.Of(Environment.MachineName, run.Started))];
+    private async Task<HashSet<ArchiveName>> OursAsync(
+        JobConfig job,
+        string destination,
+        CancellationToken cancellation
+    ) =>
+        [
+            .. (await state.Runs.ListAsync(job.Name, MaxRuns, cancellation))
+                .Where(run => run.Destination == destination)
+                .Select(run => ArchiveName.Of(Environment.MachineName, run.Started)),
+        ];
 
     // A machine of the same name may have written its own within this very second.
-    private static async ValueTask<DateTimeOffset> FreeMomentAsync(IStore store, HashSet<ArchiveName> ours, DateTimeOffset moment, CancellationToken cancellation)
+    private static async ValueTask<DateTimeOffset> FreeMomentAsync(
+        IStore store,
+        HashSet<ArchiveName> ours,
+        DateTimeOffset moment,
+        CancellationToken cancellation
+    )
     {
-        while (ArchiveName.Of(Environment.MachineName, moment) is var name && !ours.Contains(name) && await store.StatAsync(name.Path, cancellation) is not null) moment = moment.AddSeconds(1);
+        while (
+            ArchiveName.Of(Environment.MachineName, moment) is var name
+            && !ours.Contains(name)
+            && await store.StatAsync(name.Path, cancellation) is not null
+        )
+            moment = moment.AddSeconds(1);
         return moment;
     }
 
-    private async Task WriteAsync(IStore store, ArchiveName name, string archive, bool mayReplace, CancellationToken cancellation)
+    private async Task WriteAsync(
+        IStore store,
+        ArchiveName name,
+        string archive,
+        bool mayReplace,
+        CancellationToken cancellation
+    )
     {
         var owner = new SystemPathResolver().Resolve(config.StateDirectory).End;
-        var wanted = new Entry { Path = name.Path, Kind = EntryKind.File, Size = new FileInfo(archive).Length, Mode = Modes.O600, Uid = owner?.Uid ?? 0, Gid = owner?.Gid ?? 0, Mtime = (time.GetUtcNow() - DateTimeOffset.UnixEpoch).Ticks * 100 };
-        if (store.GetCapability<IDirectoryStore>() is { } directories && await store.StatAsync(ArchiveName.Directory, cancellation) is null)
-            await directories.MakeDirectoryAsync(wanted with { Path = ArchiveName.Directory, Kind = EntryKind.Directory, Size = 0, Mode = Modes.O700 }, cancellation);
+        var wanted = new Entry
+        {
+            Path = name.Path,
+            Kind = EntryKind.File,
+            Size = new FileInfo(archive).Length,
+            Mode = Modes.O600,
+            Uid = owner?.Uid ?? 0,
+            Gid = owner?.Gid ?? 0,
+            Mtime = (time.GetUtcNow() - DateTimeOffset.UnixEpoch).Ticks * 100,
+        };
+        if (
+            store.GetCapability<IDirectoryStore>() is { } directories
+            && await store.StatAsync(ArchiveName.Directory, cancellation) is null
+        )
+            await directories.MakeDirectoryAsync(
+                wanted with
+                {
+                    Path = ArchiveName.Directory,
+                    Kind = EntryKind.Directory,
+                    Size = 0,
+                    Mode = Modes.O700,
+                },
+                cancellation
+            );
         await using var content = new FileContent(archive, wanted);
-        await store.WriteAsync(new WriteRequest { Wanted = wanted, Content = content, Replaces = mayReplace ? await store.StatAsync(name.Path, cancellation) : null }, cancellation);
+        await store.WriteAsync(
+            new WriteRequest
+            {
+                Wanted = wanted,
+                Content = content,
+                Replaces = mayReplace ? await store.StatAsync(name.Path, cancellation) : null,
+            },
+            cancellation
+        );
     }
 
-    private static async Task ProveAsync(IStore store, ArchiveName name, string passphrase, CancellationToken cancellation)
+    private static async Task ProveAsync(
+        IStore store,
+        ArchiveName name,
+        string passphrase,
+        CancellationToken cancellation
+    )
     {
-        var written = await store.StatAsync(name.Path, cancellation) ?? throw new StoreException(store.Facts.Name, name.Path, StoreFault.Other, "the archive is missing after the upload");
-        try { await new ArchiveDirectory(store).ReadAsync(written, stream => Archive.OpenAsync(stream, Stream.Null, passphrase, cancellation), cancellation); }
-        catch (EncryptionException e) { throw new StoreException(store.Facts.Name, name.Path, StoreFault.Other, $"the archive could not be verified: {e.Message}", e); }
+        var written =
+            await store.StatAsync(name.Path, cancellation)
+            ?? throw new StoreException(
+                store.Facts.Name,
+                name.Path,
+                StoreFault.Other,
+                "the archive is missing after the upload"
+            );
+        try
+        {
+            await new ArchiveDirectory(store).ReadAsync(
+                written,
+                stream => Restoring.SelfBackup.Archive.OpenAsync(stream, Stream.Null, passphrase, cancellation),
+                cancellation
+            );
+        }
+        catch (EncryptionException e)
+        {
+            throw new StoreException(
+                store.Facts.Name,
+                name.Path,
+                StoreFault.Other,
+                $"the archive could not be verified: {e.Message}",
+                e
+            );
+        }
     }
 
-    private static async Task<int> PruneAsync(IStore store, string machine, HashSet<ArchiveName> ours, int most, DateTimeOffset now, CancellationToken cancellation)
+    private static async Task<int> PruneAsync(
+        IStore store,
+        string machine,
+        HashSet<ArchiveName> ours,
+        int most,
+        DateTimeOffset now,
+        CancellationToken cancellation
+    )
     {
-        var old = (await new ArchiveDirectory(store).ListAsync(machine, now, cancellation)).Where(one => ours.Contains(one.Name)).Skip(most).ToArray();
-        foreach (var (_, entry) in old) await store.DeleteAsync(entry, cancellation);
+        var old = (await new ArchiveDirectory(store).ListAsync(machine, now, cancellation))
+            .Where(one => ours.Contains(one.Name))
+            .Skip(most)
+            .ToArray();
+        foreach (var (_, entry) in old)
+            await store.DeleteAsync(entry, cancellation);
         return old.Length;
     }
 
-    private async Task<RunRecord> EndAsync(JobConfig job, RunRecord run, Tally tally, CancellationToken cancellation)
+    private async Task<RunRecord> ReportAsync(JobConfig job, RunRecord run, Tally tally, CancellationToken cancellation)
     {
         var outside = _files.Outside();
-        var findings = outside.Count == 0 ? Array.Empty<Finding>() :
-            [new Finding("outside", Severity.Info, TreePath.Root, $"not in the archive, but needed to restore on a new machine: {string.Join(", ", outside)}", "keep a copy with the passphrase, or use files instead") { Store = run.Destination }];
-        await state.Findings.ReplaceAsync(job.Name, run.Destination, Scope.All, findings, time.GetUtcNow(), cancellation);
-        run = run with { State = RunState.Succeeded, Ended = time.GetUtcNow(), Tally = tally };
-        await state.Runs.UpdateAsync(run, cancellation);
-        return run;
+        var findings =
+            outside.Count == 0
+                ? Array.Empty<Finding>()
+                :
+                [
+                    new Finding(
+                        "outside",
+                        Severity.Info,
+                        TreePath.Root,
+                        $"not in the archive, but needed to restore on a new machine: {string.Join(", ", outside)}",
+                        "keep a copy with the passphrase, or use files instead"
+                    )
+                    {
+                        Store = run.Destination,
+                    },
+                ];
+        await state.Findings.ReplaceAsync(
+            job.Name,
+            run.Destination,
+            Scope.All,
+            findings,
+            time.GetUtcNow(),
+            cancellation
+        );
+        return run with { State = RunState.Succeeded, Tally = tally };
     }
 
     private static string In(ScratchDirectory place, string name) => Path.Combine(place.Path, name);

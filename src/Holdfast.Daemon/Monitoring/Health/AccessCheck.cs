@@ -2,6 +2,7 @@ using Holdfast.Daemon.Configuration;
 using Holdfast.Daemon.Jobs.StoreAccess;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
+using Holdfast.Engine.Running;
 
 namespace Holdfast.Daemon.Monitoring.Health;
 
@@ -64,8 +65,8 @@ internal sealed class AccessCheck : IHealthCheck
         var known = (await context.Stores.BeforeAsync(cancellation)).Find(facts);
         // A store never seen before is not locked: that would write its marker, and perhaps into an empty mount point.
         if (known is null || facts.MarkerIsNew) return HealthResult.Ok(facts.Name, $"available, not written by any job yet ({facts.Location})");
-        if (store.GetCapability<ILockingStore>() is not { } locking) return await ReadableAsync(store, cancellation);
-        await using var held = await locking.TryLockAsync(cancellation);
+        if (store.GetCapability<ILockingStore>() is null) return await ReadableAsync(store, cancellation);
+        await using var held = await StoreLocking.TryLockAsync(store, cancellation);
         return HealthResult.Ok(facts.Name, held is null ? $"available, in use by a run ({facts.Location})" : $"writable ({facts.Location})");
     }
 

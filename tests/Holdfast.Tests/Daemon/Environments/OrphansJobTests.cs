@@ -434,6 +434,16 @@ public sealed class OrphansJobTests
     }
 
     [Fact]
+    public async Task A_directory_that_is_backed_up_expires_from_the_trash()
+    {
+        using var bench = new OrphanFixture("auto-clean: on, grace: 2d, notify-before: 1d, trash: { keep: 2d }");
+        bench.MakeHome(Ada);
+        await bench.DaysAsync(8);
+        Assert.Single(bench.Copies(Ada));
+        Assert.Empty(Directory.GetDirectories(Path.Combine(bench.Users, ".holdfast/trash")));
+    }
+
+    [Fact]
     public async Task The_trash_keeps_a_directory_until_it_is_backed_up_whatever_its_limits()
     {
         using var bench = new OrphanFixture("auto-clean: on, trash: { keep: 1h, max: 1% }");

@@ -9,6 +9,7 @@ using Holdfast.State;
 using Holdfast.State.Registry;
 using Holdfast.TestKit;
 using Holdfast.TestKit.Cluster;
+using Holdfast.Tests.Daemon.Jobs.Running;
 
 namespace Holdfast.Tests.Daemon.Cluster.Agent;
 
@@ -22,7 +23,7 @@ public sealed class ClusterReaderTests : IAsyncDisposable
     private readonly Registry _registry;
     private readonly ClusterReader _reader;
     private readonly FakeNode _hub = new("hub", NodeRole.Coordinator);
-    private int _runs;
+    private KindFixture? _runs;
     private readonly FakeNode _other = new("other", NodeRole.Storage);
 
     public ClusterReaderTests()
@@ -195,8 +196,7 @@ public sealed class ClusterReaderTests : IAsyncDisposable
     {
         var job = new JobConfig { Name = "keep", Kind = JobKind.Replicate, To = ["copies"], Options = new ReplicateOptions { Shares = ["games", "models"] } };
         var config = new HoldfastConfig { File = "/holdfast.yaml", StateDirectory = _directory.Path, Stores = [], Jobs = [job], Cluster = new ClusterConfig { HostsFile = hosts } };
-        var run = new RunRecord { Id = $"run-{++_runs}", Job = "keep", Kind = "replicate", Source = "games", Destination = "copies", Trigger = RunTrigger.Schedule, Started = _time.GetUtcNow() };
-        await new ReplicationJob(_state, _reader, config, _time).RunAsync(job, run, Cancellation);
+        await (_runs ??= new(_state, _time)).RunAsync(new ReplicationJob(_state, _reader, config, _time), job);
         return [.. (await _state.Findings.ListAsync(FindingFilter.Open, 10, Cancellation)).Select(finding => finding.Finding)];
     }
 

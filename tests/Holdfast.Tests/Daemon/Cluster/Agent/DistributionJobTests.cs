@@ -1,7 +1,6 @@
 using Holdfast.Daemon.Cluster.Agent;
 using Holdfast.Daemon.Cluster.Identity;
 using Holdfast.Daemon.Configuration;
-using Holdfast.Daemon.Jobs.Running;
 using Holdfast.Daemon.Kinds.Distribute;
 using Holdfast.Engine.Cluster;
 using Holdfast.Engine.Model;
@@ -9,6 +8,7 @@ using Holdfast.State;
 using Holdfast.State.Registry;
 using Holdfast.TestKit;
 using Holdfast.TestKit.Cluster;
+using Holdfast.Tests.Daemon.Jobs.Running;
 
 namespace Holdfast.Tests.Daemon.Cluster.Agent;
 
@@ -32,7 +32,7 @@ public sealed class DistributionJobTests : IAsyncDisposable
     private readonly FakeNode _first = new("first", NodeRole.Source);
     private readonly FakeNode _second = new("second", NodeRole.Source);
     private readonly FakeNode _trainer = new("trainer", NodeRole.Ephemeral);
-    private int _runs;
+    private readonly KindFixture _runs;
 
     public DistributionJobTests()
     {
@@ -40,7 +40,8 @@ public sealed class DistributionJobTests : IAsyncDisposable
         _state = SqliteStateDb.Open(directory);
         ClusterIdentity.Create(directory, "hub", _time);
         _registry = Registry.OpenEmbedded(directory, _time);
-        _runner = new DistributionJob(directory, _state, _ => ValueTask.FromResult<IRegistry>(_registry), new LiveRuns(), _time);
+        _runner = new DistributionJob(directory, _state, _ => ValueTask.FromResult<IRegistry>(_registry), _time);
+        _runs = new KindFixture(_state, _time);
     }
 
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
@@ -95,7 +96,7 @@ public sealed class DistributionJobTests : IAsyncDisposable
         // The question stays the same one.
         Assert.Equal(asked.PlanDigest, (await RunAsync()).PlanDigest);
 
-        var approved = await _runner.RunAsync(_job, asked with { ApprovedDigest = asked.PlanDigest }, Cancellation);
+        var approved = await _runs.RunAsync(_runner, _job, asked);
         Assert.Equal(RunState.Partial, approved.State);
         Assert.Equal("small", await DeliveredAsync());
     }
@@ -223,7 +224,7 @@ public sealed class DistributionJobTests : IAsyncDisposable
         await _registry.ReportAsync(_trainer.Next() with { Receivers = [store ?? new ReceiverReport { Store = "sets", Share = "training", Labels = ["trainer"], IsLocal = true }] }, _time.GetUtcNow(), Cancellation);
 
     private async Task<RunRecord> RunAsync(params string[] to) =>
-        await _runner.RunAsync(to.Length > 0 ? _job with { To = to } : _job, new RunRecord { Id = $"run-{++_runs}", Job = "sets", Kind = "distribute", Source = "training", Destination = "role:trainer", Trigger = RunTrigger.Schedule, Started = _time.GetUtcNow(), WasFull = true }, Cancellation);
+        await _runs.RunAsync(_runner, to.Length > 0 ? _job with { To = to } : _job);
 
     private async Task<string?> DeliveredAsync() => Assert.Single((await _registry.SetsAsync(Cancellation)).Deliveries).Set?.Id;
 

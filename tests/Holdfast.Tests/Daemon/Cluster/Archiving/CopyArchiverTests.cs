@@ -6,6 +6,7 @@ using Holdfast.Daemon.Cluster.Identity;
 using Holdfast.Daemon.Configuration;
 using Holdfast.Daemon.Jobs.Running;
 using Holdfast.Daemon.Jobs.StoreAccess;
+using Holdfast.Daemon.Kinds.Archive;
 using Holdfast.Engine.Cluster;
 using Holdfast.Engine.Model;
 using Holdfast.State.Registry;
@@ -423,7 +424,7 @@ public sealed class CopyArchiverTests : CopyFixture
             Time = Time,
         };
         Time.Advance(TimeSpan.FromSeconds(1));
-        return (await Runner(config, stores, new RunnerOptions { ArchiveCopies = archiver.RunAsync }).RunAsync(_job with { MaxAttempts = 1 }, RunTrigger.Command, Scope.All, planOnly, null, Cancellation))[0];
+        return (await Runner(config, stores, new RunnerOptions { Kinds = _ => new ArchiveJob(null, archiver) }).RunAsync(_job with { MaxAttempts = 1 }, RunTrigger.Command, Scope.All, planOnly, null, Cancellation))[0];
     }
 
     private JobRunner Runner(HoldfastConfig config, StoreOpener stores, RunnerOptions? options) =>

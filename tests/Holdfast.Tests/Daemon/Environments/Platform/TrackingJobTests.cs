@@ -1,13 +1,13 @@
 using Holdfast.Daemon.Configuration;
 using Holdfast.Daemon.Environments;
 using Holdfast.Daemon.Environments.Platform;
-using Holdfast.Daemon.Jobs.Running;
 using Holdfast.Daemon.Kinds.Tracking;
 using Holdfast.Engine.Model;
 using Holdfast.State;
 using Holdfast.TestKit;
 using Holdfast.TestKit.Environments;
 using Holdfast.Tests.Daemon.Configuration;
+using Holdfast.Tests.Daemon.Jobs.Running;
 
 namespace Holdfast.Tests.Daemon.Environments.Platform;
 
@@ -21,7 +21,7 @@ public sealed class TrackingJobTests : IAsyncDisposable
     private readonly SqliteStateDb _state;
     private readonly FakeRuntime _runtime = new();
     private readonly FakeAiLab _platform;
-    private int _runs;
+    private KindFixture? _runs;
 
     public TrackingJobTests()
     {
@@ -77,12 +77,12 @@ public sealed class TrackingJobTests : IAsyncDisposable
         foreach (FakeServer server in new FakeServer[] { _runtime, _platform })
         {
             server.Fault = fault;
-            await Assert.ThrowsAsync<JobException>(RunAsync);
+            Assert.Equal(RunState.Failed, (await RunAsync()).State);
             server.Fault = ServerFault.None;
             Assert.Single(await FindingsAsync());
         }
         _runtime.Containers.Clear();
-        Assert.Contains("does not list the backend", (await Assert.ThrowsAsync<JobException>(RunAsync)).Message, StringComparison.Ordinal);
+        Assert.Contains("does not list the backend", (await RunAsync()).Message, StringComparison.Ordinal);
         Assert.Single(await FindingsAsync());
     }
 
@@ -112,8 +112,7 @@ public sealed class TrackingJobTests : IAsyncDisposable
             timezone: UTC
             """) with { StateDirectory = Path.Combine(_directory.Path, "state") };
         var sources = new EnvironmentSources(config, new TextSecrets(), _time) { Handler = source => source.Kind == EnvironmentKind.Docker ? _runtime.Open() : _platform.Open() };
-        var run = new RunRecord { Id = $"run-{++_runs:D3}", Job = "tracking", Kind = "tracking", Destination = "portal", Started = _time.GetUtcNow() };
-        return await new TrackingJob(config, _state, sources, new LiveRuns(), _time).RunAsync(config.Jobs[0], run, None);
+        return await (_runs ??= new(_state, _time)).RunAsync(new TrackingJob(config, _state, sources, _time), config.Jobs[0]);
     }
 
     private async Task<string[]> FindingsAsync() => [.. (await _state.Findings.OpenAsync("tracking", 10, None)).Select(open => $"{open.Finding.Code} {open.Finding.Store} {open.Finding.Path}")];

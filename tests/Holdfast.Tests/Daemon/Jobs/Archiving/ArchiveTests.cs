@@ -3,6 +3,7 @@ using Holdfast.Daemon.Configuration;
 using Holdfast.Daemon.Jobs.Archiving;
 using Holdfast.Daemon.Jobs.Running;
 using Holdfast.Daemon.Jobs.StoreAccess;
+using Holdfast.Daemon.Kinds.Archive;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
 using Holdfast.State;
@@ -72,9 +73,9 @@ public sealed class ArchiveTests : IAsyncDisposable
         Write("old", "the first words", days: 31);
         var before = _time.GetUtcNow();
         await RunAsync();
-        Assert.Equal([(TreePath.From("old"), 15L)], await SourceRemoval.ListAsync(_state, "games", before, Cancellation).ToArrayAsync(Cancellation));
+        Assert.Equal([(TreePath.From("old"), 15L)], await RemovalRuns.ListAsync(_state, "games", before, Cancellation).ToArrayAsync(Cancellation));
         _time.Advance(TimeSpan.FromHours(1));
-        Assert.Empty(await SourceRemoval.ListAsync(_state, "games", _time.GetUtcNow(), Cancellation).ToArrayAsync(Cancellation));
+        Assert.Empty(await RemovalRuns.ListAsync(_state, "games", _time.GetUtcNow(), Cancellation).ToArrayAsync(Cancellation));
     }
 
     [Fact]
@@ -277,7 +278,7 @@ public sealed class ArchiveTests : IAsyncDisposable
 
     private StoreOpener Opener() => new(_config, _time);
 
-    private JobRunner Runner(FindMerged? merged = null) => new(_config, _state, Opener(), new JobRequests(_config, new SystemAccounts(), _time), _ids, new LiveRuns(), _time, new RunnerOptions { FindMerged = merged });
+    private JobRunner Runner(FindMerged? merged = null) => new(_config, _state, Opener(), new JobRequests(_config, new SystemAccounts(), _time), _ids, new LiveRuns(), _time, new RunnerOptions { Kinds = kind => kind == JobKind.Archive ? new ArchiveJob(merged, null) : new SyncJob() });
 
     private async Task<RunRecord> RunAsync(int count = 1, FindMerged? merged = null)
     {

@@ -139,16 +139,11 @@ public sealed class HookTests : IAsyncDisposable
         {
             Hooks = hooks,
             Reporter = new RunReporter(_lab.State, _events, _lab.Time),
-            Runners = new Dictionary<JobKind, SpecialRun>
+            Kinds = _ => new TestKind(async (run, token) =>
             {
-                [JobKind.Mirror] = async (_, run, token) =>
-                {
-                    await _lab.State.Runs.BeginAsync(run, token);
-                    var ended = body(run);
-                    await _lab.State.Runs.UpdateAsync(ended, token);
-                    return ended;
-                },
-            },
+                await run.BeginAsync(token);
+                return body(run.Record);
+            }),
         };
         var runner = new JobRunner(_config.Config, _lab.State, new StoreOpener(_config.Config, _lab.Time), _config.Requests, new RunIds(_lab.Time), new LiveRuns(), _lab.Time, options);
         return Assert.Single(await runner.RunAsync("mirror", RunTrigger.Schedule, Scope.All, planOnly: false, null, Cancellation));

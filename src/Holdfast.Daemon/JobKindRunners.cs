@@ -1,0 +1,83 @@
+using Holdfast.Adapters.Merging;
+using Holdfast.Daemon.Api.Commands;
+using Holdfast.Daemon.Cluster.Agent;
+using Holdfast.Daemon.Cluster.Archiving;
+using Holdfast.Daemon.Configuration;
+using Holdfast.Daemon.Environments;
+using Holdfast.Daemon.Jobs;
+using Holdfast.Daemon.Jobs.Merging;
+using Holdfast.Daemon.Jobs.Running;
+using Holdfast.Daemon.Kinds.Archive;
+using Holdfast.Daemon.Kinds.Consolidate;
+using Holdfast.Daemon.Kinds.Distribute;
+using Holdfast.Daemon.Kinds.Orphans;
+using Holdfast.Daemon.Kinds.Replicate;
+using Holdfast.Daemon.Kinds.RestoreDrill;
+using Holdfast.Daemon.Kinds.SelfBackup;
+using Holdfast.Daemon.Kinds.Tracking;
+using Holdfast.Daemon.Kinds.Verify;
+
+namespace Holdfast.Daemon;
+
+/// <summary>What does the work of each kind of job. <see cref="JobKinds"/> has their settings.</summary>
+internal sealed class JobKindRunners : IDisposable
+{
+    private readonly ConsolidationJob _consolidation;
+    private readonly CopyArchiver _archiver;
+    private readonly IJobKind[] _kinds;
+
+    public JobKindRunners(Services services, CopyState copyState, EnvironmentQuery? environments, Random random)
+    {
+        var (config, state, stores, time) = (services.Config, services.State, services.Stores, services.Time);
+        var registry = services.Registry!;
+        var merger = new MergeProcess([.. CurrentProgram.Words(), MergeProgram.Word], TimeSpan.FromMinutes(2), time);
+        _consolidation = new ConsolidationJob(config, state, stores, merger, time);
+        _archiver = new CopyArchiver
+        {
+            Config = config,
+            State = state,
+            Stores = stores,
+            Archives = new CopyArchives(config),
+            Runs = new ArchiveRuns(config, state, stores, services.CreateRunner!, time),
+            OpenRegistry = registry.OpenAsync,
+            FindUnmerged = _consolidation.FindUnmergedAsync,
+            Time = time,
+        };
+        var cluster = new ClusterReader(config.StateDirectory, registry.OpenAsync, time);
+        environments ??= services.Environments.ListAsync;
+        _kinds = [.. JobKinds.All.Select(info => Create(info.Kind))];
+
+        // A kind without an entry is a compiler error (CS8509). This warning is about numbers that are no kind.
+#pragma warning disable CS8524
+        IJobKind Create(JobKind kind) =>
+            kind switch
+            {
+                JobKind.Mirror or JobKind.Copy or JobKind.Backup or JobKind.Permissions => new SyncJob(),
+                JobKind.Verify => new VerifyJob(services.CopyChecks),
+                JobKind.RestoreDrill => new RestoreDrillJob(state, services.CopyChecks, time, random),
+                JobKind.SelfBackup => new SelfBackupJob(
+                    config,
+                    state,
+                    services.Secrets,
+                    services.SystemAccounts,
+                    copyState,
+                    time
+                ),
+                JobKind.Tracking => new TrackingJob(config, state, services.Environments, time),
+                JobKind.Orphans => new OrphansJob(config, state, environments, services.Paths, services.Events, time),
+                JobKind.Replicate => new ReplicationJob(state, cluster, config, time),
+                JobKind.Consolidate => _consolidation,
+                JobKind.Distribute => new DistributionJob(config.StateDirectory, state, registry.OpenAsync, time),
+                JobKind.Archive => new ArchiveJob(_consolidation.FindMergedAsync, _archiver),
+            };
+#pragma warning restore CS8524
+    }
+
+    public IJobKind Of(JobKind kind) => _kinds[(int)kind];
+
+    public void Dispose()
+    {
+        _consolidation.Dispose();
+        _archiver.Dispose();
+    }
+}

@@ -1,0 +1,228 @@
+using Holdfast.Engine;
+using Holdfast.Engine.Abstractions;
+using Holdfast.Engine.Model;
+using Holdfast.Engine.Running;
+
+namespace Holdfast.Daemon.Jobs.Running;
+
+/// <summary>The open stores of a run, and what was recorded of them before.</summary>
+internal sealed record SyncStores(IStore? Source, IStore Destination, StoresBefore Before);
+
+/// <summary>
+/// The work of all kinds that have a planner: opens the stores, runs the <see cref="SyncEngine"/>, and then maintains
+/// trash and versions.
+/// </summary>
+/// <param name="adjust">Changes the request for the engine; optional.</param>
+internal sealed class SyncJob(Func<RunRequest, RunRequest>? adjust = null) : IJobKind
+{
+    private const int RunsRead = 50;
+
+    /// <inheritdoc/>
+    public async Task<RunRecord> RunAsync(JobRun run, CancellationToken cancellation)
+    {
+        var (job, order, services) = (run.Job, run.Order, run.Services);
+        if (run.Lifecycle.IsApproved)
+            return await ApplyPlanAsync(run, cancellation);
+        var mayBeDivided = job.Part is null && !order.IsPlanOnly;
+        if (mayBeDivided && job.Parts > 1)
+            return await new DividedRun(services, order).RunAsync(run, cancellation);
+
+        var stores = await OpenAsync(run, cancellation);
+        // A check, or a job that had 'parts' before. One machine after the other continues it, always with full runs.
+        if (mayBeDivided && services.Requests.PartsOf(job, stores.Destination.Facts) is > 1 and var count)
+        {
+            order = order with { Job = job.IsReadOnly ? job.InParts(count) : job, Scope = Scope.All };
+            run.Lifecycle.Run = run.Record with { WasFull = true };
+            return await new DividedRun(services, order).RunAsync(run, cancellation);
+        }
+        var request = await PrepareAsync(run, stores, null, cancellation);
+        return await SyncAsync(run, adjust?.Invoke(request) ?? request, cancellation);
+    }
+
+    /// <summary>Opens the stores until the end of the run. The engine checks those that are not removable.</summary>
+    public static async Task<SyncStores> OpenAsync(JobRun run, CancellationToken cancellation)
+    {
+        var (job, order, services) = (run.Job, run.Order, run.Services);
+        var shared = order.Source is null ? null : await order.Source.OpenAsync(cancellation);
+        var before = shared?.Before ?? await StoresBefore.ReadAsync(services.State.Stores, cancellation);
+        IStore? source = null;
+        if (order.OpenSource is { } open)
+            source = run.Own(await open(cancellation));
+        else if (shared is null && run.Record.Source is { } name)
+            source = run.Own(await services.Stores.OpenSourceAsync(name, job, cancellation));
+        var destination = run.Own(
+            await services.Stores.OpenAsync(order.Destination, job, !job.IsReadOnly, cancellation)
+        );
+        services.Failures.Check(before, source is null ? [destination] : [source, destination]);
+        return new SyncStores(shared?.Store ?? source, destination, before);
+    }
+
+    /// <summary>Builds the request for a new run.</summary>
+    /// <param name="run">The run.</param>
+    /// <param name="stores">Its stores.</param>
+    /// <param name="selects">Which files are copied; null for all that the job includes.</param>
+    /// <param name="cancellation">Cancels the call.</param>
+    public static async Task<RunRequest> PrepareAsync(
+        JobRun run,
+        SyncStores stores,
+        Func<TreePath, bool>? selects,
+        CancellationToken cancellation
+    )
+    {
+        var (job, order, state, record) = (run.Job, run.Order, run.Services.State, run.Record);
+        Scope? seen = null;
+        return await BuildAsync(run, stores, order.Scope, selects, cancellation) with
+        {
+            Progress = run.Progress,
+            PlanOnly = order.IsPlanOnly,
+            MountsAreGone = order.MountsAreGone,
+            MayEmptyRecent = order.MakesRoom,
+            FindChanges = order.FindChanges is null || job.KindInfo.RemovesSource ? null : FindChangesAsync,
+            IsBehind = order.IsBehind,
+            MayBeEmpty = await MayBeEmptyAsync(run, cancellation),
+            Question =
+                order.IsPlanOnly || job.IsReadOnly
+                    ? null
+                    : await Questions.FindLatestAsync(state, job.Name, stores.Destination.Facts, cancellation),
+            Noted =
+            [
+                .. ClockFinding.Of(await state.Runs.TimeAsync(record.Started, cancellation)),
+                .. await WholeFileRenewal.FindAsync(job, stores.Destination, record.Started, cancellation),
+            ],
+        };
+
+        async ValueTask<RunRequest?> FindChangesAsync(CancellationToken token)
+        {
+            var changes = order.FindChanges(run.Services.Time.GetUtcNow());
+            if (changes is null || changes == seen)
+                return null;
+            if (RestoresOf(run, stores.Source) is { } restores && await restores.CheckAsync([], token) is not null)
+                return null;
+            return await BuildAsync(run, stores, seen = changes, null, token);
+        }
+    }
+
+    /// <summary>Runs the engine, ends the run, and maintains the destination.</summary>
+    public static async Task<RunRecord> SyncAsync(JobRun run, RunRequest request, CancellationToken cancellation)
+    {
+        var (job, services, store) = (run.Job, run.Services, request.Destination);
+        var (config, state, time) = (services.Config, services.State, services.Time);
+        run.Show();
+        if (RestoresOf(run, request.Source) is { } restores)
+        {
+            var isUnfinished = !request.PlanOnly && await restores.WaitAsync(request.Progress, cancellation);
+            request = request with
+            {
+                FindRestore = restores.CheckAsync,
+                MayStream = request.MayStream && !isUnfinished,
+            };
+        }
+
+        var retention = new Retention(config, state, services.Ids.Next, time);
+        RunRecord ended;
+        try
+        {
+            ended = await run.EndAsync(await new SyncEngine(state, time).RunAsync(request, cancellation), cancellation);
+        }
+        // A store that is over its quota takes not even the record of its writer. What has expired must go all the
+        // same.
+        catch (StoreException e) when (e.Fault == StoreFault.Full && !request.PlanOnly)
+        {
+            await services.Trash.AfterAsync(job, request.Run, store, cancellation);
+            await retention.AfterAsync(job, store, 0, cancellation);
+            throw;
+        }
+        // A failed run did not pass the checks of its stores: their trash is left alone.
+        if (request.PlanOnly || ended.State is RunState.Failed or RunState.Cancelled)
+            return ended;
+
+        await SettleAsync(run, request, ended, cancellation);
+        var freed = await retention.ThinAsync(job, ended, store, cancellation);
+        freed += await new VersionReduction(state, time).AfterAsync(job, ended, store, cancellation);
+        await services.Trash.AfterAsync(job, ended with { Trashed = ended.Trashed - freed }, store, cancellation);
+        await retention.AfterAsync(job, store, (ended.Trashed ?? 0) - freed, cancellation);
+        await new WholeFileRenewal(config, state, time).AfterAsync(job, request.Source, store, cancellation);
+        return ended;
+    }
+
+    private static async Task<RunRecord> ApplyPlanAsync(JobRun run, CancellationToken cancellation)
+    {
+        var (services, asked) = (run.Services, run.Order.Approved!.Reasons);
+        var stores = await OpenAsync(run, cancellation);
+        var request = await BuildAsync(run, stores, Scope.All, null, cancellation) with
+        {
+            Progress = run.Progress,
+            MayEmptyRecent = asked.HasFlag(RunReasons.RecentTrash),
+        };
+        run.Show();
+        var ended = await new SyncEngine(services.State, services.Time).ApplyPlanAsync(request, cancellation);
+        if (!ended.IsApplied)
+            return ended;
+        if (asked.HasFlag(RunReasons.UnfinishedRestore) && RestoresOf(run, stores.Source) is { } restores)
+            await restores.AbandonAsync(cancellation);
+        await SettleAsync(run, request, ended, cancellation);
+        return ended;
+    }
+
+    private static async Task<RunRequest> BuildAsync(
+        JobRun run,
+        SyncStores stores,
+        Scope scope,
+        Func<TreePath, bool>? selects,
+        CancellationToken cancellation
+    )
+    {
+        var (job, name, services) = (run.Job, run.Order.Destination, run.Services);
+        var (config, state, requests) = (services.Config, services.State, services.Requests);
+        var (source, destination, before) = stores;
+        var doubtful = job.KindInfo.ChecksAnotherJob
+            ? await new CheckFindings(state).DoubtfulAsync(requests.WriterOf(job, name).Name, name, cancellation)
+            : null;
+        var room = new RoomMaker(config, state, job, run.Record.Id, destination, services.Ids.Next, services.Time)
+        {
+            MakeMore = services.Options.MakeRoom,
+        };
+        return requests.Build(job, run.Record, source, destination, before, scope, doubtful, selects) with
+        {
+            Lifecycle = run.Lifecycle,
+            Overlapping = run.Order.IsPlanOnly
+                ? []
+                : await new OverlappingJobs(config, state).FindAsync(job, name, cancellation),
+            Claim = run.Order.Claim,
+            HasPins = job.HasPins,
+            Room = job.WritesDestinations ? room : null,
+        };
+    }
+
+    private static SourceRestores? RestoresOf(JobRun run, IStore? source) =>
+        source is null || run.Job.IsReadOnly
+            ? null
+            : new SourceRestores(run.Services.Stores, source, run.Services.Time);
+
+    // An approved run that neither removed nor replaced anything can only have been refused for an empty source.
+    private static async ValueTask<bool> MayBeEmptyAsync(JobRun run, CancellationToken cancellation)
+    {
+        // It may have removed all files itself, and changes nothing in the destination because some are missing.
+        if (run.Job.KindInfo.RemovesSource)
+            return true;
+        var earlier = await run.Services.State.Runs.ListAsync(run.Job.Name, RunsRead, cancellation);
+        return earlier.FirstOrDefault(old =>
+            old.Destination == run.Order.Destination && old is { WasFull: true, IsPlanOnly: false }
+        )
+            is { State: RunState.Succeeded, ApprovedDigest: not null, Tally: { Removes: 0, Replaces: 0 } };
+    }
+
+    // Closes findings of checks that the run has corrected, and writes to the catalogs what was deleted to make room.
+    private static async Task SettleAsync(
+        JobRun run,
+        RunRequest request,
+        RunRecord ended,
+        CancellationToken cancellation
+    )
+    {
+        if (run.Job.WritesDestinations && (ended.IsApplied || ended.Tally.Done > 0))
+            await new CheckFindings(run.Services.State).SettleAsync(ended, run.Order.Scope, cancellation);
+        if (request.Room is RoomMaker room)
+            await room.WriteCatalogsAsync(cancellation);
+    }
+}

@@ -1,0 +1,115 @@
+using Holdfast.Daemon.Cluster.Archiving;
+using Holdfast.Daemon.Configuration;
+using Holdfast.Daemon.Jobs.Running;
+using Holdfast.Engine.Model;
+using Holdfast.State.Merging;
+
+namespace Holdfast.Daemon.Kinds.Archive;
+
+/// <summary>Finds those of some databases of which a <c>consolidate</c> job has merged all rows.</summary>
+internal delegate Task<IReadOnlySet<TreePath>> FindMerged(
+    JobConfig job,
+    Func<Entry, bool> includes,
+    CancellationToken cancellation
+);
+
+/// <summary>
+/// Archives old files and removes them from the source; then the same for copies of other nodes' data.
+/// </summary>
+/// <param name="findMerged">Evaluates <c>only-if</c>.</param>
+/// <param name="copies">Archives the copies; null where there are none.</param>
+internal sealed class ArchiveJob(FindMerged? findMerged, CopyArchiver? copies) : IJobKind
+{
+    /// <inheritdoc/>
+    public async Task<RunRecord> RunAsync(JobRun run, CancellationToken cancellation)
+    {
+        var (job, isPlan) = (run.Job, run.Order.IsPlanOnly);
+        // The archive of one copy, from which nothing is removed.
+        if (!job.MovesFiles)
+            return await new SyncJob().RunAsync(run, cancellation);
+        if (run.Lifecycle.IsApproved)
+            return await ApproveAsync(run, cancellation);
+
+        var hasSource = run.Services.Requests.HasSource(job);
+        var result = hasSource
+            ? await ArchiveAsync(run, cancellation)
+            : run.Record with
+            {
+                State = isPlan ? RunState.Planned : RunState.Succeeded,
+            };
+        if ((run.FollowUp ?? result).State is RunState.Failed or RunState.Cancelled)
+            return result;
+        await run.BeginNestedAsync(cancellation);
+        if (copies is not null)
+            result = await copies.RunAsync(job, run.Order.Destination, result, cancellation);
+        var absent = hasSource ? null : $"this machine has no data of the share '{job.From}'";
+        return result with { Ended = null, Message = result.Message ?? absent };
+    }
+
+    private async Task<RunRecord> ArchiveAsync(JobRun run, CancellationToken cancellation)
+    {
+        var stores = await SyncJob.OpenAsync(run, cancellation);
+        var selects = await SelectAsync(run, cancellation);
+        var request = await SyncJob.PrepareAsync(run, stores, selects, cancellation);
+        var copied = await SyncJob.SyncAsync(run, request, cancellation);
+        var removal = new SourceRemoval(run, selects);
+        if (copied.State == RunState.Planned)
+            return copied.WithNote(await removal.PlanAsync(stores.Destination, cancellation));
+        if (!copied.IsApplied)
+            return copied;
+
+        var hasJumped = request.Noted.Any(one => one is { Code: ClockFinding.Code, Severity: Severity.Warning });
+        var (removed, left) = await removal.RunAsync(hasJumped, cancellation);
+        if (removed is { State: not RunState.Succeeded })
+        {
+            run.FollowUp = removed;
+            return copied;
+        }
+        if (removed is not null && run.Services.Options.Reporter is { } reporter)
+            await reporter.Begin(removed).EndAsync(removed);
+        return copied.WithNote(removed?.Message).WithNote(left);
+    }
+
+    private async Task<RunRecord> ApproveAsync(JobRun run, CancellationToken cancellation)
+    {
+        var job = run.Job;
+        if (run.Order.Destination == job.From)
+            return await new SourceRemoval(run, await SelectAsync(run, cancellation)).ApproveAsync(cancellation);
+        var plan = run.Services.State.Runs.PendingAsync(run.Record.Id, cancellation);
+        if (
+            !run.Services.Requests.HasSource(job)
+            || await plan.AnyAsync(step => step is { Kind: OperationKind.Check, Baseline: null }, cancellation)
+        )
+            throw new JobException(
+                $"this plan cannot be applied, because what is removed is checked again first; run: holdfast run {job.Name}"
+            );
+        return await new SyncJob().RunAsync(run, cancellation);
+    }
+
+    /// <summary>Which files of the source are archived, besides the limits of the job; null for all.</summary>
+    /// <exception cref="JobException">It is not known which databases are merged.</exception>
+    private async ValueTask<Func<TreePath, bool>?> SelectAsync(JobRun run, CancellationToken cancellation)
+    {
+        var (job, config) = (run.Job, run.Services.Config);
+        var merged = config
+            .Jobs.Where(other => other.Kind == JobKind.Consolidate && other.Needs(job.From!))
+            .Select(other => MergedName.Parse(other.OptionsOf<ConsolidateOptions>().Into))
+            .ToArray();
+        if (job.OptionsOf<ArchiveOptions>().OnlyIf is not { } name)
+            return merged.Length == 0 ? null : path => !IsMerged(path);
+        if (config.FindJob(name) is not { } consolidation || findMerged is null)
+            throw new JobException($"job '{job.Name}': cannot determine which databases job '{name}' has merged");
+        var before = SourceRemoval.LatestMtime(run);
+        var complete = await findMerged(
+            consolidation,
+            entry =>
+                entry.Mtime < before && !IsMerged(entry.Path) && job.Filters.DecideFromRoot(entry.Path, false).Included,
+            cancellation
+        );
+        return complete.Contains;
+
+        // New rows are merged into these databases. If they were archived, their rows would be gone together with the
+        // databases that they came from.
+        bool IsMerged(TreePath path) => path.Parent.IsRoot && Array.Exists(merged, one => one.Matches(path.ToString()));
+    }
+}

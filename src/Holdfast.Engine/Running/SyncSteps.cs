@@ -1,0 +1,332 @@
+using Holdfast.Engine.Abstractions;
+using Holdfast.Engine.Guarding;
+using Holdfast.Engine.Model;
+using Holdfast.Engine.Planning;
+using Holdfast.Engine.Recording;
+using Holdfast.Engine.Scanning;
+using Holdfast.Engine.Transferring;
+using Holdfast.Formatting;
+
+namespace Holdfast.Engine.Running;
+
+/// <summary>The steps of one run that has locked its destination. <c>SyncEngine</c> calls them in order.</summary>
+internal sealed class SyncSteps(
+    IStateDb state,
+    RunRequest request,
+    RunLifecycle lifecycle,
+    TransferLog log,
+    SyncPair? pair,
+    TimeProvider time
+)
+{
+    private RunRecord _run = lifecycle.Run;
+    private LateFiles? _late;
+
+    /// <summary>Why the source may be another one than before; null if it is the same.</summary>
+    public Refusal? Doubt { get; init; }
+
+    // Created on first use, when the scope is final.
+    private RunRecorder Recorder =>
+        field ??= new(state, _run, pair, request.KeepsVersions, time)
+        {
+            Recorded = log.Recorded,
+            ListsOnlyProblems = request.IsReadOnly,
+            Top = request.IsReadOnly
+                ? null
+                : TopRecorder.For(state.Baselines, pair, request.Source, request.Selection, request.Scope.IsAll),
+        };
+
+    /// <summary>Scans, diffs and plans. A plan that no guard can refuse is applied while it is made.</summary>
+    public async Task<RunPlan> PlanAsync(CancellationToken cancellation)
+    {
+        if (await InheritedRules.CheckAsync(state, request, pair, cancellation) is { } reduced)
+            request = request with { Noted = [.. request.Noted, reduced] };
+        var scope = await new LinkedNames(state, request).WidenAsync(pair, cancellation);
+        if (request.Pairs)
+            scope = await MissingParents.WidenAsync(state, pair, scope, cancellation);
+        request = request with { Scope = scope };
+
+        var plan = new RunPlan(state, request, pair, time);
+        _late = new LateFiles(state, request, pair, log, time);
+        await plan.ChooseAsync(cancellation);
+        request.Progress.Phase = plan.Streams ? "transfer" : "scan";
+        if (!plan.Streams)
+        {
+            await plan.BuildAsync(cancellation);
+            return plan;
+        }
+
+        await using var total = SourceTotal.Start(request, time, cancellation);
+        var job = TransferOf(isPinned: false) with { FillsDirectories = true, FindNew = _late.FindAsync };
+        try
+        {
+            await log.ApplyAsync(new Transfer(job), plan.StreamAsync(cancellation), cancellation);
+        }
+        finally
+        {
+            lifecycle.Run = _run.Counted(Recorder.Tally);
+        }
+        return plan;
+    }
+
+    /// <summary>Takes the place of planning and guarding for a run that was approved.</summary>
+    public async Task<HeldPlan> LoadPlanAsync(CancellationToken cancellation)
+    {
+        // What the run could not do before it was approved is planned again by the next one.
+        _run = _run with
+        {
+            Tally = _run.Tally with { Failed = 0, Changed = 0, Skipped = 0 },
+        };
+        var plan = new StoredPlan(state, request, pair);
+        if (request.Source is not null)
+            await plan.FinishDirectoriesAsync(cancellation);
+        var approved = await HeldPlan.FindAsync(state, request, plan, [], cancellation);
+        await approved.FitAsync(request.MayEmptyRecent, cancellation);
+        return approved;
+    }
+
+    /// <summary>Checks the plan, and returns what guards have against it.</summary>
+    public async Task<(PlanFacts Facts, IReadOnlyList<Refusal> Refusals)> GuardAsync(
+        RunPlan plan,
+        CancellationToken cancellation
+    )
+    {
+        request.Progress.Phase = "guard";
+        var facts = await plan.FactsAsync(cancellation);
+        if (!request.IsReadOnly)
+            facts = await new TouchedFiles(request).CountAsync(facts, plan.PendingAsync(cancellation), cancellation);
+        var refusals = request.IsReadOnly ? [] : PlanGuard.Check(facts, request.Guards);
+        if (request.FindRestore is { } findRestore && await findRestore(plan.Marked, cancellation) is { } restore)
+            refusals = [restore, .. refusals.Where(other => other.MayBeApproved)];
+        if (Doubt is not null && !request.IsReadOnly)
+        {
+            var losesNothing =
+                facts.RemovedFiles == 0 && (request.KeepsVersions || facts.Tally.Replaces == facts.TouchedFiles);
+            if (!losesNothing)
+                refusals = [Doubt, .. refusals];
+            else if (facts.SourceFiles > 0)
+                await request.SaveStoreAsync(state, request.Source!, time, cancellation);
+        }
+        var digest = request.PlanOnly || facts.MayBeEmpty ? await plan.DigestAsync(cancellation) : null;
+        _run = _run with
+        {
+            Tally = facts.Tally,
+            PlanDigest = digest,
+            ApprovedDigest = facts.MayBeEmpty ? digest : null,
+        };
+        return (facts, refusals);
+    }
+
+    /// <summary>The result of a run that only plans.</summary>
+    public async Task<RunRecord> PreviewAsync(
+        RunPlan plan,
+        IReadOnlyList<Refusal> refusals,
+        CancellationToken cancellation
+    ) => await plan.PreviewAsync(_run, refusals, cancellation) with { Planned = WithNoted(plan.Findings) };
+
+    /// <summary>The result of a run whose whole plan needs approval.</summary>
+    public async Task<RunRecord> HoldAllAsync(RunPlan plan, HeldPlan held, CancellationToken cancellation)
+    {
+        // One question about an emptied source is enough.
+        await ReportAsync(request.Scope, plan.Findings.Where(one => one.Code != EmptySource.Code), cancellation);
+        return _run.Counted(Recorder.Tally).Waiting(held.Refusals, held.Digest);
+    }
+
+    /// <summary>Applies what is not held back. Each batch is verified, and recorded with the baseline.</summary>
+    /// <param name="plan">The plan; null if an earlier run has made it.</param>
+    /// <param name="held">What is held back; null for nothing.</param>
+    /// <param name="cancellation">Stops between two operations.</param>
+    public async Task TransferAsync(RunPlan? plan, HeldPlan? held, CancellationToken cancellation)
+    {
+        var (tally, progress) = (_run.Tally, request.Progress);
+        var planned = tally.Touching + tally.DirectoryTimes + tally.Adopts + tally.Checks;
+        progress.Phase = "transfer";
+        progress.TotalOperations = Math.Max(0, planned - tally.Done - (held?.Count ?? 0));
+        progress.TotalBytes = tally.Bytes;
+        await lifecycle.SaveAsync(_run, cancellation);
+
+        var pending = held?.RestAsync(cancellation) ?? plan!.PendingAsync(cancellation);
+        var stale = pair is not null && StaleCopies.AppliesTo(request) ? new StaleCopies(state, request, pair) : null;
+        pending = stale?.WithoutOpeningAsync(pending, isStored: plan is null, cancellation) ?? pending;
+        var job = TransferOf(isPinned: plan is null);
+        try
+        {
+            var transfer = new Transfer(job with { FindNew = _late is null ? null : _late.FindAsync });
+            await log.ApplyAsync(transfer, RecentFiles.LastAsync(pending, time, cancellation), cancellation);
+            if (stale is null)
+                return;
+            var isIncomplete = held is { Count: > 0 } || Recorder.Tally.Failed + Recorder.Tally.Changed > 0;
+            var closing = await stale.PlanAsync(plan?.Unplanned ?? [], isIncomplete, cancellation);
+            _run = _run with { Tally = tally with { Metadata = tally.Metadata + closing.Count } };
+            if (closing.Count + stale.Opening.Count > 0)
+                await log.ApplyAsync(
+                    new Transfer(job),
+                    closing.Concat(stale.Opening).ToAsyncEnumerable(),
+                    cancellation
+                );
+        }
+        finally
+        {
+            if (_late is not null)
+                _run = _run with { Tally = PlanSum.Total(_run.Tally, _late.Tally) };
+            lifecycle.Run = _run = _run.Counted(Recorder.Tally) with { Trashed = Recorder.Trashed };
+        }
+    }
+
+    /// <summary>Records the snapshot, the catalog and the findings, and returns the result of the run.</summary>
+    public async Task<RunRecord> RecordAsync(RunPlan? plan, HeldPlan? held, CancellationToken cancellation)
+    {
+        request.Progress.Phase = "record";
+        var (source, destination) = (request.Source?.Facts, request.Destination.Facts);
+        var isFull = plan is not null && request.Scope.IsAll;
+        var run = ResultOf(plan, held);
+        IReadOnlyList<Finding> findings = [.. plan?.Findings ?? [], .. Recorder.Findings];
+        if (pair is not null && !request.IsReadOnly)
+        {
+            if (request.Scope.IsAll)
+                await state.Baselines.SetFileSystemsAsync(
+                    pair,
+                    source!.FileSystemId,
+                    destination.FileSystemId,
+                    cancellation
+                );
+            var savedAll =
+                run is { State: RunState.Succeeded, Blocked: 0 }
+                && held is null or { Count: 0 }
+                && plan is null or { SawAll: true }
+                && !await LeavesOutdatedAsync(findings, cancellation);
+            // A full scan that met no later change has the source as it was when the run began.
+            var isChanging = isFull ? plan!.SawChanges || Recorder.SawChanges : request.IsBehind?.Invoke() == true;
+            await state.Snapshots.EndAsync(pair, run.Id, savedAll, isFull, isChanging, cancellation);
+        }
+
+        run = await log.WriteCatalogAsync(pair, run, isComplete: isFull && plan!.SawAll, cancellation);
+        findings = [.. findings, .. log.Findings];
+        if (
+            pair is not null
+            && request is { HasPins: true, IsReadOnly: false }
+            && await state.Snapshots.FindUnknownPinsAsync(pair, cancellation) is not null
+        )
+            findings = [.. findings, UnknownPins(destination.Name)];
+        if (pair is not null && request.CheckKept is { } checkKept)
+        {
+            findings = await checkKept(pair, findings, cancellation);
+            if (findings.Count(one => one.Code == Finding.Version) is > 0 and var files)
+                run = run.Incomplete($"damaged or missing versions of {HumanFormat.Of(files, "file")}");
+        }
+        // A stored plan is applied without a new scan, so it resolves no earlier finding.
+        await ReportAsync(plan is null ? Scope.Of([]) : request.Scope, findings, cancellation);
+        return run;
+    }
+
+    /// <summary>
+    /// Adds what needs approval to a result: what was held back, or a mass change that a backup saved.
+    /// </summary>
+    public async Task<RunRecord> AskAsync(
+        RunRecord run,
+        HeldPlan? held,
+        PlanFacts facts,
+        CancellationToken cancellation
+    )
+    {
+        if (held is { Refusals.Count: > 0 })
+            return run.Waiting(held.Refusals, held.Digest);
+        if (!request.KeepsVersions)
+            return run;
+        return await new VersionQuestion(state, request).AskAsync(run, pair!, Recorder.Replaced, facts, cancellation);
+    }
+
+    private RunRecord ResultOf(RunPlan? plan, HeldPlan? held)
+    {
+        var (unread, unlisted) = (plan?.Failing ?? [], plan?.Unlisted ?? 0);
+        var run = _run with
+        {
+            Tally = PlanSum.Recognizing(_run.Tally, Recorder.Recognized),
+            Blocked = Recorder.Blocked,
+        };
+        run = run.Applied(Recorder.Undone, unlisted, held?.Shortage, held?.Lacking ?? 0)
+            .Lacking(Recorder.Lacking, unlisted)
+            .Again([.. unread, .. Recorder.Failing], unread.Count > 0 || Recorder.MayPass)
+            .Missing([.. plan?.MissedNames ?? [], .. Recorder.Missed], unlisted);
+        run = run.WithNote(held?.Reclaimed);
+        // A mirror gives way to others' files. A backup that does so has failed.
+        var isBackup = request is { KeepsVersions: true, EmptiesSource: false };
+        return isBackup && plan?.Findings.FirstOrDefault(one => one.IsUnsaved) is { } conflict
+            ? run.Incomplete($"{conflict.Path}: {conflict.Message}")
+            : run;
+    }
+
+    // A file that a limit leaves out is in no snapshot, unless it was saved before it reached that limit.
+    private async ValueTask<bool> LeavesOutdatedAsync(IReadOnlyList<Finding> findings, CancellationToken cancellation)
+    {
+        if (findings.Any(finding => finding.Code is Finding.Conflict or MissingMounts.Finding))
+            return true;
+        var limited = findings.Where(one => FileLimits.IsCode(one.Code)).Select(one => new ScopeItem(one.Path, false));
+        return await state
+            .Baselines.ReadAsync(pair!, Scope.Of(limited), cancellation)
+            .AnyAsync(row => !row.IsDirectory && row.GoneAt == 0, cancellation);
+    }
+
+    private async Task ReportAsync(Scope scope, IEnumerable<Finding> findings, CancellationToken cancellation)
+    {
+        var (job, store) = (request.FindingsJob, request.Destination.Facts.Name);
+        await state.Findings.ReplaceAsync(job, store, scope, WithNoted(findings), time.GetUtcNow(), cancellation);
+    }
+
+    private IReadOnlyList<Finding> WithNoted(IEnumerable<Finding> findings) =>
+        [.. request.Noted.Concat(findings).Select(finding => finding with { Store = request.Destination.Facts.Name })];
+
+    private static Finding UnknownPins(string store) =>
+        new(
+            "pins-unknown",
+            Severity.Warning,
+            TreePath.Root,
+            "pins may have been lost with a damaged catalog, so no version from before the damage is deleted",
+            $"pin again what must stay, then run: holdfast pin {store} doubtful --remove"
+        );
+
+    private TransferJob TransferOf(bool isPinned) =>
+        new()
+        {
+            Run = request.Run.Id,
+            Source = request.Source,
+            Destination = request.Destination,
+            Acl = request.Acl,
+            Verify = request.Verify,
+            Batch = request.Batch ?? TransferJob.DefaultBatch,
+            IsPinned = isPinned,
+            IsReadOnly = request.IsReadOnly,
+            HasOthers = request.Claim is not null,
+            PartsOf = state.Baselines.PartsAsync,
+            Fingerprint = request.Fingerprint,
+            Progress = request.Progress,
+            Time = time,
+            Record = async (commit, token) =>
+            {
+                await log.Writer.ConfirmAsync(token);
+                if (request.Applied is { } applied)
+                    await applied(commit.Outcomes, token);
+                await Recorder.RecordAsync(
+                    commit.Outcomes,
+                    commit.RecordedThrough,
+                    commit.Batch,
+                    commit.Announced,
+                    token
+                );
+                if (pair is not null && ConflictsOf(commit.Outcomes) is { Length: > 0 } conflicts)
+                    await state.Baselines.AddConflictsAsync(pair, conflicts, token);
+                foreach (var records in request.Overlapping)
+                    if (records.Of(commit.Outcomes) is { Count: > 0 } changes)
+                        await state.Baselines.ChangeStatusAsync(records.Pair, records.IsSource, changes, token);
+            },
+        };
+
+    private static Conflict[] ConflictsOf(IEnumerable<Outcome> outcomes) =>
+        [
+            .. outcomes
+                .Where(one => one.Kind == OutcomeKind.Skipped)
+                .Where(one => one.Operation is { Kind: OperationKind.Adopt, CompareContent: true })
+                .Select(one => Conflict.Of(one.Operation))
+                .OfType<Conflict>(),
+        ];
+}

@@ -1,0 +1,34 @@
+using Holdfast.Engine.Abstractions;
+using Holdfast.Engine.Model;
+using Holdfast.TestKit.Stores;
+
+namespace Holdfast.Tests.Engine;
+
+public sealed class BlockedRunTests
+{
+    [Theory]
+    [InlineData("", RunState.Partial)]
+    [InlineData("other = taken", RunState.Succeeded)]
+    public async Task A_run_has_not_succeeded_if_its_destination_refuses_every_file(string more, RunState state)
+    {
+        await using var lab = new EngineFixture();
+        await lab.BuildAsync(lab.Source, $"d/file = refused\n{more}");
+        var destination = new FaultyStore(lab.Destination);
+        destination.Faults.Fail(
+            StoreCall.Publish,
+            fault: StoreFault.Refused,
+            forEver: true,
+            path: TreePath.From("d/file")
+        );
+
+        var run = await lab.Engine.RunAsync(
+            lab.Request() with
+            {
+                Destination = destination,
+            },
+            TestContext.Current.CancellationToken
+        );
+
+        Assert.Equal((state, 1), (run.State, run.Tally.Skipped));
+    }
+}
