@@ -77,6 +77,13 @@ internal sealed class Catalogs(Gate writer, Gate reader) : ICatalogs, IDisposabl
             connection => connection.Column("SELECT DISTINCT s.name FROM stores s JOIN legs l ON l.destination_uuid = s.uuid WHERE l.entries > 0 AND l.id NOT IN (SELECT leg FROM catalogs)"),
             cancellation);
 
+    public ValueTask<IReadOnlyList<string>> ListUnconfirmedAsync(CancellationToken cancellation) =>
+        reader.RunAsync(
+            connection => connection.Column(
+                "SELECT DISTINCT destination FROM runs WHERE destination_uuid IN (SELECT destination_uuid FROM legs "
+                + "JOIN catalogs ON leg = id GROUP BY destination_uuid HAVING min(unconfirmed) = 1)"),
+            cancellation);
+
     public ValueTask ConfirmAsync(SyncPair pair, CancellationToken cancellation) =>
         writer.ChangeAsync(connection => connection.Prepare("UPDATE catalogs SET unconfirmed = 0 WHERE leg = ?1").Bind(1, pair.Id).Run(), cancellation);
 

@@ -7,6 +7,22 @@ namespace Holdfast.State;
 /// <summary>Stores that were ever seen.</summary>
 internal sealed class KnownStores(Gate writer, Gate reader) : IKnownStores
 {
+    private const string CopiesToStore =
+        "destination_uuid = ?2 AND kind IN ('mirror', 'copy', 'backup', 'archive') AND trigger <> 'plan'";
+
+    // The columns of KnownWriter. ?1: the run in the writer record, ?2: the marker of the store, ?3: its name.
+    private const string FindWriter =
+        "SELECT EXISTS (SELECT 1 FROM runs WHERE id = ?1 AND NOT imported), "
+        + $"coalesce((SELECT 1 FROM runs WHERE {CopiesToStore} AND NOT imported "
+        + "AND (done > 0 OR state = 'succeeded') ORDER BY number DESC), 0), "
+        + "EXISTS (SELECT 1 FROM takeovers WHERE store = ?3 AND same_machine = 0), "
+        + "EXISTS (SELECT 1 FROM takeovers WHERE store = ?3 AND same_machine = 1), "
+        // Each run that touches something leaves its id in the store before it does. One that was approved may have
+        // begun before others, and ended after them.
+        + $"EXISTS (SELECT 1 FROM runs WHERE {CopiesToStore} AND number > (SELECT number FROM runs WHERE id = ?1) "
+        + "AND ended > (SELECT ended FROM runs WHERE id = ?1) AND done > 0 "
+        + "AND creates + replaces + removes + moves + links + directories + metadata > 0)";
+
     public ValueTask<IReadOnlyList<KnownStore>> ListAsync(CancellationToken cancellation) =>
         reader.RunAsync<IReadOnlyList<KnownStore>>(
             connection =>
@@ -92,12 +108,7 @@ internal sealed class KnownStores(Gate writer, Gate reader) : IKnownStores
         reader.RunAsync(
             connection =>
             {
-                var row = connection.Prepare(
-                    "SELECT EXISTS (SELECT 1 FROM runs WHERE id = ?1), EXISTS (SELECT 1 FROM legs WHERE destination_uuid = ?2 AND entries > 0), EXISTS (SELECT 1 FROM takeovers WHERE store = ?3 AND same_machine = 0), EXISTS (SELECT 1 FROM takeovers WHERE store = ?3 AND same_machine = 1), "
-                    // Each run that touches something leaves its id in the store before it does. One that was approved may have begun before others, and ended after them.
-                    + "EXISTS (SELECT 1 FROM runs WHERE destination_uuid = ?2 AND number > (SELECT number FROM runs WHERE id = ?1) AND ended > (SELECT ended FROM runs WHERE id = ?1) AND kind IN ('mirror', 'copy', 'backup', 'archive') AND trigger <> 'plan' AND done > 0 "
-                    + "AND creates + replaces + removes + moves + links + directories + metadata > 0)")
-                    .Bind(1, run ?? "").Bind(2, store.Uuid).Bind(3, store.Name);
+                var row = connection.Prepare(FindWriter).Bind(1, run ?? "").Bind(2, store.Uuid).Bind(3, store.Name);
                 row.Step();
                 var known = new KnownWriter(row.Int64(0) != 0, row.Int64(1) != 0, row.Int64(2) != 0) { IsResumed = row.Int64(3) != 0, IsOutdated = row.Int64(4) != 0 };
                 row.Reset();

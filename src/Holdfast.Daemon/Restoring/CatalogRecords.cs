@@ -25,15 +25,15 @@ internal sealed class CatalogRecords : IAsyncDisposable
     /// <summary>Why other stores could not be read.</summary>
     public List<StoreException> Unread { get; } = [];
 
-    /// <summary>Reads the catalogs of those stores that the state does not know, or to which other nodes have written parts of a job. Stores that cannot be opened are left out.</summary>
+    /// <summary>Reads the catalogs of those stores that the state does not know, or to which others have written since. Stores that cannot be opened are left out.</summary>
     /// <param name="state">The state.</param>
     /// <param name="open">Opens stores.</param>
     /// <param name="stores">Their names.</param>
-    /// <param name="divided">Stores to which several nodes write.</param>
+    /// <param name="shared">Stores to which other states may have written.</param>
     /// <param name="time">The clock.</param>
     /// <param name="cancellation">Gives up.</param>
     /// <returns>The records; null when there are none.</returns>
-    public static async Task<CatalogRecords?> ReadAsync(IStateDb state, StoreOpening open, IEnumerable<string> stores, IReadOnlySet<string> divided, TimeProvider time, CancellationToken cancellation)
+    public static async Task<CatalogRecords?> ReadAsync(IStateDb state, StoreOpening open, IEnumerable<string> stores, IReadOnlySet<string> shared, TimeProvider time, CancellationToken cancellation)
     {
         var known = (await state.Stores.ListAsync(cancellation)).Select(store => store.Name).Except(await state.Catalogs.ListUnreadAsync(cancellation), StringComparer.Ordinal).ToHashSet(StringComparer.Ordinal);
         var wanted = stores.Distinct(StringComparer.Ordinal).ToArray();
@@ -42,11 +42,11 @@ internal sealed class CatalogRecords : IAsyncDisposable
             // A run may have failed before it read the catalog.
             if ((await state.Versions.CopiesAsync(store, cancellation)).Count == 0) known.Remove(store);
         }
-        if (wanted.All(store => known.Contains(store) && !divided.Contains(store))) return null;
+        if (wanted.All(store => known.Contains(store) && !shared.Contains(store))) return null;
         var records = new CatalogRecords();
         try
         {
-            foreach (var name in wanted.Where(store => !known.Contains(store) || divided.Contains(store)))
+            foreach (var name in wanted.Where(store => !known.Contains(store) || shared.Contains(store)))
             {
                 try
                 {

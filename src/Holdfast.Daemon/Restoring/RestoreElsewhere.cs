@@ -83,6 +83,7 @@ internal sealed class RestoreElsewhere(IStateDb state, IStateDb record, Func<str
     public async Task<ElsewhereResult> RunAsync(RestoreRequest request, IStore from, IStore to, StoresBefore before, bool planOnly, Action<RunRecord, RunProgress>? begun, CancellationToken cancellation)
     {
         ArgumentNullException.ThrowIfNull(request);
+        if (request.WantsLatest) request = await WithLatestAsync(request, from.Facts, cancellation);
         var changed = new ConcurrentQueue<TreePath>();
         var getsAbove = request.KeepsPath || (request.Path.IsRoot && (request.IsNewPlace || request.IsExact));
         var newer = await AbsentSnapshots.CheckAsync(
@@ -132,6 +133,19 @@ internal sealed class RestoreElsewhere(IStateDb state, IStateDb record, Func<str
                 .. extra.Findings(),
             ],
         };
+    }
+
+    // The snapshot was chosen before the store was opened, by a state that may not have known its last runs.
+    private async Task<RestoreRequest> WithLatestAsync(
+        RestoreRequest request, StoreFacts store, CancellationToken cancellation)
+    {
+        foreach (var copy in await state.Versions.CopiesToAsync(store.Uuid, cancellation))
+        {
+            if (await Moment.Latest.FindAsync(state, copy.Pair, cancellation) is { Snapshot: var last }
+                && last.Time > request.At)
+                request = request.Of(new StoredSnapshot(copy, last).Moment);
+        }
+        return request;
     }
 
     // A path with what is in it, the directories above it, and the logs that it has if it is a database.

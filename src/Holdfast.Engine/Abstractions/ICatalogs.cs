@@ -60,6 +60,9 @@ public interface ICatalogs
     /// <summary>Names of the stores with catalogs that are to be read: the state was restored, and may be older than they are.</summary>
     ValueTask<IReadOnlyList<string>> ListUnreadAsync(CancellationToken cancellation);
 
+    /// <summary>Names of the stores whose catalogs were only read. Their writer may have added to them since.</summary>
+    ValueTask<IReadOnlyList<string>> ListUnconfirmedAsync(CancellationToken cancellation);
+
     /// <summary>
     /// Deletes the records of a pair and of versions in its store. An undamaged catalog contains all of them, and may be newer than a restored state. Records from after
     /// the catalog was written stay, and are not replaced by what is read: a version of Holdfast without catalogs has changed the store since.

@@ -7,6 +7,10 @@ namespace Holdfast.Engine.Guarding;
 /// Judges whether somebody else writes to a store too. Two machines that mirror or back up into one place take each other's files for
 /// changes, and what one of them has is then stored nowhere.
 /// </summary>
+/// <remarks>
+/// A state may write if it made the last run, if it was told to take over, or if it has never written there and the
+/// last run was of this machine and source. What it has only read from the store counts for none of these.
+/// </remarks>
 public static class WriterGuard
 {
     /// <summary>The reason not to change the store, or null.</summary>

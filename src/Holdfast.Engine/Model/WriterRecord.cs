@@ -96,8 +96,8 @@ public sealed record WriterRecord
 }
 
 /// <summary>What the state knows of who changed a store last.</summary>
-/// <param name="Run">Whether it was a run of this state.</param>
-/// <param name="Store">Whether jobs of this state placed anything in the store.</param>
+/// <param name="Run">Whether this state made that run. One that it has read from a catalog does not count.</param>
+/// <param name="Store">Whether this state has ever made a run that copied to the store.</param>
 /// <param name="TakesOver">Whether the store is to be taken over, whoever changed it last.</param>
 public readonly record struct KnownWriter(bool Run, bool Store, bool TakesOver)
 {

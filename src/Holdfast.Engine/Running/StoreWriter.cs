@@ -24,6 +24,9 @@ public sealed class StoreWriter(IStateDb state, RunRequest request, TimeProvider
     /// <summary>Whether the store is as an earlier run left it, and not the last one: it is a copy of the disk, or was restored from one.</summary>
     public bool IsOutdated { get; private set; }
 
+    /// <summary>Whether another state wrote last, so that the catalogs may tell more than this one has read.</summary>
+    public bool FollowsOther { get; private set; }
+
     /// <summary>The last writer before this run, if the state did not know it.</summary>
     public WriterRecord? Unknown { get; private set; }
 
@@ -100,7 +103,8 @@ public sealed class StoreWriter(IStateDb state, RunRequest request, TimeProvider
         if (last is not null && (known.Run || !known.TakesOver)) _sources = last.Sources;
         Unknown = last?.Lost ?? (known.Run ? null : last);
         _lost = Unknown is { IsSaving: true } && request is { HasCatalog: true, PlanOnly: false } ? Unknown : null;
-        IsOutdated = isThere && known is { Run: true, IsOutdated: true };
+        IsOutdated = known.IsOutdated;
+        FollowsOther = isThere && !known.Run;
         // Recorded even when there is nothing to change, so that other installations see that the store is in use.
         if (!request.PlanOnly && (!known.Run || _takesOver || IsOutdated))
             await SignAsync(isFinal: _store.MarkerIsNew, cancellation);

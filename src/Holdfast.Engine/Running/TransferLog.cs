@@ -46,6 +46,8 @@ internal sealed class TransferLog(IStateDb state, RunRequest request, TimeProvid
         if (request.Destination.Facts.Division is not null && request is { HasCatalog: true, Source: { } shared } && await _catalog.IsBehindAsync(request.BaselineJob, shared.Facts.Name, request.Destination, cancellation))
             await ForgetAsync(cancellation);
         if (request is { HasCatalog: true, Source: { } source }) _findings.AddRange(await _catalog.ReadAsync(request.BaselineJob, source.Facts.Name, request.Destination, cancellation));
+        if (Writer.FollowsOther && request.HasCatalog)
+            _findings.AddRange((await _catalog.ReadAllAsync(request.Destination, cancellation)).Except(_findings).ToList());
         var pair = await OpenPairAsync(cancellation);
         if (pair is { Entries: 0 } && await new RenamedJob(state, request).FindAsync(cancellation) is { } earlier)
         {

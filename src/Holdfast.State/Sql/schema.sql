@@ -112,7 +112,7 @@ CREATE INDEX baseline_gone ON baseline (leg, gone_steady) WHERE gone_unix > 0;
 -- number tells the order. destination_uuid: the marker of the store that was changed, whatever it is called; empty when it was not opened.
 -- open_question: whether the run needs approval, and no complete run to the same disk has followed it. A daemon makes many runs a day, so what each of them asks
 -- about earlier ones has an index. reasons: the bits of RunReasons. A complete run succeeded, or has Overwritten
--- without UnlistedDirectories and FailedParts.
+-- without UnlistedDirectories and FailedParts. imported: 1 if it was read from a catalog, and so is not this state's own.
 CREATE TABLE runs (
   number INTEGER PRIMARY KEY,
   id TEXT NOT NULL UNIQUE,
@@ -144,7 +144,7 @@ CREATE TABLE runs (
   changed INTEGER NOT NULL,
   skipped INTEGER NOT NULL,
   bytes_done INTEGER NOT NULL
-, steady_unix INTEGER NOT NULL DEFAULT 0, destination_uuid TEXT NOT NULL DEFAULT '', open_question INTEGER NOT NULL DEFAULT 0, reasons INTEGER NOT NULL DEFAULT 0) STRICT;
+, steady_unix INTEGER NOT NULL DEFAULT 0, destination_uuid TEXT NOT NULL DEFAULT '', open_question INTEGER NOT NULL DEFAULT 0, reasons INTEGER NOT NULL DEFAULT 0, imported INTEGER NOT NULL DEFAULT 0) STRICT;
 
 CREATE INDEX runs_started ON runs (started);
 CREATE INDEX runs_job ON runs (job);

@@ -159,16 +159,20 @@ internal sealed record Services
     /// <summary>Records of a store, and of the copies that jobs make of it, from catalogs; null when the state has them, or nobody has.</summary>
     public async Task<CatalogRecords?> CatalogsOfAsync(string store, CancellationToken cancellation)
     {
-        var stores = WithCopies(store);
-        var isKnown = (await State.Versions.CopiesAsync(store, cancellation)).Count > 0 && !(await State.Catalogs.ListUnreadAsync(cancellation)).Concat(Divided).Intersect(stores, StringComparer.Ordinal).Any();
-        return isKnown ? null : await CatalogRecords.ReadAsync(State, OpenAsync, stores, Divided, Time, cancellation);
+        var (stores, shared) = (WithCopies(store), await WrittenByOthersAsync(cancellation));
+        var isKnown = (await State.Versions.CopiesAsync(store, cancellation)).Count > 0 && !(await State.Catalogs.ListUnreadAsync(cancellation)).Concat(shared).Intersect(stores, StringComparer.Ordinal).Any();
+        return isKnown ? null : await CatalogRecords.ReadAsync(State, OpenAsync, stores, shared, Time, cancellation);
     }
 
     /// <summary>Records from catalogs that tell which of several copies of a store is the newest; null if none are needed.</summary>
     public async Task<CatalogRecords?> CatalogsToChooseAsync(string store, CancellationToken cancellation) =>
         WithCopies(store)[1..] is { Length: > 1 } copies
-            ? await CatalogRecords.ReadAsync(State, OpenAsync, copies, Divided, Time, cancellation)
+            ? await CatalogRecords.ReadAsync(
+                State, OpenAsync, copies, await WrittenByOthersAsync(cancellation), Time, cancellation)
             : null;
+
+    private async Task<HashSet<string>> WrittenByOthersAsync(CancellationToken cancellation) =>
+        [.. Divided, .. await State.Catalogs.ListUnconfirmedAsync(cancellation)];
 
     /// <summary>The disks of a store and of its copies in whose place another one is connected.</summary>
     internal async Task<IReadOnlyList<KnownDisk>> AbsentDisksAsync(string store, CancellationToken cancellation)

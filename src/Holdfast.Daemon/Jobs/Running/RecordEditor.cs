@@ -156,7 +156,7 @@ internal sealed class RecordEditor(IStateDb state, StoreOpener stores, TimeProvi
                     ? "it is another store than before; is the right disk mounted?"
                 : store.Facts.Division is not null ? "it is written in parts, whose records other nodes may be changing"
                 : await StoreWriter.IsOthersAsync(state, store, cancellation)
-                    ? "this state does not know the run that changed it last; run its job first"
+                    ? "this state did not make the run that changed it last; run its job first"
                 : null;
             if (problem is not null)
                 throw new StoreException(name, TreePath.Root, StoreFault.Unavailable, problem);
