@@ -18,6 +18,10 @@ internal static class RestoreCommand
         var to = new Option<string?>("--to") { Description = "Restore to another store, or to a directory (written with a slash, such as ./restored).", HelpName = "PLACE" };
         var from = new Option<string?>("--from") { Description = "Store with the copy to restore from (default: the newest copy).", HelpName = "STORE" };
         var force = new Option<bool>("--force") { Description = "Overwrite newer changes (moved to trash)." };
+        var update = new Option<bool>("--update")
+        {
+            Description = "Overwrite only files that are older than the saved ones (moved to trash).",
+        };
         var exact = new Option<bool>("--exact") { Description = "Overwrite what differs from the snapshot, and remove what it does not have (both moved to trash)." };
         var everything = new Option<bool>("--everything") { Description = "With --backup: restore all files that it has, also deleted ones, instead of its last snapshot." };
         var verbose = new Option<bool>("--verbose", "-v") { Description = "List every file, not only those that need attention." };
@@ -25,7 +29,7 @@ internal static class RestoreCommand
         var retrieve = new Option<string?>("--retrieve") { Description = "Request files that are in an archive storage class, at this speed: bulk, standard or expedited. Repeat the command when they are available.", HelpName = "TIER" };
         var days = new Option<string?>("--retrieve-days") { Description = "Days for which retrieved files stay available (default: 7).", HelpName = "DAYS" };
         var dryRun = GlobalOptions.DryRun();
-        var command = new Command("restore", "Restore files to where they were, or to another place.") { run, at, from, to, force, exact, everything, numeric, verbose, retrieve, days, dryRun };
+        var command = new Command("restore", "Restore files to where they were, or to another place.") { run, at, from, to, force, update, exact, everything, numeric, verbose, retrieve, days, dryRun };
         path.AddTo(command);
         command.SetAction((parse, cancellation) =>
         {
@@ -35,6 +39,7 @@ internal static class RestoreCommand
                 throw new CommandException(ExitCode.Usage, "restore: --backup requires a directory to restore to, such as: --to ./back");
             var isBrief = !parse.GetValue(verbose) && !parse.GetValue(dryRun) && !parse.GetValue(globals.Json);
             var request = RequestForms.Request(CommandNames.Restore).With("exact", parse.GetValue(exact)).With("everything", parse.GetValue(everything)).With("brief", isBrief).With("numeric-owners", parse.GetValue(numeric))
+                .With("update", parse.GetValue(update))
                 .With("run", id).With("at", PastTime.ParseMoment("--at", parse.GetValue(at), globals.Context.Time)).With("from", parse.GetValue(from)).With("to", Place(parse.GetValue(to), globals.Context)).With("force", parse.GetValue(force)).With("retrieve", parse.GetValue(retrieve)).With("retrieve-days", parse.GetValue(days)).With("dry-run", parse.GetValue(dryRun));
             return path.SendAsync(globals, parse, request, new LineView(globals.Screen(parse)), cancellation);
         });

@@ -28,6 +28,8 @@ internal static class RestoreCommandLine
             words.Add("--everything");
         if (request.Force)
             words.Add(request.IsExact ? "--exact" : "--force");
+        if (request.Updates)
+            words.Add("--update");
         if (request.NumericOwners)
             words.Add("--numeric-owners");
         return $"holdfast restore {string.Join(' ', words.Select(word => ShellWord.Of(word)))}";

@@ -105,7 +105,8 @@ internal sealed class RestoreElsewhere(IStateDb state, IStateDb record, Func<str
             new RestoreMark(top, RestoreCommandLine.Of(request, from, to.Facts, IsOfBackup), time.GetUtcNow())
             {
                 IsSelection = request.Chosen is not null,
-            });
+            },
+            request.Updates ? await OlderFiles.FindAsync(state, past, saved.Tree, to, Around(top), cancellation) : null);
         var inexact = saved.Inexact.Where(one => request.Only?.Contains(past.Outside(one.Key)) != false).Take(MaxLeft);
         var others = (await past.FindHashesAsync(request.Expected.Keys.Intersect(request.Only ?? []).Except(result.Failed), cancellation))
             .Where(one => request.Expected[one.Key] is var expected && expected.Kind == one.Value.Kind && !expected.Equals(one.Value));
@@ -196,9 +197,10 @@ internal sealed class RestoreElsewhere(IStateDb state, IStateDb record, Func<str
     /// <param name="cancellation">Ends it between two operations.</param>
     /// <param name="extra">Finds what is there and not in the snapshot; null to ignore that.</param>
     /// <param name="mark">What tells jobs that the restore has not ended; null for nothing.</param>
+    /// <param name="older">The files that are replaced, while others that are there are left out; null for the usual rules.</param>
     public async Task<ElsewhereResult> CopyAsync(
         RestoreRequest request, IStore past, IStore to, StoresBefore before, Scope scope, bool planOnly, Action<RunRecord, RunProgress>? begun, CancellationToken cancellation, ExtraEntries? extra = null,
-        RestoreMark? mark = null)
+        RestoreMark? mark = null, HashSet<TreePath>? older = null)
     {
         var run = new RunRecord { Id = nextId(), Job = Restorer.Kind, Kind = Restorer.Kind, Source = past.Facts.Name, Destination = to.Facts.Name, Started = time.GetUtcNow() };
         var planned = new List<Finding>();
@@ -223,7 +225,7 @@ internal sealed class RestoreElsewhere(IStateDb state, IStateDb record, Func<str
             Destination = to,
             Before = before,
             Planner = new CopyBackPlanner(new MirrorPlanner(
-                new MirrorRules { IsCopy = !request.IsExact, CreatesSpecialFiles = true, Extraneous = ExtraneousRule.Delete, Conflict = request.Force ? ConflictRule.Overwrite : ConflictRule.Keep, Check = check }, common), refused, request, takesTop, await UnfinishedAsync(to, earlier, cancellation), common, metadata, planned) { Extra = extra, Databases = databases, Standing = standing },
+                new MirrorRules { IsCopy = !request.IsExact, CreatesSpecialFiles = true, Extraneous = ExtraneousRule.Delete, Conflict = request.Force ? ConflictRule.Overwrite : ConflictRule.Keep, Check = check }, common), refused, request, takesTop, await UnfinishedAsync(to, earlier, cancellation), common, metadata, planned) { Extra = extra, Databases = databases, Standing = standing, Older = older },
             // Whoever brings something back over what stands there has said so.
             Guards = new GuardRules { MaxOverwrite = MassLimit.None, MaxDelete = MassLimit.None, AllowsEmptySource = true },
             Scope = scope,
@@ -335,6 +337,8 @@ internal sealed class RestoreElsewhere(IStateDb state, IStateDb record, Func<str
 
         public ExtraEntries? Extra { get; init; }
 
+        public HashSet<TreePath>? Older { get; init; }
+
         public required HashSet<TreePath> Databases { get; init; }
 
         public required HashSet<TreePath> Standing { get; init; }
@@ -356,6 +360,11 @@ internal sealed class RestoreElsewhere(IStateDb state, IStateDb record, Func<str
                 Wrap(sink).Report(new Finding(Finding.Conflict, Severity.Warning, change.Path, $"the directory is not restored, because {what} has its name; --to restores it to another place"));
                 return;
             }
+            if (Older is not null && change is { IsDirectory: false, Destination: { } present })
+            {
+                if (!Older.Contains(change.Path)) return;
+                change = AsOutdated(change, present);
+            }
             var isThere = change is { Source.IsDirectory: true, Destination.IsDirectory: true };
             if (isThere && Stays(change, sink)) return;
             if (change is { IsDirectory: false, Source: { } saved, Destination: { } file } && HasOtherLinks(saved, file))
@@ -366,6 +375,17 @@ internal sealed class RestoreElsewhere(IStateDb state, IStateDb record, Func<str
         }
 
         public bool NeedsAcl(Change change) => planner.NeedsAcl(change);
+
+        // The planner replaces what it takes for an earlier copy of its own.
+        private static Change AsOutdated(Change change, Entry there) => change with
+        {
+            Baseline = new BaselineEntry
+            {
+                Path = there.Path, Kind = there.Kind, Size = there.Size, Source = default, Destination = Stamp.Of(there),
+            },
+            SourceState = SideState.Content,
+            DestinationState = SideState.Same,
+        };
 
         private bool HasOtherLinks(Entry saved, Entry there)
         {

@@ -186,7 +186,8 @@ internal sealed class RestoredView(SnapshotStore past, RestoreRequest request)
 
     public ValueTask DisposeAsync() => past.DisposeAsync();
 
-    private TreePath Inside(TreePath path) => _base.IsRoot ? path : _base.Child(path.Bytes);
+    /// <summary>The path in the store of a name in this view.</summary>
+    public TreePath Inside(TreePath path) => _base.IsRoot ? path : _base.Child(path.Bytes);
 
     private void NoteUnreadable(TreePath path) => _unreadable[path] = Inside(path);
 

@@ -55,14 +55,8 @@ public sealed record PlanFacts
     /// <summary>Bytes of these files.</summary>
     public long VanishedBytes { get; init; }
 
-    /// <summary>The command that restores a backup which this state knows only from its catalog; null for other runs.</summary>
-    public string? FirstRestore { get; init; }
-
-    /// <summary>In such a run: files whose copies would be replaced by an earlier state.</summary>
-    public long OlderFiles { get; init; }
-
-    /// <summary>In such a run: whether a directory has an earlier time than recorded, or a deleted entry is back.</summary>
-    public bool HasOlderDirectories { get; init; }
+    /// <summary>For the first run to a backup that the state knows only from its catalog; otherwise null.</summary>
+    public FirstRunFacts? FirstRun { get; init; }
 
     /// <summary>Bytes of all files of this job in the destination; only known when <see cref="RemovedBytes"/> are more than <see cref="PlanGuard.FewBytes"/>.</summary>
     public long DestinationBytes { get; init; }
@@ -73,6 +67,13 @@ public sealed record PlanFacts
     /// <summary>Free space at the destination; null when it is unknown.</summary>
     public Capacity? Capacity { get; init; }
 }
+
+/// <summary>What a backup has and its source has not, without what the source is known to have changed since.</summary>
+/// <param name="Restore">The command that brings it back, and overwrites nothing newer.</param>
+/// <param name="Lacking">Files that the source lacks.</param>
+/// <param name="Older">Files of which the source has an earlier state.</param>
+/// <param name="HasOlderDirectories">Whether a directory has an earlier time, or a deleted entry is back.</param>
+public sealed record FirstRunFacts(string Restore, long Lacking, long Older, bool HasOlderDirectories);
 
 /// <summary>Checks a plan before anything is changed.</summary>
 public static class PlanGuard
@@ -188,22 +189,22 @@ public static class PlanGuard
     // On a machine that was installed again, default files or those of an older copy would replace the saved ones.
     private static Refusal? CheckFirstRun(PlanFacts plan, GuardRules rules)
     {
-        if (plan is not { IsFull: true, FirstRestore: { } command }) return null;
-        var (lacking, found) = (plan.VanishedFiles, Math.Max(plan.SourceFiles - plan.Tally.Creates - plan.Tally.Links, 0));
+        if (plan.FirstRun is not var (command, lacking, older, hasOlderDirectories)) return null;
+        var found = Math.Max(plan.SourceFiles - plan.Tally.Creates - plan.Tally.Links, 0) + plan.VanishedFiles - lacking;
         // A restore may have brought back only a part so far.
         var limit = rules.MaxDelete.IsNone ? rules.MaxDelete
             : rules.MaxDelete with { Files = Math.Min(rules.MaxDelete.Files ?? 0, FewFiles) };
         var lacksMany = lacking > found || Exceeds(limit, lacking, lacking + found);
-        var isOlder = plan.OlderFiles > 0 || (lacking > 0 && plan.HasOlderDirectories);
+        var isOlder = older > 0 || (lacking > 0 && hasOlderDirectories);
         if (!lacksMany && !isOlder) return null;
         string?[] signs =
         [
             lacking > 0 ? $"lacks {HumanFormat.Count(lacking)} of its {HumanFormat.Of(lacking + found, "file")}" : null,
-            plan.OlderFiles > 0 ? $"has an older state of {HumanFormat.Of(plan.OlderFiles, "file")}" : null,
+            older > 0 ? $"has an older state of {HumanFormat.Of(older, "file")}" : null,
         ];
         var message = $"this is the first run to an existing backup, and the source {string.Join(" and ", signs.OfType<string>())}"
             + $"{(isOlder ? ", as if it was restored from an older copy" : "")}; nothing was changed. "
-            + $"To get them back, run: {command}{(plan.OlderFiles > 0 ? " --force" : "")}";
+            + $"To get them back, run: {command}";
         return new Refusal(RunReasons.EmptySource, message, true) { Doubts = new Doubts { Everything = true } };
     }
 

@@ -163,9 +163,8 @@ internal sealed class RunPlan(IStateDb state, RunRequest request, SyncPair? pair
             Capacity = room is null ? null : await room.CapacityAsync(cancellation),
         };
         if (!facts.IsFull || !await IsFirstToBackupAsync(cancellation)) return facts;
-        var restore = $"holdfast restore {request.Source!.Facts.Name}:. --from {request.Destination.Facts.Name} --at last";
-        return await new OlderSource(state, request, pair!)
-            .ExamineAsync(facts with { FirstRestore = restore }, PendingAsync(cancellation), cancellation);
+        var first = new FirstRun(state, request, pair!);
+        return facts with { FirstRun = await first.ExamineAsync(facts.VanishedFiles, PendingAsync, cancellation) };
     }
 
     private async ValueTask<bool> IsFirstToBackupAsync(CancellationToken cancellation) =>

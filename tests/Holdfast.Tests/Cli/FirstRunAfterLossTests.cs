@@ -79,6 +79,51 @@ public sealed partial class FirstRunAfterLossTests : IDisposable
         await _stage.RunAsync(expected, "run");
     }
 
+    [Theory]
+    [InlineData(true, true)]
+    [InlineData(true, false)]
+    [InlineData(false, true)]
+    public async Task What_happens_to_restored_files_needs_no_approval(bool isInPlace, bool renames)
+    {
+        WriteFiles(30);
+        await _stage.DayAsync();
+        LoseState();
+        Directory.Delete(_stage.Place("data"), true);
+        Directory.CreateDirectory(_stage.Place("data"));
+        string[] restore = isInPlace ? ["data:.", "--at", "last"] : ["--backup", "one", "--to", "./data"];
+        await _stage.RunAsync(ExitCode.Done, ["restore", .. restore]);
+        for (var i = 0; i < 20; i++)
+            File.Move(_stage.Place($"data/f{i}"), _stage.Place(renames ? $"data/read{i}" : $"deleted{i}"));
+        _stage.Write("data/fresh", "new mail");
+
+        await _stage.DayAsync();
+
+        Assert.Equal("new mail", _stage.Read("one/fresh"));
+    }
+
+    [Fact]
+    public async Task The_advised_restore_brings_what_an_older_snapshot_lacks_and_keeps_newer_edits()
+    {
+        WriteFiles(3);
+        await _stage.DayAsync();
+        _stage.Write("data/f0", "saved");
+        _stage.Write("data/f1", "saved");
+        _stage.Write("data/new", "saved");
+        await _stage.DayAsync();
+        LoseState();
+        Directory.Delete(_stage.Place("data"), true);
+        Directory.CreateDirectory(_stage.Place("data"));
+        await _stage.RunAsync(ExitCode.Done, "restore", "data:.", "--at", "1");
+        _stage.Write("data/f1", "edited");
+        var asked = await _stage.RunAsync(ExitCode.Refused, "run");
+        _stage.Write("data/f2", "edited");
+
+        await FollowAsync(asked);
+
+        Assert.Equal(["f0=saved", "f1=edited", "f2=edited", "new=saved"], _stage.Tree("data"));
+        await _stage.DayAsync();
+    }
+
     private void WriteFiles(int count)
     {
         for (var i = 0; i < count; i++)

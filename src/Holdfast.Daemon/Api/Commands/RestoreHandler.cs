@@ -32,6 +32,7 @@ internal static class RestoreHandler
         if (request.Store is { } holder && await RemovedDirectoryHandler.FindAsync(services, holder, request.Path, request.At, cancellation) is { } removed) return await RemovedDirectoryHandler.RunAsync(call, request, removed, cancellation);
         if (request.Store is { } origin && await RestoreToOriginHandler.FindAsync(call, request, origin, cancellation) is { Count: > 0 } copies) return await RestoreToOriginHandler.RunAsync(call, request, copies, cancellation);
         if (request.IsExact) throw new UsageException("restore: --exact requires the path of a source, or --to");
+        if (request.Updates) throw new UsageException("restore: --update requires the path of a source, or --to");
         return await FromTrashAsync(call, request, cancellation);
     }
 
@@ -92,9 +93,11 @@ internal static class RestoreHandler
     private static RestoreRequest Request(CommandCall call)
     {
         var empty = new RestoreRequest { Force = call.Has("force") || call.Has("exact"), IsExact = call.Has("exact"), NumericOwners = call.Has("numeric-owners"), Retrieval = Retrieval(call) };
+        if (call.Has("update") && (empty.Force || call.Option("run") is not null))
+            throw new UsageException("restore: --update cannot be combined with --force, --exact or --run");
         if (call.Option("run") is { } run) return empty with { Run = run };
         var where = call.Path();
-        return empty with { Store = where.Store, Path = where.Path };
+        return empty with { Store = where.Store, Path = where.Path, Updates = call.Has("update") };
     }
 
     private static Retrieval? Retrieval(CommandCall call)
