@@ -1,4 +1,3 @@
-using System.Runtime.CompilerServices;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
 
@@ -7,7 +6,7 @@ namespace Holdfast.Engine.Running;
 /// <summary>
 /// Records what a run did whose machine was lost before it wrote the catalog. Its trash tells: the files in it become
 /// versions, and those that replaced them are the job's own and no conflicts. Copies that it renamed are found by their
-/// contents.
+/// contents. Whatever is at or below a name that it emptied is its work too.
 /// </summary>
 /// <param name="state">The records, with the catalog.</param>
 /// <param name="request">The first run after it.</param>
@@ -23,7 +22,7 @@ internal sealed class LostRun(IStateDb state, RunRequest request, WriterRecord l
     {
         if (pair.Entries == 0 || await state.Runs.FindAsync(last.Run, cancellation) is not null)
             return false;
-        var outcomes = await FindAsync(pair, cancellation).ToListAsync(cancellation);
+        var outcomes = await FindAsync(pair, cancellation);
         if (outcomes.Count == 0)
             return false;
         var run = request.Run with { Id = last.Run, Started = last.Started };
@@ -41,38 +40,44 @@ internal sealed class LostRun(IStateDb state, RunRequest request, WriterRecord l
 
     private BaselineChange[] ChangesOf(Outcome outcome)
     {
-        var row = outcome.Operation.Baseline!;
-        var removed = new BaselineChange(row.Path, false, null);
-        if (outcome.Written is not { } file)
-            return [removed];
-        if (outcome.Operation.Kind == OperationKind.Move)
+        var (operation, row) = (outcome.Operation, outcome.Operation.Baseline);
+        BaselineChange[] removed = row is null ? [] : [new BaselineChange(row.Path, row.IsDirectory, null)];
+        if (outcome.Written is not { } entry)
+            return removed;
+        if (operation.Kind == OperationKind.Move)
         {
-            var moved = row with { Path = file.Path, Destination = Stamp.Of(file), IsRacy = true, GoneAt = 0 };
-            return [removed, new BaselineChange(file.Path, false, moved)];
+            var moved = row! with { Path = entry.Path, Destination = Stamp.Of(entry), IsRacy = true, GoneAt = 0 };
+            return [.. removed, new BaselineChange(entry.Path, false, moved)];
         }
         // Nothing is known of its source but size and time, so the next run compares the contents.
-        var replaced = row with
+        var known = row?.Kind == entry.Kind ? row : null;
+        known ??= new BaselineEntry
         {
-            Size = file.Size,
+            Path = entry.Path,
+            Kind = entry.Kind,
+            Source = Stamp.Of(entry) with { Inode = 0, Ctime = 0 },
+            Destination = default,
+        };
+        var written = known with
+        {
+            Size = entry.Size,
             Hash = null,
-            Source = row.Source with { Mtime = file.Mtime },
-            Destination = Stamp.Of(file),
+            Target = entry.Target,
+            Source = known.Source with { Mtime = entry.Mtime },
+            Destination = Stamp.Of(entry),
             Links = 1,
-            IsRacy = true,
+            IsRacy = entry.IsFile,
             PlacedAt = last.Started.ToUnixTimeSeconds(),
             VerifiedAt = 0,
             GoneAt = 0,
         };
-        return [new BaselineChange(row.Path, false, replaced)];
+        return [new BaselineChange(entry.Path, entry.IsDirectory, written)];
     }
 
-    private async IAsyncEnumerable<Outcome> FindAsync(
-        SyncPair pair,
-        [EnumeratorCancellation] CancellationToken cancellation
-    )
+    private async Task<List<Outcome>> FindAsync(SyncPair pair, CancellationToken cancellation)
     {
         var trash = request.Destination.GetCapability<ITrashStore>();
-        var (missing, unknown) = (new List<BaselineEntry>(), new List<Entry>());
+        var (outcomes, missing, unknown) = (new List<Outcome>(), new List<BaselineEntry>(), new List<Entry>());
         var both = SortedStreams.JoinAsync(
             state.Baselines.ReadAsync(pair, Scope.All, cancellation),
             request.Destination.ListAsync(ListRequest.Everything, cancellation),
@@ -80,54 +85,72 @@ internal sealed class LostRun(IStateDb state, RunRequest request, WriterRecord l
                 CanonicalOrder.Compare(row.Path.Bytes, row.IsDirectory, entry.Path.Bytes, entry.IsDirectory),
             cancellation
         );
-        var seq = 0L;
         await foreach (var (row, found) in both)
         {
-            if (row is null && found is { IsFile: true })
+            if (row is null && found is { Kind: not EntryKind.Special, Path.IsRoot: false })
                 unknown.Add(found);
-            if (row is not { Kind: EntryKind.File } || (found is not null && IsCopy(found, row)))
+            if (row is null || row.Path.IsRoot || (found is not null && IsCopy(found, row)))
                 continue;
-            var was = row.AsSeen(row.Destination);
-            if (trash is null || await trash.FindAsync(last.Run, was, cancellation) is not { } place)
-            {
-                if (found is null)
-                    missing.Add(row);
-                continue;
-            }
-            var written = found is { IsFile: true } ? found : null;
-            var operation = new Operation
-            {
-                Seq = ++seq,
-                Kind = written is null ? OperationKind.Remove : OperationKind.Replace,
-                Path = row.Path,
-                Source = written,
-                Destination = was,
-                Baseline = row,
-                Reason = "found in the trash",
-            };
-            yield return new Outcome(operation, OutcomeKind.Done, Written: written, TrashPath: place) { Before = was };
+            if (trash is not null && await trash.FindAsync(last.Run, Was(row), cancellation) is { } place)
+                outcomes.Add(Done(row, found, "found in the trash") with { TrashPath = place });
+            else if (found is null)
+                missing.Add(row);
         }
-        var copies = new MovedCopies(request.Destination, missing.Count > 0 ? unknown : []);
-        foreach (var row in missing)
+        var copies = new MovedCopies(request.Destination, missing.Count > 0 ? unknown.Where(one => one.IsFile) : []);
+        foreach (var row in missing.Where(row => row.Kind == EntryKind.File))
         {
-            if (await copies.TakeAsync(row, cancellation) is not { } file)
-                continue;
-            var was = row.AsSeen(row.Destination);
-            var move = new Operation
-            {
-                Seq = ++seq,
-                Kind = OperationKind.Move,
-                Path = file.Path,
-                From = row.Path,
-                Source = row.AsSeen(row.Source) with { Path = file.Path },
-                Destination = was,
-                Baseline = row,
-                Reason = "found under another name",
-            };
-            yield return new Outcome(move, OutcomeKind.Done, Written: file) { Before = was };
+            if (await copies.TakeAsync(row, cancellation) is { } file)
+                outcomes.Add(Done(row, file, "found under another name"));
         }
+        outcomes.AddRange(FindAdded(outcomes, missing, unknown));
+        return [.. outcomes.Select((one, index) => one with { Operation = one.Operation with { Seq = index + 1 } })];
     }
 
+    // What took the place of something that the run removed or renamed, and the directories of what it renamed.
+    // Other unknown entries may be somebody else's.
+    private static List<Outcome> FindAdded(List<Outcome> outcomes, List<BaselineEntry> missing, List<Entry> unknown)
+    {
+        var emptied = outcomes.Select(one => one.Operation.Baseline!.Path).ToHashSet();
+        var above = emptied.SelectMany(path => path.Parent.AndAbove()).ToHashSet();
+        var directories = missing.FindAll(row => row.IsDirectory && above.Contains(row.Path));
+        emptied.UnionWith(directories.Select(row => row.Path));
+        var placed = outcomes.Select(one => one.Written?.Path).OfType<TreePath>().ToHashSet();
+        var parents = placed.SelectMany(path => path.Parent.AndAbove()).ToHashSet();
+        return
+        [
+            .. directories.Select(row => Done(row, null, "its files were removed")),
+            .. unknown
+                .Where(entry => !placed.Contains(entry.Path))
+                .Where(entry => parents.Contains(entry.Path) || entry.Path.AndAbove().Any(emptied.Contains))
+                .Select(entry => Done(null, entry, "found in the place of a recorded entry")),
+        ];
+    }
+
+    private static Outcome Done(BaselineEntry? row, Entry? written, string reason)
+    {
+        var isMoved = row is not null && written is not null && row.Path != written.Path;
+        var was = row is null ? null : Was(row);
+        var operation = new Operation
+        {
+            Kind =
+                isMoved ? OperationKind.Move
+                : row is null ? (written!.IsDirectory ? OperationKind.MakeDirectory : OperationKind.Create)
+                : written is not null ? OperationKind.Replace
+                : row.IsDirectory ? OperationKind.RemoveDirectory
+                : OperationKind.Remove,
+            Path = written?.Path ?? row!.Path,
+            From = isMoved ? row!.Path : (TreePath?)null,
+            Source = isMoved ? row!.AsSeen(row.Source) with { Path = written!.Path } : written,
+            Destination = was,
+            Baseline = row,
+            Reason = reason,
+        };
+        return new Outcome(operation, OutcomeKind.Done, Written: written) { Before = was };
+    }
+
+    private static Entry Was(BaselineEntry row) => row.AsSeen(row.Destination);
+
     private static bool IsCopy(Entry found, BaselineEntry row) =>
-        found.Size == row.Size && found.Mtime == row.Destination.Mtime && found.Inode == row.Destination.Inode;
+        row.IsDirectory
+        || (found.Size == row.Size && found.Mtime == row.Destination.Mtime && found.Inode == row.Destination.Inode);
 }
