@@ -130,7 +130,7 @@ internal sealed class RestoreElsewhere(IStateDb state, IStateDb record, Func<str
                 .. past.HasHeaders && !to.Facts.Fidelity.Headers ? [WithoutHeaders(request)] : Array.Empty<Finding>(),
                 .. SnapshotFindings.Of(saved.Tree, request, past.Deleted, await saved.Tree.FindLatestAsync(cancellation),
                     isFile: await saved.Tree.FindAsync(request.Path, cancellation) is { Row.IsDirectory: false }),
-                .. await SnapshotFindings.OfUnfinishedRunAsync(saved.Tree, request, from, state, cancellation),
+                .. await SnapshotFindings.OfUnfinishedRunAsync(saved.Tree, request, from, state, time, cancellation),
                 .. extra.Findings(),
             ],
         };

@@ -1,5 +1,6 @@
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
+using Holdfast.Engine.Running;
 using Holdfast.Formatting;
 
 namespace Holdfast.Daemon.Restoring;
@@ -19,6 +20,7 @@ internal static class SnapshotFindings
         RestoreRequest request,
         IStore store,
         IStateDb state,
+        TimeProvider time,
         CancellationToken cancellation
     )
     {
@@ -33,11 +35,29 @@ internal static class SnapshotFindings
             || await state.Runs.FindAsync(last.Run, cancellation) is not null
         )
             return [];
-        var message =
-            $"run {last.Run} is still at work or did not end, so what it saved after snapshot {newest.Number} is in no snapshot";
+        var isAlive = await IsAliveAsync(last, store, state, time, cancellation);
+        var message = isAlive
+            ? $"run {last.Run} was saving changes meanwhile; this is snapshot {newest.Number}, the last one before it"
+            : $"run {last.Run} did not end, so what it saved after snapshot {newest.Number} is in no snapshot";
         var advice = $"add --everything to include that, or --at {newest.Number} for this snapshot alone";
-        return [new Finding(Doubtful, Severity.Warning, request.Path, message, advice)];
+        return isAlive
+            ? [new Finding(Note, Severity.Info, request.Path, message)]
+            : [new Finding(Doubtful, Severity.Warning, request.Path, message, advice)];
     }
+
+    // A run writes the catalog before it unlocks the store, so one that ends meanwhile shows in either.
+    private static async Task<bool> IsAliveAsync(
+        WriterRecord run,
+        IStore store,
+        IStateDb state,
+        TimeProvider time,
+        CancellationToken cancellation
+    ) =>
+        (await StoreWriter.ReadAsync(store, cancellation)).Record?.Lost?.Run != run.Run
+        && (
+            (store.GetCapability<IInterruptedStore>() is { } locked && await locked.IsLockedAsync(cancellation))
+            || await StoreRecords.HasNewsAsync(state, time, store, cancellation)
+        );
 
     /// <param name="tree">What was read.</param>
     /// <param name="request">What was asked for.</param>

@@ -72,7 +72,7 @@ public interface IInterruptedStore
     bool IsInterrupted { get; }
 
     /// <summary>Whether a run holds the lock of the store, and so was not interrupted.</summary>
-    bool IsLocked { get; }
+    ValueTask<bool> IsLockedAsync(CancellationToken cancellation);
 }
 
 /// <summary>A store whose content is encrypted before it is sent.</summary>

@@ -56,6 +56,7 @@ public static class StoreAbilities
         | DirectoryDeletingStore
         | ReadbackStore
         | ArchivingStore
+        | InterruptedStore
         | DividedStore
         | Owner
         | Mode
@@ -82,6 +83,7 @@ public static class StoreAbilities
         | StagingStore
         | DirectoryStagingStore
         | DirectoryTrashStore
+        | InterruptedStore
         | Mode
         | WritesSymlinks
         | MovesDirectories;

@@ -225,6 +225,22 @@ public abstract partial class StoreContract
         await second.DisposeAsync();
     }
 
+    [FactIf(Ability.InterruptedStore)]
+    public async Task A_free_lock_is_seen_as_free()
+    {
+        var store = Need<IInterruptedStore>();
+        await _hold!.DisposeAsync();
+        _hold = null;
+        Assert.False(await store.IsLockedAsync(Cancellation));
+    }
+
+    [FactIf(Ability.InterruptedStore)]
+    public async Task A_held_lock_is_seen_without_taking_it()
+    {
+        await using var again = await OpenAsync();
+        Assert.True(await again.GetCapability<IInterruptedStore>()!.IsLockedAsync(Cancellation));
+    }
+
     [Fact]
     public async Task A_store_opened_again_is_the_same_and_holds_the_same()
     {

@@ -84,6 +84,12 @@ internal sealed class BackupFixture : IDisposable
     public async Task<(ExitCode Code, string Told)> TryAsync(params string[] arguments)
     {
         using var output = new StringWriter();
+        return await TryAsync(output, arguments);
+    }
+
+    /// <summary>The same with a writer of the caller.</summary>
+    public async Task<(ExitCode Code, string Told)> TryAsync(StringWriter output, params string[] arguments)
+    {
         // No process begins at the very moment at which the one before it did.
         Time.Advance(TimeSpan.FromMilliseconds(1));
         var context = new CommandContext

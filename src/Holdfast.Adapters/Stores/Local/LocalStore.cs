@@ -62,7 +62,8 @@ public sealed partial class LocalStore
     }
 
     /// <inheritdoc/>
-    public bool IsLocked => Do(TreePath.Root, () => StoreLock.IsHeld(_tree), CancellationToken.None);
+    public ValueTask<bool> IsLockedAsync(CancellationToken cancellation) =>
+        new(Do(TreePath.Root, () => StoreLock.IsHeld(_tree), cancellation));
 
     /// <summary>The open tree, for watchers.</summary>
     internal TreeRoot Root => _tree.Root;

@@ -27,11 +27,17 @@ internal sealed class S3Lock(S3Service service, S3StoreOptions options, RemoteLe
             options.Time, options.Lease, lease => new S3Lock(service, options, lease, key, met), cancellation);
     }
 
+    /// <summary>Whether a run holds the lock of the whole store. Writes nothing.</summary>
+    public static async ValueTask<bool> IsHeldAsync(
+        S3Service service, ObjectKeys keys, S3StoreOptions options, CancellationToken cancellation) =>
+        await ReadAsync(service, options, keys.InOwn("lock"), cancellation) is var (there, _)
+        && !there.IsFree(options.Holder, options.Time.GetUtcNow());
+
     /// <inheritdoc/>
     public async Task<bool> TryTakeAsync(CancellationToken cancellation)
     {
         var condition = WriteCondition.Absent;
-        if (await ReadAsync(cancellation) is var (there, etag))
+        if (await ReadAsync(service, options, key, cancellation) is var (there, etag))
         {
             if (!there.IsFree(options.Holder, options.Time.GetUtcNow()))
             {
@@ -75,7 +81,8 @@ internal sealed class S3Lock(S3Service service, S3StoreOptions options, RemoteLe
 
     private byte[] Content() => new LeaseText(options.Holder, lease.Until, Epoch: _epoch).Write();
 
-    private async ValueTask<(LeaseText There, string ETag)?> ReadAsync(CancellationToken cancellation)
+    private static async ValueTask<(LeaseText There, string ETag)?> ReadAsync(
+        S3Service service, S3StoreOptions options, string key, CancellationToken cancellation)
     {
         if (await service.OpenAsync(key, Shown, 0, null, cancellation) is not { } opened) return null;
         await using var content = opened.Content;

@@ -10,7 +10,8 @@ namespace Holdfast.Adapters.Stores.S3;
 /// files are needed. docs/stores/s3.md explains the guarantees.
 /// </summary>
 internal sealed partial class S3Store
-    : IStore, IDirectoryStore, IMetadataStore, IMovingStore, ITrashStore, IDirectoryDeletingStore, IVersionStore, ILockingStore, IReadbackStore, IRemoteStore, IProbingStore, IArchivingStore, IDividedStore
+    : IStore, IDirectoryStore, IMetadataStore, IMovingStore, ITrashStore, IDirectoryDeletingStore, IVersionStore, ILockingStore, IReadbackStore, IRemoteStore, IProbingStore, IArchivingStore, IDividedStore,
+        IInterruptedStore
 {
     private readonly string _name;
     private readonly S3StoreOptions _options;
@@ -91,6 +92,13 @@ internal sealed partial class S3Store
     /// <inheritdoc/>
     public T? GetCapability<T>() where T : class =>
         _options.Writable || !StoreChecks.IsChanging(typeof(T)) ? this as T : null;
+
+    /// <inheritdoc/>
+    public bool IsInterrupted => false;
+
+    /// <inheritdoc/>
+    public ValueTask<bool> IsLockedAsync(CancellationToken cancellation) =>
+        S3Lock.IsHeldAsync(_service, _keys, _options, cancellation);
 
     /// <inheritdoc/>
     public async ValueTask<IAsyncDisposable?> TryLockAsync(CancellationToken cancellation)

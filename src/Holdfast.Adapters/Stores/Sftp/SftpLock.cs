@@ -22,6 +22,13 @@ internal sealed class SftpLock(SftpService service, SftpPaths places, SftpStoreO
         RemoteLease.TryTakeAsync(store, $"{options.Server}:{TreePath.Show(places.Root)}",
             options.Time, options.Lease, lease => new SftpLock(service, places, options, lease, met), cancellation);
 
+    /// <summary>Whether a run holds the lock. Writes nothing.</summary>
+    public static Task<bool> IsHeldAsync(
+        SftpService service, SftpPaths places, SftpStoreOptions options, CancellationToken cancellation) =>
+        service.CallAsync("read the lock", Shown, 0, async (session, _, token) =>
+            await ReadAsync(session, places.InOwn("lock-remote"u8), options, token) is { } there
+            && !there.IsFree(options.Holder, options.Time.GetUtcNow()), cancellation);
+
     /// <inheritdoc/>
     public Task<bool> TryTakeAsync(CancellationToken cancellation) =>
         service.CallAsync("lock", Shown, 0, async (session, _, token) => await TakeAsync(session, token), cancellation);
@@ -38,7 +45,7 @@ internal sealed class SftpLock(SftpService service, SftpPaths places, SftpStoreO
         while (true)
         {
             if (await SmallFiles.TryCreateAsync(session, File, Content(), cancellation)) return true;
-            if (await ReadAsync(session, File, cancellation) is not { } there) continue;
+            if (await ReadAsync(session, File, options, cancellation) is not { } there) continue;
             // Created by an earlier attempt whose response was lost.
             if (there.Token == _token) return true;
             if (!there.IsFree(options.Holder, options.Time.GetUtcNow()))
@@ -55,7 +62,7 @@ internal sealed class SftpLock(SftpService service, SftpPaths places, SftpStoreO
     {
         if (!await SmallFiles.TryCreateAsync(session, Turn, Content(), cancellation))
         {
-            if (await ReadAsync(session, Turn, cancellation) is not { } turn) return true;
+            if (await ReadAsync(session, Turn, options, cancellation) is not { } turn) return true;
             if (turn.Token != _token)
             {
                 if (!turn.IsFree(options.Holder, options.Time.GetUtcNow())) return false;
@@ -65,7 +72,7 @@ internal sealed class SftpLock(SftpService service, SftpPaths places, SftpStoreO
             }
         }
         // No other process can delete the lock now. If one did before, the token has changed.
-        if (await ReadAsync(session, File, cancellation) is { } there && there.Token == token) await RemoveAsync(session, File, cancellation);
+        if (await ReadAsync(session, File, options, cancellation) is { } there && there.Token == token) await RemoveAsync(session, File, cancellation);
         await RemoveAsync(session, Turn, cancellation);
         return true;
     }
@@ -76,7 +83,8 @@ internal sealed class SftpLock(SftpService service, SftpPaths places, SftpStoreO
         catch (SftpStatusException e) when (e.Code == StatusCode.NoSuchFile) { /* as it should be */ }
     }
 
-    private async ValueTask<LeaseText?> ReadAsync(SftpSession session, byte[] place, CancellationToken cancellation)
+    private static async ValueTask<LeaseText?> ReadAsync(
+        SftpSession session, byte[] place, SftpStoreOptions options, CancellationToken cancellation)
     {
         if (await SmallFiles.ReadAsync(session, place, cancellation) is not { } text) return null;
         if (LeaseText.Read(text) is { Token: not null } known) return known;
@@ -87,14 +95,14 @@ internal sealed class SftpLock(SftpService service, SftpPaths places, SftpStoreO
 
     private async Task<bool> RenewAsync(SftpSession session, CancellationToken cancellation)
     {
-        if (await ReadAsync(session, File, cancellation) is not { } there || there.Token != _token) return false;
+        if (await ReadAsync(session, File, options, cancellation) is not { } there || there.Token != _token) return false;
         await SmallFiles.WriteAsync(session, places.InOwn("lock-remote.new"u8), File, Content(), cancellation);
         return true;
     }
 
     private async Task GiveBackAsync(SftpSession session, CancellationToken cancellation)
     {
-        if (await ReadAsync(session, File, cancellation) is { } there && there.Token == _token) await session.RemoveAsync(File, cancellation);
+        if (await ReadAsync(session, File, options, cancellation) is { } there && there.Token == _token) await session.RemoveAsync(File, cancellation);
     }
 
     private byte[] Content() => new LeaseText(options.Holder, lease.Until, _token).Write();

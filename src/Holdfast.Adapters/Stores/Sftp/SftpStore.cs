@@ -10,7 +10,8 @@ namespace Holdfast.Adapters.Stores.Sftp;
 /// atomically. docs/stores/sftp.md explains the guarantees, and what differs on servers without OpenSSH's extensions.
 /// </summary>
 internal sealed partial class SftpStore
-    : IStore, IStagingStore, IDirectoryStagingStore, IDirectoryStore, IMetadataStore, IMovingStore, ITrashStore, IDirectoryTrashStore, IVersionStore, ICapacityStore, ILockingStore, IRemoteStore, IProbingStore
+    : IStore, IStagingStore, IDirectoryStagingStore, IDirectoryStore, IMetadataStore, IMovingStore, ITrashStore, IDirectoryTrashStore, IVersionStore, ICapacityStore, ILockingStore, IRemoteStore, IProbingStore,
+        IInterruptedStore
 {
     private const uint Private = Modes.O700;
     private readonly string _name;
@@ -92,6 +93,13 @@ internal sealed partial class SftpStore
     /// <inheritdoc/>
     public T? GetCapability<T>() where T : class =>
         typeof(T) == typeof(ICapacityStore) && !ReportsSpace ? null : _options.Writable || !StoreChecks.IsChanging(typeof(T)) ? this as T : null;
+
+    /// <inheritdoc/>
+    public bool IsInterrupted => false;
+
+    /// <inheritdoc/>
+    public ValueTask<bool> IsLockedAsync(CancellationToken cancellation) =>
+        new(SftpLock.IsHeldAsync(_service, _places, _options, cancellation));
 
     /// <inheritdoc/>
     public async ValueTask<IAsyncDisposable?> TryLockAsync(CancellationToken cancellation)

@@ -71,7 +71,10 @@ internal sealed class SourceRestores(StoreOpener stores, IStore source, TimeProv
     )
     {
         var marks = await RestoreMark.ReadAsync(store, cancellation);
-        var isRunning = marks.Count > 0 && store.GetCapability<IInterruptedStore>() is { IsLocked: true };
+        var isRunning =
+            marks.Count > 0
+            && store.GetCapability<IInterruptedStore>() is { } locked
+            && await locked.IsLockedAsync(cancellation);
         return marks.Select(mark => new Found(mark, directory, isRunning));
     }
 
