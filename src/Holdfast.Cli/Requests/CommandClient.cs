@@ -12,6 +12,7 @@ namespace Holdfast.Cli.Requests;
 internal sealed class CommandClient(DaemonFacade daemon, RemoteServer? remote, Screen screen, TimeProvider time)
 {
     private const int Tries = 20;
+    private const int QuietWaits = 8;
     private static readonly TimeSpan Second = TimeSpan.FromSeconds(1);
 
     /// <summary>The backup that requests are about instead of the configured stores; null for none.</summary>
@@ -50,12 +51,46 @@ internal sealed class CommandClient(DaemonFacade daemon, RemoteServer? remote, S
         {
             lock (gate) progress.DrawWaiting(request.Command);
         }
-        await using (isEndless || !screen.CanRedraw ? null : time.CreateTimer(Wait, null, Second, Second)) await SendAsync(request, Show, cancellation);
+        await using (isEndless || !screen.CanRedraw ? null : time.CreateTimer(Wait, null, Second, Second)) await SendPatientlyAsync(request, Show, cancellation);
         progress.Clear();
         if (!screen.IsJson) view.End();
         if (isEndless && cancellation.IsCancellationRequested) return (int)ExitCode.Done;
         if (end.Text is { } text) screen.Problem(Printable.Text(text));
         return cancellation.IsCancellationRequested ? (int)ExitCode.Cancelled : Known(end.ExitCode ?? (int)ExitCode.Failed);
+    }
+
+    // A command that a reload kept from starting is sent again. One that has shown something is not.
+    private async Task SendPatientlyAsync(ControlRequest request, Action<ControlEvent> show, CancellationToken cancellation)
+    {
+        var (hasBegun, isDeferred, waits, losses) = (false, false, 0, 0);
+        while (!await TrySendAsync())
+        {
+            if (!isDeferred) continue;
+            if (++waits == QuietWaits)
+                show(new ControlEvent { Kind = ControlEvent.Error, Text = "waiting for the daemon's new configuration" });
+            await Task.Delay(Second / 4, time, cancellation);
+        }
+
+        async Task<bool> TrySendAsync()
+        {
+            try
+            {
+                await SendAsync(request, Take, cancellation);
+                return !isDeferred;
+            }
+            // The server of the previous configuration is closed, and that of the next may not listen yet.
+            catch (UnansweredException) when (++losses <= (isDeferred ? Tries : remote is null ? 1 : 0))
+            {
+                return false;
+            }
+        }
+
+        void Take(ControlEvent controlEvent)
+        {
+            isDeferred = controlEvent.Retry == true && !hasBegun;
+            hasBegun = !isDeferred;
+            if (!isDeferred) show(controlEvent);
+        }
     }
 
     private async Task SendAsync(ControlRequest request, Action<ControlEvent> show, CancellationToken cancellation)
@@ -79,13 +114,24 @@ internal sealed class CommandClient(DaemonFacade daemon, RemoteServer? remote, S
             catch (CommandException e) when (e.Code == ExitCode.Locked && tries < Tries) { await Task.Delay(Second / 4, time, cancellation); }
         }
         using var client = connected;
+        var hasResponse = false;
         try
         {
-            await foreach (var controlEvent in client.SendAsync(remote is null ? daemon.WithConfiguration(request) : request, cancellation, CancellationToken.None)) show(controlEvent);
+            await foreach (var controlEvent in client.SendAsync(remote is null ? daemon.WithConfiguration(request) : request, cancellation, CancellationToken.None))
+            {
+                hasResponse = true;
+                show(controlEvent);
+                if (controlEvent.Retry == true) return;
+            }
             // The program was replaced, and the daemon was not started again since.
             if (remote is null && DaemonFacade.DifferenceTo(client.DaemonBuild) is { } difference) show(new ControlEvent { Kind = ControlEvent.Error, Text = difference });
         }
         catch (OperationCanceledException) when (cancellation.IsCancellationRequested) { show(new ControlEvent { Kind = ControlEvent.End, ExitCode = (int)ExitCode.Cancelled }); }
+        // The daemon responds before it begins a command.
+        catch (IOException e) when (!hasResponse && client.DaemonBuild is null && e.InnerException is not null)
+        {
+            throw new UnansweredException(e);
+        }
     }
 
     // Whether a daemon runs is not to be seen in another user's directory.
@@ -127,4 +173,6 @@ internal sealed class CommandClient(DaemonFacade daemon, RemoteServer? remote, S
         ControlProtocol.SoftwareExit or ControlProtocol.BusyExit => (int)ExitCode.Failed,
         _ => exitCode,
     };
+
+    private sealed class UnansweredException(IOException cause) : IOException(cause.Message, cause);
 }

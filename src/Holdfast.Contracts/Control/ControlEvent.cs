@@ -34,4 +34,7 @@ public sealed record ControlEvent
 
     /// <summary>The command's exit code, in the last line.</summary>
     public int? ExitCode { get; init; }
+
+    /// <summary>True in the last line if the daemon is changing its configuration, and the command may be sent again.</summary>
+    public bool? Retry { get; init; }
 }

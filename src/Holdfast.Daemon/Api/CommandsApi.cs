@@ -48,17 +48,29 @@ internal static class CommandsApi
         context.Response.ContentType = "application/x-ndjson";
         context.Response.Headers[ControlProtocol.BuildHeader] = ProgramVersion.Build;
         // Only for callers of this machine: others could guess settings until one agrees.
-        var difference = who.IsLocal && command is { MakesRuns: true } ? parts.Reloader.File.CallerSettings(parts.Services.Config).Difference(request.Options) : null;
-        var refusal = difference ?? (parts.Stopping.IsCancellationRequested ? "the daemon is stopping" : command is { MakesRuns: true } ? parts.Reloader.Refusal : null);
+        var isFirst = parts.Reloader.IsGettingFirst();
+        var difference = !isFirst && who.IsLocal && command is { MakesRuns: true } ? parts.Reloader.File.CallerSettings(parts.Services.Config).Difference(request.Options) : null;
+        var refusal = difference is null ? FindRefusal(parts, isFirst, command is { MakesRuns: true })
+            : End((int)ExitCode.Usage, difference);
         using var given = refusal is not null ? null : parts.Commands.TryBegin(who, command is { MakesRuns: true });
         if (given is not null) context.Response.Headers.Location = $"/api/v1/commands/{given.Id}";
         // Whoever gave it can ask it to end before it has anything to say.
         await context.Response.Body.FlushAsync(cancellation);
         using var outbox = new ClientOutbox(context.Response.Body, parts.Services.Time);
         var sending = outbox.SendAsync();
-        outbox.Close(given is null ? End(difference is null ? ControlProtocol.BusyExit : (int)ExitCode.Usage, refusal ?? $"too many commands are running (limit {ActiveCommands.Maximum}); try again later") : await EndAsync(parts, request, given, outbox, cancellation));
+        outbox.Close(given is null
+            ? refusal ?? End(ControlProtocol.BusyExit, $"too many commands are running (limit {ActiveCommands.Maximum}); try again later")
+            : await EndAsync(parts, request, given, outbox, cancellation));
         await sending;
     }
+
+    private static ControlEvent? FindRefusal(ApiContext parts, bool isFirst, bool makesRuns) =>
+        isFirst || parts.Stopping.IsCancellationRequested
+            ? (isFirst || parts.Reloader.IsPending ? Reloading() : End(ControlProtocol.BusyExit, "the daemon is stopping"))
+            : makesRuns && parts.Reloader.Refusal is { } held ? Reloading(held) : null;
+
+    private static ControlEvent Reloading(string text = "the daemon is loading a new configuration; try again") =>
+        End(ControlProtocol.BusyExit, text) with { Retry = true };
 
     private static async Task<ControlEvent> EndAsync(ApiContext parts, ControlRequest request, ActiveCommands.ActiveCommand given, ClientOutbox outbox, CancellationToken gone)
     {
@@ -69,6 +81,8 @@ internal static class CommandsApi
         }
         catch (OperationCanceledException) when (end.IsCancellationRequested)
         {
+            // A reload waits for commands that make runs, and cancels the others.
+            if (parts.Stopping.IsCancellationRequested && parts.Reloader.IsPending && !given.MakesRuns) return Reloading();
             return parts.Stopping.IsCancellationRequested ? End(ControlProtocol.BusyExit, "the daemon is stopping; the command was cancelled") : End(ControlProtocol.CancelledExit, "cancelled");
         }
         catch (Exception e)

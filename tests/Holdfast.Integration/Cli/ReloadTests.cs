@@ -20,8 +20,9 @@ public sealed class ReloadTests
         Assert.Contains("No jobs yet", (await lab.RunAsync("status")).Ended(0).Output, StringComparison.Ordinal);
 
         (await lab.RunAsync("init", "--from", lab.Source(""), "--to", lab.Copy(""))).Ended(0);
+        (await lab.RunAsync("run")).Ended(0);
 
-        await daemon.UntilAsync(() => File.Exists(lab.Copy("one.txt")), "the first run of the first configuration");
+        Assert.True(File.Exists(lab.Copy("one.txt")));
         Assert.Equal("applied", Configuration(await lab.RunAsync("status", "--json")));
         Assert.Equal(0, await daemon.TerminateAsync());
     }
@@ -45,10 +46,7 @@ public sealed class ReloadTests
         await File.WriteAllTextAsync(lab.ConfigFile, lab.Configuration.Replace("mirror: {", "second: {", StringComparison.Ordinal), Cancellation);
 
         Assert.Contains("takes effect", (await lab.RunAsync("config", "reload")).Ended(0).Output, StringComparison.Ordinal);
-        // Commands wait for the new configuration instead of finding no daemon. While the first runs of the previous one have not ended, they are told to come back.
-        Answer run;
-        for (var since = TimeProvider.System.GetTimestamp(); (run = await lab.RunAsync("run", "second")).Code == 1 && run.Error.Contains("try again", StringComparison.Ordinal) && TimeProvider.System.GetElapsedTime(since) < Eventually.Patience;) { }
-        run.Ended(0);
+        (await lab.RunAsync("run", "second")).Ended(0);
 
         await File.WriteAllTextAsync(lab.ConfigFile, "stores: 1\n", Cancellation);
         Assert.Contains("holdfast.yaml:1:", (await lab.RunAsync("config", "reload")).Ended(2).Error, StringComparison.Ordinal);
@@ -74,13 +72,15 @@ public sealed class ReloadTests
         var daemon = await lab.StartDaemonAsync();
         var opening = Task.Run(() => new FileStream(gate, FileMode.Open, FileAccess.Write, FileShare.ReadWrite), Cancellation);
         await Eventually.SoonAsync(opening, "the hook to begin");
+        Task<Answer> waiting;
         await using (await opening)
         {
             await File.WriteAllTextAsync(lab.ConfigFile, lab.Configuration.Replace("mirror: {", "second: {", StringComparison.Ordinal), Cancellation);
             Assert.Matches("takes effect when [0-9]+ runs? ha(s|ve) ended", (await lab.RunAsync("config", "reload")).Ended(0).Output);
             Assert.Equal("after-runs", Configuration(await lab.RunAsync("status", "--json")));
-            Assert.Contains("try again", (await lab.RunAsync("run", "mirror")).Ended(1).Error, StringComparison.Ordinal);
+            waiting = lab.RunAsync("run", "second");
         }
+        (await waiting).Ended(0);
         await daemon.UntilAsync(() => daemon.HasLogged("a new configuration is in effect"), "the new configuration");
 
         // The runs of a renamed job get its new name.

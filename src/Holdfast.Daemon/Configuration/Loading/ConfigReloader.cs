@@ -32,6 +32,7 @@ internal sealed class ConfigReloader(SettingsFile file, HoldfastConfig first)
     private TaskCompletionSource _requested = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private HoldfastConfig? _next;
     private string? _problem;
+    private bool _lacksFile = !file.Exists;
 
     /// <summary>The configuration file.</summary>
     public SettingsFile File => file;
@@ -50,6 +51,15 @@ internal sealed class ConfigReloader(SettingsFile file, HoldfastConfig first)
 
     /// <summary>Why no run can be started now; null when one can.</summary>
     public string? Refusal => !_isHolding ? null : $"a new configuration takes effect {After(UnderWay())}; try again after that";
+
+    /// <summary>Whether a new configuration was loaded, and is not in effect yet.</summary>
+    public bool IsPending => Requested.IsCompleted;
+
+    /// <summary>Whether the daemon has no configuration yet, and is about to get one. Loads a file that has appeared.</summary>
+    public bool IsGettingFirst()
+    {
+        lock (_gate) return _lacksFile && (IsPending || (file.Exists && Reload().Config.Config is not null));
+    }
 
     /// <summary>Whether the file is in effect.</summary>
     public ConfigurationStatus Status
@@ -117,7 +127,7 @@ internal sealed class ConfigReloader(SettingsFile file, HoldfastConfig first)
         lock (_gate)
         {
             _requested = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-            _isHolding = false;
+            (_isHolding, _lacksFile) = (false, false);
             (Current, _next) = (_next ?? throw new InvalidOperationException("no configuration was loaded"), null);
             return Current;
         }

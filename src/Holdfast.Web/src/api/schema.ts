@@ -1938,6 +1938,7 @@ export interface components {
             data?: null | components["schemas"]["JsonElement"];
             /** Format: int32 */
             exit_code?: null | number;
+            retry?: null | boolean;
         };
         ControlRequest: {
             /** Format: int32 */
