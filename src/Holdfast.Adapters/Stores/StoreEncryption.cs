@@ -27,7 +27,9 @@ internal sealed class EncryptionMismatchException(string store, string cause) : 
         if (marked == wanted) return;
         throw new EncryptionMismatchException(store, (marked, wanted) switch
         {
-            ({ } there, null) => $"the store is encrypted with key {there.Key}, but the configuration has no key: set encrypt.key, or use --key with --backup",
+            ({ } there, null) => $"the store is encrypted with key {there.Key}, but the configuration has no key: "
+                + "set encrypt.key. Without a configuration, use 'holdfast restore --backup LOCATION --key FILE', or "
+                + "'holdfast recover --from FILE.yaml' with a file that defines the store and its encrypt.key",
             (null, _) => "the configuration says encrypt, but the store has unencrypted data: use an empty directory or prefix, and delete the old data when the new copy is complete",
             ({ } there, { } here) when there.Key != here.Key =>
                 $"the store was created with key {there.Key}, but the configuration has {here.Key}: set that key, or add it as the last one of old-keys",

@@ -58,32 +58,83 @@ internal sealed class CopyTable(TreePath path)
 
     /// <summary>Versions the trash keeps.</summary>
     /// <param name="history">What runs did to the name.</param>
-    /// <param name="origin">The store that it is restored to; null for the one that keeps it.</param>
-    public static IEnumerable<CopyRow> Kept(IEnumerable<(RunRecord Run, Outcome Outcome)> history, string? origin = null) =>
-        from one in history
-        where one.Outcome.TrashPath is not null
-        let was = one.Outcome.Before ?? one.Outcome.Operation.Destination
-        let recorded = one.Outcome.Operation.Baseline is { } row && (was is null || row.IsCopy(was)) ? row.Hash : null
-        let until = one.Outcome.Operation.Baseline is { GoneAt: > 0 } gone ? DateTimeOffset.FromUnixTimeSeconds(gone.GoneAt) : one.Run.Started
-        select new CopyRow
+    /// <param name="records">The records of a store, by its name.</param>
+    /// <param name="origin">The source, if it lacks the name and so can get a version back; otherwise null.</param>
+    /// <param name="cancellation">Cancels the call.</param>
+    public static async Task<List<CopyRow>> KeptAsync(
+        IEnumerable<(RunRecord Run, Outcome Outcome)> history,
+        Func<string, IStateDb> records,
+        string? origin,
+        CancellationToken cancellation)
+    {
+        var (rows, states) = (new List<CopyRow>(), new Dictionary<(string?, TreePath), List<(SyncPair, SavedState)>>());
+        foreach (var (run, outcome) in history.Where(one => one.Outcome.TrashPath is not null))
         {
-            Store = one.Run.Destination,
-            Path = Text(one.Outcome.Operation.Path),
-            PathB64 = Base64(one.Outcome.Operation.Path),
-            State = "trash",
-            Bytes = was is { IsFile: true } ? was.Size : null,
-            Modified = was is null ? null : Moment(was.Mtime),
-            Until = until,
-            Run = one.Run.Id,
-            Job = one.Run.Job,
-            Hash = recorded is { Kind: HashKind.Sha256 } hash ? Convert.ToHexStringLower(hash.Value.Span) : null,
-            Message = $"replaced or removed by run {one.Run.Id} ({one.Run.Job}); restore it with: {RestoreCommand(one.Run, until, Text(one.Outcome.Operation.Path), origin)}",
-        };
+            var (name, row, state) = (outcome.Operation.Path, outcome.Operation.Baseline, records(run.Destination));
+            var was = outcome.Before ?? outcome.Operation.Destination;
+            var saved = row is not null && (was is null || row.IsCopy(was)) ? row : null;
+            var until = row is { GoneAt: > 0 } ? DateTimeOffset.FromUnixTimeSeconds(row.GoneAt) : run.Started;
+            if (!states.TryGetValue((run.DestinationUuid, name), out var known))
+                states[(run.DestinationUuid, name)] = known = await StatesAsync(state, run, name, cancellation);
+            var snapshot = saved is null ? null : await FindSnapshotAsync(state, known, saved, cancellation);
+            var command = RestoreCommand(run, snapshot, until, Text(name), origin);
+            rows.Add(new CopyRow
+            {
+                Store = run.Destination,
+                Path = Text(name),
+                PathB64 = Base64(name),
+                State = "trash",
+                Bytes = was is { IsFile: true } ? was.Size : null,
+                Modified = was is null ? null : Moment(was.Mtime),
+                Until = until,
+                Run = run.Id,
+                Job = run.Job,
+                Hash = saved?.Hash is { Kind: HashKind.Sha256 } hash ? Convert.ToHexStringLower(hash.Value.Span) : null,
+                Message = $"replaced or removed by run {run.Id} ({run.Job}); restore it with: {command}",
+            });
+        }
+        return rows;
+    }
 
-    // A version was in place until the run that replaced it began, or the source lost it. Moments are told apart by whole seconds.
-    private static string RestoreCommand(RunRecord run, DateTimeOffset until, string path, string? origin) => origin is null || origin == run.Destination
-        ? $"holdfast restore {ShellWord.Of($"{run.Destination}:{path}")} --at {Utc(run.Started.AddSeconds(-1))}"
-        : $"holdfast restore {ShellWord.Of($"{origin}:{path}")} --from {ShellWord.Of(run.Destination)} --at {Utc(until.AddSeconds(-1))}";
+    // The ended states of a name in the store that a run changed.
+    private static async Task<List<(SyncPair, SavedState)>> StatesAsync(
+        IStateDb state, RunRecord run, TreePath name, CancellationToken cancellation)
+    {
+        var (states, scope) = (new List<(SyncPair, SavedState)>(), Scope.Of([new ScopeItem(name, false)]));
+        foreach (var copy in await state.Versions.CopiesToAsync(run.DestinationUuid ?? "", cancellation))
+        {
+            await foreach (var saved in state.Snapshots.ReadAllAsync(copy.Pair, scope, cancellation))
+                if (saved.Until > 0 && saved.Row.Path == name) states.Add((copy.Pair, saved));
+        }
+        return states;
+    }
+
+    // The last snapshot that has a version.
+    private static async Task<Snapshot?> FindSnapshotAsync(
+        IStateDb state, List<(SyncPair, SavedState)> states, BaselineEntry version, CancellationToken cancellation)
+    {
+        foreach (var (pair, saved) in Enumerable.Reverse(states))
+        {
+            if ((saved.Row.Kind, saved.Row.Size, saved.Row.Source.Mtime) == (version.Kind, version.Size, version.Source.Mtime)
+                && Equals(saved.Row.Hash, version.Hash)
+                && await state.Snapshots.ListAsync(pair, saved.Until, 1, cancellation) is [var last]
+                && saved.Spans(last.Number))
+                return last;
+        }
+        return null;
+    }
+
+    // It replaces neither a copy nor newer work. Only what a restore has put aside goes back to its place.
+    private static string RestoreCommand(RunRecord run, Snapshot? snapshot, DateTimeOffset until, string path, string? origin)
+    {
+        // Without a snapshot: the version was in place until the run began, or the source lost it.
+        var at = snapshot?.Run ?? Utc(until.AddSeconds(-1));
+        var own = $"holdfast restore {ShellWord.Of($"{run.Destination}:{path}")}";
+        if (run.Kind == Restorer.Kind) return $"{own} --at {Utc(run.Started.AddSeconds(-1))}";
+        return origin is null || origin == run.Destination
+            ? $"{own} --at {at} --to ./restored-{snapshot?.Run ?? run.Id}"
+            : $"holdfast restore {ShellWord.Of($"{origin}:{path}")} --from {ShellWord.Of(run.Destination)} --at {at}";
+    }
 
     private static string Utc(DateTimeOffset moment) => moment.UtcDateTime.ToString("yyyy-MM-dd'T'HH:mm:ss.FFFFFFF'Z'", CultureInfo.InvariantCulture);
 

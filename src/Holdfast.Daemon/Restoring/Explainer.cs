@@ -43,7 +43,9 @@ public sealed class Explainer(HoldfastConfig config, IStateDb state, StoreOpenin
         await copies.LookAsync(where.Store, stores, cancellation);
         var history = await CatalogRecords.HistoryAsync(Records, state, where.Path, HistoryDepth, cancellation);
         var here = history.Where(one => copies.Stores.Contains(one.Run.Destination)).ToArray();
-        return new Explanation(where, decisions, [.. copies.Rows, .. CopyTable.Kept(here)], here);
+        var kept = await CopyTable.KeptAsync(
+            here, store => Records?.Stores.Contains(store) == true ? Records.State : state, null, cancellation);
+        return new Explanation(where, decisions, [.. copies.Rows, .. kept], here);
     }
 
     // Jobs that copy between nodes decide about shares, not about single files.

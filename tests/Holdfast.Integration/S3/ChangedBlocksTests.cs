@@ -88,8 +88,8 @@ public sealed class ChangedBlocksTests : IDisposable
         Assert.Equal(2, commands.Length);
         foreach (var (command, content) in commands.Zip([contents[1], contents[0]]))
         {
-            (await lab.RunAsync([.. command, "--to", "./back", "--force"])).Ended(0);
-            Assert.Equal(content, await File.ReadAllBytesAsync(Path.Combine(lab.Directory, "back", "games.db"), TestContext.Current.CancellationToken));
+            (await lab.RunAsync(command)).Ended(0);
+            Assert.Equal(content, await File.ReadAllBytesAsync(Path.Combine(lab.Directory, command[^1], "games.db"), TestContext.Current.CancellationToken));
         }
     }
 

@@ -119,8 +119,8 @@ public sealed class RestoreToOriginTests : IDisposable
 
         foreach (var (command, content) in commands.Zip(["second one", "first"]))
         {
-            await _stage.RunAsync(ExitCode.Done, [.. command, "--to", "./back", "--force"]);
-            Assert.Equal(content, _stage.Read("back/f"));
+            await _stage.RunAsync(ExitCode.Done, command);
+            Assert.Equal(content, _stage.Read($"{command[^1]}/f"));
         }
         Assert.Equal(2, commands.Length);
     }

@@ -27,7 +27,10 @@ internal static class VersionsHandler
         var kept = await HistoryAsync(services.State, [.. copies.Stores.Except(read, StringComparer.Ordinal)], where.Path, cancellation);
         if (catalogs is not null) kept.AddRange(await HistoryAsync(catalogs.State, read, where.Path, cancellation));
         var isSource = new CopyFinder(services.Config, services.State).IsSource(where.Store);
-        var rows = copies.Rows.Where(row => row.State != "absent").Concat(CopyTable.Kept(kept, isSource ? where.Store : null)).ToList();
+        var isLost = isSource && copies.Rows.Any(row => row.Store == where.Store && row.State == "absent");
+        var rows = copies.Rows.Where(row => row.State != "absent").ToList();
+        rows.AddRange(await CopyTable.KeptAsync(
+            kept, store => read.Contains(store) ? catalogs!.State : services.State, isLost ? where.Store : null, cancellation));
         var absent = await services.AbsentDisksAsync(where.Store, cancellation);
         rows.AddRange((await StoreDisks.WithPathAsync(services.State, absent, where.Path, cancellation)).Select(disk =>
             copies.Unknown(disk.Store.Name, $"copies are on {AbsentSnapshots.Describe(disk)}")));

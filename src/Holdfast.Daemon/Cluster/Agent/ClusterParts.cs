@@ -19,7 +19,7 @@ internal sealed class ClusterParts(string stateDirectory, bool isDaemon)
     public IPartLeases Open(DividedJob job)
     {
         if (!ClusterIdentity.Exists(stateDirectory)) return new OwnLeases(job);
-        return isDaemon ? new Leases(this, job) : throw new JobException($"the nodes of the cluster do job '{job.Job}' together; start the daemon first: holdfast service start");
+        return isDaemon ? new Leases(this, job) : throw new JobException($"the nodes of the cluster do job '{job.Job}' together; start the daemon first: holdfast service install");
     }
 
     /// <summary>Whether other nodes have begun a job, and there are parts of it that this node can do.</summary>

@@ -83,14 +83,14 @@ public sealed class ExplainerTests : IAsyncDisposable
     public async Task Copies_are_told_with_hash_and_trash()
     {
         await _lab.WriteAsync(_lab.Source, "f", "first");
-        await _lab.MirrorAsync();
+        var first = await _lab.MirrorAsync();
         await _lab.WriteAsync(_lab.Source, "f", "second one");
         var run = await _lab.MirrorAsync();
         var copies = (await ExplainAsync("f", "legacy")).Copies;
         Assert.Equal(["lab present", "legacy present", "legacy trash"], copies.Select(copy => $"{copy.Store} {copy.State}").Order(StringComparer.Ordinal));
         var hash = Convert.ToHexStringLower(System.Security.Cryptography.SHA256.HashData("second one"u8));
         Assert.All(copies.Where(copy => copy.State == "present"), copy => Assert.Equal((hash, 10L), (copy.Hash, copy.Bytes)));
-        Assert.Contains($"run {run.Id} (mirror); restore it with: holdfast restore legacy:f --at {run.Started.AddSeconds(-1).UtcDateTime:yyyy-MM-dd'T'HH:mm:ss}", copies.Single(copy => copy.State == "trash").Message, StringComparison.Ordinal);
+        Assert.Contains($"run {run.Id} (mirror); restore it with: holdfast restore legacy:f --at {first.Id} --to ./restored-{first.Id}", copies.Single(copy => copy.State == "trash").Message, StringComparison.Ordinal);
     }
 
     [Fact]
