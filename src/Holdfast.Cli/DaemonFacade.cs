@@ -130,7 +130,7 @@ internal sealed partial class DaemonFacade(CommandContext context, string? confi
     public static bool IsNode(string stateDirectory) => ClusterIdentity.Exists(stateDirectory);
 
     /// <summary>The directories that <c>ProtectHome=</c> of systemd is about.</summary>
-    public static IReadOnlyList<string> ProtectedHomes => ServiceCheck.Homes;
+    public static IReadOnlyList<string> ProtectedHomes => ServiceUnit.Homes;
 
     /// <summary>A path without symbolic links, as far as it exists.</summary>
     public static string Resolve(string path) => new SystemPathResolver().Resolve(path).Path;

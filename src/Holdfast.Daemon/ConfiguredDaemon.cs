@@ -13,6 +13,7 @@ using Holdfast.Daemon.Jobs.Scheduling;
 using Holdfast.Daemon.Jobs.StoreAccess;
 using Holdfast.Daemon.Legacy.Api;
 using Holdfast.Daemon.Monitoring;
+using Holdfast.Daemon.Monitoring.Health;
 using Holdfast.Daemon.Monitoring.Reports;
 using Holdfast.Engine.Cluster;
 using Holdfast.Engine.Model;
@@ -44,7 +45,7 @@ internal sealed class ConfiguredDaemon(HoldfastConfig config, ConfigReloader rel
     {
         var isFirst = before.Listener is null;
         var loading = Task.Run(ApiServer.LoadAsync, CancellationToken.None);
-        var gate = new SchedulerGate(reloader, since);
+        var gate = new SchedulerGate(reloader, since, time);
         var log = logs.Log;
         await using var process = HoldfastProcess.Open(config, writes: true, gate, log, time, random, logs.Ring);
         var services = process.Services;
@@ -116,10 +117,10 @@ internal sealed class ConfiguredDaemon(HoldfastConfig config, ConfigReloader rel
             taskSupervisor.KeepAsync("the start of a container that an interrupted command stopped", token => StartStoppedAsync(services, log, token), cancellation),
             taskSupervisor.KeepAsync("the backup status", new SyncStateUpdater(config, services.Records, services.Events, job => switches.Load(job).Switch).RunAsync, cancellation),
             taskSupervisor.KeepAsync("the memory trimmer", new MemoryTrimmer(() => scheduler.Snapshot().All(job => job.RunningSince is null), new ProcessHeap(services.State), time).RunAsync, cancellation),
-            taskSupervisor.KeepAsync("the overdue monitor", new OverdueMonitor(config, services.State, services.UnavailableStores, services.Events, scheduler.Snapshot, time).RunAsync, cancellation),
+            taskSupervisor.KeepAsync("the problem monitor", new ProblemMonitor(config, new(config, services.State, services.UnavailableStores, time), services.Events, () => services.Gate.Daemon, time).RunAsync, cancellation),
             taskSupervisor.KeepAsync("the store monitor", new StoreMonitor(config, services.State, services.OpenAsync, services.UnavailableStores, services.Events, scheduler.StoreIsBack, time).RunAsync, cancellation),
             taskSupervisor.KeepAsync("the check of directories that could not be listed", new ClosedDirectoryMonitor(config, services.State, services.OpenAsync, scheduler.CatchUp, time).RunAsync, cancellation),
-            taskSupervisor.KeepAsync("the check for other sync programs", new LegacySyncMonitor(config, services.LegacySync, services.State.Findings, time).RunAsync, cancellation),
+            taskSupervisor.KeepAsync("the health checks", new CheckResults(services.Health(isDeep: false)).RunAsync, cancellation),
             config.Environments.Count > 0 ? taskSupervisor.KeepAsync("the check of environments", new EnvironmentMonitor(config, token => services.EnvironmentReader.ReadAsync(isDeep: false, token), services.State.Findings, time).RunAsync, cancellation) : Task.CompletedTask,
             config.Jobs.Any(job => job.Kind == JobKind.Permissions) ? taskSupervisor.KeepAsync("the check for unsuitable modes", new ModeMonitor(config, (job, token) => services.Stores.OpenAsync(job.Store!, job, writable: false, token), services.State.Findings, time).RunAsync, cancellation) : Task.CompletedTask,
             taskSupervisor.KeepAsync("the stall detector", new StallDetector(config.Watchdog, services.Live, scheduler.Restart, () => Count(scheduler), services.Events, log, time).RunAsync, cancellation),

@@ -72,7 +72,7 @@ internal sealed class HoldfastProcess : IAsyncDisposable
         };
         var ids = new RunIds(time);
         var secrets = new SecretReader(new SystemPathResolver(), Environment.GetEnvironmentVariable, config.IsPrivileged, time) { StateDirectory = config.StateDirectory };
-        var hooks = new HookRunner(config, new HookCaller(new SystemPathResolver(), accounts, secrets, new HookIdentity(SystemAccounts.CurrentUser, Environment.IsPrivilegedProcess), time), events, log, time);
+        var hooks = new HookRunner(config, new HookCaller(new SystemPathResolver(), accounts, secrets, new HookIdentity(SystemAccounts.CurrentUser, Environment.IsPrivilegedProcess), time), events, state.Findings, log, time);
         var live = new LiveRuns();
         var requests = new JobRequests(config, accounts, time, MachineId.Current);
         var unavailableStores = new UnavailableStores(time, isLasting: gate is not null);

@@ -43,6 +43,10 @@ public static class HumanFormat
         return time.TotalDays < 1 ? Two(time.Hours, "h", time.Minutes, "min") : Two(time.Days, "d", time.Hours, "h");
     }
 
+    /// <summary>A moment to the minute: <c>2026-11-21 12:00 UTC</c>.</summary>
+    public static string Utc(DateTimeOffset moment) =>
+        moment.UtcDateTime.ToString("yyyy-MM-dd HH:mm 'UTC'", CultureInfo.InvariantCulture);
+
     /// <summary>How long ago something was: <c>just now</c>, <c>5 min ago</c>.</summary>
     public static string Ago(DateTimeOffset then, DateTimeOffset now)
     {

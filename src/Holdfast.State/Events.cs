@@ -20,7 +20,7 @@ internal sealed class Events(Gate writer, Gate reader) : IEvents
                 for (var i = 0; i < events.Count; i++)
                 {
                     numbers[i] = Insert(connection, events[i].Event);
-                    if (events[i].Condition is { } condition) Set(connection, condition);
+                    if (events[i].Problem is { } problem) Set(connection, problem, events[i].Event.Time);
                 }
                 return numbers;
             },
@@ -45,14 +45,15 @@ internal sealed class Events(Gate writer, Gate reader) : IEvents
             },
             cancellation);
 
-    public ValueTask<IReadOnlyList<Condition>> ConditionsAsync(CancellationToken cancellation) =>
-        reader.RunAsync<IReadOnlyList<Condition>>(
+    public ValueTask<IReadOnlyList<HealthProblem>> ReportedAsync(CancellationToken cancellation) =>
+        reader.RunAsync<IReadOnlyList<HealthProblem>>(
             connection =>
             {
                 var row = connection.Prepare("SELECT kind, subject, level, since FROM conditions ORDER BY kind, subject");
-                var conditions = new List<Condition>();
-                while (row.Step()) conditions.Add(new Condition(row.Text(0), row.Text(1), row.Text(2), Values.Moment(row.Text(3))));
-                return conditions;
+                var problems = new List<HealthProblem>();
+                while (row.Step())
+                    problems.Add(new(row.Text(0), row.Text(1), SeverityOf(row.Text(2)), "", "") { Since = Values.Moment(row.Text(3)) });
+                return problems;
             },
             cancellation);
 
@@ -82,15 +83,22 @@ internal sealed class Events(Gate writer, Gate reader) : IEvents
         return number;
     }
 
-    private static void Set(Connection connection, Condition condition)
+    private static void Set(Connection connection, HealthProblem problem, DateTimeOffset time)
     {
-        if (condition.IsOver) connection.Prepare("DELETE FROM conditions WHERE kind = ?1 AND subject = ?2").Bind(1, condition.Kind).Bind(2, condition.Subject).Run();
-        else
-        {
-            connection.Prepare("INSERT INTO conditions (kind, subject, level, since) VALUES (?1, ?2, ?3, ?4) ON CONFLICT DO UPDATE SET level = excluded.level, since = excluded.since")
-                .Bind(1, condition.Kind).Bind(2, condition.Subject).Bind(3, condition.Level).Bind(4, Values.Text(condition.Since)).Run();
-        }
+        var statement = problem.Ended is not null
+            ? connection.Prepare("DELETE FROM conditions WHERE kind = ?1 AND subject = ?2")
+            : connection.Prepare("INSERT OR REPLACE INTO conditions (kind, subject, level, since) VALUES (?1, ?2, ?3, ?4)")
+                .Bind(3, problem.Severity.ToString().ToLowerInvariant()).Bind(4, Values.Text(problem.Since ?? time));
+        statement.Bind(1, problem.Code).Bind(2, problem.Subject).Run();
     }
+
+    // Earlier versions had other words for some levels.
+    private static Severity SeverityOf(string level) => level switch
+    {
+        "info" or "away" => Severity.Info,
+        "warning" or "too-long" or "failing" => Severity.Warning,
+        _ => Severity.Error,
+    };
 
     private static StoredEvent Read(Statement row) => new()
     {

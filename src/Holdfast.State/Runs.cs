@@ -234,6 +234,8 @@ internal sealed class Runs(Gate writer, Gate reader) : IRuns, IDisposable
                     LastFullSuccess = SteadyClock.Reading(Ask("SELECT started, steady_unix FROM runs INDEXED BY runs_full " + OfDisk + "was_full AND " + IsComplete + " ORDER BY number DESC LIMIT 1")),
                     Latest = ReadRuns(Ask(RunRows.Select + OfDestination + "ORDER BY number DESC LIMIT 1")).FirstOrDefault(),
                     LatestResult = ReadRuns(Ask(RunRows.Select + WithResult)).FirstOrDefault(),
+                    LatestFullResult = ReadRuns(Ask(RunRows.Select + "WHERE number = (SELECT number FROM runs INDEXED BY runs_full "
+                        + OfDestination + "AND was_full AND state IN ('succeeded', 'partial') ORDER BY number DESC LIMIT 1)")).FirstOrDefault(),
                     LatestResultStart = SteadyClock.Reading(Ask("SELECT started, steady_unix FROM runs " + WithResult)),
                     Question = ReadRuns(Ask(RunRows.Select + "WHERE job = ?1 AND destination = ?2 AND open_question ORDER BY number DESC LIMIT 1")).FirstOrDefault(),
                 };

@@ -40,6 +40,7 @@ internal sealed class StatusView(Screen screen, TimeProvider time, bool jobsOnly
         screen.Line($"daemon   {daemon}");
         screen.Line($"health   {screen.Paint(StatusText.OfHealth(status.Health), StatusColors.OfSeverity(status.Health))}{(status.Errors + status.Warnings == 0 ? "" : $": {HumanFormat.Of(status.Errors, "error")}, {HumanFormat.Of(status.Warnings, "warning")}")}{(status.Acknowledged == 0 ? "" : $", {status.Acknowledged} acknowledged")}");
         if (status.Summary.Length > 0) screen.Line(Printable.Text($"         {status.Summary}"));
+        if (status.Problems is [var first, ..]) screen.Line(Printable.Text($"remedy   {first.Remedy}"));
         screen.Line(Printable.Text($"config   {status.ConfigFile}"));
         screen.Line(Printable.Text($"state    {status.StateDirectory}"));
         screen.Line();

@@ -69,6 +69,9 @@ public sealed record CheckRow
     /// <summary>What was looked at, such as <c>access</c>, <c>permissions</c>, <c>consistency</c>, <c>disk</c>, <c>watches</c>, <c>state</c>.</summary>
     public required string Check { get; init; }
 
+    /// <summary>Code of the problem; null when there is none.</summary>
+    public string? Code { get; init; }
+
     /// <summary>The store, job or file; null when it is about Holdfast as a whole.</summary>
     public string? Subject { get; init; }
 
@@ -84,6 +87,15 @@ public sealed record CheckRow
     /// <summary>What to do, or null.</summary>
     public string? Advice { get; init; }
 }
+
+/// <summary>A current warning or error.</summary>
+/// <param name="Code">Its code, such as <c>job-late</c>, or that of a finding.</param>
+/// <param name="Subject">The job, store or file; null when it is about Holdfast as a whole.</param>
+/// <param name="Severity"><c>warning</c> or <c>error</c>.</param>
+/// <param name="Message">What is wrong.</param>
+/// <param name="Remedy">What to do.</param>
+/// <param name="Since">When it began; null if that is not known.</param>
+public sealed record ProblemRow(string Code, string? Subject, string Severity, string Message, string Remedy, DateTimeOffset? Since);
 
 /// <summary>Status of a store.</summary>
 public sealed record StoreRow
@@ -152,6 +164,9 @@ public record StatusRow
 
     /// <summary>Summary of the health of all jobs and stores in one sentence.</summary>
     public string Summary { get => field ?? ""; init; } = "";
+
+    /// <summary>The problems that decide the health: the first one of each code and subject.</summary>
+    public IReadOnlyList<ProblemRow> Problems { get => field ?? []; init; } = [];
 
     /// <summary>Number of open errors.</summary>
     public int Errors { get; init; }

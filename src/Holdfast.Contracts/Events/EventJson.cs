@@ -22,6 +22,7 @@ namespace Holdfast.Contracts.Events;
 [JsonSerializable(typeof(AuthData))]
 [JsonSerializable(typeof(FindingsData))]
 [JsonSerializable(typeof(FindingMarkedData))]
+[JsonSerializable(typeof(ProblemData))]
 [JsonSerializable(typeof(HookData))]
 [JsonSerializable(typeof(NotificationData))]
 [JsonSerializable(typeof(UserReturnedData))]

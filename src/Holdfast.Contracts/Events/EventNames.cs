@@ -30,7 +30,7 @@ public static class EventNames
     /// <summary>A job is overdue. Data: <see cref="JobLateData"/>.</summary>
     public const string JobLate = "JOB_LATE";
 
-    /// <summary>An overdue job has succeeded. Data: <see cref="JobOnTimeData"/>.</summary>
+    /// <summary>A job is no longer overdue. Data: <see cref="JobOnTimeData"/>.</summary>
     public const string JobOnTime = "JOB_ON_TIME";
 
     /// <summary>A stalled or crashed job was restarted. Data: <see cref="JobRestartedData"/>.</summary>
@@ -72,6 +72,12 @@ public static class EventNames
     /// <summary>A channel works again. Data: <see cref="NotificationData"/>.</summary>
     public const string NotificationRestored = "NOTIFICATION_RESTORED";
 
+    /// <summary>A problem began that has no event of its own. Data: <see cref="ProblemData"/>.</summary>
+    public const string ProblemOpened = "PROBLEM_OPENED";
+
+    /// <summary>Such a problem ended. Data: <see cref="ProblemData"/>.</summary>
+    public const string ProblemClosed = "PROBLEM_CLOSED";
+
     /// <summary>A user exists again whose directory an orphans job removed. Data: <see cref="UserReturnedData"/>.</summary>
     public const string UserReturned = "USER_RETURNED";
 
@@ -87,5 +93,6 @@ public static class EventNames
         RunStarted, SyncCompleted, SyncFailed, RunCancelled, GuardRefused, RunApproved, Restored, JobStateChanged, JobLate, JobOnTime, JobRestarted,
         StoreUnavailable, StoreAvailable, DiskThreshold, AuthRequired, AuthRestored, FindingOpened, FindingClosed, FindingMarked,
         HookFailed, HookCompleted, NotificationFailed, NotificationRestored, UserReturned, DaemonStarted, DaemonStopped,
+        ProblemOpened, ProblemClosed,
     ];
 }

@@ -11,7 +11,11 @@ public sealed record JobStateChangedData(string From, string To);
 /// <param name="PromisedSeconds">How long it may go without success; null for a job with a cron schedule.</param>
 /// <param name="Seconds">How long it has been overdue.</param>
 /// <param name="DaemonRunning">Whether a daemon is running.</param>
-public sealed record JobLateData(DateTimeOffset? LastSuccess, DateTimeOffset Due, double? PromisedSeconds, double Seconds, bool DaemonRunning);
+public sealed record JobLateData(DateTimeOffset? LastSuccess, DateTimeOffset Due, double? PromisedSeconds, double Seconds, bool DaemonRunning)
+{
+    /// <summary>What to do.</summary>
+    public string? Remedy { get; init; }
+}
 
 /// <summary>A job that is no longer overdue.</summary>
 /// <param name="LateSince">When it was reported as overdue.</param>
@@ -30,7 +34,11 @@ public sealed record JobRestartedData(string Reason, double Seconds, int? Runnin
 /// <param name="Location">Where it should be; null for a kind that is nowhere.</param>
 /// <param name="Error">Why it is unavailable.</param>
 /// <param name="Removable">Whether it is removable.</param>
-public sealed record StoreUnavailableData(string Kind, string? Location, string Error, bool Removable);
+public sealed record StoreUnavailableData(string Kind, string? Location, string Error, bool Removable)
+{
+    /// <summary>What to do.</summary>
+    public string? Remedy { get; init; }
+}
 
 /// <summary>A store that is available again.</summary>
 /// <param name="Kind">Its kind.</param>
@@ -45,7 +53,11 @@ public sealed record StoreAvailableData(string Kind, string? Location, DateTimeO
 /// <param name="FreeBytes">Bytes free.</param>
 /// <param name="TotalBytes">Bytes in all.</param>
 /// <param name="FreePercent">What is free of bytes or of files, whichever is less, in percent.</param>
-public sealed record DiskThresholdData(string Level, string Was, long FreeBytes, long TotalBytes, double FreePercent);
+public sealed record DiskThresholdData(string Level, string Was, long FreeBytes, long TotalBytes, double FreePercent)
+{
+    /// <summary>What to do.</summary>
+    public string? Remedy { get; init; }
+}
 
 /// <summary>Signing in to a store.</summary>
 /// <param name="Kind">The store's kind.</param>
@@ -85,3 +97,10 @@ public sealed record NotificationData(string Channel, string Kind, string? Error
 /// <param name="Removed">When it was removed.</param>
 /// <param name="Command">The command that restores it.</param>
 public sealed record UserReturnedData(string Directory, string Reason, DateTimeOffset Removed, string Command);
+
+/// <summary>A problem that began or ended.</summary>
+/// <param name="Code">Its code, such as <c>config-not-applied</c>.</param>
+/// <param name="Subject">The job or file that it is about.</param>
+/// <param name="Since">When it began.</param>
+/// <param name="Remedy">What to do; null when it has ended.</param>
+public sealed record ProblemData(string Code, string? Subject, DateTimeOffset Since, string? Remedy);

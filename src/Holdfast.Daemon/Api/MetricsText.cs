@@ -25,7 +25,7 @@ internal sealed class MetricsText
         var text = new MetricsText();
         text.Family("holdfast_build_info", "gauge", "Always 1; the version is a label.").Sample("holdfast_build_info", 1, ("version", overview.Version));
         text.Family("holdfast_uptime_seconds", "gauge", "Seconds the daemon has run.").Sample("holdfast_uptime_seconds", overview.UptimeSeconds);
-        text.Family("holdfast_healthy", "gauge", "1 when all jobs and stores are healthy.").Sample("holdfast_healthy", overview.Health == HealthWord.Healthy ? 1 : 0);
+        text.Family("holdfast_healthy", "gauge", "1 when all jobs and stores are healthy.").Sample("holdfast_healthy", overview.Health == StatusSummary.Healthy ? 1 : 0);
         text.Family("holdfast_data_at_risk_bytes", "gauge", "Bytes that have fewer copies than configured.").Sample("holdfast_data_at_risk_bytes", overview.DataAtRiskBytes);
         text.Family("holdfast_runs_total", "counter", "Runs.").Sample("holdfast_runs_total", overview.Totals.Runs);
         text.Family("holdfast_runs_failed_total", "counter", "Runs that failed or were incomplete.").Sample("holdfast_runs_failed_total", overview.Totals.RunsFailed);
@@ -48,7 +48,7 @@ internal sealed class MetricsText
         {
             foreach (var state in JobStates) Sample("holdfast_job_state", job.State == state ? 1 : 0, ("job", job.Name), ("state", state));
         }
-        Each("holdfast_job_healthy", "1 when each destination has a complete copy that is as new as the schedule promises, and nothing is left out.", jobs, job => job.Health is null ? null : job.Health == HealthWord.Healthy ? 1 : 0);
+        Each("holdfast_job_healthy", "1 when each destination has a complete copy that is as new as the schedule promises, and nothing is left out.", jobs, job => job.Health is null ? null : job.Health == StatusSummary.Healthy ? 1 : 0);
         Copies(jobs);
         Each("holdfast_job_failures_in_a_row", "Failed runs of the job since it last succeeded.", jobs, job => job.Failures);
         Each("holdfast_job_last_run_timestamp_seconds", "When the job's last run ended.", jobs, job => job.LastEnd?.ToUnixTimeMilliseconds() / 1000.0);

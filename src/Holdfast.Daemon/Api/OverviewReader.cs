@@ -58,9 +58,9 @@ internal sealed class OverviewReader : IDisposable
             Reasons = snapshot.Reasons,
             Headlines = snapshot.Headlines,
             UptimeSeconds = row.DaemonSince is { } since ? (long)(now - since).TotalSeconds : 0,
-            JobsInOrder = row.Jobs.Count(job => job.Health == HealthWord.Healthy),
+            JobsInOrder = row.Jobs.Count(job => job.Health == StatusSummary.Healthy),
             Totals = new RunTotals { Runs = sums.Runs, RunsFailed = sums.Failures, FilesSynced = sums.Files, FilesFailed = sums.FilesFailed, Bytes = sums.Bytes },
-            DataAtRiskBytes = (await _atRisk.GetAsync(cancellation)).Bytes,
+            DataAtRiskBytes = (await _atRisk.GetAsync(cancellation)).Bytes + snapshot.Jobs.Sum(job => job.UnsavedBytes),
         };
     }
 

@@ -3,6 +3,7 @@ using System.Threading.Channels;
 using Holdfast.Contracts.Events;
 using Holdfast.Daemon.Jobs.Logging;
 using Holdfast.Engine.Abstractions;
+using Holdfast.Engine.Model;
 using Holdfast.State.Sqlite;
 
 namespace Holdfast.Daemon.Jobs;
@@ -20,7 +21,8 @@ internal sealed class EventLog(IEvents stored, ILog log) : IAsyncDisposable
     private readonly Channel<QueuedEvent> _queue = Channel.CreateUnbounded<QueuedEvent>(new UnboundedChannelOptions { SingleReader = true });
     private readonly Lock _lock = new();
     private readonly RecentEvents _recent = new();
-    private readonly Conditions _conditions = new(stored);
+    // Only this process writes the state, so reading them once is enough. Null after a write that failed.
+    private Dictionary<(string Code, string? Subject), HealthProblem>? _reported;
     private TaskCompletionSource _more = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private Task? _writing;
     private bool _isClosed;
@@ -28,10 +30,10 @@ internal sealed class EventLog(IEvents stored, ILog log) : IAsyncDisposable
     /// <summary>Publishes an event. After shutdown has begun, it is only logged.</summary>
     public void Publish(EventRecord happened) => Post(new QueuedEvent(happened, null, null));
 
-    /// <summary>Publishes an event when a condition begins, changes its level or ends. Does nothing if it has not changed.</summary>
-    /// <param name="condition">The condition now.</param>
-    /// <param name="happened">Creates the event from the previous condition; null if there was none.</param>
-    public void Turn(Condition condition, Func<Condition?, EventRecord> happened) => Post(new QueuedEvent(null, condition, happened));
+    /// <summary>Publishes an event when a problem begins, changes its severity or ends. Otherwise does nothing.</summary>
+    /// <param name="problem">The problem as it is now, or <see cref="HealthProblem.None"/>.</param>
+    /// <param name="happened">Creates the event from the problem as it was last reported; null if it is new.</param>
+    public void Report(HealthProblem problem, Func<HealthProblem?, EventRecord> happened) => Post(new QueuedEvent(null, problem, happened));
 
     /// <summary>Waits until all events published so far are written or logged.</summary>
     public async Task FlushAsync()
@@ -105,7 +107,7 @@ internal sealed class EventLog(IEvents stored, ILog log) : IAsyncDisposable
             try { await WriteAsync(batch); }
             catch (Exception e) when (e is StateException or InvalidOperationException)
             {
-                _conditions.Forget();
+                _reported = null;
                 log.Error("events", "could not store events", ("events", batch.Count), ("first", batch[0].Happened?.Name), ("error", e.Message));
             }
             foreach (var queued in batch) queued.Written?.TrySetResult();
@@ -119,14 +121,19 @@ internal sealed class EventLog(IEvents stored, ILog log) : IAsyncDisposable
         foreach (var queued in batch)
         {
             var happened = queued.Happened;
-            if (queued.Condition is { } condition)
+            if (queued.Problem is { } problem)
             {
-                var (changed, before) = await _conditions.TurnAsync(condition);
-                if (changed) happened = queued.OfTurn!(before);
+                _reported ??= (await stored.ReportedAsync(CancellationToken.None)).ToDictionary(one => (one.Code, one.Subject));
+                var key = (problem.Code, problem.Subject);
+                var before = _reported.GetValueOrDefault(key);
+                if (before?.Severity == (problem.Ended is null ? problem.Severity : null)) continue;
+                if (problem.Ended is null) _reported[key] = problem;
+                else _reported.Remove(key);
+                happened = queued.OfChange!(before);
             }
             if (happened is null) continue;
             records.Add(happened);
-            rows.Add(new NewEvent(EventRecords.Of(happened), queued.Condition));
+            rows.Add(new NewEvent(EventRecords.Of(happened), queued.Problem));
         }
         if (rows.Count == 0) return;
         var numbers = await stored.AppendAsync(rows, CancellationToken.None);
@@ -139,7 +146,7 @@ internal sealed class EventLog(IEvents stored, ILog log) : IAsyncDisposable
         more.SetResult();
     }
 
-    private sealed record QueuedEvent(EventRecord? Happened, Condition? Condition, Func<Condition?, EventRecord>? OfTurn)
+    private sealed record QueuedEvent(EventRecord? Happened, HealthProblem? Problem, Func<HealthProblem?, EventRecord>? OfChange)
     {
         public TaskCompletionSource? Written { get; init; }
     }

@@ -55,6 +55,9 @@ internal static class EventRecords
     /// <summary>The word of a severity.</summary>
     public static string Word(Severity severity) => severity switch { Severity.Error => "error", Severity.Warning => "warning", _ => "info" };
 
+    /// <summary>The word of a problem's severity; <c>ok</c> for none.</summary>
+    public static string Result(HealthProblem? problem) => problem?.Severity > Severity.Info ? Word(problem.Severity) : "ok";
+
     private static JsonElement Parse(string json)
     {
         using var document = JsonDocument.Parse(json);

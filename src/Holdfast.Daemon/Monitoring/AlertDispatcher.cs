@@ -5,7 +5,7 @@ using Holdfast.Contracts.Events;
 using Holdfast.Daemon.Configuration;
 using Holdfast.Daemon.Jobs;
 using Holdfast.Daemon.Jobs.Logging;
-using Holdfast.Daemon.Monitoring.Status;
+using Holdfast.Daemon.Jobs.Problems;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
 using Holdfast.Formatting;
@@ -19,7 +19,6 @@ namespace Holdfast.Daemon.Monitoring;
 internal sealed class AlertDispatcher(HoldfastConfig config, IStateDb state, EventLog events, AlertContext parts)
 {
     private const string Name = "alerts";
-    private const string Failing = "notification-failed";
     private const int Page = 500;
     private const int MaxAtOnce = 1000;
     private static readonly TimeSpan LongestPause = TimeSpan.FromHours(2);
@@ -163,11 +162,15 @@ internal sealed class AlertDispatcher(HoldfastConfig config, IStateDb state, Eve
         if (problem is not null) _well.Remove(channel.Name);
         else if (!_well.Add(channel.Name)) return;
         var now = parts.Time.GetUtcNow();
-        events.Turn(new Condition(Failing, channel.Name, problem is null ? "" : "failing", now), _ => problem is null
-            ? EventRecords.Of(EventNames.NotificationRestored, now, Severity.Info, $"notifications to '{channel.Name}' work again", new NotificationData(channel.Name, Kind(channel), null), EventJson.Default.NotificationData)
-            : EventRecords.Of(EventNames.NotificationFailed, now, Severity.Warning, $"could not send to '{channel.Name}': {problem.Message}", new NotificationData(channel.Name, Kind(channel), problem.Message), EventJson.Default.NotificationData));
-        Finding[] seen = problem is null ? [] : [new Finding("channel", Severity.Warning, TreePath.Root, $"could not send to '{channel.Name}': {problem.Message}", $"holdfast notify test {channel.Name}") { Store = channel.Name }];
-        await parts.Findings.ReplaceAsync(OpenChannels.Job, channel.Name, Scope.All, seen, now, cancellation);
+        var message = problem is null ? $"notifications to '{channel.Name}' work again" : $"could not send to '{channel.Name}': {problem.Message}";
+        var current = problem is null
+            ? HealthProblem.None(ProblemCodes.NotificationFailed, channel.Name, now)
+            : new(ProblemCodes.NotificationFailed, channel.Name, Severity.Warning, message, $"holdfast notify test {channel.Name}");
+        events.Report(current, _ => EventRecords.Of(
+            problem is null ? EventNames.NotificationRestored : EventNames.NotificationFailed, now, current.Severity, message,
+            new NotificationData(channel.Name, Kind(channel), problem?.Message), EventJson.Default.NotificationData));
+        Finding[] seen = problem is null ? [] : [new(ProblemCodes.Channel, current.Severity, TreePath.Root, message, current.Remedy) { Store = channel.Name }];
+        await parts.Findings.ReplaceAsync(FindingOwners.Notifications, channel.Name, Scope.All, seen, now, cancellation);
     }
 
     // After a failure, all messages of a channel wait.

@@ -27,6 +27,7 @@ internal static class AlertKeys
         EventNames.DiskThreshold when Text(happened, "level") is { } level and not "ok" => Key(happened.Name, happened.Store, level, Disk(happened, level == "error" ? FullDisk : LowDisk, diskOf)),
         EventNames.HookFailed => Key(happened.Name, Text(happened, "hook"), happened.Job),
         EventNames.NotificationFailed => Key(happened.Name, Text(happened, "channel")),
+        EventNames.ProblemOpened => Key(happened.Name, Text(happened, "code"), Text(happened, "subject")),
         _ => null,
     };
 
@@ -44,6 +45,7 @@ internal static class AlertKeys
         EventNames.DiskThreshold => [.. Shortages.Where(level => level != Text(happened, "level")).Select(level => Key(EventNames.DiskThreshold, happened.Store, level))],
         EventNames.HookCompleted => [Key(EventNames.HookFailed, Text(happened, "hook"), happened.Job)],
         EventNames.NotificationRestored => [Key(EventNames.NotificationFailed, Text(happened, "channel"))],
+        EventNames.ProblemClosed => [Key(EventNames.ProblemOpened, Text(happened, "code"), Text(happened, "subject"))],
         _ => [],
     };
 

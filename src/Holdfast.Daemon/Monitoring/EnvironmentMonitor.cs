@@ -1,6 +1,6 @@
 using Holdfast.Contracts.Commands;
 using Holdfast.Daemon.Configuration;
-using Holdfast.Daemon.Monitoring.Status;
+using Holdfast.Daemon.Jobs.Problems;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
 using Holdfast.Formatting;
@@ -14,9 +14,6 @@ namespace Holdfast.Daemon.Monitoring;
 /// <param name="time">The clock.</param>
 internal sealed class EnvironmentMonitor(HoldfastConfig config, Func<CancellationToken, Task<EnvironmentsRow>> read, IFindings findings, TimeProvider time)
 {
-    /// <summary>Code of the findings.</summary>
-    public const string Code = "environment-access";
-
     private static readonly TimeSpan Every = TimeSpan.FromMinutes(10);
 
     /// <summary>Looks every ten minutes until cancelled.</summary>
@@ -33,11 +30,11 @@ internal sealed class EnvironmentMonitor(HoldfastConfig config, Func<Cancellatio
         var untested = found.Environments.Where(environment => environment.Access == "unknown").Select(environment => environment.Name).ToArray();
         if (untested.Length > 0)
         {
-            var open = (await findings.OpenAsync(MachineFindings.Job, int.MaxValue, cancellation)).Select(one => one.Finding).Where(finding => finding.Code == Code && untested.Contains(finding.Subject));
+            var open = (await findings.OpenAsync(FindingOwners.Machine, int.MaxValue, cancellation)).Select(one => one.Finding).Where(finding => finding.Code == ProblemCodes.EnvironmentAccess && untested.Contains(finding.Subject));
             seen.AddRange(open.Where(finding => !seen.Any(other => other.Store == finding.Store && other.Path == finding.Path)).ToArray());
         }
         foreach (var store in config.Stores.Where(store => store.IsLocal))
-            await findings.ReplaceAsync(MachineFindings.Job, store.Name, Scope.All, [.. seen.Where(finding => finding.Store == store.Name)], time.GetUtcNow(), cancellation);
+            await findings.ReplaceAsync(FindingOwners.Machine, store.Name, Scope.All, [.. seen.Where(finding => finding.Store == store.Name)], time.GetUtcNow(), cancellation);
     }
 
     private static TreePath PathOf(AccessProblemRow problem) => problem.PathB64 is { } bytes ? TreePath.FromBytes(Convert.FromBase64String(bytes)) : TreePath.From(problem.Path);
@@ -46,6 +43,6 @@ internal sealed class EnvironmentMonitor(HoldfastConfig config, Func<Cancellatio
     {
         var (name, problem) = same.First();
         var others = same.Count() - 1;
-        return new Finding(Code, Severity.Warning, same.Key.Path, $"environment {name} {problem.Message}{(others > 0 ? $"; the same applies to {HumanFormat.Of(others, "other environment")}" : "")}", problem.Advice) { Store = same.Key.Store, Subject = name };
+        return new Finding(ProblemCodes.EnvironmentAccess, Severity.Warning, same.Key.Path, $"environment {name} {problem.Message}{(others > 0 ? $"; the same applies to {HumanFormat.Of(others, "other environment")}" : "")}", problem.Advice) { Store = same.Key.Store, Subject = name };
     }
 }

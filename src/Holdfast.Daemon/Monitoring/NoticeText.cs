@@ -86,6 +86,7 @@ internal sealed class NoticeText(string host, TimeZoneInfo zone)
             var directory = finding.TryGetProperty("directory", out var above) ? above.GetString() : null;
             var bytes = finding.TryGetProperty("path_b64", out var base64) ? base64.GetString() : null;
             text.Append("  - ").Append(FindingFormat.Subject(count, directory, path.GetString() ?? "", bytes)).Append(": ").AppendLine(message.GetString());
+            if (finding.TryGetProperty("advice", out var advice) && advice.GetString() is { } remedy) text.Append("    ").AppendLine(remedy);
         }
     }
 

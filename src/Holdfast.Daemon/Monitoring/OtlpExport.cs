@@ -59,7 +59,7 @@ internal sealed class OtlpExport : IDisposable
 
     private void AddInstruments()
     {
-        _meter.CreateObservableGauge("holdfast.healthy", () => Of(one => one.Health == HealthWord.Healthy ? 1 : 0), description: "1 when all jobs and stores are healthy.");
+        _meter.CreateObservableGauge("holdfast.healthy", () => Of(one => one.Health == StatusSummary.Healthy ? 1 : 0), description: "1 when all jobs and stores are healthy.");
         _meter.CreateObservableCounter("holdfast.runs", () => Of(one => one.Totals.Runs), description: "Runs.");
         _meter.CreateObservableCounter("holdfast.runs.failed", () => Of(one => one.Totals.RunsFailed), description: "Runs that failed or were incomplete.");
         _meter.CreateObservableCounter("holdfast.files.synced", () => Of(one => one.Totals.FilesSynced), description: "Files and links copied.");

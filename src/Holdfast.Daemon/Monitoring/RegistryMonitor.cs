@@ -1,6 +1,6 @@
 using Holdfast.Adapters.Secrets;
 using Holdfast.Daemon.Jobs.Logging;
-using Holdfast.Daemon.Monitoring.Status;
+using Holdfast.Daemon.Jobs.Problems;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Cluster;
 using Holdfast.Engine.Model;
@@ -39,7 +39,8 @@ internal sealed class RegistryMonitor(Func<CancellationToken, ValueTask<IRegistr
         if (problem is not null && !_isReported) log.Warn("cluster", "this coordinator cannot answer other nodes", ("error", problem));
         else if (problem is null && _isReported) log.Info("cluster", "this coordinator answers other nodes again");
         _isReported = problem is not null;
-        Finding[] seen = problem is null ? [] : [new Finding("registry", Severity.Warning, TreePath.Root, $"this coordinator cannot answer other nodes: {problem}", null) { Store = MachineFindings.Store }];
-        await findings.ReplaceAsync(MachineFindings.Registry, MachineFindings.Store, Scope.All, seen, time.GetUtcNow(), cancellation);
+        Finding[] seen = problem is null ? [] : [new Finding(ProblemCodes.Registry, Severity.Warning, TreePath.Root, $"this coordinator cannot answer other nodes: {problem}",
+            "check the database that 'cluster.registry' names") { Store = FindingOwners.NoStore }];
+        await findings.ReplaceAsync(FindingOwners.Cluster, FindingOwners.NoStore, Scope.All, seen, time.GetUtcNow(), cancellation);
     }
 }

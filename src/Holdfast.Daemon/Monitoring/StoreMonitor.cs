@@ -1,8 +1,9 @@
 using Holdfast.Contracts.Events;
 using Holdfast.Daemon.Configuration;
 using Holdfast.Daemon.Jobs;
+using Holdfast.Daemon.Jobs.Problems;
 using Holdfast.Daemon.Jobs.StoreAccess;
-using Holdfast.Daemon.Monitoring.Health;
+using Holdfast.Daemon.Monitoring.Status;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
 using Holdfast.Engine.Running;
@@ -10,60 +11,85 @@ using Holdfast.Formatting;
 
 namespace Holdfast.Daemon.Monitoring;
 
-/// <summary>
-/// Tells of stores that go away and come back, and of room that runs out. A store that does not answer holds up none of the
-/// others. A directory whose disk is not mounted is away too, although it is there.
-/// </summary>
+/// <summary>Polls the stores, and publishes their problems. A store that does not answer delays none of the others.</summary>
 /// <param name="config">The configuration.</param>
 /// <param name="state">Knows which stores were ever seen.</param>
 /// <param name="open">Opens stores.</param>
 /// <param name="unavailableStores">Gets the removable stores that are away, and has those that runs missed.</param>
 /// <param name="events">Gets what changes.</param>
-/// <param name="isBack">Called with the name of a store that is back, or that has room again.</param>
+/// <param name="isBack">Called with the name of a store that is back, or that has free space again.</param>
 /// <param name="time">The clock.</param>
-internal sealed class StoreMonitor(HoldfastConfig config, IStateDb state, StoreOpening open, UnavailableStores unavailableStores, EventLog events, Action<string> isBack, TimeProvider time)
+internal sealed class StoreMonitor(
+    HoldfastConfig config,
+    IStateDb state,
+    StoreOpening open,
+    UnavailableStores unavailableStores,
+    EventLog events,
+    Action<string> isBack,
+    TimeProvider time
+)
 {
-    private const string Room = "disk-threshold";
-    private const string SignIn = "auth-required";
     private static readonly TimeSpan Every = TimeSpan.FromSeconds(30);
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
-    private readonly Dictionary<string, Task<Capacity?>> _looking = new(StringComparer.Ordinal);
-    private readonly Dictionary<string, string> _levels = new(StringComparer.Ordinal);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
+    private readonly Dictionary<string, Task<Capacity?>> _pending = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, Severity?> _shortages = new(StringComparer.Ordinal);
     private readonly HashSet<string> _away = new(StringComparer.Ordinal);
 
-    /// <summary>Looks every half minute until cancelled.</summary>
     public Task RunAsync(CancellationToken cancellation) =>
         PeriodicTask.RunAsync(Every, time, () => LookAsync(cancellation), cancellation);
 
-    /// <summary>Looks once.</summary>
     public async Task LookAsync(CancellationToken cancellation)
     {
-        await foreach (var answer in Task.WhenEach(config.Stores.Select(store => LookAsync(store, cancellation)))) Report(await answer);
+        await foreach (var answer in Task.WhenEach(config.Stores.Select(store => ExamineAsync(store, cancellation))))
+        {
+            var (health, now) = (await answer, time.GetUtcNow());
+            var name = health.Store.Name;
+            ReportAvailability(health, now);
+            if (health.Capacity is { } capacity)
+                ReportSpace(health, capacity, now);
+            if (health.Error is not null)
+                _away.Add(name);
+            else if (_away.Remove(name) | unavailableStores.IsThere(name))
+                isBack(name);
+        }
     }
 
-    private async Task<Answer> LookAsync(StoreConfig store, CancellationToken cancellation)
+    private async Task<StoreHealth> ExamineAsync(StoreConfig store, CancellationToken cancellation)
     {
+        StoreException error;
         try
         {
             // One that still has not answered is not asked a second time.
-            if (!_looking.TryGetValue(store.Name, out var looking) || looking.IsCompleted) _looking[store.Name] = looking = Task.Run(() => AskAsync(store.Name), cancellation);
-            return new Answer(store, await looking.WaitAsync(Patience, time, cancellation));
+            if (!_pending.TryGetValue(store.Name, out var answer) || answer.IsCompleted)
+                _pending[store.Name] = answer = Task.Run(() => AskAsync(store.Name), cancellation);
+            return new(store, null, null, await answer.WaitAsync(Timeout, time, cancellation));
         }
-        // A directory of this machine knows of no signing in.
-        catch (StoreException e) { return new Answer(store, null, e.Cause, IsAbsent: StorePresence.IsAbsence(e), IsDenied: e.Fault == StoreFault.Denied && store.IsRemote); }
-        catch (JobException e) { return new Answer(store, null, e.Message); }
-        catch (TimeoutException) { return new Answer(store, null, $"no response within {HumanFormat.Time(Patience)}", IsAbsent: true); }
-    }
-
-    private void Report(Answer answer)
-    {
-        var (store, room, problem, isAbsent, isDenied) = answer;
-        Report(store, problem, store.Removable && problem is not null && isAbsent ? unavailableStores.Saw(store.Name, problem, isLook: true) : null);
-        if (!store.Removable && problem is not null && isAbsent) unavailableStores.Missed(store.Name, problem);
-        ReportSignIn(store, isDenied ? problem : null);
-        if (room is not null) Report(store, room);
-        if (problem is not null) _away.Add(store.Name);
-        else if (_away.Remove(store.Name) | unavailableStores.IsThere(store.Name)) isBack(store.Name);
+        catch (StoreException e)
+        {
+            error = e;
+        }
+        catch (JobException e)
+        {
+            error = new(store.Name, TreePath.Root, StoreFault.Refused, e.Message);
+        }
+        catch (TimeoutException)
+        {
+            error = new(
+                store.Name,
+                TreePath.Root,
+                StoreFault.Unavailable,
+                $"no response within {HumanFormat.Time(Timeout)}"
+            );
+        }
+        var isAbsent = StorePresence.IsAbsence(error);
+        if (isAbsent && !store.Removable)
+            unavailableStores.Missed(store.Name, error.Cause);
+        return new(
+            store,
+            error,
+            isAbsent && store.Removable ? unavailableStores.Saw(store.Name, error.Cause, isLook: true) : null,
+            null
+        );
     }
 
     private async Task<Capacity?> AskAsync(string name)
@@ -71,47 +97,144 @@ internal sealed class StoreMonitor(HoldfastConfig config, IStateDb state, StoreO
         var before = await StoresBefore.ReadAsync(state.Stores, CancellationToken.None);
         await using var store = await open(name, false, CancellationToken.None);
         StorePresence.Check(before, store.Facts);
-        return store.GetCapability<ICapacityStore>() is { } room ? await room.CapacityAsync(CancellationToken.None) : null;
+        return store.GetCapability<ICapacityStore>() is { } disk
+            ? await disk.CapacityAsync(CancellationToken.None)
+            : null;
     }
 
-    // That a removable store was connected or disconnected is reported. It is a warning only after it has been away for too long.
-    private void Report(StoreConfig store, string? problem, Absence? absence)
+    private void ReportAvailability(StoreHealth health, DateTimeOffset now)
     {
-        var now = time.GetUtcNow();
-        var since = absence?.Since ?? now;
-        var isLong = absence is not null && StorePresence.IsLong(config, store.Name, since, now);
-        var level = problem is null ? "" : !store.Removable || (absence is not null && !isLong) ? "away" : isLong ? "too-long" : "unusable";
-        var severity = absence is null ? Severity.Error : isLong ? Severity.Warning : Severity.Info;
-        var message = absence is null ? $"store {store.Name} is unavailable: {problem}" : isLong ? $"{absence.Text}; this is longer than max-away allows" : absence.Text;
-        events.Turn(new Condition(UnavailableStores.Kind, store.Name, level, since), before => (problem is not null
-            ? EventRecords.Of(EventNames.StoreUnavailable, now, severity, message, new StoreUnavailableData(store.Kind, store.Path, problem, store.Removable), EventJson.Default.StoreUnavailableData)
-            : EventRecords.Of(EventNames.StoreAvailable, now, Severity.Info, $"store {store.Name} is available again",
-                new StoreAvailableData(store.Kind, store.Path, before?.Since ?? now, Math.Round((now - (before?.Since ?? now)).TotalSeconds)), EventJson.Default.StoreAvailableData)) with { Store = store.Name });
+        var (store, error, absence, _) = health;
+        var name = store.Name;
+        if (health.Availability(now) is not { } problem)
+        {
+            events.Report(
+                HealthProblem.None(ProblemCodes.StoreUnavailable, name, now),
+                before =>
+                {
+                    var since = before?.Since ?? now;
+                    var data = new StoreAvailableData(
+                        store.Kind,
+                        store.Path,
+                        since,
+                        Math.Round((now - since).TotalSeconds)
+                    );
+                    return EventRecords.Of(
+                        EventNames.StoreAvailable,
+                        now,
+                        Severity.Info,
+                        $"store {name} is available again",
+                        data,
+                        EventJson.Default.StoreAvailableData
+                    ) with
+                    {
+                        Store = name,
+                    };
+                }
+            );
+            ReportSignIn(store, null, "signed in", now);
+            return;
+        }
+        var message = absence is null
+            ? $"store {name} is {problem.Message}"
+            : absence.Text + (problem.Severity == Severity.Info ? "" : "; this is longer than max-away allows");
+        var cause = new StoreUnavailableData(store.Kind, store.Path, error!.Cause, store.Removable)
+        {
+            Remedy = problem.Remedy,
+        };
+        // A disconnected store has the same events as an unavailable one.
+        events.Report(
+            problem with
+            {
+                Code = ProblemCodes.StoreUnavailable,
+                Since = problem.Since ?? now,
+            },
+            _ =>
+                EventRecords.Of(
+                    EventNames.StoreUnavailable,
+                    now,
+                    problem.Severity,
+                    message,
+                    cause,
+                    EventJson.Default.StoreUnavailableData
+                ) with
+                {
+                    Store = name,
+                }
+        );
+        // A directory of this machine has no sign-in.
+        var isDenied = error.Fault == StoreFault.Denied && store.IsRemote;
+        ReportSignIn(
+            store,
+            isDenied ? problem with { Code = ProblemCodes.AuthRequired, Since = now } : null,
+            isDenied ? error.Cause : "signed in",
+            now
+        );
     }
 
-    private void ReportSignIn(StoreConfig store, string? denial)
+    private void ReportSignIn(StoreConfig store, HealthProblem? problem, string reason, DateTimeOffset now)
     {
-        var now = time.GetUtcNow();
-        var data = new AuthData(store.Kind, denial ?? "signed in");
-        events.Turn(new Condition(SignIn, store.Name, denial is null ? "" : "required", now), _ => EventRecords.Of(
-            denial is null ? EventNames.AuthRestored : EventNames.AuthRequired, now, denial is null ? Severity.Info : Severity.Error,
-            denial is null ? $"signing in to store {store.Name} works again" : $"store {store.Name} denied access: {denial}", data, EventJson.Default.AuthData) with { Store = store.Name });
+        var (name, message) = problem is null
+            ? (EventNames.AuthRestored, $"signing in to store {store.Name} works again")
+            : (EventNames.AuthRequired, $"store {store.Name} denied access: {reason}");
+        problem ??= HealthProblem.None(ProblemCodes.AuthRequired, store.Name, now);
+        events.Report(
+            problem,
+            _ =>
+                EventRecords.Of(
+                    name,
+                    now,
+                    problem.Severity,
+                    message,
+                    new AuthData(store.Kind, reason),
+                    EventJson.Default.AuthData
+                ) with
+                {
+                    Store = store.Name,
+                }
+        );
     }
 
-    private void Report(StoreConfig store, Capacity room)
+    private void ReportSpace(StoreHealth health, Capacity capacity, DateTimeOffset now)
     {
-        var now = time.GetUtcNow();
-        var last = _levels.GetValueOrDefault(store.Name);
-        var level = _levels[store.Name] = DiskLevel.Of(room, DiskLevel.MinOf(config, store.Name), last);
+        var name = health.Store.Name;
+        var last = _shortages.GetValueOrDefault(name);
+        var shortage = health.Space(config, last);
+        _shortages[name] = shortage?.Severity;
+        var problem = shortage ?? HealthProblem.None(ProblemCodes.DiskThreshold, name, now);
         // Without this, what did not fit would only be tried again after a pause that grew with each failure.
-        var hasMoreRoom = level == "ok" ? last is "warning" or "error" : level == "warning" && last == "error";
-        if (hasMoreRoom) isBack(store.Name);
-        events.Turn(new Condition(Room, store.Name, level == "ok" ? "" : level, now), before => EventRecords.Of(
-            EventNames.DiskThreshold, now, level switch { "error" => Severity.Error, "warning" => Severity.Warning, _ => Severity.Info },
-            level == "ok" ? $"store {store.Name} has enough free space again" : $"store {store.Name} has {DiskLevel.Text(room)}{(level == "error" ? "; runs that need space are blocked" : "")}",
-            new DiskThresholdData(level, before?.Level ?? "ok", room.FreeBytes, room.TotalBytes, Math.Round(DiskLevel.FreePercent(room), 2)), EventJson.Default.DiskThresholdData) with { Store = store.Name });
+        if (problem.Severity < last)
+            isBack(name);
+        var message = $"store {name} has {shortage?.Message ?? "enough free space again"}";
+        events.Report(
+            problem with
+            {
+                Since = now,
+            },
+            before =>
+            {
+                var data = new DiskThresholdData(
+                    EventRecords.Result(shortage),
+                    EventRecords.Result(before),
+                    capacity.FreeBytes,
+                    capacity.TotalBytes,
+                    Math.Round(DiskLevel.FreePercent(capacity), 2)
+                )
+                {
+                    Remedy = shortage?.Remedy,
+                };
+                return EventRecords.Of(
+                    EventNames.DiskThreshold,
+                    now,
+                    problem.Severity,
+                    message,
+                    data,
+                    EventJson.Default.DiskThresholdData
+                ) with
+                {
+                    Store = name,
+                };
+            }
+        );
     }
-
-    /// <summary>What a look at a store found.</summary>
-    private sealed record Answer(StoreConfig Store, Capacity? Room, string? Problem = null, bool IsAbsent = false, bool IsDenied = false);
 }

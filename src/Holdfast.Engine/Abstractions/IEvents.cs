@@ -5,7 +5,7 @@ namespace Holdfast.Engine.Abstractions;
 /// <summary>The stored events, in order.</summary>
 public interface IEvents
 {
-    /// <summary>Adds events in one durable transaction. An event with a condition also sets it.</summary>
+    /// <summary>Adds events in one durable transaction. An event about a problem also records that this was reported.</summary>
     /// <returns>Their numbers.</returns>
     ValueTask<IReadOnlyList<long>> AppendAsync(IReadOnlyList<NewEvent> events, CancellationToken cancellation);
 
@@ -18,8 +18,8 @@ public interface IEvents
     /// <summary>The highest number that was ever assigned; 0 if there was none.</summary>
     ValueTask<long> NewestAsync(CancellationToken cancellation);
 
-    /// <summary>The current conditions.</summary>
-    ValueTask<IReadOnlyList<Condition>> ConditionsAsync(CancellationToken cancellation);
+    /// <summary>Problems whose beginning was an event, and whose end was not yet. Their texts are not kept.</summary>
+    ValueTask<IReadOnlyList<HealthProblem>> ReportedAsync(CancellationToken cancellation);
 
     /// <summary>Deletes events from before a moment and returns how many. Their numbers are not used again.</summary>
     ValueTask<int> PruneAsync(DateTimeOffset before, CancellationToken cancellation);
@@ -27,19 +27,8 @@ public interface IEvents
 
 /// <summary>A new event.</summary>
 /// <param name="Event">The event.</param>
-/// <param name="Condition">The condition that it sets; null for none.</param>
-public sealed record NewEvent(StoredEvent Event, Condition? Condition = null);
-
-/// <summary>A state that lasts for a while, such as an unavailable store. Only its beginning and its end are reported.</summary>
-/// <param name="Kind">Its kind, such as <c>store-unavailable</c>.</param>
-/// <param name="Subject">The job or store that it concerns.</param>
-/// <param name="Level">Its level; empty when it has ended.</param>
-/// <param name="Since">When it began.</param>
-public sealed record Condition(string Kind, string Subject, string Level, DateTimeOffset Since)
-{
-    /// <summary>Whether it has ended.</summary>
-    public bool IsOver => Level.Length == 0;
-}
+/// <param name="Problem">The problem whose beginning, change or end it reports; null for none.</param>
+public sealed record NewEvent(StoredEvent Event, HealthProblem? Problem = null);
 
 /// <summary>Selects events.</summary>
 public sealed record EventFilter

@@ -349,6 +349,9 @@ public sealed record RunPast(SteadyMoment? First, SteadyMoment? LastSuccess)
     /// <summary>The latest run with a result: neither running nor cancelled.</summary>
     public RunRecord? LatestResult { get; init; }
 
+    /// <summary>The latest run with a result that scanned everything.</summary>
+    public RunRecord? LatestFullResult { get; init; }
+
     /// <summary>When <see cref="LatestResult"/> began.</summary>
     public SteadyMoment? LatestResultStart { get; init; }
 

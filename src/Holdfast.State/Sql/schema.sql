@@ -325,7 +325,7 @@ CREATE TABLE events (
 
 CREATE INDEX events_time ON events (time);
 
--- What is the case for a while, such as a store that is away, so that its beginning and its end are events once each.
+-- Problems whose beginning was an event, so that it and their end are reported once each. kind: code. level: severity.
 CREATE TABLE conditions (
   kind TEXT NOT NULL,
   subject TEXT NOT NULL,

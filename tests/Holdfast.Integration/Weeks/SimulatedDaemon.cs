@@ -59,7 +59,7 @@ internal sealed class SimulatedDaemon : IAsyncDisposable
         var reloader = new ConfigReloader(new SettingsFile(sources), config);
         var byName = _disks.ToDictionary(disk => disk.Name, StringComparer.Ordinal);
         var log = new Log(_time, LogLevel.Info, setup.Log);
-        _gate = new SchedulerGate(reloader, _time.GetUtcNow());
+        _gate = new SchedulerGate(reloader, _time.GetUtcNow(), _time);
         _parts = HoldfastProcess.Open(config, writes: true, _gate, log, _time, new Random(seed),
             adjust: settings => byName.TryGetValue(settings.Name, out var disk) ? settings with { Open = _ => new FaultyStore(disk.Open(), _process) } : settings);
         var services = _parts.Services;

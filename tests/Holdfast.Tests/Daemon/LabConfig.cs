@@ -52,7 +52,6 @@ internal sealed class LabConfig(DaemonFixture lab)
         LegacySync = new LegacySyncFinder(LegacyMachine),
         Sqlite = new SqliteVersion(3_051_003),
         Integrity = lab.State.CheckAsync,
-        StateBytes = 1_000_000,
         Daemon = daemon,
         IsPrivileged = true,
     };

@@ -71,14 +71,15 @@ public sealed class EventTests : StateFixture
     }
 
     [Fact]
-    public async Task A_condition_is_set_and_ended_together_with_its_event()
+    public async Task A_problem_is_recorded_and_ended_together_with_its_event()
     {
-        await Db.Events.AppendAsync([new NewEvent(Full, new Condition("store", "usb", "away", Now))], Cancellation);
+        var away = new HealthProblem("store", "usb", Severity.Warning, "", "") { Since = Now };
+        await Db.Events.AppendAsync([new NewEvent(Full, away)], Cancellation);
         await ReopenAsync();
-        Assert.Equal([new Condition("store", "usb", "away", Now)], await Db.Events.ConditionsAsync(Cancellation));
+        Assert.Equal([away], await Db.Events.ReportedAsync(Cancellation));
 
-        await Db.Events.AppendAsync([new NewEvent(Full, new Condition("store", "usb", "", Now.AddHours(1)))], Cancellation);
-        Assert.Empty(await Db.Events.ConditionsAsync(Cancellation));
+        await Db.Events.AppendAsync([new NewEvent(Full, HealthProblem.None("store", "usb", Now.AddHours(1)))], Cancellation);
+        Assert.Empty(await Db.Events.ReportedAsync(Cancellation));
     }
 
     [Fact]

@@ -9,7 +9,8 @@ internal static class DoctorHandler
 {
     public static async Task<ExitCode> RunAsync(CommandCall call, CancellationToken cancellation)
     {
-        var rows = await Doctor.LookAsync(call.Services.Health(call.Has("deep")), cancellation);
+        var context = call.Services.Health(call.Has("deep"));
+        var rows = await Doctor.LookAsync(context with { KeepsFindings = context.Daemon is not null }, cancellation);
         foreach (var row in rows) await call.RowAsync(row, RowJson.Default.CheckRow, cancellation);
         return (ExitCode)Doctor.Exit(rows);
     }

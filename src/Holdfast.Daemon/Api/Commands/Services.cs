@@ -145,6 +145,8 @@ internal sealed record Services
         Sqlite = SqliteStateDb.Version,
         Integrity = Integrity,
         Daemon = Gate.Daemon,
+        // A process that can check the state holds its lock itself.
+        IsStateHeld = Integrity is null && IsStateHeld,
         DataPaths = Config.Platform.IsConfigured ? async cancellation => (await Platform.CompareAsync(cancellation)).Table : null,
         IsPrivileged = Environment.IsPrivilegedProcess,
         IsDeep = isDeep,
@@ -203,7 +205,10 @@ internal sealed record Services
     private string[] WithCopies(string store) => [store, .. new CopyFinder(Config, State).Destinations(store)];
 
     /// <summary>Reads the status.</summary>
-    public StatusReader Status => new(Config, State, OpenAsync, Time, UnavailableStores);
+    public StatusReader Status => new(Config, State, OpenAsync, Time, UnavailableStores)
+    {
+        CheckMachine = cancellation => new CheckResults(Health(isDeep: false)).FindAsync(cancellation),
+    };
 
     /// <summary>Tells what decides about a path.</summary>
     /// <param name="records">Records that were read from stores; null for none.</param>

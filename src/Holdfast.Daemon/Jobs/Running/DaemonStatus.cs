@@ -9,6 +9,9 @@ namespace Holdfast.Daemon.Jobs.Running;
 /// <param name="Jobs">What its scheduler knows of the jobs; empty when only the process is known.</param>
 public sealed record DaemonStatus(int Pid, DateTimeOffset Since, IReadOnlyList<JobActivity> Jobs)
 {
+    /// <summary>How long its configuration has been in effect.</summary>
+    public TimeSpan ConfiguredFor { get; init; }
+
     /// <summary>Where the API is served; null when it is switched off or not started yet.</summary>
     public ServedApi? Api { get; init; }
 

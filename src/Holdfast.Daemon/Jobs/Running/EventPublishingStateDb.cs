@@ -1,4 +1,5 @@
 using Holdfast.Contracts.Events;
+using Holdfast.Daemon.Jobs.Problems;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
 using Holdfast.Formatting;
@@ -64,10 +65,10 @@ internal sealed class EventPublishingStateDb(IStateDb inner, EventLog events) : 
         var (errors, warnings) = (tally.CountOf(Severity.Error), tally.CountOf(Severity.Warning));
         if (errors + warnings == 0) return null;
         var severity = name == EventNames.FindingClosed ? Severity.Info : errors > 0 ? Severity.Error : Severity.Warning;
-        var groups = tally.Groups.Select(group => FindingRows.Of(job, group)).ToArray();
+        var groups = tally.Groups.Select(group => FindingRows.Of(job, group) with { Advice = Remedies.Of(group.Members[0]) }).ToArray();
         var count = $"{HumanFormat.Of(tally.Count, "finding")} {(tally.Count == 1 ? "is" : "are")} {what}";
         var data = new FindingsData(tally.Count, errors, warnings, tally.CountOf(Severity.Info), tally.Codes, [.. tally.First.Select(finding => FindingRows.Of(job, finding))]) { Groups = groups, NoSpace = tally.Lacking };
-        var message = $"{count} in {store}{(groups.Length == 1 ? ": " : ", first: ")}{FindingFormat.Subject(groups[0].Count, groups[0].Directory, groups[0].Path, groups[0].PathB64)}: {groups[0].Message}";
+        var message = $"{count}{(store == FindingOwners.NoStore ? "" : $" in {store}")}{(groups.Length == 1 ? ": " : ", first: ")}{FindingFormat.Subject(groups[0].Count, groups[0].Directory, groups[0].Path, groups[0].PathB64)}: {groups[0].Message}";
         return EventRecords.Of(name, now, severity, message, data, EventJson.Default.FindingsData) with { Job = job, Store = store };
     }
 }

@@ -1,5 +1,6 @@
 using System.Text;
 using Holdfast.Contracts.Commands;
+using Holdfast.Daemon.Jobs.Problems;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
 
@@ -45,6 +46,7 @@ internal static class FindingRows
         return Of(known.Job, known.Finding, known.Since) with
         {
             Id = known.Id,
+            Advice = Remedies.Of(known.Finding),
             State = StateOf(known, now),
             Closed = known.Closed,
             Until = mark?.Until,

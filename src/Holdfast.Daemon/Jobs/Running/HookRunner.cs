@@ -1,18 +1,21 @@
+using System.Collections.Concurrent;
 using System.Text.Json;
 using Holdfast.Contracts;
 using Holdfast.Contracts.Events;
 using Holdfast.Daemon.Configuration;
 using Holdfast.Daemon.Jobs.Logging;
+using Holdfast.Daemon.Jobs.Problems;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
+using Holdfast.State.Sqlite;
 
 namespace Holdfast.Daemon.Jobs.Running;
 
 /// <summary>Runs hooks, logs their output, and publishes an event for those that fail.</summary>
-internal sealed class HookRunner(HoldfastConfig config, HookCaller caller, EventLog events, ILog log, TimeProvider time)
+internal sealed class HookRunner(HoldfastConfig config, HookCaller caller, EventLog events, IFindings findings, ILog log, TimeProvider time)
 {
-    private const string Failing = "hook-failed";
     private const int MaxLogged = 2000;
+    private readonly ConcurrentDictionary<string, bool> _succeeded = new(StringComparer.Ordinal);
 
     /// <summary>Whether a job has hooks that are called before its runs.</summary>
     public bool HasBefore(JobConfig job) => Of("before", job.Name).Any();
@@ -84,18 +87,35 @@ internal sealed class HookRunner(HoldfastConfig config, HookCaller caller, Event
         var seconds = Math.Round(time.GetElapsedTime(began).TotalSeconds, 3);
         var output = result.Output.Length > MaxLogged ? result.Output[..MaxLogged] + "…" : result.Output;
         log.Write(result.Succeeded ? LogLevel.Info : LogLevel.Warning, "hooks", $"{hook.Name} {result.Result}", ("on", call.On), ("job", job), ("run", run?.Id), ("seconds", seconds), ("said", output));
-        Report(hook, call, job, run, result, seconds);
+        await ReportAsync(hook, call, job, run, result, seconds);
         return result;
     }
 
     // A hook that keeps failing causes one event, and another one when it works again.
-    private void Report(HookConfig hook, HookCall call, string? job, RunRecord? run, HookResult result, double seconds)
+    private async Task ReportAsync(HookConfig hook, HookCall call, string? job, RunRecord? run, HookResult result, double seconds)
     {
         var now = time.GetUtcNow();
         var data = new HookData(hook.Name, call.On, hook.Required, result.ExitCode, result.Result, seconds);
-        events.Turn(new Condition(Failing, $"{hook.Name}|{call.On}|{job}", result.Succeeded ? "" : "failing", now), _ => EventRecords.Of(
-            result.Succeeded ? EventNames.HookCompleted : EventNames.HookFailed, now, result.Succeeded ? Severity.Info : hook.Required ? Severity.Error : Severity.Warning,
-            $"hook {hook.Name} ({call.On}) {(result.Succeeded ? "works again" : $"failed: {result.Result}")}", data, EventJson.Default.HookData) with { Job = job, Run = run?.Id });
+        var subject = $"{hook.Name}|{call.On}|{job}";
+        var message = $"hook {hook.Name} ({call.On}) {(result.Succeeded ? "works again" : $"failed: {result.Result}")}";
+        var problem = result.Succeeded
+            ? HealthProblem.None(ProblemCodes.HookFailed, subject, now)
+            : new(ProblemCodes.HookFailed, subject, hook.Required ? Severity.Error : Severity.Warning, message, "see its output in: holdfast logs");
+        var name = result.Succeeded ? EventNames.HookCompleted : EventNames.HookFailed;
+        events.Report(problem, _ => EventRecords.Of(name, now, problem.Severity, message, data, EventJson.Default.HookData) with { Job = job, Run = run?.Id });
+        if (result.Succeeded && _succeeded.GetValueOrDefault(subject)) return;
+        var path = TreePath.From($"{call.On} {job}".TrimEnd());
+        Finding[] seen = result.Succeeded ? [] : [new(problem.Code, problem.Severity, path, message, problem.Remedy) { Store = hook.Name }];
+        try
+        {
+            await findings.ReplaceAsync(FindingOwners.Hooks, hook.Name, Scope.Of([new(path, false)]), seen, now, CancellationToken.None);
+            _succeeded[subject] = result.Succeeded;
+        }
+        catch (StateException e)
+        {
+            // The remaining hooks must still be called: they undo what was done before the run.
+            log.Error("hooks", "could not record the result of a hook", ("hook", hook.Name), ("error", e.Message));
+        }
     }
 
     private static HookCall OfRun(string on, RunRecord run)

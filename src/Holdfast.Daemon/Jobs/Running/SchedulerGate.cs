@@ -7,8 +7,10 @@ namespace Holdfast.Daemon.Jobs.Running;
 /// <summary>Lets commands of clients in between the daemon's own runs, in their turn.</summary>
 /// <param name="reloader">Replaces the configuration.</param>
 /// <param name="since">When the daemon started.</param>
-internal sealed class SchedulerGate(ConfigReloader reloader, DateTimeOffset since) : IJobGate
+/// <param name="time">The clock.</param>
+internal sealed class SchedulerGate(ConfigReloader reloader, DateTimeOffset since, TimeProvider time) : IJobGate
 {
+    private readonly long _configured = time.GetTimestamp();
     private Scheduler? _scheduler;
     private ScheduledRunner? _runner;
 
@@ -19,7 +21,12 @@ internal sealed class SchedulerGate(ConfigReloader reloader, DateTimeOffset sinc
     public ServedApi? Api { get; set; }
 
     /// <inheritdoc/>
-    public DaemonStatus? Daemon => _scheduler is null ? null : new DaemonStatus(Environment.ProcessId, since, _scheduler.Snapshot()) { Api = Api, Configuration = reloader.Status };
+    public DaemonStatus? Daemon => _scheduler is null ? null : new DaemonStatus(Environment.ProcessId, since, _scheduler.Snapshot())
+    {
+        Api = Api,
+        Configuration = reloader.Status,
+        ConfiguredFor = time.GetElapsedTime(_configured),
+    };
 
     /// <inheritdoc/>
     public ConfigReloader Reloader => reloader;

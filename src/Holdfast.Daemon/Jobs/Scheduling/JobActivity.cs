@@ -39,6 +39,9 @@ public sealed record JobActivity(string Name, JobHold Hold, IReadOnlyList<TurnAc
     /// <summary>Why it is not watching; null when it is.</summary>
     public string? WatchTrouble => Last.WatchTrouble;
 
+    /// <inheritdoc cref="TurnActivity.IsWatchStarting"/>
+    public bool IsWatchStarting => Last.IsWatchStarting;
+
     /// <summary>Files that keep changing and are copied later, the one with the oldest copy first.</summary>
     public IReadOnlyList<WaitingFileStatus> WaitingFiles =>
         Turns.SelectMany(one => one.WaitingFiles).OrderBy(file => file.CopiedUntil).DistinctBy(file => (file.Path, file.PathB64)).Take(Turns.Max(one => one.WaitingFiles.Count)).ToArray();
@@ -90,6 +93,9 @@ public sealed record TurnActivity
 
     /// <summary>Why it is not watching; null when it is.</summary>
     public string? WatchTrouble { get; init; }
+
+    /// <summary>Whether its watches only have not started yet.</summary>
+    public bool IsWatchStarting { get; init; }
 
     /// <summary>Files that keep changing and are copied later.</summary>
     public IReadOnlyList<WaitingFileStatus> WaitingFiles { get; init; } = [];

@@ -263,6 +263,7 @@ internal sealed class JobSlot(ScheduledJob job, DateTimeOffset since, JobHold ho
             NextRescan = NextRescan(now),
             IsWatching = Watches.Count == 0 ? null : IsWatched,
             WatchTrouble = Watches.FirstOrDefault(watch => !watch.IsHealthy) is { } broken ? $"{broken.Store}: {broken.Trouble ?? "not watched yet"}" : null,
+            IsWatchStarting = Watches.All(watch => watch.IsHealthy || watch.Trouble is null || !watch.WasTried),
             WaitingFiles = WaitingFiles(now),
             Dirty = Unprocessed is { IsAll: true } ? -1 : (Unprocessed?.Items!.Count ?? 0) + (_changing?.Count ?? 0),
         };

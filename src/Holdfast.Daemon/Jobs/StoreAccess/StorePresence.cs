@@ -36,10 +36,6 @@ internal static class StorePresence
     /// <summary>Whether an error means that a store as a whole is not there, rather than that it does not let us in or is another one.</summary>
     public static bool IsAbsence(StoreException error) => error.Fault is StoreFault.Unavailable or StoreFault.Transient;
 
-    /// <summary>Whether a store is away for longer than it may be.</summary>
-    public static bool IsLong(HoldfastConfig config, string store, DateTimeOffset? since, DateTimeOffset now) =>
-        config.FindStore(store) is { Removable: true } removable && now - since > removable.MaxAway;
-
     /// <summary>The stores of a job that may be away, by name.</summary>
     public static IEnumerable<string> RemovableOf(HoldfastConfig config, params IEnumerable<string?> names) =>
         names.OfType<string>().Distinct(StringComparer.Ordinal).Where(name => config.FindStore(name) is { Removable: true });

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Globalization;
+using Holdfast.Daemon.Jobs.Problems;
 using Holdfast.Engine.Abstractions;
 
 namespace Holdfast.Daemon.Jobs.StoreAccess;
@@ -25,9 +26,6 @@ public sealed record Absence(string Store, DateTimeOffset? Since, string Why, Da
 /// <param name="isLasting">Whether the process lives on, so that what it sees first marks a beginning.</param>
 public sealed class UnavailableStores(TimeProvider time, bool isLasting)
 {
-    /// <summary>The kind of condition under which it is kept that a store is away.</summary>
-    internal const string Kind = "store-unavailable";
-
     // The look at the stores comes every half minute, and may take as long.
     private static readonly TimeSpan Fresh = TimeSpan.FromSeconds(65);
     private readonly ConcurrentDictionary<string, Absence> _away = new(StringComparer.Ordinal);
@@ -42,8 +40,8 @@ public sealed class UnavailableStores(TimeProvider time, bool isLasting)
     {
         ArgumentNullException.ThrowIfNull(events);
         if (_isLoaded) return;
-        foreach (var condition in (await events.ConditionsAsync(cancellation)).Where(condition => condition.Kind == Kind && !condition.IsOver))
-            _recalled.TryAdd(condition.Subject, NotAfter(time.GetUtcNow(), condition.Since));
+        foreach (var problem in (await events.ReportedAsync(cancellation)).Where(one => one.Code == ProblemCodes.StoreUnavailable))
+            _recalled.TryAdd(problem.Subject!, NotAfter(time.GetUtcNow(), problem.Since!.Value));
         _isLoaded = true;
     }
 

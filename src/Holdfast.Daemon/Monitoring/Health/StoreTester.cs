@@ -1,7 +1,9 @@
 using System.Runtime.CompilerServices;
 using Holdfast.Contracts.Commands;
 using Holdfast.Daemon.Configuration;
+using Holdfast.Daemon.Jobs;
 using Holdfast.Daemon.Jobs.StoreAccess;
+using Holdfast.Daemon.Monitoring.Status;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
 using Holdfast.Engine.Running;
@@ -32,19 +34,19 @@ public sealed class StoreTester(HoldfastConfig config, IStateDb state, StoreOpen
         catch (StoreException e) { problem = e; }
         if (store is null)
         {
-            yield return HealthResult.Error(name, $"unavailable: {problem!.Cause}").ToRow("reach");
+            yield return Row("reach", name, Severity.Error, $"unavailable: {problem!.Cause}");
             yield break;
         }
         await using var held = store;
         yield return await ReadAsync(store, cancellation);
         if (store.GetCapability<IEncryptedStore>() is { } encrypted)
-            yield return HealthResult.Ok(name, $"encrypted with key {encrypted.Key}, file names {(encrypted.HidesNames ? "included" : "not encrypted")}; the data cannot be read without the key").ToRow("encryption");
+            yield return Row("encryption", name, Severity.Info, $"encrypted with key {encrypted.Key}, file names {(encrypted.HidesNames ? "included" : "not encrypted")}; the data cannot be read without the key");
         if (!isWritten) yield break;
         // Jobs that only set permissions on a local directory need nothing that is tested here.
         if (store.GetCapability<IRemoteStore>() is null && !config.IsDestination(name)) yield break;
         foreach (var row in await WritableAsync(store, cancellation)) yield return row;
         if (store.GetCapability<IProbingStore>() is not { } probing) yield break;
-        await foreach (var found in probing.ProbeAsync(cancellation)) yield return Row(name, found);
+        await foreach (var found in probing.ProbeAsync(cancellation)) yield return Row(found.Code, name, found.Severity, found.Message, found.Advice);
     }
 
     private async Task<IReadOnlyList<CheckRow>> WritableAsync(IStore store, CancellationToken cancellation)
@@ -52,24 +54,20 @@ public sealed class StoreTester(HoldfastConfig config, IStateDb state, StoreOpen
         var name = store.Facts.Name;
         var rows = new List<CheckRow>();
         if (await StoreWriter.IsOthersAsync(state, store, cancellation))
-            rows.Add(HealthResult.Warning(name, "another installation wrote to this store last; runs may be refused", $"use a separate directory or prefix for each, or run: holdfast stores take-over {name}").ToRow("writer"));
+            rows.Add(Row("writer", name, Severity.Warning, "another installation wrote to this store last; runs may be refused", $"use a separate directory or prefix for each, or run: holdfast stores take-over {name}"));
         if (store.GetCapability<ICapacityStore>() is not { } room) return rows;
         var capacity = await room.CapacityAsync(cancellation);
-        if (DiskLevel.Of(capacity, DiskLevel.MinOf(config, name)) == "error")
-            rows.Add(HealthResult.Error(name, $"{DiskLevel.Text(capacity)}; runs that need space are refused", "free some space, or lower 'min-free'").ToRow("space"));
+        if (DiskLevel.Of(capacity, DiskLevel.MinOf(config, name)) == Severity.Error)
+            rows.Add(Row("space", name, Severity.Error, $"{DiskLevel.Text(capacity)}; runs that need space are refused", "free some space, or lower 'min-free'"));
         return rows;
     }
 
     private static async Task<CheckRow> ReadAsync(IStore store, CancellationToken cancellation)
     {
-        try
-        {
-            return (await store.StatAsync(TreePath.Root, cancellation) is null ? HealthResult.Error(store.Facts.Name, "cannot read its root directory")
-                : HealthResult.Ok(store.Facts.Name, $"readable ({store.Facts.Location})")).ToRow("reach");
-        }
-        catch (StoreException e) { return HealthResult.Error(store.Facts.Name, e.Cause).ToRow("reach"); }
+        try { return Row("reach", store.Facts.Name, Severity.Info, await StoreHealthChecks.DescribeReadableAsync(store, cancellation)); }
+        catch (StoreException e) { return Row("reach", store.Facts.Name, Severity.Error, e.Cause); }
     }
 
-    private static CheckRow Row(string name, Finding found) => new HealthResult(
-        found.Severity switch { Severity.Error => HealthLevel.Error, Severity.Warning => HealthLevel.Warning, _ => HealthLevel.Ok }, name, found.Message, found.Advice).ToRow(found.Code);
+    private static CheckRow Row(string check, string store, Severity severity, string message, string? advice = null) =>
+        new() { Check = check, Subject = store, Result = severity == Severity.Info ? "ok" : EventRecords.Word(severity), Message = message, Advice = advice };
 }

@@ -14,9 +14,10 @@ namespace Holdfast.Daemon.Monitoring.Reports;
 /// <param name="status">Reads the status.</param>
 /// <param name="health">What the health checks look at, at the time of writing.</param>
 /// <param name="time">The clock.</param>
-public sealed class ReportWriter(HoldfastConfig config, StatusReader status, Func<HealthContext> health, TimeProvider time)
+internal sealed class ReportWriter(HoldfastConfig config, StatusReader status, Func<HealthContext> health, TimeProvider time)
 {
     private const int MaxRuns = 20_000;
+    private static readonly TimeSpan Startup = TimeSpan.FromMinutes(10);
     private static readonly TimeSpan Covered = TimeSpan.FromDays(1);
     private readonly ReportDirectory _directory = new(config.Reports.Directory, new WrittenFiles(config.StateDirectory, "reports"));
 
@@ -72,10 +73,13 @@ public sealed class ReportWriter(HoldfastConfig config, StatusReader status, Fun
     private async Task<ReportFacts> ReadAsync(CancellationToken cancellation)
     {
         var context = health();
+        // Right after a start, other services of the machine may not answer yet.
+        context = context with { KeepsFindings = context.Daemon?.ConfiguredFor > Startup };
         var now = time.GetUtcNow();
-        var snapshot = await status.ReadAsync(context.Daemon, context.StateHolder is not null, cancellation);
+        var checks = await Doctor.LookAsync(context, cancellation);
+        var snapshot = await status.ReadAsync(context.Daemon, context.IsStateHeld, cancellation);
         var runs = await context.State.Runs.ListAsync(null, MaxRuns, cancellation);
-        return new ReportFacts(snapshot.Row, await Doctor.LookAsync(context, cancellation), [.. runs.TakeWhile(run => run.Started >= now - Covered)], now - Covered, now, config.TimeZone)
+        return new ReportFacts(snapshot.Row, checks, [.. runs.TakeWhile(run => run.Started >= now - Covered)], now - Covered, now, config.TimeZone)
         {
             OrphansFound = snapshot.Jobs.Any(one => one.Job.Kind == JobKind.Orphans && one.Destinations.Any(place => place.Latest?.Ended is not null)) ? snapshot.Findings.Count(open => open.Finding.Code is "orphan" or "orphan-due") : null,
             Lab = Lab is null ? null : await Lab(cancellation),

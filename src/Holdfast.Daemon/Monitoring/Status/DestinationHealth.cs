@@ -9,7 +9,7 @@ namespace Holdfast.Daemon.Monitoring.Status;
 /// <param name="Store">Name of the store.</param>
 /// <param name="Past">Its runs.</param>
 /// <param name="Time">Now.</param>
-public sealed record DestinationHealth(string Store, RunPast Past, SteadyTime Time)
+internal sealed record DestinationHealth(string Store, RunPast Past, SteadyTime Time)
 {
     /// <summary>Set while it is a removable store that is disconnected.</summary>
     public Absence? Absence { get; init; }
@@ -28,6 +28,13 @@ public sealed record DestinationHealth(string Store, RunPast Past, SteadyTime Ti
 
     /// <summary>Number of files that are known to be missing or outdated there, except for those that are acknowledged.</summary>
     public int Missing { get; init; }
+
+    /// <summary>The latest incomplete run among the recent ones.</summary>
+    public RunRecord? LatestPartial { get; init; }
+
+    /// <summary>Bytes that runs should have copied, and did not. A later run over other files does not copy them.</summary>
+    public long UnsavedBytes => new[] { Failed, Refused }.Concat(Missing > 0 ? [LatestPartial, Past.LatestFullResult] : [])
+        .Max(run => run is { State: not RunState.Succeeded, Tally: var tally } ? Math.Max(0, tally.Bytes - tally.BytesDone) : 0);
 
     /// <summary>The latest run, which may be in progress.</summary>
     public RunRecord? Latest => Past.Latest;

@@ -16,7 +16,7 @@ namespace Holdfast.Daemon.Monitoring.Status;
 /// <param name="job">The job.</param>
 /// <param name="destinations">Its destinations.</param>
 /// <param name="time">Now.</param>
-public sealed class JobHealth(HoldfastConfig config, JobConfig job, IReadOnlyList<DestinationHealth> destinations, SteadyTime time)
+internal sealed class JobHealth(HoldfastConfig config, JobConfig job, IReadOnlyList<DestinationHealth> destinations, SteadyTime time)
 {
     private const string Running = "running", NeedsApproval = "needs-approval", Failing = "failing", Waiting = "waiting", Idle = "idle";
 
@@ -44,8 +44,17 @@ public sealed class JobHealth(HoldfastConfig config, JobConfig job, IReadOnlyLis
     /// <summary>Whether it is paused or stopped.</summary>
     public JobHold Hold { get; init; }
 
+    /// <summary>How long a daemon has had the job; null when none runs.</summary>
+    public TimeSpan? ScheduledFor { get; init; }
+
     /// <summary>Whether a daemon is running, which starts runs when they are due.</summary>
-    public bool HasDaemon { get; init; }
+    public bool HasDaemon => ScheduledFor is not null;
+
+    /// <summary>Whether it was reported as overdue, and not yet as on time.</summary>
+    public bool WasLate { get; init; }
+
+    /// <summary>Bytes that the destination with the most of them lacks.</summary>
+    public long UnsavedBytes => job.WritesDestinations ? destinations.Select(one => one.UnsavedBytes).DefaultIfEmpty().Max() : 0;
 
     /// <summary>Whether a process holds the state. If not, a run that is recorded as running was interrupted.</summary>
     public bool IsStateHeld { get; init; }
@@ -54,7 +63,7 @@ public sealed class JobHealth(HoldfastConfig config, JobConfig job, IReadOnlyLis
     public JobStatus Status => field ??= CreateStatus();
 
     /// <summary>Everything that keeps the job from being healthy, except for its findings; the most severe kind first.</summary>
-    public IReadOnlyList<HealthProblem> Problems => field ??= JobProblems.Of(this, config);
+    public IReadOnlyList<HealthProblem> Problems => field ??= new JobProblems(this, config).Find();
 
     /// <summary>The store for which the job waits: its source, or a destination when all of them are disconnected.</summary>
     public Absence? WaitsFor
@@ -111,9 +120,12 @@ public sealed class JobHealth(HoldfastConfig config, JobConfig job, IReadOnlyLis
         }
     }
 
-    /// <summary>The start of the time in which the next success is promised: the last success, or the first run, or the return of a store. Null while nothing is promised.</summary>
-    /// <param name="begin">The start for a destination to which no run was ever made; null to leave it out.</param>
-    public DateTimeOffset? CountsFrom(DateTimeOffset? begin) => WaitsFor is not null ? null : destinations.Where(one => one.Absence is null).Min(one => one.CountsFrom ?? begin);
+    /// <summary>
+    /// The start of the time in which the next success is promised for a destination: its last success, its first run, the
+    /// return of a store, or else the start of the daemon. Null while nothing is promised.
+    /// </summary>
+    public DateTimeOffset? CountsFrom(DestinationHealth destination) =>
+        WaitsFor is null && destination.Absence is null ? destination.CountsFrom ?? time.Clock - ScheduledFor : null;
 
     /// <summary>Whether a run is in progress.</summary>
     internal bool IsRunning => Activity is null ? IsStateHeld && RecordedAsRunning is not null : Activity.RunningSince is not null;
@@ -169,8 +181,8 @@ public sealed class JobHealth(HoldfastConfig config, JobConfig job, IReadOnlyLis
         {
             Name = job.Name,
             State = State,
-            Health = HealthWord.Of([.. Problems.Select(problem => problem.Severity), .. Findings.Select(one => one.Finding.Severity)]),
-            Problem = Problems.Count > 0 ? Problems[0].Sentence : FirstFinding(),
+            Health = StatusSummary.HealthOf([.. Problems.Select(problem => problem.Severity), .. Findings.Select(one => one.Finding.Severity)]),
+            Problem = Problems.Count > 0 ? Problems[0].Summary : FirstFinding(),
             WaitingFor = WaitsFor?.Store,
             Held = Hold.Word,
             HeldUntil = Hold.Until,

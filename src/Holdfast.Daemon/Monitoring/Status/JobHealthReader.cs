@@ -11,8 +11,8 @@ namespace Holdfast.Daemon.Monitoring.Status;
 /// <summary>Reads everything from which the health of a job is computed.</summary>
 /// <param name="config">The configuration.</param>
 /// <param name="state">What is recorded.</param>
-/// <param name="unavailableStores">Which removable stores are disconnected; null if that was not checked.</param>
-internal sealed class JobHealthReader(HoldfastConfig config, IStateDb state, UnavailableStores? unavailableStores)
+/// <param name="unavailableStores">Which removable stores are disconnected.</param>
+internal sealed class JobHealthReader(HoldfastConfig config, IStateDb state, UnavailableStores unavailableStores)
 {
     private const int CountedRuns = 20;
 
@@ -21,21 +21,13 @@ internal sealed class JobHealthReader(HoldfastConfig config, IStateDb state, Una
 
     private readonly JobSwitches _switches = new(config.StateDirectory);
 
-    /// <summary>Whether a daemon is running, which starts runs when they are due.</summary>
-    public bool HasDaemon { get; init; }
+    /// <summary>Null when none runs.</summary>
+    public DaemonStatus? Daemon { get; init; }
 
-    /// <summary>Whether a process, daemon or not, holds the state. If not, a run that is recorded as running was interrupted.</summary>
-    public bool IsStateHeld { get => field || HasDaemon; init; }
+    /// <inheritdoc cref="JobHealth.IsStateHeld"/>
+    public bool IsStateHeld { get => field || Daemon is not null; init; }
 
-    /// <summary>What the scheduler of the daemon knows; empty if there is none, or if it does not answer.</summary>
-    public IReadOnlyList<JobActivity> Activities { get; init; } = [];
-
-    /// <summary>Reads one job.</summary>
-    /// <param name="job">The job.</param>
-    /// <param name="findings">All open findings.</param>
-    /// <param name="now">Now.</param>
-    /// <param name="cancellation">Cancels it.</param>
-    public async ValueTask<JobHealth> ReadAsync(JobConfig job, IReadOnlyList<KnownFinding> findings, DateTimeOffset now, CancellationToken cancellation)
+    public async ValueTask<JobHealth> ReadAsync(JobConfig job, IReadOnlyList<KnownFinding> findings, bool wasLate, DateTimeOffset now, CancellationToken cancellation)
     {
         var time = await state.Runs.TimeAsync(now, cancellation);
         var entries = new Dictionary<string, long>(StringComparer.Ordinal);
@@ -45,24 +37,25 @@ internal sealed class JobHealthReader(HoldfastConfig config, IStateDb state, Una
             foreach (var same in (await state.Baselines.PairsAsync(name, cancellation)).GroupBy(pair => pair.Store, StringComparer.Ordinal))
                 entries[same.Key] = entries.GetValueOrDefault(same.Key) + same.Last().Pair.Entries;
         }
-        var sourceAbsence = job.From is { } from ? unavailableStores?.Find(from) : null;
+        var sourceAbsence = job.From is { } from ? unavailableStores.Find(from) : null;
+        var runs = await state.Runs.ListAsync(job.Name, CountedRuns, cancellation);
         var destinations = new List<DestinationHealth>();
         foreach (var store in JobRequests.DestinationsOf(job))
         {
             var past = await state.Runs.PastAsync(job.Name, store, cancellation);
-            var absence = unavailableStores?.Find(store);
+            var absence = unavailableStores.Find(store);
             destinations.Add(new DestinationHealth(store, past, time)
             {
                 Absence = absence,
+                LatestPartial = runs.FirstOrDefault(run => run.Destination == store && run.State == RunState.Partial),
                 IsWaiting = (absence ?? sourceAbsence) is not null,
-                BackSince = new[] { store, job.From }.OfType<string>().Select(name => unavailableStores?.BackSince(name)).Where(since => since <= now).Max(),
+                BackSince = new[] { store, job.From }.OfType<string>().Select(name => unavailableStores.BackSince(name)).Where(since => since <= now).Max(),
                 Entries = entries.GetValueOrDefault(store),
                 Missing = findings.Count(one => one.Job == job.Name && one.Finding.Store == store && Incomplete.Contains(one.Finding.Code) && one.IsActive(now)),
                 IsAcknowledged = past.LatestResult is { State: RunState.Partial } partial && IsAcknowledged(partial, findings, now),
             });
         }
-        var activity = Activities.FirstOrDefault(one => one.Name == job.Name);
-        var runs = await state.Runs.ListAsync(job.Name, CountedRuns, cancellation);
+        var activity = Daemon?.Jobs.FirstOrDefault(one => one.Name == job.Name);
         return new JobHealth(config, job, destinations, time)
         {
             SourceAbsence = sourceAbsence,
@@ -71,12 +64,14 @@ internal sealed class JobHealthReader(HoldfastConfig config, IStateDb state, Una
             RecordedFailures = runs.Where(run => !run.IsPlanOnly).TakeWhile(run => run.State == RunState.Failed).Count(),
             Activity = activity,
             Hold = activity?.Hold ?? _switches.Load(job.Name).At(now),
-            HasDaemon = HasDaemon,
+            ScheduledFor = Daemon?.ConfiguredFor,
+            WasLate = wasLate,
             IsStateHeld = IsStateHeld,
         };
     }
 
-    private static string JobOf(KnownFinding one)
+    /// <summary>The job of a finding, also if a check of the job or one of its parts reported it.</summary>
+    public static string JobOf(KnownFinding one)
     {
         var name = CheckFindings.WriterOf(one.Job) ?? one.Job;
         return SharePart.ShareOf(name) ?? name;

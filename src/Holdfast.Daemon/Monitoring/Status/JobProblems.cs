@@ -1,107 +1,187 @@
-using Holdfast.Contracts.Status;
 using Holdfast.Daemon.Configuration;
+using Holdfast.Daemon.Jobs.Problems;
 using Holdfast.Daemon.Jobs.Scheduling;
 using Holdfast.Engine.Model;
 using Holdfast.Formatting;
 
 namespace Holdfast.Daemon.Monitoring.Status;
 
-/// <summary>Says what keeps a job from being healthy, except for its findings.</summary>
-internal static class JobProblems
+/// <summary>The problems of a job, except for its findings.</summary>
+internal sealed class JobProblems(JobHealth job, HoldfastConfig config)
 {
-    /// <summary>The problems, the most severe kind first.</summary>
-    public static IReadOnlyList<HealthProblem> Of(JobHealth job, HoldfastConfig config) =>
-        [.. new[] { OfApproval(job), OfFailure(job), OfMissingRun(job), OfDelay(job, config) ?? OfWaitingFile(job), OfHold(job) }.OfType<HealthProblem>().Concat(OfIncompleteCopies(job)).OrderBy(problem => problem.Kind)];
+    private const string SeeLogs = "see 'holdfast logs' and 'holdfast status'";
+    private static readonly TimeSpan VerificationLasts = TimeSpan.FromDays(7);
+    private readonly string _name = job.Job.Name;
+    private readonly DateTimeOffset _now = job.Time.Clock;
 
-    /// <summary>Says how old the copy of a file is that keeps changing.</summary>
-    public static string AgeOf(WaitingFileStatus file, DateTimeOffset now) => $"the copy of {file.Path} is {HumanFormat.Time(now - file.CopiedUntil)} old";
+    private string RunIt => $"holdfast run {_name}";
 
-    private static HealthProblem? OfApproval(JobHealth job)
+    // Nothing else notices that such a job has not run, because it promises no time.
+    private bool IsCheckOnDemand =>
+        job.Job.Kind is JobKind.Verify or JobKind.Permissions
+        && !job.IsRunning
+        && job.WaitsFor is null
+        && Deadlines.Due(config, job.Job, _now) is null;
+
+    public IReadOnlyList<HealthProblem> Find()
     {
-        if (!job.IsAsking) return null;
-        var why = job.Refused is { } refused ? refused.Message : job.Summary;
-        var problem = new HealthProblem(HealthProblemKind.Approval, Severity.Warning, $"Action needed: job {job.Job.Name} needs approval: {why}") { Message = $"needs approval: {why}" };
-        if (job.Refused is not { } run) return problem;
-        return problem with
+        IEnumerable<HealthProblem?> found =
+        [
+            Approval(),
+            Failure(),
+            MissingRun(),
+            .. IncompleteCopies(),
+            Delay() ?? LateFile(),
+            Hold(),
+            OldVerification(),
+            Watch(),
+        ];
+        return [.. found.OfType<HealthProblem>()];
+    }
+
+    private HealthProblem Warning(string code, string message, string remedy, string verb = "") =>
+        new(code, _name, Severity.Warning, message, remedy) { Summary = $"Job {_name} {verb}{message}" };
+
+    private HealthProblem? Approval()
+    {
+        if (!job.IsAsking)
+            return null;
+        var run = job.Refused;
+        var why = run is null ? job.Summary : run.Message;
+        var remedy = run is null
+            ? $"holdfast history {_name}"
+            : $"review it with 'holdfast plan --run {run.Id}', approve it with 'holdfast approve {run.Id}'";
+        return new(
+            ProblemCodes.NeedsApproval,
+            _name,
+            Severity.Warning,
+            $"{(run is null ? "" : $"run {run.Id} ")}needs approval: {why}",
+            remedy
+        )
         {
-            Message = $"run {run.Id} needs approval: {why}",
-            Advice = $"review it with 'holdfast plan --run {run.Id}', approve it with 'holdfast approve {run.Id}'",
+            Summary = $"Action needed: job {_name} needs approval: {why}",
+            Since = run?.Ended,
         };
     }
 
-    private static HealthProblem? OfFailure(JobHealth job)
+    private HealthProblem? Failure()
     {
-        if (!job.IsFailing) return null;
+        if (!job.IsFailing)
+            return null;
         if (job.Failed is not { } run)
-            return new HealthProblem(HealthProblemKind.Failing, Severity.Error, $"Job {job.Job.Name} is failing: {job.Summary}") { Message = $"failing: {job.Summary}", Advice = $"holdfast history {job.Job.Name}" };
+            return Warning(ProblemCodes.JobFailing, $"failing: {job.Summary}", $"holdfast history {_name}", "is ") with
+            {
+                Severity = Severity.Error,
+            };
         // A disconnected store explains itself; that its copy is incomplete is worth knowing before it is put away.
         var severity = job.WaitsFor is null ? Severity.Error : Severity.Warning;
-        return new HealthProblem(HealthProblemKind.Failing, severity, $"Job {job.Job.Name} is failing: {run.Message}")
+        var result = run.State == RunState.Partial ? "was incomplete" : "failed";
+        return new(
+            ProblemCodes.JobFailing,
+            _name,
+            severity,
+            $"run {run.Id} {result}: {run.Message}",
+            $"holdfast history {run.Id}"
+        )
         {
-            Message = run.State == RunState.Partial ? $"run {run.Id} was incomplete: {run.Message}" : $"run {run.Id} failed: {run.Message}",
-            Advice = $"holdfast history {run.Id}",
+            Summary = $"Job {_name} is failing: {run.Message}",
+            Since = run.Ended,
         };
     }
 
-    private static HealthProblem? OfMissingRun(JobHealth job)
-    {
-        if (!job.IsMissing) return null;
-        return new HealthProblem(HealthProblemKind.NeverRun, Severity.Warning, $"Job {job.Job.Name} has never run") { Message = "has never run", Advice = $"holdfast run {job.Job.Name}" };
-    }
+    private HealthProblem? MissingRun() =>
+        job.IsMissing || (job.LastStart is null && IsCheckOnDemand)
+            ? Warning(ProblemCodes.NeverRun, "has never run", RunIt)
+            : null;
 
     // What failed or needs approval is named with its reason.
-    private static IEnumerable<HealthProblem> OfIncompleteCopies(JobHealth job)
+    private IEnumerable<HealthProblem> IncompleteCopies() =>
+        from one in job.Job.WritesDestinations && !job.IsMissing ? job.Destinations : []
+        where one is { LastComplete: null, Refused: null } && (one.Failed is null || one.Absence is not null)
+        let target = job.Destinations.Count > 1 || one.Absence is not null ? $" to {one.Store}" : ""
+        select Warning(
+            ProblemCodes.NeverComplete,
+            $"has never completed a run{target}{(one.Absence is null ? "" : ", which is disconnected")}",
+            (one.Absence ?? job.SourceAbsence) is { } absence ? $"connect {absence.Store}" : RunIt
+        );
+
+    private HealthProblem? Delay()
     {
-        if (!job.Job.WritesDestinations || job.IsMissing) yield break;
-        foreach (var one in job.Destinations.Where(one => one is { LastComplete: null, Refused: null } && (one.Failed is null || one.Absence is not null)))
+        var late = job
+            .Destinations.Select(one => (Copy: one, Due: Deadlines.Overdue(config, job.Job, job.CountsFrom(one), _now)))
+            .Where(one => one.Due is not null)
+            .ToArray();
+        if (late.Length == 0)
+            return null;
+        var where =
+            late.Length < job.Destinations.Count ? $" on {string.Join(", ", late.Select(one => one.Copy.Store))}" : "";
+        var due = late.Min(one => one.Due)!.Value;
+        var (when, ago) = ("has never succeeded", "has never succeeded");
+        if (late.All(one => one.Copy.LastComplete is not null))
         {
-            var where = job.Destinations.Count > 1 || one.Absence is not null ? $" to {one.Store}" : "";
-            var away = one.Absence is null ? "" : ", which is disconnected";
-            yield return new HealthProblem(HealthProblemKind.NeverComplete, Severity.Warning, $"Job {job.Job.Name} has never completed a run{where}{away}")
-            {
-                Message = $"has never completed a run{where}{away}",
-                Advice = (one.Absence ?? job.SourceAbsence) is { } absence ? $"connect {absence.Store}" : $"holdfast run {job.Job.Name}",
-            };
+            var last = late.Min(one => job.Time.Displayed(one.Copy.LastComplete!.Value));
+            (when, ago) = ($"last succeeded {HumanFormat.Utc(last)}", $"last succeeded {HumanFormat.Ago(last, _now)}");
         }
-    }
-
-    private static HealthProblem? OfDelay(JobHealth job, HoldfastConfig config)
-    {
-        if (job.WaitsFor is not null) return null;
-        var now = job.Time.Clock;
-        var late = job.Destinations.Where(one => Deadlines.Overdue(config, job.Job, one.CountsFrom, now) is not null).ToArray();
-        if (late.Length == 0) return null;
-        var where = late.Length < job.Destinations.Count ? $" on {string.Join(", ", late.Select(one => one.Store))}" : "";
-        var due = Deadlines.Due(config, job.Job, late.Min(one => one.CountsFrom))!.Value;
-        var neverSucceeded = Array.Exists(late, one => one.LastComplete is null);
-        var last = neverSucceeded ? default : late.Min(one => job.Time.Displayed(one.LastComplete!.Value));
-        var ago = neverSucceeded ? "has never succeeded" : $"last succeeded {HumanFormat.Ago(last, now)}";
-        var when = neverSucceeded ? "has never succeeded" : $"last succeeded {Utc(last)}";
-        return new HealthProblem(HealthProblemKind.Overdue, Severity.Error, $"Job {job.Job.Name} is overdue{where}: {ago}{(job.HasDaemon ? "" : "; no daemon is running")}")
+        var running = job is { IsRunning: true, RecordedAsRunning: { } run }
+            ? $"; a run has been in progress since {HumanFormat.Utc(run.Started)}"
+            : "";
+        var remedy = job.HasDaemon ? SeeLogs : "start the daemon: holdfast service install";
+        return new(
+            ProblemCodes.JobLate,
+            _name,
+            Severity.Error,
+            $"overdue{where}: {when}, due by {HumanFormat.Utc(due)}{running}",
+            remedy
+        )
         {
-            Message = $"overdue{where}: {when}, due by {Utc(due)}",
-            Advice = job.HasDaemon ? "see 'holdfast logs' and 'holdfast status'" : "start the daemon: holdfast service install",
+            Summary = $"Job {_name} is overdue{where}: {ago}{(job.HasDaemon ? "" : "; no daemon is running")}",
+            Since = due,
         };
     }
 
-    // Files that keep changing are copied later than others, but not later than promised. While a run is in progress, its own deadline counts.
-    private static HealthProblem? OfWaitingFile(JobHealth job)
+    // Files that keep changing are copied later than others, but not later than promised. A run in progress may be
+    // copying the file, so the problem does not begin during one.
+    private HealthProblem? LateFile()
     {
-        if (job.IsRunning || job.LateFile is not { } late) return null;
-        var what = AgeOf(late, job.Time.Clock);
-        return new HealthProblem(HealthProblemKind.Overdue, Severity.Error, $"Job {job.Job.Name} is overdue: {what}")
+        if (job.LateFile is not { } file || (job.IsRunning && !job.WasLate))
+            return null;
+        var age = $"overdue: the copy of {file.Path} is {HumanFormat.Time(_now - file.CopiedUntil)} old";
+        return new(ProblemCodes.JobLate, _name, Severity.Error, $"{age}, due by {HumanFormat.Utc(file.Due)}", SeeLogs)
         {
-            Message = $"overdue: {what}, due by {Utc(late.Due)}",
-            Advice = "see 'holdfast logs' and 'holdfast status'",
+            Summary = $"Job {_name} is {age}",
+            Since = file.Due,
         };
     }
 
-    private static HealthProblem? OfHold(JobHealth job)
-    {
-        if (job.Hold.Word is not { } held) return null;
-        var command = job.Hold.Switch == JobSwitch.Paused ? "resume" : "start";
-        return new HealthProblem(HealthProblemKind.Held, Severity.Warning, $"Job {job.Job.Name} is {held}") { Message = held, Advice = $"holdfast {command} {job.Job.Name}" };
-    }
+    private HealthProblem? Hold() =>
+        job.Hold.Word is { } held
+            ? Warning(
+                ProblemCodes.JobHeld,
+                held,
+                $"holdfast {(job.Hold.Switch == JobSwitch.Paused ? "resume" : "start")} {_name}",
+                "is "
+            )
+            : null;
 
-    private static string Utc(DateTimeOffset moment) => $"{moment.ToUniversalTime():yyyy-MM-dd HH:mm} UTC";
+    private HealthProblem? OldVerification() =>
+        job.Job.Kind == JobKind.Verify && IsCheckOnDemand && job.LastStart + VerificationLasts is { } due && due < _now
+            ? Warning(
+                ProblemCodes.NotVerified,
+                "last verified more than a week ago",
+                $"{RunIt}, or give it a schedule or 'late-after'"
+            ) with
+            {
+                Since = due,
+            }
+            : null;
+
+    private HealthProblem? Watch() =>
+        job is { WaitsFor: null, Activity: { IsWatchStarting: false, WatchTrouble: { } trouble } }
+            ? Warning(
+                ProblemCodes.NotWatching,
+                $"not watching for changes: {trouble}",
+                "changes are found by the next full scan; check fs.inotify.max_user_watches and max_user_instances",
+                "is "
+            )
+            : null;
 }

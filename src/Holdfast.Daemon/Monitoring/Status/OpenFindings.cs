@@ -1,4 +1,5 @@
 using Holdfast.Daemon.Configuration;
+using Holdfast.Daemon.Jobs.Problems;
 using Holdfast.Daemon.Jobs.Running;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
@@ -8,10 +9,12 @@ namespace Holdfast.Daemon.Monitoring.Status;
 /// <summary>The findings that people should see: those of jobs that are configured, each once.</summary>
 internal static class OpenFindings
 {
+    private const int Maximum = 5000;
+
     /// <summary>Reads them, the most severe first.</summary>
-    public static async ValueTask<IReadOnlyList<KnownFinding>> ReadAsync(HoldfastConfig config, IStateDb state, int most, CancellationToken cancellation)
+    public static async ValueTask<IReadOnlyList<KnownFinding>> ReadAsync(HoldfastConfig config, IStateDb state, CancellationToken cancellation)
     {
-        var open = await state.Findings.ListAsync(FindingFilter.Open, most, cancellation);
+        var open = await state.Findings.ListAsync(FindingFilter.Open, Maximum, cancellation);
         var own = open.Select(one => (one.Job, one.Finding.Store, one.Finding.Path, one.Finding.Severity > Severity.Info)).ToHashSet();
         return [.. open.Where(one => IsOfNow(config, one) && !IsTold(one.Job, one.Finding, own))];
     }
@@ -21,8 +24,9 @@ internal static class OpenFindings
 
     private static bool IsOfNow(HoldfastConfig config, KnownFinding one) => one.Job switch
     {
-        _ when MachineFindings.Contains(one.Job) => true,
-        OpenChannels.Job => config.Notifications.Find(one.Finding.Store ?? "") is not null,
+        _ when FindingOwners.IsMonitor(one.Job) => true,
+        FindingOwners.Hooks => config.Hooks.Any(hook => hook.Name == one.Finding.Store),
+        FindingOwners.Notifications => config.Notifications.Find(one.Finding.Store ?? "") is not null,
         _ when one.Finding.Code == PendingPurges.Code => config.FindStore(one.Finding.Store ?? "") is not null,
         // The job that asks for copies of other nodes' data is configured on a coordinator only.
         _ when CheckFindings.WriterOf(one.Job) is not null && one.Finding.Store?.Split('/') is [var store, _, ..] =>

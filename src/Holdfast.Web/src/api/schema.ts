@@ -1807,6 +1807,7 @@ export interface components {
         CheckRow: {
             type: string;
             check: string;
+            code?: null | string;
             subject?: null | string;
             path?: null | string;
             result: string;
@@ -2421,6 +2422,7 @@ export interface components {
             state_directory: string;
             health: string;
             summary: string;
+            problems: components["schemas"]["ProblemRow"][];
             /** Format: int32 */
             errors: number;
             /** Format: int32 */
@@ -2460,6 +2462,15 @@ export interface components {
         PreviewRequest: {
             text: string;
             job: string;
+        };
+        ProblemRow: {
+            code: string;
+            subject?: null | string;
+            severity: string;
+            message: string;
+            remedy: string;
+            /** Format: date-time */
+            since?: null | string;
         };
         ProgressRow: {
             job: string;
@@ -2751,6 +2762,7 @@ export interface components {
             state_directory: string;
             health: string;
             summary: string;
+            problems: components["schemas"]["ProblemRow"][];
             /** Format: int32 */
             errors: number;
             /** Format: int32 */

@@ -4,6 +4,8 @@ import { fileAddress, type Place } from "../formatting/places";
 import css from "./layout.module.css";
 
 export function JobLink({ job }: { readonly job: string }): ReactNode {
+  // Findings about the machine, hooks and notifications belong to no job.
+  if (job.endsWith(":")) return job.slice(0, -1);
   return (
     <Link className={css.link} to={`/jobs/${encodeURIComponent(job)}`}>
       {job}

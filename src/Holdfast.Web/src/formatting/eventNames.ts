@@ -26,4 +26,6 @@ export const eventNames = [
   "USER_RETURNED",
   "DAEMON_STARTED",
   "DAEMON_STOPPED",
+  "PROBLEM_OPENED",
+  "PROBLEM_CLOSED",
 ] as const;

@@ -91,7 +91,7 @@ internal sealed class ApiFixture : IAsyncDisposable
         await File.WriteAllTextAsync(stage.Config.File, ConfigText);
         var sources = new ConfigSources { File = file ?? stage.Config.File, StateDirectory = stage.Config.StateDirectory, Paths = new FakePaths().Look(stage.Config.File, PathStepKind.File) };
         stage.Reloader = new ConfigReloader(new SettingsFile(sources), stage.Config);
-        var gate = new SchedulerGate(stage.Reloader, stage.Time.GetUtcNow());
+        var gate = new SchedulerGate(stage.Reloader, stage.Time.GetUtcNow(), stage.Time);
         var log = new Log(stage.Time, LogLevel.Debug, stage.Log);
         stage._process = HoldfastProcess.Open(stage.Config, writes: true, gate, log, stage.Time, new Random(1), stage.Log);
         var runner = new ScheduledRunner(stage._process.Services.Runner, stage.Config, log, stage.Time);

@@ -10,6 +10,7 @@ namespace Holdfast.Tests.Daemon.Jobs;
 /// <summary>Events on their way into the state and to those who follow.</summary>
 public sealed class EventLogTests : IAsyncDisposable
 {
+    private static readonly HealthProblem Away = new("store", "usb", Severity.Error, "away", "connect it");
     private readonly DaemonFixture _lab = new();
     private readonly EventLog _events;
 
@@ -66,22 +67,24 @@ public sealed class EventLogTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task The_beginning_and_the_end_of_a_condition_are_told_once_each_also_over_a_restart()
+    public async Task The_beginning_and_the_end_of_a_problem_are_told_once_each_also_over_a_restart()
     {
-        void Turn(EventLog log, string level) => log.Turn(new Condition("store", "usb", level, _lab.Time.GetUtcNow()), before => Event($"{before?.Level}>{level}"));
-        Turn(_events, "");
-        Turn(_events, "away");
-        Turn(_events, "away");
+        void Turn(EventLog log, Severity? level) => log.Report(
+            level is { } severity ? Away with { Severity = severity } : HealthProblem.None("store", "usb", _lab.Time.GetUtcNow()),
+            before => Event($"{before?.Severity}>{level}"));
+        Turn(_events, null);
+        Turn(_events, Severity.Info);
+        Turn(_events, Severity.Info);
         await _events.DisposeAsync();
         await using (var next = new EventLog(_lab.State.Events, Log.Silent))
         {
-            Turn(next, "away");
-            Turn(next, "worse");
-            Turn(next, "");
-            Turn(next, "");
+            Turn(next, Severity.Info);
+            Turn(next, Severity.Warning);
+            Turn(next, null);
+            Turn(next, null);
         }
         var kept = await _lab.State.Events.ReadAfterAsync(0, EventFilter.All, 10, Cancellation);
-        Assert.Equal([">away", "away>worse", "worse>"], kept.Select(one => one.Message));
+        Assert.Equal([">Info", "Info>Warning", "Warning>"], kept.Select(one => one.Message));
     }
 
     [Fact]
@@ -90,7 +93,7 @@ public sealed class EventLogTests : IAsyncDisposable
         var lines = new RingSink();
         var broken = new BrokenEvents(_lab.State.Events) { IsBroken = true };
         await using var events = new EventLog(broken, new Log(_lab.Time, LogLevel.Info, lines));
-        void Turn() => events.Turn(new Condition("store", "usb", "away", _lab.Time.GetUtcNow()), _ => Event("away"));
+        void Turn() => events.Report(Away, _ => Event("away"));
         Turn();
         await events.FlushAsync();
         Assert.Contains(lines.Last(10), line => line.Level == LogLevel.Error && line.Fields.Any(field => field.Value as string == "no room"));
@@ -127,7 +130,7 @@ public sealed class EventLogTests : IAsyncDisposable
 
         public ValueTask<long> NewestAsync(CancellationToken cancellation) => inner.NewestAsync(cancellation);
 
-        public ValueTask<IReadOnlyList<Condition>> ConditionsAsync(CancellationToken cancellation) => inner.ConditionsAsync(cancellation);
+        public ValueTask<IReadOnlyList<HealthProblem>> ReportedAsync(CancellationToken cancellation) => inner.ReportedAsync(cancellation);
 
         public ValueTask<int> PruneAsync(DateTimeOffset before, CancellationToken cancellation) => inner.PruneAsync(before, cancellation);
     }

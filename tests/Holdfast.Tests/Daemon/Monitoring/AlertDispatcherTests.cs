@@ -83,14 +83,14 @@ public sealed class AlertDispatcherTests : IAsyncDisposable
 
         Assert.Equal(["chat", "chat"], _told.Select(one => one.Channel));
         Assert.Contains("could not send to 'mail': greylisted", _told[1].Notice.Text, StringComparison.Ordinal);
-        var finding = Assert.Single(await OpenFindings.ReadAsync(_config.Config, _lab.State, 10, Cancellation));
+        var finding = Assert.Single(await OpenFindings.ReadAsync(_config.Config, _lab.State, Cancellation));
         Assert.Equal(("mail", Severity.Warning), (finding.Finding.Store, finding.Finding.Severity));
 
         _broken.Clear();
         _lab.Time.Advance(TimeSpan.FromHours(2));
         for (var i = 0; i < 4; i++) await TurnAsync();
         Assert.Contains(_told, one => one.Channel == "mail" && one.Notice.Text.Contains("something happened", StringComparison.Ordinal));
-        Assert.Empty(await OpenFindings.ReadAsync(_config.Config, _lab.State, 10, Cancellation));
+        Assert.Empty(await OpenFindings.ReadAsync(_config.Config, _lab.State, Cancellation));
         Assert.Contains(_told, one => one.Channel == "chat" && one.Notice.Subject.Contains("resolved", StringComparison.Ordinal));
     }
 

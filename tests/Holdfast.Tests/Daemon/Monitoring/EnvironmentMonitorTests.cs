@@ -1,8 +1,9 @@
 using Holdfast.Contracts.Commands;
 using Holdfast.Daemon.Configuration;
+using Holdfast.Daemon.Jobs.Problems;
 using Holdfast.Daemon.Legacy.DataSync;
 using Holdfast.Daemon.Monitoring;
-using Holdfast.Daemon.Monitoring.Status;
+using Holdfast.Daemon.Monitoring.Health;
 using Holdfast.Tests.Daemon.Configuration;
 
 namespace Holdfast.Tests.Daemon.Monitoring;
@@ -25,13 +26,13 @@ public sealed class EnvironmentMonitorTests : IAsyncDisposable
     {
         _row = Row(true, "one", "two");
         await _monitor.LookAsync(DaemonFixture.None);
-        var (_, finding, _) = Assert.Single(await _lab.State.Findings.OpenAsync(MachineFindings.Job, 10, DaemonFixture.None));
+        var (_, finding, _) = Assert.Single(await _lab.State.Findings.OpenAsync(FindingOwners.Machine, 10, DaemonFixture.None));
         Assert.Equal(("environment-access", "lab", "users/ada", "chown"), (finding.Code, finding.Store, finding.Path.ToString(), finding.Advice));
         Assert.Equal("environment one cannot write to lab:users/ada; the same applies to 1 other environment", finding.Message);
 
         _row = Row(true);
         await _monitor.LookAsync(DaemonFixture.None);
-        Assert.Empty(await _lab.State.Findings.OpenAsync(MachineFindings.Job, 10, DaemonFixture.None));
+        Assert.Empty(await _lab.State.Findings.OpenAsync(FindingOwners.Machine, 10, DaemonFixture.None));
     }
 
     [Fact]
@@ -41,22 +42,22 @@ public sealed class EnvironmentMonitorTests : IAsyncDisposable
         await _monitor.LookAsync(DaemonFixture.None);
         _row = Row(false);
         await _monitor.LookAsync(DaemonFixture.None);
-        Assert.Single(await _lab.State.Findings.OpenAsync(MachineFindings.Job, 10, DaemonFixture.None));
+        Assert.Single(await _lab.State.Findings.OpenAsync(FindingOwners.Machine, 10, DaemonFixture.None));
         _row = Row(true) with { Environments = [new EnvironmentRow { Name = "one", Sources = ["docker"], State = "running", Access = "unknown" }] };
         await _monitor.LookAsync(DaemonFixture.None);
-        Assert.Single(await _lab.State.Findings.OpenAsync(MachineFindings.Job, 10, DaemonFixture.None));
+        Assert.Single(await _lab.State.Findings.OpenAsync(FindingOwners.Machine, 10, DaemonFixture.None));
         _row = Row(true) with { Environments = [new EnvironmentRow { Name = "other", Sources = ["docker"], State = "running", Access = "unknown" }] };
         await _monitor.LookAsync(DaemonFixture.None);
-        Assert.Empty(await _lab.State.Findings.OpenAsync(MachineFindings.Job, 10, DaemonFixture.None));
+        Assert.Empty(await _lab.State.Findings.OpenAsync(FindingOwners.Machine, 10, DaemonFixture.None));
     }
 
     [Fact]
     public async Task Warnings_of_an_older_system_stay_open()
     {
         var machine = new FakeMachine { Files = { ["/etc/cron.d/ai-lab"] = "*/5 * * * * root /opt/platform/automated-data-sync.sh --once\n" } };
-        await new LegacySyncMonitor(new LabConfig(_lab).Config, new LegacySyncFinder(machine), _lab.State.Findings, _lab.Time).LookAsync(DaemonFixture.None);
+        await new CheckResults(new LabConfig(_lab).Health() with { LegacySync = new LegacySyncFinder(machine) }).UpdateAsync(DaemonFixture.None);
         await _monitor.LookAsync(DaemonFixture.None);
-        Assert.Equal("legacy-sync", Assert.Single(await _lab.State.Findings.OpenAsync(MachineFindings.Job, 10, DaemonFixture.None)).Finding.Code);
+        Assert.Equal("legacy-sync", Assert.Single(await _lab.State.Findings.OpenAsync(FindingOwners.Machine, 10, DaemonFixture.None)).Finding.Code);
     }
 
     private static EnvironmentsRow Row(bool isComplete, params string[] denied) => new()

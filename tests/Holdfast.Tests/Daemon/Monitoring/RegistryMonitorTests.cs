@@ -1,6 +1,6 @@
 using Holdfast.Daemon.Jobs.Logging;
+using Holdfast.Daemon.Jobs.Problems;
 using Holdfast.Daemon.Monitoring;
-using Holdfast.Daemon.Monitoring.Status;
 using Holdfast.Engine.Cluster;
 using Holdfast.State.Registry;
 
@@ -33,13 +33,13 @@ public sealed class RegistryMonitorTests : IAsyncDisposable
     {
         _problem = "The registry has schema version 8";
         await _monitor.LookAsync(DaemonFixture.None);
-        Assert.Empty(await _lab.State.Findings.OpenAsync(MachineFindings.Registry, 10, DaemonFixture.None));
+        Assert.Empty(await _lab.State.Findings.OpenAsync(FindingOwners.Cluster, 10, DaemonFixture.None));
         await _monitor.LookAsync(DaemonFixture.None);
-        var (_, finding, _) = Assert.Single(await _lab.State.Findings.OpenAsync(MachineFindings.Registry, 10, DaemonFixture.None));
+        var (_, finding, _) = Assert.Single(await _lab.State.Findings.OpenAsync(FindingOwners.Cluster, 10, DaemonFixture.None));
         Assert.Equal("this coordinator cannot answer other nodes: The registry has schema version 8", finding.Message);
 
         _problem = null;
         await _monitor.LookAsync(DaemonFixture.None);
-        Assert.Empty(await _lab.State.Findings.OpenAsync(MachineFindings.Registry, 10, DaemonFixture.None));
+        Assert.Empty(await _lab.State.Findings.OpenAsync(FindingOwners.Cluster, 10, DaemonFixture.None));
     }
 }

@@ -3,6 +3,7 @@ using Holdfast.Contracts.Events;
 using Holdfast.Contracts.Status;
 using Holdfast.Daemon.Jobs;
 using Holdfast.Daemon.Jobs.Logging;
+using Holdfast.Daemon.Jobs.Running;
 using Holdfast.Daemon.Jobs.Scheduling;
 using Holdfast.Daemon.Jobs.StoreAccess;
 using Holdfast.Daemon.Monitoring;
@@ -383,7 +384,12 @@ public sealed class WatchdogTests : IAsyncDisposable
         Assert.Equal(9, (await EventsAsync()).Count(one => one.Name == EventNames.JobRestarted));
     }
 
-    private OverdueMonitor Watch() => new(_config.Config, _lab.State, _unavailableStores, _events, () => [new JobActivity("mirror", default, [_mirror])], _lab.Time);
+    private ProblemMonitor Watch()
+    {
+        var began = _lab.Time.GetUtcNow();
+        DaemonStatus Daemon() => new(42, began, [new JobActivity("mirror", default, [_mirror])]) { ConfiguredFor = _lab.Time.GetUtcNow() - began };
+        return new(_config.Config, new(_config.Config, _lab.State, _unavailableStores, _lab.Time), _events, Daemon, _lab.Time);
+    }
 
     private StoreMonitor Look() => new(_config.Config, _lab.State, (name, writable, cancellation) => _config.Open(name, writable, cancellation), _unavailableStores, _events, _back.Add, _lab.Time);
 

@@ -206,7 +206,7 @@ public sealed class DividedRunTests : IAsyncDisposable
     private async Task<long> CountEntriesAsync(Machine machine, string destination)
     {
         var job = new JobConfig { Name = "nightly", Kind = JobKind.Backup, From = "data", To = [destination], Parts = Parts };
-        var health = await new JobHealthReader(machine.Config with { Jobs = [job] }, machine.State, null).ReadAsync(job, [], _time.GetUtcNow(), Cancellation);
+        var health = await new JobHealthReader(machine.Config with { Jobs = [job] }, machine.State, new(_time, isLasting: false)).ReadAsync(job, [], wasLate: false, _time.GetUtcNow(), Cancellation);
         return Assert.Single(health.Destinations).Entries;
     }
 

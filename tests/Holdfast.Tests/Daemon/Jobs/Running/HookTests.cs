@@ -169,7 +169,7 @@ public sealed class HookTests : IAsyncDisposable
         var paths = new SystemPathResolver();
         var secrets = new SecretReader(paths, _ => null, false, TimeProvider.System);
         var self = new HookIdentity(accounts.UserId(Environment.UserName) ?? 0, Environment.IsPrivilegedProcess);
-        return new HookRunner(_config.Config with { Hooks = hooks }, new HookCaller(paths, accounts, secrets, self, TimeProvider.System), _events, new Log(_lab.Time, LogLevel.Info, _lines), TimeProvider.System);
+        return new HookRunner(_config.Config with { Hooks = hooks }, new HookCaller(paths, accounts, secrets, self, TimeProvider.System), _events, _lab.State.Findings, new Log(_lab.Time, LogLevel.Info, _lines), TimeProvider.System);
     }
 
     private async Task<IReadOnlyList<EventRecord>> EventsAsync()

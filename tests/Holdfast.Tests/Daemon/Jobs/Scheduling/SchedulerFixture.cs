@@ -71,7 +71,7 @@ internal sealed class SchedulerFixture : IJobRunner, IWatchSource, IJobSwitches,
     {
         var activity = Scheduler.Snapshot().Single(one => one.Name == job);
         var config = new HoldfastConfig { File = "", StateDirectory = "", Stores = [], Jobs = [] };
-        return new JobHealth(config, new JobConfig { Name = job, Kind = JobKind.Verify }, [], new SteadyTime(Time.GetUtcNow(), 0)) { Activity = activity, Hold = activity.Hold, HasDaemon = true, IsStateHeld = true }.Status;
+        return new JobHealth(config, new JobConfig { Name = job, Kind = JobKind.Verify }, [], new SteadyTime(Time.GetUtcNow(), 0)) { Activity = activity, Hold = activity.Hold, ScheduledFor = TimeSpan.Zero, IsStateHeld = true }.Status;
     }
 
     /// <summary>What started since the last time this was asked.</summary>

@@ -47,7 +47,7 @@ public sealed class DatasetsCheckTests : IAsyncDisposable
         {
             OpenPlatform = () => new AiLabApi(new WebApiOptions { Url = new Uri("https://lab.example.org"), Timeout = TimeSpan.FromSeconds(10), Handler = _platform.Open, Read = File.ReadAllBytes }, _lab.Time),
         };
-        var row = Assert.Single(await Doctor.LookAsync([new DatasetsCheck()], context, DaemonFixture.None));
+        var row = Assert.Single(await Doctor.LookAsync(Doctor.Checks.Where(check => check.Name == "datasets"), context, DaemonFixture.None));
         return (row.Result, row.Message);
     }
 }

@@ -83,7 +83,7 @@ public sealed class DoctorTests : IAsyncDisposable
         await _lab.State.Stores.SaveAsync(new KnownStore("legacy", _lab.Destination.Facts.Location, "another-uuid", "x", _lab.Time.GetUtcNow()), DaemonFixture.None);
         var wrong = Assert.Single(await LookAsync(), row => row.Result == "error");
         Assert.Equal(("access", "legacy"), (wrong.Check, wrong.Subject));
-        Assert.StartsWith(_lab.Destination.Facts.Location, wrong.Message, StringComparison.Ordinal);
+        Assert.StartsWith($"unavailable: {_lab.Destination.Facts.Location}", wrong.Message, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -94,7 +94,7 @@ public sealed class DoctorTests : IAsyncDisposable
         await _lab.WriteAsync(_lab.Source, "a", "x", mode: Modes.O600);
         await _lab.WriteAsync(_lab.Source, "b", "x", mode: Modes.O600);
         await _lab.WriteAsync(_lab.Source, "c", "x", mode: Modes.O664);
-        Assert.Contains("warning permissions lab: never checked: job permissions has not run yet", Text(await LookAsync()), StringComparison.Ordinal);
+        Assert.Contains("warning runs permissions: has never run", Text(await LookAsync()), StringComparison.Ordinal);
         var rows = await LookAsync(context => context with { IsDeep = true });
         Assert.Contains("warning permissions lab: wrong owner or mode: 2 entries, first: a", Text(rows), StringComparison.Ordinal);
         Assert.Equal(Modes.O600, (await _lab.StatAsync(_lab.Source, "a")).Mode);

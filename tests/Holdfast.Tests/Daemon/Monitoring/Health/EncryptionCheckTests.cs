@@ -27,8 +27,7 @@ public sealed class EncryptionCheckTests : IAsyncDisposable
             Stores = [lab, legacy with { Encrypt = new EncryptedStoreOptions { Keys = [new Secret(SecretPlace.File, key)] } }, new StoreConfig { Name = "plain", Kind = "memory", Path = "/mnt/plain" }],
             Jobs = [job with { To = hasPlainCopy ? ["legacy", "plain"] : ["legacy"] }],
         };
-        await using var stores = new Holdfast.Daemon.Jobs.StoreAccess.OpenStores(config.Open, _lab.State.Stores);
-        var told = Assert.Single(await new EncryptionCheck().LookAsync(config.Health() with { Stores = stores }, DaemonFixture.None)).ToRow("encryption");
+        var told = Assert.Single(await Doctor.LookAsync(Doctor.Checks.Where(check => check.Name == "encryption"), config.Health() with { Open = (_, writable, token) => config.Open("lab", writable, token) }, DaemonFixture.None));
         Assert.Equal((result, "legacy"), (told.Result, told.Subject));
         Assert.Contains(message, told.Message, StringComparison.Ordinal);
     }

@@ -29,14 +29,15 @@ public sealed class EnvironmentCheckTests : IAsyncDisposable
             ],
         };
         var config = Reading.Good("stores: { lab: { kind: memory } }\nenvironments: { docker: { kind: docker } }");
-        var results = await new EnvironmentCheck().LookAsync(new LabConfig(_lab).Health(null) with { Config = config, ReadEnvironments = (_, _) => Task.FromResult(found) }, DaemonFixture.None);
+        var results = await Doctor.LookAsync(Doctor.Checks.Where(check => check.Name == "environments"), new LabConfig(_lab).Health(null) with { Config = config, ReadEnvironments = (_, _) => Task.FromResult(found) }, DaemonFixture.None);
         Assert.Equal(
         [
-            new(HealthLevel.Ok, "docker", "3 environments, 0 users; whoever can use its socket has the rights of root on this machine"),
-            new(HealthLevel.Error, "hub", "did not answer"),
-            new(HealthLevel.Warning, "hidden", "access is not known: it ended meanwhile"),
-            new(HealthLevel.Error, "closed", "cannot write to users:ada (2 more)", "chown -R 1000:100 /srv/users/ada"),
-            new(HealthLevel.Ok, null, "1 environment can open the directories it mounts"),
-        ], results);
+            ("ok", "docker", "3 environments, 0 users; whoever can use its socket has the rights of root on this machine"),
+            ("error", "hub", "did not answer"),
+            ("warning", "hidden", "access is not known: it ended meanwhile"),
+            ("warning", "closed", "cannot write to users:ada (2 more)"),
+            ("ok", null, "1 environment can open the directories it mounts"),
+        ], results.Select(row => (row.Result, row.Subject, row.Message)));
+        Assert.Equal("chown -R 1000:100 /srv/users/ada", results[3].Advice);
     }
 }

@@ -116,7 +116,7 @@ public sealed class AcknowledgedTests : IAsyncDisposable
 
     private async Task<Holdfast.Contracts.Commands.StatusRow> StatusAsync() => (await _config.Status.ReadAsync(null, false, DaemonFixture.None)).Row;
 
-    private async Task<string[]> DoctorAsync() => [.. (await Doctor.LookAsync([new RunCheck(), new ConsistencyCheck()], _config.Health(), DaemonFixture.None)).Select(row => row.Result)];
+    private async Task<string[]> DoctorAsync() => [.. (await Doctor.LookAsync(Doctor.Checks.Where(check => check.Name is "runs" or "consistency"), _config.Health(), DaemonFixture.None)).Select(row => row.Result)];
 
     private async Task<long> IdAsync(string path) => (await _lab.State.Findings.ListAsync(FindingFilter.Open, 10, DaemonFixture.None)).Single(one => one.Finding.Path.ToString() == path).Id;
 

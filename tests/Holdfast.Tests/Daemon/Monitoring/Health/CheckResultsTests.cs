@@ -1,11 +1,9 @@
-using Holdfast.Daemon.Configuration;
 using Holdfast.Daemon.Jobs.Running;
-using Holdfast.Daemon.Legacy.DataSync;
-using Holdfast.Daemon.Monitoring;
+using Holdfast.Daemon.Monitoring.Health;
 
-namespace Holdfast.Tests.Daemon.Monitoring;
+namespace Holdfast.Tests.Daemon.Monitoring.Health;
 
-public sealed class LegacySyncMonitorTests : IAsyncDisposable
+public sealed class CheckResultsTests : IAsyncDisposable
 {
     private readonly DaemonFixture _lab = new();
 
@@ -15,10 +13,11 @@ public sealed class LegacySyncMonitorTests : IAsyncDisposable
     public async Task Status_is_not_healthy_while_an_older_system_keeps_the_same_data()
     {
         var config = new LabConfig(_lab);
-        var watch = new LegacySyncMonitor(config.Config, new LegacySyncFinder(config.LegacyMachine), _lab.State.Findings, _lab.Time);
-        config.LegacyMachine.Files["/etc/cron.d/ai-lab"] = "*/5 * * * * root /opt/platform/automated-data-sync.sh --once\n";
+        var watch = new CheckResults(config.Health());
+        config.LegacyMachine.Files["/etc/cron.d/ai-lab"] =
+            "*/5 * * * * root /opt/platform/automated-data-sync.sh --once\n";
 
-        await watch.LookAsync(DaemonFixture.None);
+        await watch.UpdateAsync(DaemonFixture.None);
         var daemon = new DaemonStatus(42, _lab.Time.GetUtcNow(), []);
         var status = (await config.Status.ReadAsync(daemon, true, DaemonFixture.None)).Row;
         Assert.Equal((1, "errors"), (status.Errors, status.Health));
@@ -28,7 +27,7 @@ public sealed class LegacySyncMonitorTests : IAsyncDisposable
         Assert.Equal(0, (await config.Status.ReadAsync(null, false, DaemonFixture.None)).Row.Errors);
 
         config.LegacyMachine.Files.Clear();
-        await watch.LookAsync(DaemonFixture.None);
+        await watch.UpdateAsync(DaemonFixture.None);
         Assert.Equal(0, (await config.Status.ReadAsync(daemon, true, DaemonFixture.None)).Row.Errors);
     }
 }
