@@ -1,4 +1,5 @@
 using Holdfast.Contracts.Api;
+using Holdfast.Daemon.Monitoring;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
@@ -28,8 +29,8 @@ internal static class HealthApi
 
     private static async Task MetricsAsync(HttpContext context, ApiContext parts, CancellationToken cancellation)
     {
-        context.Response.ContentType = MetricsText.ContentType;
-        var text = MetricsText.Of(await parts.Overview.ReadAsync(cancellation), parts.Services.Live.All.Count(), parts.Services.Time.GetUtcNow());
+        context.Response.ContentType = Metrics.ContentType;
+        var text = Metrics.ToText(new(await parts.Overview.ReadAsync(cancellation), parts.Services.Live.All.Count(), parts.Services.Time.GetUtcNow()));
         await context.Response.WriteAsync(text, cancellation);
     }
 }

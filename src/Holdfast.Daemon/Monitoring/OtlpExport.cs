@@ -2,7 +2,6 @@ using System.Diagnostics.Metrics;
 using Holdfast.Contracts.Api;
 using Holdfast.Daemon.Configuration;
 using Holdfast.Daemon.Jobs.Running;
-using Holdfast.Daemon.Monitoring.Status;
 using Holdfast.Engine.Model;
 using OpenTelemetry;
 using OpenTelemetry.Exporter;
@@ -59,17 +58,16 @@ internal sealed class OtlpExport : IDisposable
 
     private void AddInstruments()
     {
-        _meter.CreateObservableGauge("holdfast.healthy", () => Of(one => one.Health == StatusSummary.Healthy ? 1 : 0), description: "1 when all jobs and stores are healthy.");
-        _meter.CreateObservableCounter("holdfast.runs", () => Of(one => one.Totals.Runs), description: "Runs.");
-        _meter.CreateObservableCounter("holdfast.runs.failed", () => Of(one => one.Totals.RunsFailed), description: "Runs that failed or were incomplete.");
-        _meter.CreateObservableCounter("holdfast.files.synced", () => Of(one => one.Totals.FilesSynced), description: "Files and links copied.");
-        _meter.CreateObservableCounter("holdfast.bytes.moved", () => Of(one => one.Totals.Bytes), "By", "Bytes of content copied.");
-        _meter.CreateObservableGauge("holdfast.findings.open", () => Each(one => [new(one.Errors, new KeyValuePair<string, object?>("severity", "error")), new(one.Warnings, new KeyValuePair<string, object?>("severity", "warning"))]), description: "Open findings by severity.");
-        _meter.CreateObservableGauge("holdfast.job.failures", () => Each(one => one.Jobs.Select(job => new Measurement<long>(job.Failures, new KeyValuePair<string, object?>("job", job.Name)))), description: "Failed runs of the job since it last succeeded.");
-        _meter.CreateObservableGauge("holdfast.store.free", () => Each(one => one.Stores.Where(store => store.FreeBytes is not null).Select(store => new Measurement<long>(store.FreeBytes!.Value, new KeyValuePair<string, object?>("store", store.Name)))), "By", "Free bytes in the store.");
+        foreach (var metric in Metrics.All.Where(metric => metric.OtlpName is not null))
+        {
+            var unit = metric.Name.Contains("_bytes", StringComparison.Ordinal) ? "By" : null;
+            if (metric.IsCounter) _meter.CreateObservableCounter(metric.OtlpName!, () => Measure(metric), unit, metric.Help);
+            else _meter.CreateObservableGauge(metric.OtlpName!, () => Measure(metric), unit, metric.Help);
+        }
     }
 
-    private IEnumerable<Measurement<long>> Of(Func<Overview, long> value) => Each(overview => [new Measurement<long>(value(overview))]);
-
-    private IEnumerable<Measurement<long>> Each(Func<Overview, IEnumerable<Measurement<long>>> values) => _overview is { } overview ? values(overview) : [];
+    private IEnumerable<Measurement<long>> Measure(Metric metric) =>
+        from sample in _overview is { } status ? metric.SamplesOf(new(status, 0, _time.GetUtcNow())) : []
+        let tags = sample.Labels.Select(label => KeyValuePair.Create(label.Name, (object?)label.Value))
+        select new Measurement<long>((long)sample.Value!, tags);
 }

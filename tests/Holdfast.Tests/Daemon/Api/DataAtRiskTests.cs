@@ -1,5 +1,6 @@
 using Holdfast.Daemon.Api;
 using Holdfast.Daemon.Cluster.Identity;
+using Holdfast.Daemon.Monitoring;
 using Holdfast.Engine.Cluster;
 using Holdfast.TestKit.Cluster;
 
@@ -26,6 +27,6 @@ public sealed class DataAtRiskTests
         stage.Time.Advance(TimeSpan.FromSeconds(10));
         Assert.Contains("\nholdfast_data_at_risk_bytes 75000\n", await ReadAsync(), StringComparison.Ordinal);
 
-        async Task<string> ReadAsync() => MetricsText.Of(await stage.Parts.Overview.ReadAsync(cancellation), 0, stage.Time.GetUtcNow());
+        async Task<string> ReadAsync() => Metrics.ToText(new(await stage.Parts.Overview.ReadAsync(cancellation), 0, stage.Time.GetUtcNow()));
     }
 }

@@ -4,6 +4,7 @@ using Holdfast.Contracts.Api;
 using Holdfast.Contracts.Commands;
 using Holdfast.Contracts.Status;
 using Holdfast.Daemon.Api;
+using Holdfast.Daemon.Monitoring;
 using Holdfast.Tests.Architecture;
 using YamlDotNet.RepresentationModel;
 
@@ -15,14 +16,14 @@ public sealed partial class MonitoringTests
     /// <summary>Words of expressions that are no metrics of the daemon: functions, operators, labels, and what Prometheus adds.</summary>
     private static readonly string[] Words = ["sum", "min", "rate", "increase", "and", "on", "instance", "label_values", "up"];
 
-    private static readonly string Exported = MetricsText.Of(
+    private static readonly string Exported = Metrics.ToText(new(
         new Overview
         {
             Version = "1", ConfigFile = "", StateDirectory = "", Health = "healthy", State = "running", Reasons = [], UptimeSeconds = 1, JobsInOrder = 1,
             Totals = new RunTotals { Runs = 1, RunsFailed = 0, FilesSynced = 1, FilesFailed = 0, Bytes = 1 },
             Jobs = [new JobStatus { Name = "mirror", State = "idle", LastEnd = DateTimeOffset.UnixEpoch, LastResult = "succeeded", NextDue = DateTimeOffset.UnixEpoch }],
             Stores = [new StoreRow { Name = "lab", Kind = "local", State = "present", FreeBytes = 1, SizeBytes = 2 }],
-        }, 0, DateTimeOffset.UnixEpoch);
+        }, 0, DateTimeOffset.UnixEpoch));
 
     [Fact]
     [Trait("row", "D6")]
@@ -51,7 +52,7 @@ public sealed partial class MonitoringTests
     private static void Check(string[] expressions)
     {
         Assert.NotEmpty(expressions);
-        SourceModel.Holds("Expressions in docs/monitoring use metrics and states of MetricsText.cs.", expressions.SelectMany(Unknown));
+        SourceModel.Holds("Expressions in docs/monitoring use metrics and states of Metrics.cs.", expressions.SelectMany(Unknown));
     }
 
     private static IEnumerable<string> Unknown(string expression) =>

@@ -31,7 +31,8 @@ public sealed class OtlpExportTests
         export.Dispose();
 
         Assert.Contains("run mirror", got["/v1/traces"], StringComparison.Ordinal);
-        Assert.Contains("holdfast.healthy", got["/v1/metrics"], StringComparison.Ordinal);
+        string[] names = ["healthy", "runs", "runs.failed", "files.synced", "bytes.moved", "findings.open", "job.failures", "store.free"];
+        Assert.All(names, name => Assert.Contains($"holdfast.{name}", got["/v1/metrics"], StringComparison.Ordinal));
     }
 
     private static async Task<WebApplication> CollectAsync(ConcurrentDictionary<string, string> got)
