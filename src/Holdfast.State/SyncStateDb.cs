@@ -68,7 +68,7 @@ public sealed class SyncStateDb(string stateDirectory)
 
     private const string Combined =
         "INSERT OR REPLACE INTO files (job, file_path, file_name, file_size, modified_time, sync_status, destinations, last_synced, last_error, updated_at) "
-        + "SELECT ?1, file_path, file_name, max(file_size), max(modified_time), "
+        + "SELECT min(job), file_path, file_name, max(file_size), max(modified_time), "
         + "CASE WHEN count(*) = 1 THEN sync_status WHEN sum(sync_status = 'failed') > 0 THEN 'failed' WHEN sum(sync_status <> 'synced') > 0 THEN 'pending' ELSE 'synced' END, "
         + "coalesce(group_concat(nullif(destinations, '')), ''), CASE WHEN count(last_synced) = count(*) THEN min(last_synced) END, max(last_error), max(updated_at) "
         + $"FROM job_files WHERE {SameSource}";
@@ -84,7 +84,7 @@ public sealed class SyncStateDb(string stateDirectory)
 
     /// <summary>Whether it holds rows that were written after runs of a job. Rows of another program have no <c>updated_at</c>.</summary>
     public Task<bool> KnowsAsync(string job, CancellationToken cancellation) =>
-        ChangeAsync(connection => File.Exists(Path) && Count(connection.Prepare("SELECT EXISTS (SELECT 1 FROM files WHERE job = ?1 AND updated_at <> '') AND EXISTS (SELECT 1 FROM job_files WHERE job = ?2 AND updated_at <> '')").Bind(1, FirstJob(connection, job)).Bind(2, job)) > 0, cancellation);
+        ChangeAsync(connection => File.Exists(Path) && Count(connection.Prepare($"SELECT EXISTS (SELECT 1 FROM files WHERE {SameSource} AND updated_at <> '') AND EXISTS (SELECT 1 FROM job_files WHERE job = ?1 AND updated_at <> '')").Bind(1, job)) > 0, cancellation);
 
     /// <summary>Notes which stores jobs copy. Files that several of them copy are one file.</summary>
     /// <param name="sources">The stores, by the jobs.</param>
@@ -103,18 +103,17 @@ public sealed class SyncStateDb(string stateDirectory)
             connection =>
             {
                 Register(connection, job);
-                var first = FirstJob(connection, job);
+                var isShared = Count(connection.Prepare($"SELECT count(*) FROM job_sources WHERE {SameSource}").Bind(1, job)) > 1;
                 foreach (var file in files)
                 {
                     connection.Prepare(Put).Bind(1, job).Bind(2, file.Path).Bind(3, file.Path[(file.Path.LastIndexOf('/') + 1)..]).Bind(4, file.Size)
                         .Bind(5, file.Modified is { } modified ? Text(modified) : null).Bind(6, file.Status).Bind(7, string.Join(',', file.Destinations)).Bind(8, file.Error).Bind(9, Text(now)).Run();
-                    Combine(connection, first, file.Path);
+                    Combine(connection, job, file.Path, mayChangeJob: isShared);
                 }
                 foreach (var path in gone)
                 {
                     connection.Prepare("DELETE FROM job_files WHERE job = ?1 AND file_path = ?2").Bind(1, job).Bind(2, path).Run();
-                    connection.Prepare("DELETE FROM files WHERE job = ?1 AND file_path = ?2").Bind(1, first).Bind(2, path).Run();
-                    Combine(connection, first, path);
+                    Combine(connection, job, path, mayChangeJob: true);
                 }
                 return true;
             },
@@ -248,16 +247,12 @@ public sealed class SyncStateDb(string stateDirectory)
         return changed > 0;
     }
 
-    // The job whose name the files of its source have.
-    private static string FirstJob(Connection connection, string job)
+    // The row of a file has the name of the first job that copies it.
+    private static void Combine(Connection connection, string job, string path, bool mayChangeJob)
     {
-        var first = connection.Prepare($"SELECT min(job) FROM job_sources WHERE {SameSource}").Bind(1, job);
-        var name = first.Step() ? first.TextOrNull(0) : null;
-        first.Reset();
-        return name ?? job;
+        if (mayChangeJob) connection.Prepare($"DELETE FROM files WHERE {SameSource} AND file_path = ?2").Bind(1, job).Bind(2, path).Run();
+        connection.Prepare($"{Combined} AND file_path = ?2 GROUP BY file_path").Bind(1, job).Bind(2, path).Run();
     }
-
-    private static void Combine(Connection connection, string first, string path) => connection.Prepare($"{Combined} AND file_path = ?2 GROUP BY file_path").Bind(1, first).Bind(2, path).Run();
 
     private static void CombineAll(Connection connection)
     {

@@ -85,6 +85,17 @@ public sealed class SyncStateTests : IDisposable
     }
 
     [Fact]
+    public async Task A_file_is_listed_under_a_job_that_copies_it()
+    {
+        _stage.Write("data/f.txt", "one");
+        _stage.Write("data/g.txt", "one");
+        _stage.Configure("", jobs: "  another: { kind: backup, from: data, to: [two], exclude: [g.txt] }");
+        _stage.Write("holdfast.yaml", _stage.Read("holdfast.yaml").Replace("to: [one, two]", "to: [one]", StringComparison.Ordinal));
+        await _stage.RunAsync(ExitCode.Done, "run");
+        Assert.Equal("f.txt|1\ng.txt|0", await _stage.AskAsync("SELECT file_path, job = 'another' FROM files ORDER BY file_path"));
+    }
+
+    [Fact]
     [Trait("row", "D14")]
     public async Task An_import_without_the_old_records_can_be_repeated_with_them()
     {
