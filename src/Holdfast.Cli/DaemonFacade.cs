@@ -63,7 +63,8 @@ internal sealed partial class DaemonFacade(CommandContext context, string? confi
     public SettingsFile Settings => new(Sources(ConfigFile, null));
 
     /// <summary>Reads the configuration; errors in it are part of the result.</summary>
-    public ConfigResult Load() => Load(ConfigFile, null);
+    public ConfigResult Load() =>
+        _locator.FindDenial(config, Path.Exists) is { } denial ? new(null, [denial], []) : Load(ConfigFile, null);
 
     /// <summary>Reads a configuration from a text instead of its file.</summary>
     public ConfigResult Load(string file, string? text) => HostsImport.AddProblems(ConfigLoader.Load(Sources(file, text)));

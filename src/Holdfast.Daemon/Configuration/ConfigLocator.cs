@@ -31,6 +31,17 @@ public sealed record ConfigLocator(IReadOnlyDictionary<string, string> Environme
         return files.FirstOrDefault(System.IO.File.Exists) ?? files[0];
     }
 
+    /// <summary>Why a user who named no file finds none although the machine has one; null in any other case.</summary>
+    /// <param name="flag">What <c>--config</c> says, or null.</param>
+    /// <param name="exists">Whether a path exists. Other users may not see the files in the system's directory.</param>
+    public ConfigError? FindDenial(string? flag, Func<string, bool> exists)
+    {
+        var directory = Path.GetDirectoryName(SystemFile)!;
+        if (IsService || (flag ?? Variable("HOLDFAST_CONFIG")) is not null || Files(null).Any(exists) || !exists(directory)) return null;
+        const string Advice = "repeat the command with sudo, or create your own with: holdfast init";
+        return new(new Origin(OriginKind.File, directory), "", "", "", Advice) { Message = "the configuration of this machine is read only by root" };
+    }
+
     /// <summary>The state directory.</summary>
     /// <param name="flag">What <c>--state</c> says, or null.</param>
     /// <exception cref="ConfigException">Nobody said it and there is no home directory to put it in.</exception>

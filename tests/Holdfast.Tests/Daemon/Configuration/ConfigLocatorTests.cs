@@ -30,6 +30,16 @@ public sealed class ConfigLocatorTests
         Assert.Throws<ConfigException>(() => At(false).State(null));
     }
 
+    [Fact]
+    public void A_user_without_a_configuration_is_sent_to_that_of_the_machine()
+    {
+        Assert.Contains("sudo", At(false).FindDenial(null, path => path == "/etc/holdfast")!.ToString(), StringComparison.Ordinal);
+        Assert.Null(At(false).FindDenial(null, _ => false));
+        Assert.Null(At(false).FindDenial(null, _ => true));
+        Assert.Null(At(false).FindDenial("own.yaml", path => path == "/etc/holdfast"));
+        Assert.Null(At(true).FindDenial(null, path => path == "/etc/holdfast"));
+    }
+
     private static ConfigLocator At(bool service, params (string Name, string Value)[] environment) =>
         new(environment.ToDictionary(pair => pair.Name, pair => pair.Value), "/here", service);
 }
