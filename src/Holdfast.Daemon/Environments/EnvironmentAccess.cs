@@ -85,8 +85,13 @@ internal sealed class EnvironmentAccess(HoldfastConfig config, EnvironmentSource
         catch (Exception e) when (e is EnvironmentException or IOException) { return new PathAccessRow { Environment = name, Message = e.Message }; }
     }
 
-    private bool IsOwnFile(StoreMount mount, DeniedAccess denied) =>
-        denied is { Missing: AccessKinds.Write, Entry.IsDirectory: false } && _ownFiles.Value.Contains(Join(LocationOf(mount), denied.Entry.Path));
+    // Nobody needs to change a report, whichever program wrote it.
+    private bool IsOwnFile(StoreMount mount, DeniedAccess denied)
+    {
+        if (denied is not { Missing: AccessKinds.Write, Entry.IsDirectory: false }) return false;
+        var file = Join(LocationOf(mount), denied.Entry.Path);
+        return _ownFiles.Value.Contains(file) || ReportNames.DayOf(Path.GetFileName(file)) is not null;
+    }
 
     private async Task<ProcessIdentity> IdentifyAsync(ContainerApi api, string name, CancellationToken cancellation)
     {
@@ -126,10 +131,19 @@ internal sealed class EnvironmentAccess(HoldfastConfig config, EnvironmentSource
     {
         var (first, store) = (denied[0], mount.Directory.Store.Name);
         var what = first.Missing.HasFlag(AccessKinds.Enter) ? "enter" : first.Missing.HasFlag(AccessKinds.Read) ? "read" : "write to";
-        var job = FindPermissionsJob(mount);
+        var job = FindPermissionsJob(mount) is { } found && Includes(found, mount, first.Entry) ? found : null;
         var location = ShellWord.Of(denied.Length > 1 ? LocationOf(mount) : Join(LocationOf(mount), first.Entry.Path));
         return Row(mount, first.Entry, denied.Length, $"cannot {what} {store}:{PathOf(mount, first.Entry)}: {first.Entry.Permissions}, and it runs as {who}",
             job is not null ? $"holdfast run {job.Name}; if this stays, its owner and modes do not fit {who}" : mount.Mount.IsWritable ? $"chown -R {who} {location}" : $"chmod -R o+rX {location}");
+    }
+
+    // A run does not correct what the filters of its job leave out.
+    private bool Includes(JobConfig job, StoreMount mount, PermissionEntry entry)
+    {
+        var inner = Path.GetRelativePath(config.FindStore(job.Store!)!.Path!, mount.Directory.Store.Path!);
+        var path = PathOf(mount, entry);
+        if (inner != ".") path = path.IsRoot ? TreePath.From(inner) : TreePath.FromBytes([.. TreePath.From(inner).Bytes, (byte)'/', .. path.Bytes]);
+        return path.IsRoot || job.Filters.DecideFromRoot(path, entry.IsDirectory).Included;
     }
 
     // The job of a store sets the permissions of stores inside it too: other advice would be undone by its next run.

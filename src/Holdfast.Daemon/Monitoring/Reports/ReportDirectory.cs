@@ -1,5 +1,6 @@
 using System.Globalization;
 using Holdfast.Contracts.Api;
+using Holdfast.Daemon.Configuration;
 using Holdfast.State;
 
 namespace Holdfast.Daemon.Monitoring.Reports;
@@ -11,7 +12,6 @@ internal sealed class ReportDirectory(string path, WrittenFiles written)
 {
     private const UnixFileMode FileMode640 = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.GroupRead;
     private const UnixFileMode DirectoryMode750 = FileMode640 | UnixFileMode.UserExecute | UnixFileMode.GroupExecute;
-    private static readonly (string Prefix, string Stamp)[] Names = [("auto_sync_status_", "yyyyMMdd"), ("data_sync_report_", "yyyyMMdd_HHmmss")];
 
     /// <summary>The full name of a report.</summary>
     public string PathOf(string name) => Path.Combine(path, name);
@@ -45,27 +45,15 @@ internal sealed class ReportDirectory(string path, WrittenFiles written)
     /// <summary>The reports that are there, the newest first.</summary>
     public IReadOnlyList<ReportFile> All() => !Directory.Exists(path) ? [] :
     [
-        .. new DirectoryInfo(path).EnumerateFiles().Where(file => file.LinkTarget is null && DayOf(file.Name) is not null)
+        .. new DirectoryInfo(path).EnumerateFiles().Where(file => file.LinkTarget is null && ReportNames.DayOf(file.Name) is not null)
             .OrderByDescending(file => file.LastWriteTimeUtc).ThenBy(file => file.Name, StringComparer.Ordinal)
-            .Select(file => new ReportFile { Name = file.Name, Kind = file.Name.StartsWith(Names[0].Prefix, StringComparison.Ordinal) ? "daily" : "demand", Written = file.LastWriteTimeUtc, Bytes = file.Length }),
+            .Select(file => new ReportFile { Name = file.Name, Kind = file.Name.StartsWith(ReportNames.Daily, StringComparison.Ordinal) ? "daily" : "demand", Written = file.LastWriteTimeUtc, Bytes = file.Length }),
     ];
 
     /// <summary>One report as it was written; null when there is none of that name.</summary>
-    public byte[]? Read(string name) => DayOf(name) is not null && name == Path.GetFileName(name) && All().Any(file => file.Name == name) ? File.ReadAllBytes(PathOf(name)) : null;
+    public byte[]? Read(string name) => ReportNames.DayOf(name) is not null && name == Path.GetFileName(name) && All().Any(file => file.Name == name) ? File.ReadAllBytes(PathOf(name)) : null;
 
     /// <summary>Removes the reports Holdfast wrote on days before one, by the date in their names.</summary>
     /// <returns>How many.</returns>
-    public int Clean(DateOnly before) => written.RemoveOld(file => DayOf(Path.GetFileName(file)) < before).Count;
-
-    private static DateOnly? DayOf(string name)
-    {
-        if (Path.GetExtension(name) is not (".txt" or ".json" or ".html")) return null;
-        foreach (var (prefix, stamp) in Names)
-        {
-            if (name.StartsWith(prefix, StringComparison.Ordinal)
-                && DateTime.TryParseExact(Path.GetFileNameWithoutExtension(name)[prefix.Length..], stamp, CultureInfo.InvariantCulture, DateTimeStyles.None, out var moment))
-                return DateOnly.FromDateTime(moment);
-        }
-        return null;
-    }
+    public int Clean(DateOnly before) => written.RemoveOld(file => ReportNames.DayOf(Path.GetFileName(file)) < before).Count;
 }

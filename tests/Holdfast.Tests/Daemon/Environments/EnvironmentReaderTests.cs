@@ -83,6 +83,20 @@ public sealed class EnvironmentReaderTests : IAsyncDisposable
         Assert.Equal(("cohort", true), (problem.Path, problem.Advice!.StartsWith("holdfast run permissions;", StringComparison.Ordinal)));
     }
 
+    [Theory]
+    [InlineData("notes.txt", "chown")]
+    [InlineData("auto_sync_status_20250610.txt", null)]
+    public async Task No_run_is_advised_for_a_file_that_the_job_leaves_out(string name, string? advice)
+    {
+        var shared = $"{_directory.Path}/data/shared";
+        File.WriteAllText($"{shared}/{name}", "text");
+        File.SetUnixFileMode($"{shared}/{name}", (UnixFileMode)Convert.ToInt32("644", 8));
+        File.SetUnixFileMode(shared, (UnixFileMode)Convert.ToInt32("777", 8));
+        _runtime.Containers.Add(new FakeContainer("lab", "running", $"{shared}:/shared"));
+        var row = await Reader("timeout: 10s", hasPermissionsJob: true, $"/shared/{name}").ReadAsync(isDeep: false, CancellationToken.None);
+        Assert.Equal(advice, Assert.Single(row.Environments).Problems.SingleOrDefault()?.Advice.Split(' ')[0]);
+    }
+
     [Fact]
     public async Task Directories_that_are_mounted_to_be_read_need_not_be_writable()
     {
@@ -188,7 +202,7 @@ public sealed class EnvironmentReaderTests : IAsyncDisposable
 
     private Task<EnvironmentsRow> ReadAsync(string more = "timeout: 10s") => Reader(more).ReadAsync(isDeep: false, CancellationToken.None);
 
-    private EnvironmentReader Reader(string more, bool hasPermissionsJob = false)
+    private EnvironmentReader Reader(string more, bool hasPermissionsJob = false, string exclude = "/none")
     {
         var config = Reading.Good($$"""
             stores:
@@ -202,7 +216,7 @@ public sealed class EnvironmentReaderTests : IAsyncDisposable
               staff: { kind: file, path: {{_directory.Path}}/users.txt }
             jobs:
               orphans: { kind: orphans, store: users, alive: [docker, staff], directory-names: ai-lab, to: attic }
-              permissions: { kind: permissions, store: lab, files: 664 }
+              permissions: { kind: permissions, store: lab, files: 664, filters: ["- {{exclude}}"] }
             """);
         var sources = new EnvironmentSources(config, new TextSecrets(), TimeProvider.System) { Handler = source => source.Kind == EnvironmentKind.Docker ? _runtime.Open() : _lab.Open() };
         return new EnvironmentReader(config, sources, new SystemPathResolver(), _machine, new RemovalReader(config, _state.State, TimeProvider.System));
