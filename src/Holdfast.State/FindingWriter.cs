@@ -25,7 +25,7 @@ internal sealed class FindingWriter(Connection connection, string job, string st
         foreach (var (key, known) in _open)
         {
             // A run over one path below a directory examines the directory, but does not list it.
-            if (covered.Covers(key.Path, isWhole: key.Code == Finding.Unlisted)) unseen.Add(known.Id);
+            if (covered.Covers(key.Path, isWhole: key.Code is Finding.Unlisted or Finding.NotCopied)) unseen.Add(known.Id);
         }
         var seen = findings.Where(finding => _open.TryGetValue(Key(finding), out var known) && Touch(known, finding, unseen)).ToHashSet(ReferenceEqualityComparer.Instance);
         // Room is made before it is taken.

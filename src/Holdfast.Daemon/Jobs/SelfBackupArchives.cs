@@ -1,5 +1,6 @@
 using Holdfast.Daemon.Configuration;
 using Holdfast.Engine.Model;
+using Holdfast.Engine.Running;
 
 namespace Holdfast.Daemon.Jobs;
 
@@ -9,12 +10,23 @@ internal static class SelfBackupArchives
     /// <summary>The directory at the root of a store.</summary>
     public const string Folder = "holdfast-own-state";
 
-    private static readonly FilterRule Rule = FilterRule.Parse($"- /{Folder}/", "archives of Holdfast's own state");
+    private const string Purpose = "archives of Holdfast's own state";
+    private static readonly FilterRule Rule = FilterRule.Parse($"- /{Folder}/", Purpose);
+    private static readonly FilterRule Archives = FilterRule.Parse($"- /{Folder}/*.holdfast", Purpose);
 
     /// <summary>Adds a rule that excludes the archives to the filters of a job, if one of its stores has any.</summary>
-    public static FilterSet LeaveOut(HoldfastConfig config, FilterSet filters, params IEnumerable<string?> stores)
+    public static FilterSet LeaveOut(HoldfastConfig config, FilterSet filters, params IEnumerable<string?> stores) =>
+        HasArchives(config, stores) ? new FilterSet([Rule, .. filters.Rules]) : filters;
+
+    /// <summary>What <see cref="LeaveOut"/> excludes of a source, except its own archives; null for nothing.</summary>
+    public static ReservedDirectory? Reserved(HoldfastConfig config, FilterSet filters, string? source, string destination)
     {
-        var hasArchives = config.Jobs.Any(job => job.KindInfo.Effect == JobEffect.WritesArchives && job.To.Intersect(stores, StringComparer.Ordinal).Any());
-        return hasArchives ? new FilterSet([Rule, .. filters.Rules]) : filters;
+        var own = HasArchives(config, source) ? new FilterSet([Archives, .. filters.Rules]) : filters;
+        return HasArchives(config, source, destination) ? new(TreePath.From(Folder), own, Purpose) : null;
     }
+
+    private static bool HasArchives(HoldfastConfig config, params IEnumerable<string?> stores) =>
+        config.Jobs.Any(job =>
+            job.KindInfo.Effect == JobEffect.WritesArchives && job.To.Intersect(stores, StringComparer.Ordinal).Any()
+        );
 }

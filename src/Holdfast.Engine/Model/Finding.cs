@@ -30,6 +30,9 @@ public sealed record Finding(string Code, Severity Severity, TreePath Path, stri
     /// <summary>The code of directories that could not be listed. What changed in them is not known.</summary>
     public const string Unlisted = "unlisted";
 
+    /// <summary>The code of directories whose files a run cannot copy, although no rule excludes them.</summary>
+    public const string NotCopied = "not-copied";
+
     /// <summary>The code of deleted or archived files whose copy is missing or has other content.</summary>
     public const string LostCopy = "lost-copy";
 

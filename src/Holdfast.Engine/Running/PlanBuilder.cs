@@ -27,6 +27,7 @@ internal sealed class PlanBuilder : IPlanSink
     private readonly ChangeInspector _inspector;
     private readonly TopLevels _topLevels;
     private readonly IReadOnlyList<TreePath> _missingMounts;
+    private readonly UnsavedFiles _unsaved;
     private readonly Fidelity _common;
     private readonly bool _keepsHardLinks;
     private readonly LinkedNames _linkedNames;
@@ -58,6 +59,7 @@ internal sealed class PlanBuilder : IPlanSink
     {
         (_state, _request, _pair, _inspector, _topLevels, _fileSystems) = (state, request, pair, inspector, topLevels, fileSystems);
         _missingMounts = [.. missing.Select(mount => mount.Path)];
+        _unsaved = new UnsavedFiles(request, missing);
         _common = request.CommonFidelity;
         _keepsHardLinks = request.KeepsHardLinks;
         _top = request.IsReadOnly ? null : TopRecorder.For(state.Baselines, pair, request.Source, request.Selection, isFull: false);
@@ -125,6 +127,7 @@ internal sealed class PlanBuilder : IPlanSink
             if (step.TakesDestination) SawDestination(scan.Destination!);
             if (step.Change is { } found)
             {
+                _unsaved.Take(found);
                 var change = _pair is { Entries: > 0 } && _keepsHardLinks ? await _linkedNames.CompareAsync(_pair, found, _fileSystems, cancellation) : found;
                 if (await inspections.AddAsync(change, cancellation) is { } inspection) Decide(change, inspection);
             }
@@ -141,6 +144,7 @@ internal sealed class PlanBuilder : IPlanSink
         _request.Planner.Finish(this);
         if (await IsSourceEmptyAsync(cancellation)) Report(EmptySource.Finding(_request.Source!.Facts.Name, _request.Filters, _request.MayBeEmpty));
         _sourceNames?.Report(this);
+        await _unsaved.ReportAsync(this, cancellation);
         yield return await TakeChunkAsync(cancellation);
     }
 

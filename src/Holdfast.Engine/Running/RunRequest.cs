@@ -60,6 +60,9 @@ public sealed record RunRequest
     /// <summary>Which paths are included.</summary>
     public FilterSet Filters { get; init; } = FilterSet.Empty;
 
+    /// <summary>A directory that <see cref="Filters"/> exclude without a rule of the user; null for none.</summary>
+    public ReservedDirectory? Reserved { get; init; }
+
     /// <summary>The limits that the planner applies to files, for the record.</summary>
     public FileBounds Limits { get; init; }
 

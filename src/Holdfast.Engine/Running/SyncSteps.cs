@@ -251,9 +251,8 @@ internal sealed class SyncSteps(
         run = run.WithNote(held?.Reclaimed);
         // A mirror gives way to others' files. A backup that does so has failed.
         var isBackup = request is { KeepsVersions: true, EmptiesSource: false };
-        return isBackup && plan?.Findings.FirstOrDefault(one => one.IsUnsaved) is { } conflict
-            ? run.Incomplete($"{conflict.Path}: {conflict.Message}")
-            : run;
+        var unsaved = plan?.Findings.FirstOrDefault(one => one.IsUnsaved && (isBackup || one.Code != Finding.Conflict));
+        return unsaved is null ? run : run.Incomplete($"{unsaved.Path}: {unsaved.Message}");
     }
 
     // A file that a limit leaves out is in no snapshot, unless it was saved before it reached that limit.

@@ -13,7 +13,11 @@ public sealed record MissingMount(TreePath Path, string Reason)
     public Finding ToFinding(string run) => new(
         MissingMounts.Finding, Severity.Warning, Path,
         $"mount missing: {Reason}; its copies are kept, and nothing below it is changed",
-        $"mount it again; if it is gone for good: holdfast approve {run}");
+        Remedy(run));
+
+    /// <summary>What to do about it.</summary>
+    /// <param name="run">The run that found it missing.</param>
+    public static string Remedy(string run) => $"mount it again; if it is gone for good: holdfast approve {run}";
 }
 
 /// <summary>

@@ -35,7 +35,7 @@ public sealed class MissingMountTests : IDisposable
         if (isRemoved) Directory.Delete(MountPoint);
         else File.WriteAllText(Path.Combine(MountPoint, "1"), "left behind in the empty directory");
         _lab.Write("new", "beside the disk");
-        for (var run = 0; run < 3; run++) (await _lab.RunAsync("run", "job")).Ended(0);
+        for (var run = 0; run < 3; run++) (await _lab.RunAsync("run", "job")).Ended(isRemoved ? 0 : 1);
 
         Assert.Contains("incomplete", (await _lab.RunAsync("snapshots", "copy", "--limit", "1")).Ended(0).Output, StringComparison.Ordinal);
         Assert.Equal(20, Directory.GetFiles(_lab.Copy("proj/data")).Length);
@@ -63,6 +63,40 @@ public sealed class MissingMountTests : IDisposable
         Assert.True(File.Exists(_lab.Copy("proj/k")));
         Assert.Contains("nothing to do", (await _lab.RunAsync("run", "job")).Ended(0).Output, StringComparison.Ordinal);
         Assert.Contains("does not need approval", (await _lab.RunAsync("approve", missed)).Output + (await _lab.RunAsync("approve", missed)).Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task New_files_in_the_place_of_a_lost_disk_fail_the_run_until_it_is_approved()
+    {
+        await BeginAsync("kind: backup");
+        Unmount();
+        _lab.Write("proj/data/new", "mail");
+
+        var run = Assert.Single((await _lab.RunAsync("run", "job", "--json")).Ended(1).Rows("run"));
+
+        Assert.Contains("not-copied", (await _lab.RunAsync("findings", "--json")).Output, StringComparison.Ordinal);
+        (await _lab.RunAsync("approve", run.GetProperty("id").GetString()!)).Ended(0);
+        Assert.Equal("mail", await File.ReadAllTextAsync(_lab.Copy("proj/data/new"), Cancellation));
+        Assert.DoesNotContain("not-copied", (await _lab.RunAsync("findings", "--json")).Output, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Files_whose_place_in_the_destination_is_below_a_skipped_mount_fail_the_run()
+    {
+        await BeginAsync("kind: mirror");
+        _lab.Write("proj/data/new", "cannot be copied");
+        Shell.Run("mount -t tmpfs none \"$1\"", _lab.Copy("proj/data"));
+        try
+        {
+            (await _lab.RunAsync("run", "job")).Ended(1);
+            var told = await _lab.RunAsync("findings");
+
+            Assert.Contains("21 files below it not copied", told.Output + told.Error, StringComparison.Ordinal);
+        }
+        finally
+        {
+            Shell.Run("umount -l \"$1\"", _lab.Copy("proj/data"));
+        }
     }
 
     private async Task BeginAsync(string job)

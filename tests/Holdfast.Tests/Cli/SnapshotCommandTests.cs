@@ -458,6 +458,22 @@ public sealed class SnapshotCommandTests : IDisposable
     }
 
     [Fact]
+    public async Task Files_of_a_source_in_the_directory_of_the_archives_fail_the_run_unless_they_are_excluded()
+    {
+        const string Own = "  own: { kind: self-backup, to: [one], passphrase: \"file:words\" }";
+        _stage.Configure("", jobs: Own);
+        _stage.Write("data/file", "1");
+        _stage.Write("data/holdfast-own-state/other.holdfast", "of another machine");
+
+        var told = await _stage.RunAsync(ExitCode.Failed, "run", "backup");
+
+        Assert.Contains("holdfast-own-state: 1 file below it not copied", told, StringComparison.Ordinal);
+        _stage.Configure("filters: [\"- /holdfast-own-state/\"]", jobs: Own);
+        await _stage.RunAsync(ExitCode.Done, "run", "backup");
+        Assert.DoesNotContain("not copied", await _stage.RunAsync(null, "findings"), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task The_archives_of_the_own_state_are_not_restored_into_a_source()
     {
         _stage.Configure("", jobs: "  own: { kind: self-backup, to: [one], passphrase: \"file:words\" }");

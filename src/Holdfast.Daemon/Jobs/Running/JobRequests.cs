@@ -77,6 +77,7 @@ public sealed class JobRequests(HoldfastConfig config, IAccounts accounts, TimeP
             Planner = create(new PlannerInput(config, job, accounts, time.GetUtcNow(), source?.Facts.Fidelity, destination.Facts.Fidelity, doubtful ?? new HashSet<TreePath>()) { Writer = writer, Selects = selects }),
             Scope = scope,
             Filters = SelfBackupArchives.LeaveOut(config, (writer ?? job).Filters, run.Source, run.Destination),
+            Reserved = SelfBackupArchives.Reserved(config, job.Filters, run.Source, run.Destination),
             Limits = JobRules.Limits(job),
             Guards = job.Guards with { TrashPercent = TrashPercentOf(job, destination.Facts.Name) },
             Acl = job.Acl,

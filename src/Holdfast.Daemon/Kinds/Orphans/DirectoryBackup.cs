@@ -20,7 +20,8 @@ internal sealed class DirectoryBackup(HoldfastConfig config, IStateDb state, Sto
 {
     private const int MaxRuns = 5;
     private const int MaxFindings = 1000;
-    private static readonly string[] Incomplete = ["conflict", "unlisted", "mount-skipped", "symlink-skipped", "special", "failed", "refused", "catalog"];
+    private static readonly string[] Incomplete =
+        ["conflict", "unlisted", "mount-skipped", "symlink-skipped", "special", "failed", "refused", "catalog", "not-copied"];
 
     /// <summary>Checks, before anything is removed, that the stores for the copies are there, can keep everything and have room.</summary>
     /// <exception cref="StoreException">One is not there.</exception>

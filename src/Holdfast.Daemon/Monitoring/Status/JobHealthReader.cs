@@ -17,7 +17,7 @@ internal sealed class JobHealthReader(HoldfastConfig config, IStateDb state, Una
     private const int CountedRuns = 20;
 
     // Findings of files that the destination lacks, or has as they were.
-    private static readonly string[] Incomplete = ["failed", "changed", Finding.Unlisted];
+    private static readonly string[] Incomplete = ["failed", "changed", Finding.Unlisted, Finding.NotCopied];
 
     private readonly JobSwitches _switches = new(config.StateDirectory);
 
