@@ -19,6 +19,9 @@ public sealed record HoldfastConfig
     /// <summary>Jobs in the order of the file.</summary>
     public required IReadOnlyList<JobConfig> Jobs { get; init; }
 
+    /// <summary>Warnings about include rules without effect.</summary>
+    public IReadOnlyList<ConfigError> UnreachableIncludes { get; init; } = [];
+
     /// <summary>What tells which users and environments exist, in the order of the file.</summary>
     public IReadOnlyList<EnvironmentConfig> Environments { get; init; } = [];
 

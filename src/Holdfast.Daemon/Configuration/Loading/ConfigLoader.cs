@@ -38,7 +38,8 @@ public static class ConfigLoader
         new PlatformValidator(settings, config, errors).Check();
         new OverlapValidator(config, sources.Paths, errors, warnings).Check();
         var ordered = errors.OrderBy(error => error.Place.Kind).ThenBy(error => error.Place.Line).ThenBy(error => error.Place.Column).ToArray();
-        return new ConfigResult(ordered.Length == 0 ? config with { IsPrivileged = sources.IsPrivileged } : null, ordered, warnings);
+        config = config with { IsPrivileged = sources.IsPrivileged, UnreachableIncludes = filters.Unreachable };
+        return new ConfigResult(ordered.Length == 0 ? config : null, ordered, warnings);
     }
 
     private static string? Text(ConfigSources sources, string file, List<ConfigError> errors)

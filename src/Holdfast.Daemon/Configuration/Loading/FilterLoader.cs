@@ -5,6 +5,11 @@ namespace Holdfast.Daemon.Configuration.Loading;
 /// <summary>Reads the filters of a job: its own rules first, then those of its files.</summary>
 internal sealed class FilterLoader(List<ConfigError> errors, List<ConfigError> warnings, Func<string, string, Origin, byte[]?> read, PatternPaths paths)
 {
+    private readonly List<(FilterRule Rule, Origin Place, string Field)> _meant = [];
+
+    /// <summary>Warnings about include rules without effect: what they name is not copied.</summary>
+    public List<ConfigError> Unreachable { get; } = [];
+
     /// <summary>The rules in their order; what cannot be read is told.</summary>
     public FilterSet Load(JobFilters filters)
     {
@@ -14,7 +19,29 @@ internal sealed class FilterLoader(List<ConfigError> errors, List<ConfigError> w
         {
             if (read((string)item.Value, filters.At + "filter-from", item.Origin) is { } bytes) rules.AddRange(Lines((string)item.Value, bytes, filters.At + "filter-from", filters.Root));
         }
-        return rules.Count == 0 ? FilterSet.Empty : new FilterSet(rules);
+        var set = rules.Count == 0 ? FilterSet.Empty : new FilterSet(rules);
+        CheckIncludes(set);
+        return set;
+    }
+
+    private void CheckIncludes(FilterSet set)
+    {
+        var includes = new UnreachableIncludes(set);
+        foreach (var (rule, place, field) in _meant)
+        {
+            if (includes.Find(rule) is not { By.Text: var by, Directory: var directory }) continue;
+            var (cause, advice) = directory is null
+                ? ("comes first", $"put it before '{by}'; the patterns of 'exclude' come before all filters")
+                : ($"excludes the directory {directory}", $"add '+ {directory}' before '{by}', and likewise for each directory on the way");
+            var warning = new ConfigError(place, field, "", "", advice)
+            {
+                Message = $"'{Shorten.Text(rule.Text)}' is not reached, because '{by}' {cause}",
+            };
+            if (Unreachable.Contains(warning)) continue;
+            Unreachable.Add(warning);
+            warnings.Add(warning);
+        }
+        _meant.Clear();
     }
 
     /// <summary>The rule as it was written, and the one that was meant if that is another one.</summary>
@@ -24,7 +51,11 @@ internal sealed class FilterLoader(List<ConfigError> errors, List<ConfigError> w
         var (sign, pattern) = text is ['+' or '-', ' ', ..] ? (text[..2], text[2..]) : ("", text);
         var meant = paths.FromRoot(pattern, root);
         if (paths.MatchesNothing(meant, root)) warnings.Add(new ConfigError(place, field, $"'{Shorten.Text(pattern)}'", "a pattern from the top of the store, such as /private", "it matches nothing"));
-        else if (meant != pattern) rules.Add(FilterRule.Parse(sign + meant, place.ToString()));
+        else
+        {
+            if (meant != pattern) rules.Add(FilterRule.Parse(sign + meant, place.ToString()));
+            _meant.Add((rules[^1], place, field));
+        }
         return rules;
     }
 

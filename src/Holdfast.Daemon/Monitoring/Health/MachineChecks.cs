@@ -101,7 +101,7 @@ internal static class MachineChecks
             report.Ok(null, $"{HumanFormat.Of(channels, "channel")} healthy");
     }
 
-    /// <summary>Can other users change the configuration, or read a key in it?</summary>
+    /// <summary>Can other users change the configuration, or read a key in it? Are its includes reached?</summary>
     public static void Configuration(HealthContext context, CheckReport report)
     {
         if (context.Daemon?.Configuration is { State: "none" })
@@ -129,6 +129,8 @@ internal static class MachineChecks
             report.Warning(file, "contains a secret key and is readable by every user", $"chmod o-r {file}");
         else
             report.Ok(file, "permissions are correct");
+        foreach (var rule in context.Config.UnreachableIncludes)
+            report.Warning(rule.Field, $"{rule.Place}: {rule.Message}", rule.Advice!);
     }
 
     /// <summary>Goes by the version. Each store that opens shows that the calls are allowed too.</summary>
