@@ -33,7 +33,7 @@ public sealed class OutcomeRecovery(IStore destination, string run)
     private async ValueTask<Outcome?> RemovedAsync(Operation operation, CancellationToken cancellation)
     {
         var was = operation.Destination!;
-        if (await destination.StatAsync(operation.Path, cancellation) is { } found && found.Inode == was.Inode) return null;
+        if (await destination.StatAsync(operation.Path, cancellation) is { } found && MayBeSame(found, was)) return null;
         return await TrashAsync(operation, cancellation) is { } place ? new Outcome(operation, OutcomeKind.Done, TrashPath: place) { Before = was } : null;
     }
 
@@ -61,6 +61,11 @@ public sealed class OutcomeRecovery(IStore destination, string run)
 
     private async ValueTask<TreePath?> TrashAsync(Operation operation, CancellationToken cancellation) =>
         _trash is null || operation.Destination is null ? null : await _trash.FindAsync(run, operation.Destination, cancellation);
+
+    // Servers and some disks have no inode numbers, and the run may have put something else under the name.
+    private static bool MayBeSame(Entry found, Entry was) =>
+        found.Kind == was.Kind && found.Inode == was.Inode
+        && (was.Inode != 0 || was.IsDirectory || (found.Size == was.Size && found.Mtime == was.Mtime));
 
     private bool IsAsOld(Entry found, Entry source) => destination.Facts.Fidelity.SameMtime(found.Mtime, source.Mtime);
 
