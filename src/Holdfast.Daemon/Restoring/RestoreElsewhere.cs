@@ -16,6 +16,9 @@ internal sealed record ElsewhereResult(RunRecord Run, IReadOnlyList<Finding> Lef
     /// <summary>Files that could not be restored: another copy may have them.</summary>
     public IReadOnlyList<TreePath> Failed { get; init; } = [];
 
+    /// <summary>How many of those are hard links to others of them. The run counts these as changed.</summary>
+    public int FailedLinks { get; init; }
+
     /// <summary>The result with what was found when the catalogs were read: without one, nothing could be checked.</summary>
     public ElsewhereResult With(IReadOnlyList<Finding> catalogs) => this with { Left = [.. Left, .. catalogs.Where(finding => finding.Code == CatalogKeeper.Unreadable)] };
 
@@ -259,11 +262,22 @@ internal sealed class RestoreElsewhere(IStateDb state, IStateDb record, Func<str
             ended = ended with { State = RunState.Partial, Message = $"{first.Path}: {first.Message}" };
             await RunLifecycle.AmendAsync(record.Runs, ended);
         }
-        return new ElsewhereResult(ended, left) { Failed = ended.Tally.Failed == 0 ? [] : await FailedAsync(ended.Id, cancellation) };
+        var result = new ElsewhereResult(ended, left);
+        return ended.Tally.Failed == 0 ? result : await WithFailedAsync(result, cancellation);
     }
 
-    private async ValueTask<IReadOnlyList<TreePath>> FailedAsync(string run, CancellationToken cancellation) =>
-        await record.Runs.OutcomesAsync(run, cancellation).Where(outcome => outcome is { Kind: OutcomeKind.Failed, Operation.Source: { IsDirectory: false } }).Select(outcome => outcome.Operation.Path).ToListAsync(cancellation);
+    // The further names of a file that failed had nothing to link to. They come back with it.
+    private async ValueTask<ElsewhereResult> WithFailedAsync(ElsewhereResult result, CancellationToken cancellation)
+    {
+        var undone = await record.Runs.OutcomesAsync(result.Run.Id, cancellation)
+            .Where(outcome => outcome is { Kind: OutcomeKind.Failed or OutcomeKind.Changed, Operation.Source.IsDirectory: false })
+            .Select(outcome => (outcome.Kind, outcome.Operation.Path, outcome.Operation.From))
+            .ToListAsync(cancellation);
+        var failed = undone.Where(one => one.Kind == OutcomeKind.Failed).Select(one => one.Path).ToList();
+        var files = failed.ToHashSet();
+        var links = undone.FindAll(one => one is { Kind: OutcomeKind.Changed, From: { } first } && files.Contains(first));
+        return result with { Failed = [.. failed, .. links.Select(link => link.Path)], FailedLinks = links.Count };
+    }
 
     private async ValueTask<IReadOnlyCollection<TreePath>> CreatedAsync(string run, CancellationToken cancellation) =>
         await record.Runs.OutcomesAsync(run, cancellation).Where(outcome => outcome is { Kind: OutcomeKind.Done, Operation.Kind: OperationKind.MakeDirectory }).Select(outcome => outcome.Operation.Path).ToListAsync(cancellation);

@@ -82,6 +82,7 @@ internal static class RestoreFromCopies
                 foreach (var (path, place) in ended.Unreadable) unreadable[path] = place;
                 if (missing.Count == 0) return exit == ExitCode.Done ? RestoreElsewhereHandler.Exit(ended) : exit;
                 if (ended.Run.State is not (RunState.Partial or RunState.Succeeded)) return RestoreElsewhereHandler.Exit(ended);
+                if (IsLeftForGood(ended)) exit = RestoreElsewhereHandler.Exit(ended);
                 if (ended.MetRun && repeats++ < MaxRepeats)
                 {
                     await report($"A run was replacing {missing.Count} of the files in {copy.Store}: trying them again");
@@ -90,7 +91,6 @@ internal static class RestoreFromCopies
                     continue;
                 }
                 repeats = 0;
-                if (IsLeftForGood(ended)) exit = RestoreElsewhereHandler.Exit(ended);
             }
             catch (Exception e) when (mayFail && e is StoreException or RestoreException)
             {
@@ -143,5 +143,7 @@ internal static class RestoreFromCopies
     }
 
     // Another copy has the same name for what was skipped or changed meanwhile, and would be skipped too.
-    private static bool IsLeftForGood(ElsewhereResult ended) => ended.Run.Tally is { Changed: > 0 } or { Skipped: > 0 } || ended.Left.Any(finding => RestoreElsewhereHandler.IsIncomplete(finding) && !ended.Failed.Contains(finding.Path));
+    private static bool IsLeftForGood(ElsewhereResult ended) =>
+        ended.Run.Tally.Changed > ended.FailedLinks || ended.Run.Tally.Skipped > 0
+        || ended.Left.Any(finding => RestoreElsewhereHandler.IsIncomplete(finding) && !ended.Failed.Contains(finding.Path));
 }

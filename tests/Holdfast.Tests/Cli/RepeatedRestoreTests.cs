@@ -1,0 +1,75 @@
+using Holdfast.Contracts;
+using Holdfast.Engine.Model;
+using Holdfast.TestKit;
+
+namespace Holdfast.Tests.Cli;
+
+/// <summary>A restore that tries files again forgets nothing of its first attempt.</summary>
+public sealed class RepeatedRestoreTests : IDisposable
+{
+    private readonly BackupFixture _stage = new("");
+
+    public void Dispose() => _stage.Dispose();
+
+    [Fact]
+    public async Task All_names_of_a_file_come_back_with_it_from_the_next_copy()
+    {
+        await BackUpLinksAsync();
+        File.Delete(_stage.Place("one/a"));
+
+        await _stage.RunAsync(ExitCode.Done, "restore", "one:.", "--at", "last", "--to", "./back");
+
+        Assert.Equal(["a=same", "b=same", "c=same", "other=other"], _stage.Tree("back"));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Nothing_is_lost_while_a_restore_waits_for_a_run_that_was_killed(bool hasConflict)
+    {
+        await BackUpLinksAsync();
+        _stage.Write("data/later", "makes a run");
+        await _stage.DayAsync();
+        await KillLastRunAsync();
+        // It had found the content unchanged, and only set the time.
+        File.SetLastWriteTimeUtc(_stage.Place("one/a"), DateTime.UnixEpoch);
+        if (hasConflict)
+            _stage.Write("back/other", "in the way");
+
+        // As the next run would.
+        using var held = Holdfast.State.StateLock.TryAcquire(_stage.Place("state"));
+        var restore = _stage.TryAsync("restore", "one:.", "--at", "1", "--to", "./back");
+        await Eventually.PollAsync(
+            () =>
+            {
+                _stage.Time.Advance(TimeSpan.FromSeconds(1));
+                return Task.FromResult(restore.IsCompleted);
+            },
+            isCompleted => isCompleted,
+            _ => "the restore ends"
+        );
+
+        var (code, told) = await restore;
+        Assert.Contains("trying them again", told, StringComparison.Ordinal);
+        Assert.Equal(hasConflict ? ExitCode.Failed : ExitCode.Done, code);
+        Assert.Equal(["a=same", "b=same", "c=same"], _stage.Tree("back").Take(3));
+    }
+
+    private async Task BackUpLinksAsync()
+    {
+        _stage.Write("data/a", "same");
+        _stage.Write("data/other", "other");
+        foreach (var name in new[] { "b"u8.ToArray(), "c"u8.ToArray() })
+            Posix.Link(Posix.Join(_stage.Place("data"), "a"u8), Posix.Join(_stage.Place("data"), name));
+        await _stage.DayAsync();
+    }
+
+    // A process that is killed leaves its run recorded as running.
+    private async Task KillLastRunAsync()
+    {
+        var cancellation = TestContext.Current.CancellationToken;
+        await using var state = Holdfast.State.SqliteStateDb.Open(_stage.Place("state"));
+        var run = (await state.Runs.ListAsync("backup", 10, cancellation)).First(one => one.Destination == "one");
+        await state.Runs.UpdateAsync(run with { State = RunState.Running, Ended = null }, cancellation);
+    }
+}
