@@ -116,7 +116,7 @@ internal sealed class DirectoryLister(WalkSettings settings)
         if (entry.Kind is EntryKind.File or EntryKind.Directory && settings.WantsXattrs?.Invoke(entry) == true && _xattrs.HasNone(directory, name))
             entry = EntryStat.WithXattrs(entry, Xattrs.None);
         if (!entry.IsDirectory && entry.Links > 1) settings.Census?.Count(entry.Inode, above.Inode, name);
-        return entry.IsMountPoint && _root.Mounts == MountRule.Skip ? _root.Skipped(entry, device) : entry;
+        return _root.Skips(entry) ? _root.Skipped(entry, device) : entry;
     }
 
     private bool PassesFilters(TreePath directory, ReadOnlySpan<byte> name) => _filters.Rules.Count == 0 || _filters.Decide(directory.Child(name), false).Included;

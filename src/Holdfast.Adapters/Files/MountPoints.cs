@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Security.Cryptography;
 using System.Text;
+using Holdfast.Engine.Model;
 
 namespace Holdfast.Adapters.Files;
 
@@ -22,6 +23,20 @@ internal static class MountPoints
             if (line.Split(' ') is [_, _, var here, "/", var place, ..] && here == number) return Unescape(place);
         }
         return null;
+    }
+
+    /// <summary>The mount points below an open directory.</summary>
+    public static IEnumerable<TreePath> Below(ISystemCalls calls, int directory)
+    {
+        var target = new byte[4096];
+        var length = calls.ReadLinkAt(At.WorkingDirectory, Descriptor.PathOf(directory), target);
+        if (length <= 0) return [];
+        var top = Encoding.UTF8.GetString(target, 0, length).TrimEnd('/') + "/";
+        return Encoding.UTF8.GetString(ProcFile.Read(calls, "/proc/self/mountinfo"u8)).Split('\n')
+            .Select(line => line.Split(' ') is [_, _, _, _, var place, ..] ? Unescape(place) : "")
+            .Where(place => place.Length > top.Length && place.StartsWith(top, StringComparison.Ordinal))
+            .Select(place => TreePath.From(place[top.Length..]))
+            .Distinct();
     }
 
     /// <summary>An id of a network drive that stays the same when it is mounted again: a hash of its type, server and share. Null for other file systems.</summary>

@@ -51,6 +51,12 @@ internal sealed class TreeRoot : IDisposable
     /// <summary>Whether what is mounted on a name in an open directory answers. Only where other file systems are entered can one keep everything waiting.</summary>
     public bool Answers(int directory, ReadOnlySpan<byte> name) => Mounts != MountRule.Include || _mountProbe.Answers(directory, name);
 
+    /// <summary>Mount points that are not entered, although others are.</summary>
+    public IReadOnlySet<TreePath> SkippedMounts { get; set; } = new HashSet<TreePath>();
+
+    /// <summary>Whether an entry is a mount point that is not entered.</summary>
+    public bool Skips(Entry entry) => entry.IsMountPoint && (Mounts == MountRule.Skip || SkippedMounts.Contains(entry.Path));
+
     /// <summary>A mount point as it is listed where other file systems are not entered.</summary>
     /// <param name="entry">The directory.</param>
     /// <param name="device">The device of the file system that is mounted on it.</param>
@@ -90,6 +96,14 @@ internal sealed class TreeRoot : IDisposable
     /// directory and put another in its place. It lives as long as the directory is held.
     /// </summary>
     public TreeRoot At(Descriptor directory) => new(Calls, directory, Device, Mounts, MountPatience);
+
+    /// <summary>The same for a directory on which another file system is mounted.</summary>
+    /// <exception cref="SystemCallException">It cannot be examined.</exception>
+    public TreeRoot OfMount(Descriptor top, TreePath path)
+    {
+        SystemCallException.Check(Calls.StatX(top.Number, [], Files.At.EmptyPath, StatXFlags.Basic, out var stat), "statx", path);
+        return new TreeRoot(Calls, top, stat.Device, MountRule.Skip, MountPatience);
+    }
 
     /// <summary>Opens a name below the root; the descriptor's number or the negative error.</summary>
     public int TryOpen(TreePath path, ulong flags)

@@ -102,6 +102,8 @@ internal sealed class RestoreElsewhere(IStateDb state, IStateDb record, Func<str
         var backup = isOnSameDisk ? await from.StatAsync(TreePath.Root, cancellation) : null;
         var selections = await saved.Tree.FindSelectionsAsync(cancellation);
         var extra = new ExtraEntries(request, top, saved.Tree, selections, backup?.Inode ?? 0);
+        if (to.GetCapability<IPrivilegeStore>() is { } local)
+            local.AllowMounts(await past.WithoutEntriesAsync(local.ListMounts(), cancellation));
         if (BeforeChanges is not null) await BeforeChanges(cancellation);
         await extra.UnprotectAsync(past, to, Around(top), planOnly, cancellation);
         var result = await CopyAsync(request, past, to, before, Around(top), planOnly, begun, cancellation, extra,

@@ -75,6 +75,23 @@ internal sealed class RestoredView(SnapshotStore past, RestoreRequest request)
     public TreePath Outside(TreePath path) =>
         _base.IsRoot ? path : TreePath.Trusted(path.Bytes[(_base.Bytes.Length + 1)..].ToArray());
 
+    /// <summary>Those of some directories below which the past has nothing, such as <c>proc</c> or the backup's disk.</summary>
+    public async ValueTask<HashSet<TreePath>> WithoutEntriesAsync(
+        IEnumerable<TreePath> directories,
+        CancellationToken cancellation
+    )
+    {
+        var empty = new HashSet<TreePath>();
+        foreach (var directory in directories)
+        {
+            var inside = Inside(directory);
+            var below = past.ListAsync(Scope.Of([new ScopeItem(inside, true)]), willOpen: false, cancellation);
+            if (!await below.AnyAsync(entry => entry.Path.IsBelow(inside), cancellation))
+                empty.Add(directory);
+        }
+        return empty;
+    }
+
     public T? GetCapability<T>()
         where T : class => typeof(T) == typeof(IRemoteStore) ? past.Store.GetCapability<T>() : this as T;
 

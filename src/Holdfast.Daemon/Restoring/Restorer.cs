@@ -53,6 +53,7 @@ public sealed class Restorer(IStateDb state, StoreOpening open, Func<string> nex
         await using var store = await OpenAsync(StoreOf(request, undone), writable: true, cancellation, request.Retrieval);
         await CheckIsOfAsync(undone, store.Facts, cancellation);
         await using var held = await StoreLocking.LockAsync(store, cancellation);
+        store.GetCapability<IPrivilegeStore>()?.AllowMounts(new HashSet<TreePath>());
         await _catalog.ReadAllAsync(store, cancellation);
         var run = new RunRecord { Id = nextId(), Job = Kind, Kind = Kind, Destination = store.Facts.Name, DestinationUuid = store.Facts.Uuid, Started = time.GetUtcNow(), WasFull = false };
         var progress = new RunProgress { Phase = "plan" };

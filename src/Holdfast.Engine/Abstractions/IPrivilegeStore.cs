@@ -11,6 +11,13 @@ public interface IPrivilegeStore
     /// <summary>Lets FIFOs, devices and sockets be replaced, moved to the trash and given other metadata.</summary>
     void AllowSpecialFiles();
 
+    /// <summary>The mount points inside the store; none if it skips them.</summary>
+    IReadOnlyList<TreePath> ListMounts();
+
+    /// <summary>Lets the file systems be changed that are mounted in the store, if it includes them.</summary>
+    /// <param name="skipped">Mount points that are neither listed nor changed.</param>
+    void AllowMounts(IReadOnlySet<TreePath> skipped);
+
     /// <summary>Removes the immutable and append-only flags of a file or directory.</summary>
     /// <exception cref="StoreException">It is no longer the expected one, or that is not permitted.</exception>
     ValueTask<Entry> UnprotectAsync(Entry expected, CancellationToken cancellation);

@@ -10,6 +10,13 @@ public sealed partial class LocalStore : IPrivilegeStore, IAccountStore
     public void AllowSpecialFiles() => _tree.ChangesSpecialFiles = true;
 
     /// <inheritdoc/>
+    public IReadOnlyList<TreePath> ListMounts() => _areas.ListMounts();
+
+    /// <inheritdoc/>
+    public void AllowMounts(IReadOnlySet<TreePath> skipped) =>
+        (_areas.ChangesMounts, _tree.Root.SkippedMounts) = (true, skipped);
+
+    /// <inheritdoc/>
     public ValueTask<Entry> UnprotectAsync(Entry expected, CancellationToken cancellation) =>
         Change(expected.Path, () => new PrivilegeSetter(_tree, _metadata).Unprotect(expected), cancellation);
 

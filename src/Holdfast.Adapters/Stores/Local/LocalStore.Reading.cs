@@ -109,7 +109,13 @@ public sealed partial class LocalStore
         SystemCallException.Check(_tree.Calls.FStatFs(_tree.Root.Number, out var stat), "fstatfs", TreePath.Root);
         // On ext2, ext3 and ext4, each file has its own uncompressed blocks. Other file systems inside the tree are not included.
         var holdsAll = stat.Type == StatFs.Ext && _tree.Root.Mounts == MountRule.Skip;
-        return new Capacity((long)stat.Blocks * stat.FragmentSize, (long)stat.BlocksAvailable * stat.FragmentSize, (long)stat.Files, (long)stat.FilesFree)
+        // Which of them gets how much is not known here, so only what fits on none of them is refused in advance.
+        List<StatFs> all = [stat, .. _areas.MeasureMounts()];
+        long Sum(Func<StatFs, long> of) => (long)Int128.Min(long.MaxValue, all.Aggregate(Int128.Zero, (sum, one) => sum + of(one)));
+        var countsFiles = all.TrueForAll(one => one.Files > 0) || all.Count == 1;
+        return new Capacity(
+            Sum(one => (long)one.Blocks * one.FragmentSize), Sum(one => (long)one.BlocksAvailable * one.FragmentSize),
+            countsFiles ? Sum(one => (long)one.Files) : 0, countsFiles ? Sum(one => (long)one.FilesFree) : 0)
         {
             SharesBlocks = StatFs.MayShareBlocks(stat.Type),
             MaxCopySize = holdsAll ? ((long)(stat.Blocks - stat.BlocksFree) * stat.FragmentSize, (long)(stat.Files - stat.FilesFree)) : null,
@@ -182,7 +188,7 @@ public sealed partial class LocalStore
         if (!_tree.Root.Answers(number, path.Name)) throw new SystemCallException("statx", path, Errno.ETIMEDOUT);
         SystemCallException.Check(EntryStat.Look(_tree.Calls, number, path.Name, path, above.Device, out var entry), "statx", path);
         if (entry is not null && (above.Attributes & StatXFlags.MountRoot) != 0 && LostAndFound.Is(entry)) return null;
-        if (entry is not { IsMountPoint: true } || _tree.Root.Mounts != MountRule.Skip) return entry;
+        if (entry is null || !_tree.Root.Skips(entry)) return entry;
         SystemCallException.Check(EntryStat.Look(_tree.Calls, number, path.Name, out var stat, out _), "statx", path);
         return _tree.Root.Skipped(entry, stat.Device);
     }

@@ -13,14 +13,14 @@ public sealed partial class LocalStore
 
     /// <inheritdoc/>
     public async ValueTask DropKeptAsync(TreePath trashPath, CancellationToken cancellation) =>
-        await Change(trashPath, () => _tree.Own.TryOpen() is not null && (_trash.Drop(trashPath) || _chains.Drop(trashPath, cancellation)), cancellation);
+        await Change(trashPath, () => _tree.Own.TryOpen() is not null && (_areas.Holding(trashPath).Trash.Drop(trashPath) || _chains.Drop(trashPath, cancellation)), cancellation);
 
     /// <inheritdoc/>
     public ValueTask<long?> MeasureKeptAsync(TreePath trashPath, CancellationToken cancellation) => ValueTask.FromResult(Do(trashPath, () => _chains.Measure(trashPath), cancellation));
 
     /// <inheritdoc/>
     public ValueTask<long?> MeasureOldestAsync(TreePath trashPath, CancellationToken cancellation) =>
-        ValueTask.FromResult<long?>(Do(trashPath, () => _chains.Measure(trashPath, isOldest: true) ?? _trash.MeasureDropping(trashPath), cancellation));
+        ValueTask.FromResult<long?>(Do(trashPath, () => _chains.Measure(trashPath, isOldest: true) ?? _areas.Main.Trash.MeasureDropping(trashPath), cancellation));
 
     /// <inheritdoc/>
     public async ValueTask ReleaseSpareAsync(CancellationToken cancellation) =>
@@ -43,7 +43,7 @@ public sealed partial class LocalStore
 
     private IContentReader OpenKept(TreePath trashPath)
     {
-        try { return LocalContentReader.Open(_tree.OfTrash(), new Entry { Path = trashPath, Kind = EntryKind.File }, false); }
+        try { return LocalContentReader.Open(_areas.Holding(trashPath).Tree.OfTrash(), new Entry { Path = trashPath, Kind = EntryKind.File }, false); }
         catch (SystemCallException e) when (e.Error is Errno.ENOENT or Errno.ENOTDIR)
         {
             if (_chains.OpenContent(trashPath) is { } content) return content;

@@ -12,13 +12,17 @@ public sealed partial class LocalStore
     public async ValueTask<IStagedWrite> StageAsync(WriteRequest request, CancellationToken cancellation)
     {
         CheckWritable(request.Wanted.Path);
-        try { return await _stager.StageAsync(request, null, cancellation); }
+        try { return await _areas.For(request.Wanted.Path).Stager.StageAsync(request, null, cancellation); }
         catch (SystemCallException failure) { throw _tree.Translate(failure, request.Wanted.Path); }
     }
 
     /// <inheritdoc/>
     public ValueTask<IStagedDirectory> StageDirectoryAsync(Entry wanted, CancellationToken cancellation) =>
-        Change<IStagedDirectory>(wanted.Path, () => StagedDirectory.Make(_tree, _stager, wanted.Path), cancellation);
+        Change<IStagedDirectory>(wanted.Path, () =>
+        {
+            var area = _areas.For(wanted.Path);
+            return StagedDirectory.Make(area.Tree, area.Stager, wanted.Path);
+        }, cancellation);
 
     /// <inheritdoc/>
     public ValueTask FlushAsync(CancellationToken cancellation)
@@ -26,6 +30,7 @@ public sealed partial class LocalStore
         Do(TreePath.Root, () =>
         {
             SystemCallException.Check(_tree.Calls.SyncFs(_tree.Root.Number), "syncfs", TreePath.Root);
+            _areas.Flush();
             return _tree.Traits.FlushesRoot ? SystemCallException.Check(_tree.Calls.FSync(_tree.Root.Number), "fsync", TreePath.Root) : 0;
         }, cancellation);
         return ValueTask.CompletedTask;
@@ -67,14 +72,14 @@ public sealed partial class LocalStore
     {
         await Change(expected.Path, () =>
         {
-            new Mover(_tree).Destroy(expected, onlyUnused: true);
+            new Mover(_areas.For(expected.Path).Tree).Destroy(expected, onlyUnused: true);
             return true;
         }, cancellation);
     }
 
     /// <inheritdoc/>
     public ValueTask<Entry> MakeDirectoryAsync(Entry wanted, CancellationToken cancellation) =>
-        Change(wanted.Path, () => new DirectoryMaker(_tree).MakeAt(wanted.Path), cancellation);
+        Change(wanted.Path, () => new DirectoryMaker(_areas.For(wanted.Path).Tree).MakeAt(wanted.Path), cancellation);
 
     /// <inheritdoc/>
     public ValueTask<Entry> SetMetadataAsync(Entry expected, Metadata metadata, AclRule acl, CancellationToken cancellation) =>
@@ -86,27 +91,36 @@ public sealed partial class LocalStore
 
     /// <inheritdoc/>
     public ValueTask<Written> LinkAsync(Entry existing, TreePath path, Entry? replaces, string? trashRun, CancellationToken cancellation) =>
-        Change(path, () => new Linker(_tree, _publisher).Link(existing, path, replaces, trashRun), cancellation);
+        Change(path, () =>
+        {
+            var area = _areas.For(path);
+            return new Linker(area.Tree, area.Publisher).Link(existing, path, replaces, trashRun);
+        }, cancellation);
 
     /// <inheritdoc/>
     public ValueTask<TreePath> DiscardAsync(Entry expected, string run, CancellationToken cancellation) =>
-        Change(expected.Path, () => expected.IsDirectory ? _trash.DiscardDirectory(expected, run) : _trash.Discard(expected, run), cancellation);
+        Change(expected.Path, () =>
+        {
+            var trash = _areas.For(expected.Path).Trash;
+            return expected.IsDirectory ? trash.DiscardDirectory(expected, run) : trash.Discard(expected, run);
+        }, cancellation);
 
     /// <inheritdoc/>
     public ValueTask<TreePath?> FindAsync(string run, Entry was, CancellationToken cancellation) =>
-        ValueTask.FromResult(Do(was.Path, () => _trash.Find(was, run), cancellation));
+        ValueTask.FromResult(Do(was.Path, () => _areas.For(was.Path).Trash.Find(was, run), cancellation));
 
     /// <inheritdoc/>
     public ValueTask<Entry> RecoverAsync(TreePath trashPath, TreePath to, CancellationToken cancellation)
     {
         CheckWritable(to);
-        return Do(trashPath, () => _chains.Holds(trashPath), cancellation) ? RecoverChainedAsync(trashPath, to, cancellation) : Change(to, () => _trash.Recover(trashPath, to), cancellation);
+        return Do(trashPath, () => _chains.Holds(trashPath), cancellation) ? RecoverChainedAsync(trashPath, to, cancellation)
+            : Change(to, () => _areas.For(to).Trash.Recover(trashPath, to), cancellation);
     }
 
     /// <inheritdoc/>
     public async ValueTask<TreePath> DiscardWholeAsync(Entry expected, string run, CancellationToken cancellation)
     {
-        var place = await Change(expected.Path, () => _trash.Discard(expected, run), cancellation);
+        var place = await Change(expected.Path, () => _areas.For(expected.Path).Trash.Discard(expected, run), cancellation);
         await FlushAsync(CancellationToken.None);
         return place;
     }
@@ -114,7 +128,7 @@ public sealed partial class LocalStore
     /// <inheritdoc/>
     public async ValueTask<Entry> RecoverWholeAsync(TreePath trashPath, TreePath to, CancellationToken cancellation)
     {
-        var recovered = await Change(to, () => _trash.Recover(trashPath, to, isWhole: true), cancellation);
+        var recovered = await Change(to, () => _areas.For(to).Trash.Recover(trashPath, to, isWhole: true), cancellation);
         await FlushAsync(CancellationToken.None);
         return recovered;
     }
@@ -190,11 +204,11 @@ public sealed partial class LocalStore
     {
         if (expected.IsDirectory)
         {
-            using var parent = _trash.Verified(expected);
-            _trash.RemoveEmpty(parent, expected);
+            using var parent = _areas.Main.Trash.Verified(expected);
+            _areas.Main.Trash.RemoveEmpty(parent, expected);
             return true;
         }
-        new Mover(_tree).Destroy(expected);
+        new Mover(_areas.For(expected.Path).Tree).Destroy(expected);
         return true;
     }
 }

@@ -15,10 +15,8 @@ public sealed partial class LocalStore
 {
     private readonly LocalTree _tree;
     private readonly LocalStoreOptions _options;
-    private readonly Trash _trash;
+    private readonly WorkAreas _areas;
     private readonly VersionChains _chains;
-    private readonly Publisher _publisher;
-    private readonly Stager _stager;
     private readonly MetadataKeeper _metadata;
     private readonly LocalDatabases? _databases;
     private readonly Guid _newUuid;
@@ -26,10 +24,8 @@ public sealed partial class LocalStore
     private LocalStore(LocalTree tree, LocalStoreOptions options, StoreFacts facts, Guid newUuid)
     {
         (_tree, _options, Facts, _newUuid) = (tree, options, facts, newUuid);
-        _trash = new Trash(tree);
+        _areas = new WorkAreas(tree, facts.Location, options);
         _chains = new VersionChains(tree);
-        _publisher = new Publisher(tree, _trash);
-        _stager = new Stager(tree, _publisher);
         _metadata = new MetadataKeeper(tree);
         _databases = options is { Writable: false, Databases: { } capture } ? new LocalDatabases(tree, capture, facts.Location) : null;
     }
@@ -129,6 +125,7 @@ public sealed partial class LocalStore
     /// <inheritdoc/>
     public ValueTask DisposeAsync()
     {
+        _areas.Dispose();
         _tree.Dispose();
         return ValueTask.CompletedTask;
     }

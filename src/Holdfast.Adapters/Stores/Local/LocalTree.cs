@@ -87,6 +87,10 @@ internal sealed class LocalTree(string name, TreeRoot root, FileSystemTraits tra
         return entry;
     }
 
+    /// <summary>This tree with another <c>.holdfast</c>, which the caller closes.</summary>
+    public LocalTree With(OwnDirectory other) =>
+        new(Name, Root, Traits, Fidelity, other, DescriptorReopener, Time) { ChangesSpecialFiles = ChangesSpecialFiles };
+
     /// <summary>The trash as a tree, which is closed with this one.</summary>
     public LocalTree OfTrash() => new(Name, Own.TrashTree, Traits, Fidelity, Own, DescriptorReopener, Time);
 

@@ -49,6 +49,19 @@ internal sealed class StoreLock : IAsyncDisposable
     /// <summary>Cleans up after an interrupted run: completes replacements, deletes temporary files, and moves files without a final name to the trash.</summary>
     public static void Clear(LocalTree tree, CancellationToken cancellation)
     {
+        ClearTemporary(tree, cancellation);
+        SteppedReplacement.CompleteAll(tree, cancellation);
+        new SpareFiles(tree).Clean();
+        var swapped = DirectoryReader.Names(tree.Calls, tree.Own.Swap, TreePath.From(".holdfast/swap"));
+        if (swapped.Count == 0) return;
+        var run = string.Create(CultureInfo.InvariantCulture, $"recovered-{tree.Time.GetUtcNow():yyyyMMddTHHmmssZ}");
+        var trash = new Trash(tree);
+        foreach (var name in swapped) trash.Take(tree.Own.Swap, name, TreePath.Trusted(name), run);
+    }
+
+    /// <summary>Deletes the temporary files of other runs.</summary>
+    public static void ClearTemporary(LocalTree tree, CancellationToken cancellation)
+    {
         foreach (var name in DirectoryReader.Names(tree.Calls, tree.Own.Temporary, TreePath.From(".holdfast/tmp")))
         {
             if (name.AsSpan().SequenceEqual(tree.Own.Instance)) continue;
@@ -57,13 +70,6 @@ internal sealed class StoreLock : IAsyncDisposable
             if (result == -Errno.EISDIR) new TreeRemover(tree.Own.TemporaryTree).Remove(path, cancellation);
             else SystemCallException.Check(result, "unlinkat", path);
         }
-        SteppedReplacement.CompleteAll(tree, cancellation);
-        new SpareFiles(tree).Clean();
-        var swapped = DirectoryReader.Names(tree.Calls, tree.Own.Swap, TreePath.From(".holdfast/swap"));
-        if (swapped.Count == 0) return;
-        var run = string.Create(CultureInfo.InvariantCulture, $"recovered-{tree.Time.GetUtcNow():yyyyMMddTHHmmssZ}");
-        var trash = new Trash(tree);
-        foreach (var name in swapped) trash.Take(tree.Own.Swap, name, TreePath.Trusted(name), run);
     }
 
     /// <summary>Releases the lock, even if a process that was just started still shares the open file. Otherwise closing the file releases it a little later.</summary>

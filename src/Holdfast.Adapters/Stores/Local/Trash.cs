@@ -13,6 +13,16 @@ internal sealed class Trash(LocalTree tree)
 {
     private const int MaxSameNames = 1000;
 
+    /// <summary>The path that the entry at a place of the trash had.</summary>
+    public static TreePath OriginOf(TreePath place)
+    {
+        var below = WithoutTop(place);
+        return below.Bytes.StartsWith(".again-"u8) ? WithoutTop(below) : below;
+
+        static TreePath WithoutTop(TreePath path) =>
+            path.Depth > 1 ? TreePath.Trusted(path.Bytes[(path.Top.Length + 1)..].ToArray()) : path;
+    }
+
     /// <summary>Moves anything from a directory of <c>.holdfast</c> to the trash.</summary>
     /// <returns>Its path in the trash.</returns>
     public TreePath Take(Descriptor directory, ReadOnlySpan<byte> name, TreePath path, string run) => Rename(directory, name, path, run);

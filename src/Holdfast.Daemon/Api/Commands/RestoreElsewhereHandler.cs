@@ -117,7 +117,7 @@ internal static class RestoreElsewhereHandler
         await using var record = SqliteStateDb.Open(scratch.Path);
         var before = await StoresBefore.ReadAsync(record.Stores, cancellation);
         await using var from = await call.Services.OpenCopyAsync(request with { Store = store }, cancellation);
-        await using var to = await call.Services.Stores.OpenDirectoryAsync(place, cancellation);
+        await using var to = await call.Services.Stores.OpenTargetAsync(place, cancellation);
         // A read-only state cannot import the store's catalog: for an unknown store, and after an older state was restored, this temporary state does.
         // With --backup the catalog was just read, although a run may have added to it since.
         var isKnown = call.Has("backup")

@@ -100,6 +100,18 @@ public sealed class StoreOpener(HoldfastConfig config, TimeProvider time, string
     public ValueTask<IStore> OpenDirectoryAsync(string path, CancellationToken cancellation) =>
         StoreCatalog.OpenAsync(Adjusted(new StoreSettings { Name = path, Kind = "local", Path = path, Writable = true }), time, cancellation);
 
+    /// <summary>Opens a directory to restore into, with the file systems that are mounted inside; the caller disposes it.</summary>
+    /// <exception cref="StoreException">It is not there or cannot be opened.</exception>
+    public async ValueTask<IStore> OpenTargetAsync(string path, CancellationToken cancellation)
+    {
+        var settings = new StoreSettings { Name = path, Kind = "local", Path = path, Writable = true, Mounts = MountRule.Include };
+        var store = await StoreCatalog.OpenAsync(Adjusted(settings), time, cancellation);
+        if (store.GetCapability<IPrivilegeStore>()?.ListMounts() is { Count: > 0 }) return store;
+        // Looking out for mounts takes a call for each file.
+        await store.DisposeAsync();
+        return await OpenDirectoryAsync(path, cancellation);
+    }
+
     /// <summary>Opens a directory of this machine with all file systems mounted inside; the caller disposes it.</summary>
     /// <exception cref="StoreException">It is not there or cannot be opened.</exception>
     public ValueTask<IStore> OpenDirectoryAsync(string path, bool writable, CancellationToken cancellation) =>
