@@ -21,6 +21,9 @@ public sealed class NameCipher : IDisposable
     /// <summary>Encrypts one component of a path.</summary>
     public byte[] Name(ReadOnlySpan<byte> name) => Base32.Write(_siv.Seal("name"u8, name));
 
+    /// <summary>The authentication tag with which an encrypted component begins. It identifies the component.</summary>
+    public byte[] Tag(ReadOnlySpan<byte> name) => Base32.Write(_siv.Seal("name"u8, name).AsSpan(0, AesSiv.Overhead));
+
     /// <summary>One component of a path; null when it was not made with this key.</summary>
     public byte[]? OpenName(ReadOnlySpan<byte> made) => Base32.Read(made) is { } bytes ? _siv.Open("name"u8, bytes) : null;
 

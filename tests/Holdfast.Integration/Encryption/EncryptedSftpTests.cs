@@ -12,8 +12,7 @@ namespace Holdfast.Integration.Encryption;
 [Abilities(
     (StoreAbilities.Sftp & ~Ability.DirectoryStagingStore) | Ability.EncryptedStore,
     AsRoot = Ability.Owner,
-    MtimeGrain = AbilitiesAttribute.Second,
-    LongestName = 143)]
+    MtimeGrain = AbilitiesAttribute.Second)]
 public sealed class EncryptedSftpTests : StoreContract
 {
     private static readonly EncryptionKey Key = new(new byte[EncryptionKey.Size]);

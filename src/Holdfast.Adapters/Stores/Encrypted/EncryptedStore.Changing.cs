@@ -28,7 +28,7 @@ internal sealed partial class EncryptedStore
 
     public async ValueTask<Entry> MakeDirectoryAsync(Entry wanted, CancellationToken cancellation)
     {
-        CheckName(wanted.Path);
+        await PrepareAsync(wanted.Path, cancellation);
         return _entries.Open(
             await Do(
                 wanted.Path,
@@ -67,7 +67,7 @@ internal sealed partial class EncryptedStore
     public async ValueTask<Entry> MoveAsync(Entry expected, TreePath to, CancellationToken cancellation)
     {
         CheckName(expected.Path);
-        CheckName(to);
+        await PrepareAsync(to, cancellation);
         var target = _paths.Close(to);
         try
         {
@@ -93,7 +93,7 @@ internal sealed partial class EncryptedStore
         CancellationToken cancellation
     )
     {
-        CheckName(path);
+        await PrepareAsync(path, cancellation);
         var written = await Do(
             path,
             () =>
@@ -129,7 +129,7 @@ internal sealed partial class EncryptedStore
 
     public async ValueTask<Entry> RecoverWholeAsync(TreePath trashPath, TreePath to, CancellationToken cancellation)
     {
-        CheckName(to);
+        await PrepareAsync(to, cancellation);
         return _entries.Open(
             await Do(
                 to,
@@ -160,7 +160,7 @@ internal sealed partial class EncryptedStore
 
     public async ValueTask<Entry> RecoverAsync(TreePath trashPath, TreePath to, CancellationToken cancellation)
     {
-        CheckName(to);
+        await PrepareAsync(to, cancellation);
         return _entries.Open(
             await Do(to, () => Inside<ITrashStore>().RecoverAsync(trashPath, _paths.Close(to), cancellation)),
             to

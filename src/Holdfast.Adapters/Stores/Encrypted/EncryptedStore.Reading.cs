@@ -85,7 +85,21 @@ internal sealed partial class EncryptedStore : IReadbackStore, IVersionStore
             Known = known is null ? null : token => SortKnownAsync(known, token),
             OmitsMetadata = request.OmitsMetadata,
         };
+        var unnamed = new List<Entry>();
         await foreach (var there in Inner.ListAsync(inside, cancellation))
+        {
+            if (LongNames.IsIn(there.Path) && !await _paths.LongNames!.ReadAsync(there.Path, this, cancellation))
+                unnamed.Add(there);
+            else
+                Add(there);
+        }
+        if (unnamed.Count > 0)
+            await RecoverNamesAsync(unnamed, known, cancellation);
+        unnamed.ForEach(Add);
+        await foreach (var entry in sorter.ReadAsync(cancellation))
+            yield return entry;
+
+        void Add(Entry there)
         {
             if (
                 _entries.Open(there) is { } entry
@@ -93,8 +107,19 @@ internal sealed partial class EncryptedStore : IReadbackStore, IVersionStore
             )
                 sorter.Add(entry);
         }
-        await foreach (var entry in sorter.ReadAsync(cancellation))
-            yield return entry;
+    }
+
+    // The files of some long names are lost or damaged. The records have these names too.
+    private async ValueTask RecoverNamesAsync(
+        List<Entry> unnamed,
+        Func<CancellationToken, IAsyncEnumerable<Entry>>? known,
+        CancellationToken cancellation
+    )
+    {
+        await foreach (var entry in known?.Invoke(cancellation) ?? AsyncEnumerable.Empty<Entry>())
+            _ = _paths.Close(entry.Path);
+        foreach (var there in unnamed.Where(there => _wasLocked && _paths.Open(there.Path) is not null))
+            await _paths.LongNames!.RecordAsync(there.Path, this, cancellation);
     }
 
     private async IAsyncEnumerable<Entry> SortKnownAsync(

@@ -8,7 +8,7 @@ internal sealed partial class EncryptedStore : IStagingStore
 {
     public override async ValueTask<Written> WriteAsync(WriteRequest request, CancellationToken cancellation)
     {
-        CheckName(request.Wanted.Path);
+        await PrepareAsync(request.Wanted.Path, cancellation);
         await using var content = Encrypt(request);
         var closed = await CloseAsync(request, content, cancellation);
         return Opened(
@@ -20,7 +20,7 @@ internal sealed partial class EncryptedStore : IStagingStore
 
     public async ValueTask<IStagedWrite> StageAsync(WriteRequest request, CancellationToken cancellation)
     {
-        CheckName(request.Wanted.Path);
+        await PrepareAsync(request.Wanted.Path, cancellation);
         await using var content = Encrypt(request);
         var closed = await CloseAsync(request, content, cancellation);
         return new EncryptedStage(

@@ -15,6 +15,7 @@ internal sealed partial class EncryptedStore : TransformingStore, IEncryptedStor
     private readonly NameCipher? _names;
     private readonly PathCipher _paths;
     private readonly EntryCipher _entries;
+    private bool _wasLocked;
 
     /// <summary>Creates the store.</summary>
     /// <param name="inner">The inner store, opened with the same encryption; disposed with this one.</param>
@@ -25,7 +26,7 @@ internal sealed partial class EncryptedStore : TransformingStore, IEncryptedStor
     {
         (_keys, _options) = (keys, options ?? new EncryptedStoreOptions());
         _names = _options.Names ? new NameCipher(keys[^1]) : null;
-        _paths = new PathCipher(_names);
+        _paths = new PathCipher(_names, shortens: inner.Facts.Kind is "local" or "sftp");
         _entries = new EntryCipher(_paths);
     }
 
@@ -57,7 +58,9 @@ internal sealed partial class EncryptedStore : TransformingStore, IEncryptedStor
     {
         if (Inner.Facts.MarkerIsNew)
             await CheckOursAsync(cancellation);
-        return await Inside<ILockingStore>().TryLockAsync(cancellation);
+        var held = await Inside<ILockingStore>().TryLockAsync(cancellation);
+        _wasLocked = held is not null;
+        return held;
     }
 
     public override async ValueTask DisposeAsync()
@@ -102,6 +105,14 @@ internal sealed partial class EncryptedStore : TransformingStore, IEncryptedStor
             throw Fail(path, StoreFault.Refused, "the name .holdfast is reserved");
     }
 
+    /// <summary>Checks a path that an entry is about to get, and records its long names.</summary>
+    private async ValueTask PrepareAsync(TreePath path, CancellationToken cancellation)
+    {
+        CheckName(path);
+        if (_paths.LongNames is { } names && _paths.Close(path) is var stored && LongNames.IsIn(stored))
+            await names.RecordAsync(stored, this, cancellation);
+    }
+
     /// <summary>
     /// A directory without a marker must be empty, or contain only files encrypted with this key (the marker may be lost). Other files would stay unencrypted.
     /// </summary>
@@ -110,6 +121,8 @@ internal sealed partial class EncryptedStore : TransformingStore, IEncryptedStor
         await foreach (var entry in Inner.ListAsync(ListRequest.Everything, cancellation))
         {
             if (entry.Path.IsRoot || entry.Kind == EntryKind.Special || HasOwnStore(entry.Path))
+                continue;
+            if (_paths.LongNames is { } names && !await names.ReadAsync(entry.Path, this, cancellation))
                 continue;
             if (
                 _paths.Open(entry.Path) is { } path

@@ -17,7 +17,7 @@ internal static class EncryptedStoreErrors
     public static StoreException Named(StoreException e, string store, TreePath path, int longest = 0)
     {
         if (e.Store != store || e.Path == path) return e;
-        var cause = longest <= LongestName ? e.Cause : $"{e.Cause} (encrypted, its longest name takes {longest} bytes: a name of more than 143 bytes is too long for most stores, unless they are encrypted with names: false)";
+        var cause = longest <= LongestName ? e.Cause : $"{e.Cause} (encrypted, its longest name takes {longest} bytes: a name of more than 143 bytes is too long for many servers, unless they are encrypted with names: false)";
         return e is PreconditionFailedException ? new PreconditionFailedException(store, path, cause)
             : e.GetType() == typeof(StoreException) ? new StoreException(store, path, e.Fault, cause, e) : e;
     }

@@ -6,7 +6,8 @@ namespace Holdfast.Adapters.Stores.Encrypted;
 
 /// <summary>Encrypts and decrypts paths. Caches directories, because successive paths are mostly in the same one.</summary>
 /// <param name="names">Encrypts names; null if they are stored as they are.</param>
-internal sealed class PathCipher(NameCipher? names)
+/// <param name="shortens">Whether long names are stored in their short form.</param>
+internal sealed class PathCipher(NameCipher? names, bool shortens = false)
 {
     private const int MaxRemembered = 20_000;
     private readonly ConcurrentDictionary<TreePath, TreePath> _closed = new();
@@ -15,14 +16,17 @@ internal sealed class PathCipher(NameCipher? names)
     /// <summary>Whether names are encrypted.</summary>
     public bool IsOn => names is not null;
 
+    /// <summary>Gives names their stored form; null if they are stored as they are.</summary>
+    public LongNames? LongNames { get; } = names is null ? null : new LongNames(names, shortens);
+
     /// <summary>Encrypts a path.</summary>
-    public TreePath Close(TreePath path) => names is null || path.IsRoot ? path : CloseDirectory(path.Parent).Child(names.Name(path.Name));
+    public TreePath Close(TreePath path) => names is null || path.IsRoot ? path : CloseDirectory(path.Parent).Child(LongNames!.Close(path.Name));
 
     /// <summary>Decrypts a path; null if a name was not encrypted with this key.</summary>
     public TreePath? Open(TreePath path)
     {
         if (names is null || path.IsRoot) return path;
-        return OpenDirectory(path.Parent) is { } above && names.OpenName(path.Name) is { } name && IsName(name) ? above.Child(name) : null;
+        return OpenDirectory(path.Parent) is { } above && LongNames!.Open(path.Name) is { } name && IsName(name) ? above.Child(name) : null;
     }
 
     /// <summary>Encrypts the target of a link.</summary>
@@ -35,12 +39,12 @@ internal sealed class PathCipher(NameCipher? names)
         return names.OpenTarget(target.Span) is { } opened ? opened.AsMemory() : default(ReadOnlyMemory<byte>?);
     }
 
-    /// <summary>Length in bytes of the longest encrypted name in a path.</summary>
+    /// <summary>Length in bytes of the longest encrypted name in a path; 0 if long ones are shortened.</summary>
     public int Longest(TreePath path)
     {
         var longest = 0;
         foreach (var range in path.Bytes.Split((byte)'/')) longest = Math.Max(longest, path.Bytes[range].Length);
-        return names is null ? longest : NameCipher.LengthOf(longest);
+        return names is null ? longest : shortens ? 0 : NameCipher.LengthOf(longest);
     }
 
     // Somebody with the key could have encrypted an invalid name.
@@ -50,7 +54,7 @@ internal sealed class PathCipher(NameCipher? names)
     {
         if (path.IsRoot) return path;
         if (_closed.TryGetValue(path, out var known)) return known;
-        var made = CloseDirectory(path.Parent).Child(names!.Name(path.Name));
+        var made = CloseDirectory(path.Parent).Child(LongNames!.Close(path.Name));
         if (_closed.Count >= MaxRemembered) _closed.Clear();
         return _closed[path] = made;
     }
@@ -60,6 +64,8 @@ internal sealed class PathCipher(NameCipher? names)
         if (path.IsRoot) return path;
         if (_opened.TryGetValue(path, out var known)) return known;
         var opened = Open(path);
+        // A long name may become known later.
+        if (opened is null) return null;
         if (_opened.Count >= MaxRemembered) _opened.Clear();
         return _opened[path] = opened;
     }

@@ -90,8 +90,7 @@ public sealed class SealedLargeListingTests : SealedContract
 [Trait("user", "any")]
 [Abilities(
     (StoreAbilities.Local & ~Lost) | Ability.EncryptedStore | Ability.PlantSpecial,
-    AsRoot = StoreAbilities.LocalAsRoot,
-    LongestName = 143)]
+    AsRoot = StoreAbilities.LocalAsRoot)]
 public sealed class SealedLocalTests : SealedContract
 {
     private readonly TempDirectory _directory = new();
@@ -104,20 +103,6 @@ public sealed class SealedLocalTests : SealedContract
 
     protected override ValueTask<IStore> OpenAsync() =>
         ValueTask.FromResult<IStore>(Seen(LocalStore.Open("lab", _directory.Path, new LocalStoreOptions { Writable = true, ClientEncryption = ClientEncryption })));
-
-    [Fact]
-    public async Task A_name_that_is_too_long_when_encrypted_is_reported_as_it_is()
-    {
-        var wanted = new Entry { Path = TreePath.From(new string('a', 150)), Kind = EntryKind.File, Mode = Modes.O600 };
-        await using var content = new BytesReader("1"u8.ToArray());
-        var refused = await Assert.ThrowsAsync<StoreException>(async () =>
-        {
-            await using var staged = await Store.GetCapability<IStagingStore>()!.StageAsync(new WriteRequest { Wanted = wanted, Content = content }, Cancellation);
-            await staged.PublishAsync(Cancellation);
-        });
-        Assert.Equal(wanted.Path, refused.Path);
-        Assert.Contains("names: false", refused.Cause, StringComparison.Ordinal);
-    }
 
     protected override void PlantSpecial(TreePath path) =>
         Posix.Mkfifo(Posix.Join(_directory.Path, Inside(path).Bytes), Modes.O666);

@@ -1,0 +1,113 @@
+using System.Collections.Concurrent;
+using Holdfast.Adapters.Encryption;
+using Holdfast.Engine.Abstractions;
+using Holdfast.Engine.Model;
+
+namespace Holdfast.Adapters.Stores.Encrypted;
+
+/// <summary>
+/// Names that are too long for a file system when they are encrypted. They are stored under a short name that follows
+/// from them, so that files are found and renamed without a table. Only listings need the system file with the name.
+/// </summary>
+/// <param name="cipher">Encrypts names.</param>
+/// <param name="shortens">Whether the store has a limit. Other stores have such names in full, and keep them so.</param>
+internal sealed class LongNames(NameCipher cipher, bool shortens)
+{
+    /// <summary>The folder of <c>.holdfast</c> that has a file for each name.</summary>
+    public const string Folder = "names";
+
+    private const int LongestName = 255;
+    private readonly ConcurrentDictionary<TreePath, TreePath> _plain = new();
+    private readonly ConcurrentDictionary<TreePath, TreePath> _stored = new();
+    private readonly ConcurrentDictionary<TreePath, Lazy<Task>> _recorded = new();
+
+    // No encrypted name has a hyphen.
+    private static ReadOnlySpan<byte> Prefix => "long-"u8;
+
+    /// <summary>The stored form of a name.</summary>
+    public byte[] Close(ReadOnlySpan<byte> name)
+    {
+        if (NameCipher.LengthOf(name.Length) <= LongestName)
+            return cipher.Name(name);
+        var plain = TreePath.Trusted(name.ToArray());
+        if (_stored.TryGetValue(plain, out var listed))
+            return listed.Bytes.ToArray();
+        var shortName = ShortOf(name);
+        _plain[shortName] = plain;
+        return shortens ? shortName.Bytes.ToArray() : cipher.Name(name);
+    }
+
+    /// <summary>The name that a stored one stands for; null if it is of another key, or not known.</summary>
+    public byte[]? Open(ReadOnlySpan<byte> stored)
+    {
+        var name =
+            !stored.StartsWith(Prefix) ? cipher.OpenName(stored)
+            : _plain.TryGetValue(TreePath.Trusted(stored.ToArray()), out var known) ? known.Bytes.ToArray()
+            : null;
+        // A store may have been copied to another kind of store, which would use the other form.
+        if (name is not null && NameCipher.LengthOf(name.Length) > LongestName)
+            _stored[TreePath.Trusted(name)] = TreePath.Trusted(stored.ToArray());
+        return name;
+    }
+
+    /// <summary>Writes the files for the short names in a stored path, before an entry gets that path.</summary>
+    public async ValueTask RecordAsync(TreePath stored, ISystemFileStore files, CancellationToken cancellation)
+    {
+        foreach (var name in ShortNamesIn(stored))
+        {
+            var write = _recorded.GetOrAdd(
+                name,
+                new Lazy<Task>(() =>
+                    files.WriteSystemFileAsync(Folder, name.ToString(), _plain[name].Memory, cancellation).AsTask()
+                )
+            );
+            try
+            {
+                await write.Value;
+            }
+            catch
+            {
+                _recorded.TryRemove(KeyValuePair.Create(name, write));
+                throw;
+            }
+        }
+    }
+
+    /// <summary>Reads the files for the short names in a stored path.</summary>
+    /// <returns>Whether none is missing or damaged.</returns>
+    public async ValueTask<bool> ReadAsync(TreePath stored, ISystemFileStore files, CancellationToken cancellation)
+    {
+        foreach (var name in ShortNamesIn(stored).Where(name => !_recorded.ContainsKey(name)))
+        {
+            ReadOnlyMemory<byte>? content;
+            try
+            {
+                content = await files.ReadSystemFileAsync(Folder, name.ToString(), cancellation);
+            }
+            catch (StoreException e) when (e.IsDamage)
+            {
+                return false;
+            }
+            if (content is not { } plain || ShortOf(plain.Span) != name)
+                return false;
+            _plain[name] = TreePath.Trusted(plain.ToArray());
+            _recorded[name] = new Lazy<Task>(Task.CompletedTask);
+        }
+        return true;
+    }
+
+    /// <summary>Whether a stored path has a short name.</summary>
+    public static bool IsIn(TreePath stored) => stored.Bytes.IndexOf(Prefix) >= 0;
+
+    private static IEnumerable<TreePath> ShortNamesIn(TreePath stored) =>
+        stored
+            .AndAbove()
+            .Where(path =>
+                !path.IsRoot
+                && path.Name.StartsWith(Prefix)
+                && Base32.Read(path.Name[Prefix.Length..]) is { Length: AesSiv.Overhead }
+            )
+            .Select(path => TreePath.Trusted(path.Name.ToArray()));
+
+    private TreePath ShortOf(ReadOnlySpan<byte> name) => TreePath.Trusted([.. Prefix, .. cipher.Tag(name)]);
+}
