@@ -11,7 +11,7 @@ internal sealed class Migrator(string path, string schema, IReadOnlyList<Migrati
 
     // Runs since the migration are known to the stores alone. Their catalogs tell what was done, and this machine may go on there.
     private const string Resumption =
-        $"DROP TABLE IF EXISTS {Mark}; DELETE FROM catalogs; "
+        "DELETE FROM catalogs; "
         + "INSERT INTO takeovers (store, same_machine) SELECT DISTINCT name, 1 FROM stores WHERE uuid IN (SELECT destination_uuid FROM legs) ON CONFLICT DO NOTHING";
 
     // "Hold": tells our database from any other that lies under its name.
@@ -62,7 +62,9 @@ internal sealed class Migrator(string path, string schema, IReadOnlyList<Migrati
     private static void Resume(Connection connection)
     {
         using var transaction = connection.Begin();
-        connection.Execute(Resumption);
+        connection.Execute($"DROP TABLE IF EXISTS {Mark}");
+        // A registry has no records of stores.
+        if (connection.Scalar("SELECT count(*) FROM sqlite_schema WHERE name = 'catalogs'") > 0) connection.Execute(Resumption);
         transaction.Commit();
     }
 

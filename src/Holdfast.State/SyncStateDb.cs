@@ -48,6 +48,7 @@ public sealed record SyncLogLine(DateTimeOffset Time, string? Path, string? Dest
 /// <summary>
 /// <c>sync_state.db</c>: what backups carried, for people who ask it with the <c>sqlite3</c> program. It stands beside the state and decides nothing.
 /// It is open only while something is written, so that it is nearly always free for others; one that was deleted is made again.
+/// Others may change it too. One that is found damaged while it is written is moved away.
 /// </summary>
 /// <param name="stateDirectory">The directory that holds it.</param>
 public sealed class SyncStateDb(string stateDirectory)
@@ -168,14 +169,23 @@ public sealed class SyncStateDb(string stateDirectory)
         row => new SyncFileCount(row.Text(0), row.Text(1), Names(row.Text(2)), row.Int64(3), row.Int64(4)));
 
     /// <summary>Copies it as it is at one moment into a file that is not there yet.</summary>
-    /// <returns>False when there is none.</returns>
-    public Task<bool> SnapshotAsync(string file, CancellationToken cancellation) => !File.Exists(Path) ? Task.FromResult(false) : OpenAsync(
-        connection =>
+    /// <returns>False when there is none, or it was damaged.</returns>
+    public async Task<bool> SnapshotAsync(string file, CancellationToken cancellation)
+    {
+        try
         {
-            connection.SnapshotInto(file);
-            return true;
-        },
-        cancellation);
+            return File.Exists(Path) && await OpenAsync(
+                connection =>
+                {
+                    File.Delete(file);
+                    connection.SnapshotInto(file);
+                    return true;
+                },
+                cancellation);
+        }
+        // The next backup builds it again from the state, which is what must be saved.
+        catch (StateException e) when (e.IsDamage) { return false; }
+    }
 
     /// <summary>Drops log lines from before a moment, and gives room back when much of the file is free.</summary>
     /// <returns>How many lines went.</returns>
@@ -264,10 +274,24 @@ public sealed class SyncStateDb(string stateDirectory)
 
     private static string[] Names(string text) => text.Split(',', StringSplitOptions.RemoveEmptyEntries);
 
-    private List<T> Read<T>(string query, string? parameter, Func<Statement, T> read)
+    private List<T> Read<T>(string query, string? parameter, Func<Statement, T> read) =>
+        File.Exists(Path) ? AcceptingChanges(() => ReadRows(query, parameter, read)) : [];
+
+    // The sqlite3 program writes no checksums.
+    private T AcceptingChanges<T>(Func<T> work)
+    {
+        try { return work(); }
+        catch (StateException e) when (e.IsDamage)
+        {
+            // Another thread may have accepted the changes since.
+            PageChecksums.AcceptChanges(Path);
+            return work();
+        }
+    }
+
+    private List<T> ReadRows<T>(string query, string? parameter, Func<Statement, T> read)
     {
         var rows = new List<T>();
-        if (!File.Exists(Path)) return rows;
         using var connection = Connection.Open(Path, readOnly: true);
         // Earlier versions wrote one table with the files of all jobs.
         var statement = connection.Prepare(string.Format(CultureInfo.InvariantCulture, query, HasJobFiles(connection) ? JobFiles : "files")).Bind(1, parameter);
@@ -292,12 +316,26 @@ public sealed class SyncStateDb(string stateDirectory)
         {
             StateDirectory.Prepare(stateDirectory);
             StateDirectory.MakeFile(Path);
-            using var connection = Connection.Open(Path, readOnly: false);
-            var isOld = !HasJobFiles(connection);
-            connection.Execute(Schema);
-            if (isOld) connection.Execute("INSERT OR IGNORE INTO job_files SELECT * FROM files");
-            return Task.FromResult(work(connection));
+            try { return Task.FromResult(AcceptingChanges(() => Write(work))); }
+            // The statements are fixed, so one that is refused means that the schema is damaged.
+            catch (StateException e) when (e.IsDamage || e.Code == SQLitePCL.raw.SQLITE_ERROR)
+            {
+                File.Move(Path, Path + ".damaged", overwrite: true);
+                foreach (var log in new[] { "-journal", "-wal", "-shm" }) File.Delete(Path + log);
+                throw new StateException($"{e.Message} It was moved to {FileName}.damaged.", e) { Code = SQLitePCL.raw.SQLITE_CORRUPT };
+            }
         }
+    }
+
+    private T Write<T>(Func<Connection, T> work)
+    {
+        using var connection = Connection.Open(Path, readOnly: false);
+        var isEmpty = connection.Scalar("SELECT count(*) FROM sqlite_schema") == 0;
+        if (connection.ReserveBytes(PageChecksums.Reserved) < PageChecksums.Reserved && !isEmpty) DatabaseCopy.AddChecksums(Path);
+        var isOld = !HasJobFiles(connection);
+        connection.Execute(Schema);
+        if (isOld) connection.Execute("INSERT OR IGNORE INTO job_files SELECT * FROM files");
+        return work(connection);
     }
 
     private static string Schema { get; } = Load();

@@ -175,9 +175,14 @@ public sealed class SyncRecords
     private Task WriteStatusAsync(JobConfig job, CancellationToken cancellation) =>
         _file.SetStatusAsync(new Dictionary<string, string>(StringComparer.Ordinal) { ["status"] = Standing(), ["last_job"] = job.Name, ["last_run"] = SyncTime(_time.GetUtcNow()) }, _time.GetUtcNow(), cancellation);
 
-    private async Task GuardedAsync(Func<Task> work)
+    private async Task GuardedAsync(Func<Task> work, bool mayRepeat = true)
     {
         try { await work(); }
+        catch (StateException e) when (e.IsDamage && mayRepeat && !File.Exists(_file.Path))
+        {
+            _log.Warn("daemon", "sync_state.db was damaged, and is built again without its earlier log", ("error", e.Message));
+            await GuardedAsync(work, mayRepeat: false);
+        }
         catch (StateException e) { _log.Warn("daemon", "sync_state.db could not be written; the backup itself is not affected", ("error", e.Message)); }
     }
 

@@ -31,11 +31,13 @@ internal sealed class EmbeddedDatabase : IRegistryDatabase
         try
         {
             var migrator = new Migrator(path, string.Concat(RegistrySchema.Migrations.Select(migration => migration.Sql)), RegistrySchema.Migrations);
-            migrator.Check(writer);
+            if (migrator.Check(writer) == 0) writer.ReserveBytes(PageChecksums.Reserved);
             if (writer.Column("PRAGMA journal_mode = WAL") is not ["wal"])
                 throw new StateException($"{path}: this file system does not support SQLite's write-ahead log; move the state to a local disk (--state)");
             writer.Execute("PRAGMA synchronous = FULL; PRAGMA wal_autocheckpoint = 4000; PRAGMA journal_size_limit = 67108864;");
             migrator.Migrate(writer);
+            // Only now: earlier programs would write without checksums, and refuse the database by its version.
+            DatabaseCopy.AddChecksums(path);
             writer.Prepare("UPDATE registry SET instance = ?1 WHERE instance = ''").Bind(1, RegistryTransaction.NewInstance()).Run();
             writer.Execute("PRAGMA synchronous = NORMAL");
             return new EmbeddedDatabase(writer, Connection.Open(path, readOnly: true));

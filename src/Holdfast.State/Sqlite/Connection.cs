@@ -153,9 +153,7 @@ internal sealed class Connection : IDisposable
         var cause = isChecksum ? "a page has a wrong checksum" : raw.sqlite3_errmsg(_handle).utf8_to_string();
         var advice = (isChecksum ? raw.SQLITE_CORRUPT : code & 0xff) switch
         {
-            raw.SQLITE_CORRUPT or raw.SQLITE_NOTADB =>
-                " The database is damaged: stop Holdfast, move this file away with its -wal and -shm files, and start "
-                + "it again. The next runs continue from the records in the stores.",
+            raw.SQLITE_CORRUPT or raw.SQLITE_NOTADB => $" The database is damaged: {RemedyFor(_path)}",
             raw.SQLITE_IOERR => " Its disk is full or has errors.",
             raw.SQLITE_CANTOPEN or raw.SQLITE_READONLY or raw.SQLITE_PERM => " The state directory must be writable: check the file system and the owner.",
             raw.SQLITE_FULL => " The disk is full.",
@@ -170,6 +168,17 @@ internal sealed class Connection : IDisposable
         foreach (var statement in _statements.Values) statement.Dispose();
         _statements.Clear();
         _handle.Dispose();
+    }
+
+    private static string RemedyFor(string path)
+    {
+        const string MoveAway = "stop Holdfast, move this file away with its -wal and -shm files, and start it again.";
+        return Path.GetFileName(path) switch
+        {
+            "sync_state.db" => "Holdfast builds it again from the state.",
+            "registry.db" => $"{MoveAway} Then run 'holdfast cluster promote', which builds it again from what the nodes know.",
+            _ => $"{MoveAway} The next runs continue from the records in the stores.",
+        };
     }
 
     private Statement Once(string sql)

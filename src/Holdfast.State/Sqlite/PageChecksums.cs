@@ -54,21 +54,55 @@ internal static class PageChecksums
     }
 
     /// <summary>Updates all pages of a database that is not open, if it has room for checksums.</summary>
-    public static void UpdateFile(string path)
+    public static void UpdateFile(string path) => UpdateFile(path, onlyIfChanged: false);
+
+    /// <summary>Updates all pages of a database that another program has changed, unless SQLite finds it damaged.</summary>
+    /// <returns>Whether it did.</returns>
+    /// <remarks>
+    /// Without a write-ahead log, each transaction changes the counter in the first page. So a wrong checksum in another
+    /// page is damage if that of the first is right.
+    /// </remarks>
+    public static bool AcceptChanges(string path)
+    {
+        try
+        {
+            using var other = Connection.OpenForeign(path, null);
+            other.Execute("BEGIN EXCLUSIVE");
+            return other.Column("PRAGMA integrity_check(1)") is ["ok"] && UpdateFile(path, onlyIfChanged: true);
+        }
+        catch (StateException e) when (e.IsDamage || e.Code == SQLitePCL.raw.SQLITE_ERROR)
+        {
+            return false;
+        }
+        catch (StateException e)
+        {
+            throw new StateException($"{path}: {e.Message}", e) { Code = e.Code };
+        }
+    }
+
+    private static bool UpdateFile(string path, bool onlyIfChanged)
     {
         using var file = File.OpenHandle(path, FileMode.Open, FileAccess.ReadWrite);
         var header = new byte[HeaderSize];
         if (RandomAccess.Read(file, header, 0) < HeaderSize || header[ReservedOffset] != Reserved)
-            return;
+            return false;
         var size = BinaryPrimitives.ReadUInt16BigEndian(header.AsSpan(PageSizeOffset));
         // The header has 1 for the largest size.
         var page = new byte[size == 1 ? ushort.MaxValue + 1 : size];
-        for (long offset = 0; RandomAccess.Read(file, page, offset) == page.Length; offset += page.Length)
+        if (RandomAccess.Read(file, page, 0) < page.Length || (onlyIfChanged && IsIntact(page)))
+            return false;
+        // The first page last: an update that is interrupted is then repeated.
+        for (
+            var offset = ((RandomAccess.GetLength(file) / page.Length) - 1) * page.Length;
+            offset >= 0;
+            offset -= page.Length
+        )
         {
-            if (IsIntact(page))
+            if (RandomAccess.Read(file, page, offset) < page.Length || IsIntact(page))
                 continue;
             Update(page);
             RandomAccess.Write(file, page, offset);
         }
+        return true;
     }
 }

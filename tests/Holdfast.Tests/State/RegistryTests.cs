@@ -36,16 +36,55 @@ public sealed class RegistryTests : RegistryContract
     {
         Directory.CreateDirectory(In("old"));
         var file = Path.Combine(In("old"), "registry.db");
-        StateDirectory.MakeFile(file);
-        using (var connection = Connection.Open(file, readOnly: false))
-        {
-            foreach (var statement in RegistryOfFirstSchema.Statements(migration => [migration.Sql])) connection.Execute(statement);
-            connection.Execute($"PRAGMA application_id = {0x486f6c64}");
-            connection.Execute("PRAGMA user_version = 1");
-        }
+        MakeFirstSchema(file);
         await using var registry = Holdfast.State.Registry.Registry.OpenEmbedded(In("old"), Time);
         await RegistryOfFirstSchema.CheckAsync(registry, Time, Cancellation);
         Assert.True(File.Exists(file + ".v1"));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_changed_byte_is_reported_with_the_file_and_the_remedy(bool isOfEarlierRelease)
+    {
+        var file = Path.Combine(Directory.CreateDirectory(In("damaged")).FullName, "registry.db");
+        if (isOfEarlierRelease) MakeFirstSchema(file);
+        await using (var registry = Holdfast.State.Registry.Registry.OpenEmbedded(In("damaged"), Time))
+            await registry.AddNodeAsync(new FakeNode("gpu-host-1", NodeRole.Source).Node, Cancellation);
+        var bytes = await File.ReadAllBytesAsync(file, Cancellation);
+        for (int at; (at = bytes.AsSpan().IndexOf("gpu-host-1"u8)) >= 0;) bytes[at + 9]++;
+        await File.WriteAllBytesAsync(file, bytes, Cancellation);
+
+        var error = await Assert.ThrowsAnyAsync<Exception>(async () =>
+        {
+            await using var damaged = Holdfast.State.Registry.Registry.OpenEmbedded(In("damaged"), Time);
+            await damaged.ReadAsync(Cancellation);
+        });
+
+        Assert.Contains($"{file}: a page has a wrong checksum", error.Message, StringComparison.Ordinal);
+        Assert.Contains("holdfast cluster promote", error.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task The_copy_from_before_a_migration_can_be_migrated_again()
+    {
+        var file = Path.Combine(Directory.CreateDirectory(In("old")).FullName, "registry.db");
+        MakeFirstSchema(file);
+        await Holdfast.State.Registry.Registry.OpenEmbedded(In("old"), Time).DisposeAsync();
+        File.Copy(file + ".v1", file, overwrite: true);
+
+        await using var registry = Holdfast.State.Registry.Registry.OpenEmbedded(In("old"), Time);
+
+        await RegistryOfFirstSchema.CheckAsync(registry, Time, Cancellation);
+    }
+
+    private static void MakeFirstSchema(string file)
+    {
+        StateDirectory.MakeFile(file);
+        using var connection = Connection.Open(file, readOnly: false);
+        foreach (var statement in RegistryOfFirstSchema.Statements(migration => [migration.Sql])) connection.Execute(statement);
+        connection.Execute($"PRAGMA application_id = {0x486f6c64}");
+        connection.Execute("PRAGMA user_version = 1");
     }
 
     protected override ValueTask<IRegistry> OpenAsync(TimeProvider time) => ValueTask.FromResult<IRegistry>(Holdfast.State.Registry.Registry.OpenEmbedded(In("state"), time));

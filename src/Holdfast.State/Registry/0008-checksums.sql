@@ -1,0 +1,1 @@
+-- From this version on an embedded registry has page checksums, which earlier programs would not write.
