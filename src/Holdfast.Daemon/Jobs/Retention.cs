@@ -17,7 +17,9 @@ internal sealed class Retention(HoldfastConfig config, IStateDb state, Func<stri
 
     // In runs that replace more, most files have changed once.
     private const int MaxOperations = 10_000;
+    private const long ManyBytes = 50_000_000;
     private static readonly TimeSpan Every = TimeSpan.FromHours(1);
+    private static readonly TimeSpan LeastPause = TimeSpan.FromMinutes(1);
 
     /// <summary>Whether the trash of a store contains versions of a backup.</summary>
     public static bool Governs(HoldfastConfig config, string store) =>
@@ -78,7 +80,7 @@ internal sealed class Retention(HoldfastConfig config, IStateDb state, Func<stri
     /// <summary>Deletes what has expired, once an hour. A backup records that as a run of its own.</summary>
     /// <param name="job">The job.</param>
     /// <param name="store">Its destination.</param>
-    /// <param name="added">Bytes of versions that the last run added. Thinning does not wait after many.</param>
+    /// <param name="added">Bytes of versions that the last run added. It does not wait once runs have added many.</param>
     /// <param name="cancellation">Cancels the call.</param>
     public async Task AfterAsync(JobConfig job, IStore store, long added, CancellationToken cancellation)
     {
@@ -89,9 +91,29 @@ internal sealed class Retention(HoldfastConfig config, IStateDb state, Func<stri
         )
             return;
         var (now, key) = (time.GetUtcNow(), $"{Kind}/{job.Name}");
-        var last = (await state.Stores.FindTrashAsync(store.Facts.Uuid, key, cancellation))?.SweptAt;
-        if (last <= now && now - last < Every && !(job.Keep.MayThin && added > 50_000_000))
-            return;
+        if (await state.Stores.FindTrashAsync(store.Facts.Uuid, key, cancellation) is { } last && last.SweptAt <= now)
+        {
+            // Only these rules let a version expire because newer ones were added.
+            var grown = job.Keep is { MayThin: true } or { Last: not null } or { For: null } ? Math.Max(added, 0) : 0;
+            var pause =
+                grown > ManyBytes && job.Keep.MayThin ? TimeSpan.Zero
+                : last.Bytes + grown > ManyBytes ? LeastPause
+                : Every;
+            if (now - last.SweptAt < pause)
+            {
+                if (grown > 0)
+                    await state.Stores.SaveTrashAsync(
+                        store.Facts.Uuid,
+                        key,
+                        last with
+                        {
+                            Bytes = last.Bytes + grown,
+                        },
+                        cancellation
+                    );
+                return;
+            }
+        }
         var plan = await RetentionPlan.ReadAsync(config, state, job, store, time, cancellation);
         // Nothing would expire, and the hour should not begin before something can.
         if (plan.Deleter.IsUnconfirmed)

@@ -83,6 +83,22 @@ public sealed class RetentionTests : IAsyncDisposable
         Assert.Equal(2, Assert.Single(offered).Frees.Bytes);
     }
 
+    [Fact]
+    public async Task Versions_do_not_wait_for_the_hour_once_many_small_runs_have_added_much()
+    {
+        await SaveAsync("1");
+        await KeptAsync();
+        var counts = new List<int>();
+        foreach (var content in new[] { "22", "333", "4444", "55555" })
+        {
+            await SaveAsync(content);
+            await Retention().AfterAsync(_job, _lab.Destination, 20_000_000, DaemonFixture.None);
+            counts.Add((await VersionsAsync()).Count);
+        }
+
+        Assert.Equal([1, 2, 1, 2], counts);
+    }
+
     private async Task<SyncPair> PairAsync() => (await _lab.State.Baselines.FindPairAsync("backup", _lab.Destination.Facts.Uuid, DaemonFixture.None))!;
 
     private async Task<IEnumerable<long>> NumbersAsync() =>
