@@ -74,7 +74,8 @@ internal sealed class HeldPlan
     /// <param name="cancellation">Gives up.</param>
     public async Task FitAsync(bool mayEmptyRecent, CancellationToken cancellation)
     {
-        if (_request.Destination.GetCapability<ICapacityStore>() is not { } store) return;
+        var store = _request.Destination.GetCapability<ICapacityStore>();
+        if (store is null && !_request.IsAssumedFull) return;
         var demand = await DemandAsync(_ => true, cancellation);
         var room = await RoomAsync();
         if (!demand.FitsIn(room) && !_request.PlanOnly) room = await ReclaimAsync([]);
@@ -112,11 +113,13 @@ internal sealed class HeldPlan
             Shortage = Shortage with { Message = $"{Shortage.Message}; the backup keeps {kept} until keep.deleted is set" };
         }
 
-        async ValueTask<Room> RoomAsync() => PlanGuard.RoomOf(await store.CapacityAsync(cancellation), _request.Guards);
+        async ValueTask<Room> RoomAsync() =>
+            store is null ? new Room(0, long.MaxValue) : PlanGuard.RoomOf(await store.CapacityAsync(cancellation), _request.Guards);
 
         async ValueTask<Room> ReclaimAsync(IReadOnlyList<Reclaimable> deleted)
         {
             foreach (var same in deleted.GroupBy(one => one.Delete)) await same.Key([.. same], cancellation);
+            if (store is null) return Reclaimable.After(deleted, await RoomAsync());
             await store.ReleaseSpareAsync(cancellation);
             return await RoomAsync();
         }

@@ -114,16 +114,16 @@ internal sealed class RunPlan(IStateDb state, RunRequest request, SyncPair? pair
     /// <param name="cancellation">Gives up.</param>
     public async Task<HeldPlan?> HoldAsync(IReadOnlyList<Refusal> refusals, CancellationToken cancellation)
     {
-        if (refusals.Count == 0 && request is not { Scope.IsAll: false, Question: not null }) return null;
+        if (refusals.Count == 0 && !request.IsAssumedFull && request is not { Scope.IsAll: false, Question: not null }) return null;
         var held = await HeldPlan.FindAsync(state, request, _stored, [.. refusals.Where(refusal => refusal.MayBeApproved)], cancellation);
-        if (refusals.Any(refusal => !refusal.MayBeApproved)) await held.FitAsync(request.MayEmptyRecent, cancellation);
+        if (request.IsAssumedFull || refusals.Any(refusal => !refusal.MayBeApproved)) await held.FitAsync(request.MayEmptyRecent, cancellation);
         return held is { Count: 0, Refusals.Count: 0, Shortage: null, Reclaimed: null } ? null : held;
     }
 
     /// <summary>Ends a run that only plans, with what a run would ask about, delete to make room, and leave out.</summary>
     public async Task<RunRecord> PreviewAsync(RunRecord run, IReadOnlyList<Refusal> refusals, CancellationToken cancellation)
     {
-        if (refusals.All(refusal => refusal.MayBeApproved)) return run.PlannedWith(refusals);
+        if (!request.IsAssumedFull && refusals.All(refusal => refusal.MayBeApproved)) return run.PlannedWith(refusals);
         var held = await HoldAsync(refusals, cancellation);
         if (held is null) return run.PlannedWith([]);
         run = run.PlannedWith(held.Shortage is { } shortage ? [.. held.Refusals, shortage] : held.Refusals);

@@ -60,6 +60,9 @@ public sealed record RunRequest
     /// <summary>Which paths are included.</summary>
     public FilterSet Filters { get; init; } = FilterSet.Empty;
 
+    /// <summary>Whether a destination that does not tell its free space is taken to have none.</summary>
+    public bool IsAssumedFull { get; init; }
+
     /// <summary>A directory that <see cref="Filters"/> exclude without a rule of the user; null for none.</summary>
     public ReservedDirectory? Reserved { get; init; }
 

@@ -193,10 +193,22 @@ public sealed class FakeS3(TimeProvider time) : HttpMessageHandler
         {
             Requests++;
             var call = new FakeCall(request, body);
-            var response = Deny(call) ?? Body(call) ?? (call.Key.Length == 0 ? OfBucket(call) : call.UploadId is { } upload ? OfUpload(call, upload) : OfObject(call));
+            var response = Deny(call) ?? OverQuota(call, body.Length) ?? Body(call) ?? (call.Key.Length == 0 ? OfBucket(call) : call.UploadId is { } upload ? OfUpload(call, upload) : OfObject(call));
             response.Headers.Date = time.GetUtcNow();
             return response;
         }
+    }
+
+    /// <summary>Bytes that all objects may take; null for no limit.</summary>
+    public long? Quota { get; set; }
+
+    private HttpResponseMessage? OverQuota(FakeCall call, int sent)
+    {
+        if (Quota is null || call.Method != HttpMethod.Put) return null;
+        var contents = Contents;
+        var added = (call.Source is { } copied ? contents.GetValueOrDefault(copied)?.Length ?? 0 : sent) - (contents.GetValueOrDefault(call.Key)?.Length ?? 0);
+        return contents.Values.Sum(content => (long)content.Length) + added > Quota
+            ? Fault(HttpStatusCode.BadRequest, "XMinioAdminBucketQuotaExceeded", "Bucket quota exceeded") : null;
     }
 
     // Without the permission to list, a missing object is answered like a forbidden one.

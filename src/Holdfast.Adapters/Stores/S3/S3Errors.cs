@@ -58,6 +58,7 @@ internal static class S3Errors
         S3RefusedException { ErrorCode: "KeyTooLongError" } e =>
             new StoreException(store, path, StoreFault.Other, "the name is too long for the bucket (KeyTooLongError)",
                 e) { Advice = "shorten the name or that of a parent directory, or exclude it" },
+        S3RefusedException e when IsOverQuota(e) => Fail(store, path, StoreFault.Full, $"the quota is exceeded ({e.Message})", e),
         S3RefusedException { StatusCode: HttpStatusCode.Forbidden, ErrorCode: "" or "AccessDenied", Permission: { } permission } e =>
             Fail(store, path, StoreFault.Denied, $"the server denied access ({Text(e)}): the account needs {permission}", e),
         S3RefusedException { StatusCode: HttpStatusCode.Forbidden } e => Fail(store, path, StoreFault.Denied, $"the server denied access ({Text(e)})", e),
@@ -65,13 +66,17 @@ internal static class S3Errors
             new StoreException(store, path, StoreFault.Other, $"the server refused a file with the storage class {storageClass} ({Text(e)})", e)
             { Advice = "set storage-class to one that the server supports, or remove it to use the default of the bucket" },
         S3RefusedException { StatusCode: HttpStatusCode.InsufficientStorage } e => Fail(store, path, StoreFault.Full, $"no space left ({Text(e)})", e),
-        S3RefusedException { ErrorCode: "QuotaExceeded" } e => Fail(store, path, StoreFault.Full, $"the quota is exceeded ({e.Message})", e),
         S3RefusedException e => Fail(store, path, Classify(e).Kind == FailureKind.Permanent ? StoreFault.Other : StoreFault.Transient, Text(e), e),
         _ when ConnectionErrors.Explain(error) is { } cause => Unavailable(store, path, cause, error, isPermanent: true),
         AmazonClientException or S3RedirectException => Unavailable(store, path, error.Message, error, isPermanent: Classify(error).Kind == FailureKind.Permanent),
         _ when Classify(error).Kind != FailureKind.Permanent => Fail(store, path, StoreFault.Transient, error.Message, error),
         _ => error,
     };
+
+    // Ceph and MinIO have codes for it. Garage only denies access.
+    private static bool IsOverQuota(S3RefusedException e) =>
+        e.ErrorCode is "QuotaExceeded" or "XMinioAdminBucketQuotaExceeded"
+        || (e.StatusCode == HttpStatusCode.Forbidden && e.Message.Contains("quota is reached", StringComparison.Ordinal));
 
     private static StoreException Unavailable(string store, TreePath path, string cause, Exception inner, bool isPermanent) =>
         new(store, path, StoreFault.Unavailable, cause, inner) { IsPermanent = isPermanent };

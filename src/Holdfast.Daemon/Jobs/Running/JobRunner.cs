@@ -77,23 +77,14 @@ internal sealed class JobRunner(
     /// <summary>
     /// Runs a job by command. Recent trash, or the oldest versions of a backup, make room for new files.
     /// </summary>
-    public Task<IReadOnlyList<RunRecord>> MakeRoomAsync(
-        IJobGate gate,
-        string name,
-        bool planOnly,
-        RunBegun? begun,
-        CancellationToken cancellation
-    ) =>
-        RunAsync(
-            gate,
-            new RunOrder(Find(name), "", RunTrigger.Command, Scope.All)
-            {
-                MakesRoom = true,
-                IsPlanOnly = planOnly,
-                Begun = begun,
-            },
-            cancellation
-        );
+    public async Task<IReadOnlyList<RunRecord>> MakeRoomAsync(IJobGate gate, string name, bool planOnly, RunBegun? begun, CancellationToken cancellation)
+    {
+        var order = new RunOrder(Find(name), "", RunTrigger.Command, Scope.All) { MakesRoom = true, IsPlanOnly = planOnly, Begun = begun };
+        var runs = await RunAsync(gate, planOnly ? order with { FullStores = order.Job.To } : order, cancellation);
+        // That a bucket has reached its quota shows only when it refuses a file.
+        string[] full = [.. runs.Where(run => run.LacksRoom && !run.Reasons.HasFlag(RunReasons.FreeSpace)).Select(run => run.Destination)];
+        return planOnly || full.Length == 0 ? runs : await RunAsync(gate, order with { FullStores = full }, cancellation);
+    }
 
     /// <summary>Helps other nodes with the parts of a job.</summary>
     public Task<RunRecord> HelpAsync(JobConfig job, string destination, CancellationToken cancellation) =>

@@ -21,6 +21,9 @@ internal sealed record RunOrder(JobConfig Job, string Destination, RunTrigger Tr
     /// <summary>Whether recent trash, or the oldest versions of a backup, may make room for new files.</summary>
     public bool MakesRoom { get; init; }
 
+    /// <summary>The destinations that are taken to be full, if they do not tell their free space.</summary>
+    public IReadOnlyCollection<string> FullStores { get; init; } = [];
+
     /// <summary>The source, if other destinations read it at the same time; null to open it alone.</summary>
     public SourceShare? Source { get; init; }
 

@@ -77,6 +77,7 @@ internal sealed class SyncJob(Func<RunRequest, RunRequest>? adjust = null) : IJo
             PlanOnly = order.IsPlanOnly,
             MountsAreGone = order.MountsAreGone,
             MayEmptyRecent = order.MakesRoom,
+            IsAssumedFull = order.FullStores.Contains(order.Destination),
             FindChanges = order.FindChanges is null || job.KindInfo.RemovesSource ? null : FindChangesAsync,
             IsBehind = order.IsBehind,
             MayBeEmpty = await MayBeEmptyAsync(run, cancellation),
