@@ -130,7 +130,10 @@ public sealed record JobConfig
     public SharePart? Part { get; init; }
 
     /// <summary>Whether its snapshots can be pinned. Those of parts and of the copies of a cluster cannot.</summary>
-    public bool HasPins { get => field && Part is null; init; } = true;
+    public bool HasPins { get; init; } = true;
+
+    /// <summary>Whether its catalogs have its rules. Nodes read the catalogs of parts all the time, not only after a loss.</summary>
+    public bool RecordsRules => HasPins && Part is null;
 
     /// <summary>How it divides its destinations; null if it does not.</summary>
     public StoreDivision? Division { get => Parts == 1 ? null : field ?? new StoreDivision(Name, Parts); init; }

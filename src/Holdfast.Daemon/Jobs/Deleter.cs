@@ -53,7 +53,7 @@ internal sealed class Deleter(IStateDb state, IStore store, JobConfig job)
             deleter.Pairs.Add(pair);
             var catalog = await state.Catalogs.FindAsync(pair, cancellation);
             deleter.IsUnconfirmed |= catalog is { IsUnconfirmed: true };
-            if (writer.HasPins && catalog?.InheritedAt is { } inherited)
+            if (writer.RecordsRules && catalog?.InheritedAt is { } inherited)
                 (deleter.HasInheritedRules, deleter._heldUntil) = (true, Math.Max(deleter._heldUntil, inherited));
             if (writer.HasPins && await state.Snapshots.FindUnknownPinsAsync(pair, cancellation) is { } until)
                 deleter._heldUntil = Math.Max(deleter._heldUntil, until.ToUnixTimeSeconds());

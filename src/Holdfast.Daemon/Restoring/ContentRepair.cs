@@ -15,6 +15,7 @@ internal sealed class ContentRepair(
     CheckedRun check,
     SyncPair pair,
     IReadOnlyList<Damage> damages,
+    PartLocks parts,
     TimeProvider time
 ) : IAsyncDisposable
 {
@@ -213,10 +214,16 @@ internal sealed class ContentRepair(
     private async Task<IStore> OpenWritableAsync(CancellationToken cancellation)
     {
         var facts = check.Request.Destination.Facts;
-        if (
-            facts.Division is not null
-            || await StoreWriter.IsOthersAsync(state, check.Request.Destination, cancellation)
-        )
+        if (facts.Division is not null)
+        {
+            var (job, source) = (check.Writer.Name, check.Request.Source!.Facts.Name);
+            var held = await parts.HoldAsync(check.Stores, facts, source, check.Writer.Part?.Number, cancellation);
+            _opened.Push(held);
+            return await new CatalogKeeper(state, time).IsBehindAsync(job, source, held.Store, cancellation)
+                ? throw Refused($"another node has changed {job} since the check began")
+                : held.Store;
+        }
+        if (await StoreWriter.IsOthersAsync(state, check.Request.Destination, cancellation))
             throw Refused("other machines may write to this store");
         var store = await check.Stores.OpenAsync(
             facts.Name,

@@ -56,6 +56,15 @@ public sealed class CatalogKeeper(IStateDb state, TimeProvider time, string fold
         return catalog is not null && await HeaderAsync(catalog, store, files, cancellation) is { } header && await state.Runs.FindAsync(header.Run, cancellation) is null;
     }
 
+    /// <summary>Whether a run of a part has changed something that only its journal has.</summary>
+    public static async Task<bool> IsUnfinishedAsync(IStore store, string job, string source, CancellationToken cancellation)
+    {
+        ArgumentNullException.ThrowIfNull(store);
+        return store.GetCapability<ISystemFileStore>() is { } files
+            && (await files.ListSystemFilesAsync(PartJournal.Folder, cancellation))
+                .Any(file => file.Name.StartsWith(CatalogFile.NameOf(job, source) + ".", StringComparison.Ordinal));
+    }
+
     /// <summary>Reads the catalogs of all jobs that carried to a store, where they tell more than the state knows.</summary>
     /// <returns>What could not be read.</returns>
     /// <exception cref="StoreException">A catalog was written by a newer program, or the store cannot be read.</exception>
@@ -187,6 +196,13 @@ public sealed class CatalogKeeper(IStateDb state, TimeProvider time, string fold
         };
         using var writer = new CatalogWriter(header, PartSize);
         var (file, lines) = (new CatalogFile(known.Name, draft.Segment.First, draft.Segment.Last, 1, false), 0L);
+        // Other nodes know by the run that they have read this segment. The state lists only runs of the job itself.
+        if (store.Facts.Division is not null && run.Job != pair.Job)
+        {
+            var steady = (await state.Runs.TimeAsync(run.Started, cancellation)).Seconds;
+            var ended = run with { State = RunState.Succeeded, Ended = header.Written, Message = null };
+            writer.Add(new CatalogRun(run.Started.ToUnixTimeMilliseconds(), steady, ended));
+        }
         // Read ahead: the state is read while what came before is written down and compressed.
         await using var recorded = new EntryStream<CatalogLine>(state.Catalogs.ReadAsync(draft, cancellation), static (_, _) => -1, "catalog", cancellation);
         await recorded.AdvanceAsync(cancellation);
@@ -219,6 +235,18 @@ public sealed class CatalogKeeper(IStateDb state, TimeProvider time, string fold
             if ((await state.Runs.PastAsync(copy.Pair.Job, copy.Destination, cancellation)).Latest is { } last)
                 await WriteAsync(copy.Pair, last with { Source = copy.Source }, store, cancellation);
         }
+    }
+
+    /// <summary>The same for a store that is written in parts. Needs the leases of all parts.</summary>
+    /// <param name="store">The store.</param>
+    /// <param name="change">What changed them. Each catalog gets a run of its own, by which other nodes notice it.</param>
+    /// <param name="cancellation">Cancels the call.</param>
+    public async Task WritePartsAsync(IStore store, RunRecord change, CancellationToken cancellation)
+    {
+        ArgumentNullException.ThrowIfNull(store);
+        ArgumentNullException.ThrowIfNull(change);
+        foreach (var (i, copy) in (await state.Versions.CopiesToAsync(store.Facts.Uuid, cancellation)).Index())
+            await WriteAsync(copy.Pair, change with { Id = $"{change.Id}-{i + 1:D2}", Source = copy.Source }, store, cancellation);
     }
 
     // An older copy of the state knows the catalog under the name that its job had then.

@@ -11,7 +11,7 @@ namespace Holdfast.Engine.Running;
 /// </summary>
 internal sealed class PartJournal(IStateDb state, RunRequest request, TimeProvider time)
 {
-    private const string Folder = "journal";
+    internal const string Folder = "journal";
     private const string Next = "next";
     private const int ChunkSize = 1000;
     private readonly string _name = CatalogFile.NameOf(request.BaselineJob, request.Source?.Facts.Name ?? "") + ".";

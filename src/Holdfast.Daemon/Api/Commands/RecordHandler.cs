@@ -63,12 +63,8 @@ internal static class RecordHandler
             ? await FindHeldAsync(catalogs?.State ?? services.State, store, name, cancellation)
             : last ?? await names.FindAsync(name, cancellation);
         var (copy, snapshot) = stored;
-        // The next node that does a part would not know of the pin.
-        if (SharePart.ShareOf(copy.Pair.Job) is not null)
-            throw new JobException(
-                $"{copy.Destination}: snapshots of a job in parts cannot be pinned; use a 'keep' rule"
-            );
-        if (catalogs is not null && catalogs.Stores.Contains(copy.Destination))
+        var isOfParts = SharePart.ShareOf(copy.Pair.Job) is not null;
+        if (!isOfParts && catalogs is not null && catalogs.Stores.Contains(copy.Destination))
             throw new JobException(
                 $"{copy.Destination}: only its catalog has snapshot {name}; first run: holdfast run {copy.Pair.Job}"
             );
@@ -77,6 +73,20 @@ internal static class RecordHandler
         );
         if (isDry)
             return (row, "Nothing was changed");
+        if (isOfParts)
+        {
+            var pins = new PartPins(services.State, copy.Pair.DestinationUuid);
+            Task<string?> ChangeAsync(CancellationToken token) =>
+                EditorOf(services)
+                    .PinPartsAsync(
+                        services.Ids.Next(),
+                        copy.Destination,
+                        copy.Pair.DestinationUuid,
+                        () => isAnswer ? pins.ConfirmAsync(token) : pins.SetAsync(stored.Moment, isPinned, token),
+                        token
+                    );
+            return (row, await services.Gate.ReserveAsync([copy.Destination], ChangeAsync, cancellation));
+        }
         await (
             !isAnswer ? services.State.Snapshots.PinAsync(copy.Pair, snapshot.Number, isPinned, cancellation)
             : name == Doubtful ? services.State.Snapshots.ConfirmPinsAsync(copy.Pair, cancellation)
@@ -220,5 +230,5 @@ internal static class RecordHandler
         return PendingPurges.Describe(left) ?? $"{store} is not connected; connect it and purge again";
     }
 
-    private static RecordEditor EditorOf(Services services) => new(services.State, services.Stores, services.Time);
+    private static RecordEditor EditorOf(Services services) => services.Runner.Editor;
 }

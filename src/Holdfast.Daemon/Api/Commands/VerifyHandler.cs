@@ -3,6 +3,8 @@ using Holdfast.Contracts.Commands;
 using Holdfast.Daemon.Cluster.Archiving;
 using Holdfast.Daemon.Configuration;
 using Holdfast.Daemon.Jobs.Running;
+using Holdfast.Engine.Abstractions;
+using Holdfast.Engine.Cluster;
 using Holdfast.Engine.Model;
 using Holdfast.Engine.Verifying;
 
@@ -157,17 +159,34 @@ internal static class VerifyHandler
             await call.RowAsync(Rows.Of(run), RowJson.Default.RunRow, cancellation);
             if (run.State == RunState.Failed)
                 continue;
-            var seen = await new CheckFindings(call.Services.State).OpenAsync(
-                writerOf(run),
+            await using var destination = await call.Services.Stores.OpenAsync(
                 run.Destination,
+                null,
+                writable: false,
                 cancellation
             );
-            findings.AddRange(seen);
+            // Each part of a job has its own records and findings.
+            string[] writers =
+                destination.Facts.Division is { } division && division.Job == writerOf(run)
+                    ?
+                    [
+                        .. Enumerable
+                            .Range(1, division.Parts)
+                            .Select(part => new SharePart(part, division.Parts).NameIn(division.Job)),
+                    ]
+                    : [writerOf(run)];
+            var before = findings.Count;
+            foreach (var writer in writers)
+                findings.AddRange(
+                    await new CheckFindings(call.Services.State).OpenAsync(writer, run.Destination, cancellation)
+                );
+            var seen = findings.Skip(before).Select(open => open.Finding);
             var summary = await SummaryAsync(
-                call.Services,
-                writerOf(run),
+                call.Services.State.Baselines,
+                destination.Facts,
+                writers,
                 run,
-                seen.Select(open => open.Finding),
+                seen,
                 cancellation
             );
             await call.Sink.OutputAsync(summary, cancellation);
@@ -179,24 +198,29 @@ internal static class VerifyHandler
     }
 
     private static async Task<string> SummaryAsync(
-        Services services,
-        string writer,
+        IBaselines baselines,
+        StoreFacts destination,
+        IEnumerable<string> writers,
         RunRecord run,
         IEnumerable<Finding> findings,
         CancellationToken cancellation
     )
     {
-        await using var destination = await services.Stores.OpenAsync(
-            run.Destination,
-            null,
-            writable: false,
-            cancellation
-        );
-        var baselines = services.State.Baselines;
-        var pair = await baselines.OpenPairAsync(writer, destination.Facts.Uuid, cancellation);
-        using var ours = new RootHasher(TreeSide.Source, destination.Facts.Fidelity);
-        using var theirs = new RootHasher(TreeSide.Destination, destination.Facts.Fidelity);
-        await foreach (var row in baselines.ReadAsync(pair, Scope.All, cancellation))
+        var rows = AsyncEnumerable.Empty<BaselineEntry>();
+        foreach (var writer in writers)
+        {
+            var pair = await baselines.OpenPairAsync(writer, destination.Uuid, cancellation);
+            rows = SortedStreams.UnionAsync(
+                rows,
+                baselines.ReadAsync(pair, Scope.All, cancellation),
+                (left, right) =>
+                    CanonicalOrder.Compare(left.Path.Bytes, left.IsDirectory, right.Path.Bytes, right.IsDirectory),
+                cancellation
+            );
+        }
+        using var ours = new RootHasher(TreeSide.Source, destination.Fidelity);
+        using var theirs = new RootHasher(TreeSide.Destination, destination.Fidelity);
+        await foreach (var row in rows)
         {
             ours.Add(row);
             theirs.Add(row);

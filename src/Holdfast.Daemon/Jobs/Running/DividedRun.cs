@@ -393,6 +393,7 @@ internal sealed class DividedRun(RunServices services, RunOrder order)
         {
             State = open > 0 && sum.Tally.Done == 0 ? RunState.Failed : RunState.Partial,
             Message = string.Join("; ", messages),
+            LacksRoom = failed.Length > 0 && Array.TrueForAll(failed, made => made.LacksRoom),
             MayPass = _made.Exists(made => made.MayPass),
         };
     }

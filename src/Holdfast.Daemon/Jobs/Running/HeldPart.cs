@@ -36,6 +36,9 @@ internal sealed class HeldPart : IAsyncDisposable
         _renewing = RenewAsync();
     }
 
+    /// <summary>The job.</summary>
+    public DividedJob Job => _job;
+
     /// <summary>The lease.</summary>
     public PartLease Lease { get; }
 

@@ -102,7 +102,7 @@ public sealed class JobRequests(HoldfastConfig config, IAccounts accounts, TimeP
                 HasCatalog = true,
                 KeepsVersions = job.KindInfo.KeepsVersions,
                 ExpiresDeleted = job.KindInfo.KeepsVersions && job.Keep.Deleted is not null,
-                Keep = job.HasPins ? RetentionPlan.RulesToRecord(config, job, run.Destination) : null,
+                Keep = job.RecordsRules ? RetentionPlan.RulesToRecord(config, job, run.Destination) : null,
                 EmptiesSource = job.KindInfo.RemovesSource,
                 MayStream = job.Conflict == ConflictRule.Keep,
             };

@@ -31,6 +31,9 @@ internal sealed class JobRunner(
 
     private IStateDb State => _services.State;
 
+    /// <summary>Changes the records of stores outside of runs.</summary>
+    internal RecordEditor Editor => new(Config, State, _services.Stores, _services.PartLocks, _services.Time);
+
     /// <summary>Returns a job by its name.</summary>
     /// <exception cref="JobException">There is none.</exception>
     public JobConfig Find(string name) =>
@@ -77,13 +80,30 @@ internal sealed class JobRunner(
     /// <summary>
     /// Runs a job by command. Recent trash, or the oldest versions of a backup, make room for new files.
     /// </summary>
-    public async Task<IReadOnlyList<RunRecord>> MakeRoomAsync(IJobGate gate, string name, bool planOnly, RunBegun? begun, CancellationToken cancellation)
+    public async Task<IReadOnlyList<RunRecord>> MakeRoomAsync(
+        IJobGate gate,
+        string name,
+        bool planOnly,
+        RunBegun? begun,
+        CancellationToken cancellation
+    )
     {
-        var order = new RunOrder(Find(name), "", RunTrigger.Command, Scope.All) { MakesRoom = true, IsPlanOnly = planOnly, Begun = begun };
+        var order = new RunOrder(Find(name), "", RunTrigger.Command, Scope.All)
+        {
+            MakesRoom = true,
+            IsPlanOnly = planOnly,
+            Begun = begun,
+        };
         var runs = await RunAsync(gate, planOnly ? order with { FullStores = order.Job.To } : order, cancellation);
         // That a bucket has reached its quota shows only when it refuses a file.
-        string[] full = [.. runs.Where(run => run.LacksRoom && !run.Reasons.HasFlag(RunReasons.FreeSpace)).Select(run => run.Destination)];
-        return planOnly || full.Length == 0 ? runs : await RunAsync(gate, order with { FullStores = full }, cancellation);
+        string[] full =
+        [
+            .. runs.Where(run => run.LacksRoom && !run.Reasons.HasFlag(RunReasons.FreeSpace))
+                .Select(run => run.Destination),
+        ];
+        return planOnly || full.Length == 0
+            ? runs
+            : await RunAsync(gate, order with { FullStores = full }, cancellation);
     }
 
     /// <summary>Helps other nodes with the parts of a job.</summary>
@@ -138,8 +158,7 @@ internal sealed class JobRunner(
     {
         if (run.Kind == RecordEditor.Purge)
         {
-            Task<RunRecord> PurgeAsync(CancellationToken token) =>
-                new RecordEditor(State, _services.Stores, _services.Time).ApplyPurgeAsync(run, token);
+            Task<RunRecord> PurgeAsync(CancellationToken token) => Editor.ApplyPurgeAsync(run, token);
             return await (
                 gate is null ? PurgeAsync(cancellation) : gate.ReserveAsync([run.Destination], PurgeAsync, cancellation)
             );

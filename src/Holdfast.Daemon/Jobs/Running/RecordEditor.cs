@@ -8,7 +8,13 @@ using Holdfast.Engine.Running;
 namespace Holdfast.Daemon.Jobs.Running;
 
 /// <summary>Changes the record of a store on request: purges paths, and writes its catalogs outside of runs.</summary>
-internal sealed class RecordEditor(IStateDb state, StoreOpener stores, TimeProvider time)
+internal sealed class RecordEditor(
+    HoldfastConfig config,
+    IStateDb state,
+    StoreOpener stores,
+    PartLocks parts,
+    TimeProvider time
+)
 {
     /// <summary>The name and kind of purges in the history.</summary>
     public const string Purge = "purge";
@@ -24,7 +30,8 @@ internal sealed class RecordEditor(IStateDb state, StoreOpener stores, TimeProvi
         CancellationToken cancellation
     )
     {
-        await using var store = await OpenAsync(name, null, cancellation);
+        await using var held = await OpenAsync(name, null, cancellation);
+        var store = held.Store;
         var plan = await PurgePlan.ReadAsync(state, store, path, cancellation);
         if (!isDry)
             await new PendingPurges(state, name, time).UpdateAsync(plan.Elsewhere, cancellation);
@@ -80,8 +87,9 @@ internal sealed class RecordEditor(IStateDb state, StoreOpener stores, TimeProvi
     /// <exception cref="JobException">It has not.</exception>
     public async Task<RunRecord> ApplyPurgeAsync(RunRecord run, CancellationToken cancellation)
     {
-        await using var store = await OpenAsync(run.Destination, run.DestinationUuid, cancellation);
-        await using var held = await StoreLocking.LockAsync(store, cancellation);
+        await using var held = await OpenAsync(run.Destination, run.DestinationUuid, cancellation);
+        await held.LockAsync(cancellation);
+        var store = held.Store;
         var lifecycle = RunLifecycle.Approve(state, run with { Trigger = RunTrigger.Command }, time);
         lifecycle.CancelledMessage = "cancelled; run 'holdfast purge' again to delete the rest";
         await lifecycle.BeginAsync(cancellation);
@@ -122,7 +130,7 @@ internal sealed class RecordEditor(IStateDb state, StoreOpener stores, TimeProvi
         await new PendingPurges(state, run.Destination, time).UpdateAsync(plan.Elsewhere, CancellationToken.None);
         try
         {
-            await new CatalogKeeper(state, time).WriteAllAsync(store, cancellation);
+            await WriteCatalogsAsync(store, run.Id, Purge, cancellation);
         }
         catch (StoreException e)
         {
@@ -140,33 +148,78 @@ internal sealed class RecordEditor(IStateDb state, StoreOpener stores, TimeProvi
     /// <exception cref="StoreException">The store is absent, in use, or not the one with this marker.</exception>
     public async Task WriteCatalogsAsync(string name, string uuid, CancellationToken cancellation)
     {
-        await using var store = await OpenAsync(name, uuid, cancellation);
-        await using var held = await StoreLocking.LockAsync(store, cancellation);
-        await new CatalogKeeper(state, time).WriteAllAsync(store, cancellation);
+        await using var held = await OpenAsync(name, uuid, cancellation);
+        await held.LockAsync(cancellation);
+        await new CatalogKeeper(state, time).WriteAllAsync(held.Store, cancellation);
     }
 
-    private async Task<IStore> OpenAsync(string name, string? uuid, CancellationToken cancellation)
+    /// <summary>Changes the pins of a store that is written in parts. They hold once its catalogs have them.</summary>
+    /// <param name="id">An id for the change.</param>
+    /// <param name="name">The store.</param>
+    /// <param name="uuid">Its marker.</param>
+    /// <param name="change">Changes the state, which then has the records of all parts.</param>
+    /// <param name="cancellation">Cancels the call.</param>
+    /// <exception cref="StoreException">The store is absent or in use.</exception>
+    public async Task<T> PinPartsAsync<T>(
+        string id,
+        string name,
+        string uuid,
+        Func<Task<T>> change,
+        CancellationToken cancellation
+    )
+    {
+        await using var held = await OpenAsync(name, uuid, cancellation);
+        var result = await change();
+        await WriteCatalogsAsync(held.Store, id, "pin", cancellation);
+        return result;
+    }
+
+    private Task WriteCatalogsAsync(IStore store, string id, string kind, CancellationToken cancellation)
+    {
+        var keeper = new CatalogKeeper(state, time);
+        var change = new RunRecord
+        {
+            Id = id,
+            Job = kind,
+            Kind = kind,
+            Destination = store.Facts.Name,
+            Started = time.GetUtcNow(),
+            WasFull = false,
+        };
+        return store.Facts.Division is null
+            ? keeper.WriteAllAsync(store, cancellation)
+            : keeper.WritePartsAsync(store, change, cancellation);
+    }
+
+    private async Task<LeasedStore> OpenAsync(string name, string? uuid, CancellationToken cancellation)
     {
         var before = await StoresBefore.ReadAsync(state.Stores, cancellation);
-        var store = await stores.OpenAsync(name, null, writable: true, cancellation);
+        var held = new LeasedStore().With(await stores.OpenAsync(name, null, writable: true, cancellation));
         try
         {
-            var problem =
-                before.Check(store.Facts) is not null || (uuid is not null && uuid != store.Facts.Uuid)
-                    ? "it is another store than before; is the right disk mounted?"
-                : store.Facts.Division is not null ? "it is written in parts, whose records other nodes may be changing"
-                : await StoreWriter.IsOthersAsync(state, store, cancellation)
-                    ? "this state did not make the run that changed it last; run its job first"
-                : null;
-            if (problem is not null)
-                throw new StoreException(name, TreePath.Root, StoreFault.Unavailable, problem);
-            await new CatalogKeeper(state, time).ReadAllAsync(store, cancellation);
-            return store;
+            var facts = held.Store.Facts;
+            if (before.Check(facts) is not null || (uuid is not null && uuid != facts.Uuid))
+                throw Unavailable("it is another store than before; is the right disk mounted?");
+            if (facts.Division is { Job: var job })
+            {
+                var source =
+                    config.FindJob(job)?.From
+                    ?? throw Unavailable($"it is written in parts by job '{job}', which is not configured");
+                await using var whole = held;
+                held = new LeasedStore();
+                held = await parts.HoldAsync(stores, facts, source, null, cancellation);
+            }
+            else if (await StoreWriter.IsOthersAsync(state, held.Store, cancellation))
+                throw Unavailable("this state did not make the run that changed it last; run its job first");
+            await new CatalogKeeper(state, time).ReadAllAsync(held.Store, cancellation);
+            return held;
         }
         catch
         {
-            await store.DisposeAsync();
+            await held.DisposeAsync();
             throw;
         }
+
+        StoreException Unavailable(string cause) => new(name, TreePath.Root, StoreFault.Unavailable, cause);
     }
 }

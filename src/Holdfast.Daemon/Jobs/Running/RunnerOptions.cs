@@ -23,6 +23,8 @@ internal sealed record RunServices(
 
     public TrashSweepSchedule Trash => new(Config, State, Time);
 
+    public PartLocks PartLocks => new(Options.OpenLeases, Requests.Installation, Time, Options.Clock);
+
     /// <summary>
     /// The same for the run of a part of a job. The run of the whole job calls hooks and is published.
     /// </summary>

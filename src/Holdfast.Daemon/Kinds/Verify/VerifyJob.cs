@@ -31,7 +31,7 @@ internal sealed class VerifyJob(CopyChecks copies) : IJobKind
         return request with
         {
             CheckKept = (pair, findings, token) =>
-                new KeptCheck(services.State, check, pair, services.Time).RunAsync(findings, token),
+                new KeptCheck(services.State, check, pair, services.PartLocks, services.Time).RunAsync(findings, token),
         };
     }
 }
