@@ -53,7 +53,10 @@ internal sealed class JobKindRunners : IDisposable
             kind switch
             {
                 JobKind.Mirror or JobKind.Copy or JobKind.Backup or JobKind.Permissions => new SyncJob(),
-                JobKind.Verify => new VerifyJob(services.CopyChecks),
+                JobKind.Verify => new VerifyJob(
+                    services.CopyChecks,
+                    new PeerCopies(services.Config, services.Registry, services.Parts)
+                ),
                 JobKind.RestoreDrill => new RestoreDrillJob(state, services.CopyChecks, time, random),
                 JobKind.SelfBackup => new SelfBackupJob(
                     config,

@@ -6,16 +6,24 @@ using Holdfast.Engine.Running;
 
 namespace Holdfast.Daemon.Restoring;
 
+/// <summary>What repairs need of a cluster.</summary>
+/// <param name="Parts">Locks the parts of a store.</param>
+/// <param name="OpenPeers">Opens what other nodes have of the files in a store with some name.</param>
+internal sealed record RepairAccess(
+    PartLocks Parts,
+    Func<string, CancellationToken, IAsyncEnumerable<IStore>> OpenPeers
+);
+
 /// <summary>
-/// Writes damaged files and versions again, from any place with the same hash: the store itself, the source, or another
-/// destination of that source. The store is opened for writing only when such a place is found.
+/// Writes damaged files and versions again, from any place with the same hash: the store itself, the source, another
+/// destination of that source, or another node. The store is opened for writing only when such a place is found.
 /// </summary>
 internal sealed class ContentRepair(
     IStateDb state,
     CheckedRun check,
     SyncPair pair,
     IReadOnlyList<Damage> damages,
-    PartLocks parts,
+    RepairAccess access,
     TimeProvider time
 ) : IAsyncDisposable
 {
@@ -25,6 +33,7 @@ internal sealed class ContentRepair(
     private readonly Stack<IAsyncDisposable> _opened = new();
     private readonly List<TreePath> _replaced = [];
     private List<Donor>? _donors;
+    private List<IStore>? _peers;
     private Task<IStore>? _writable;
     private long _repairs;
 
@@ -177,6 +186,26 @@ internal sealed class ContentRepair(
                     );
             }
         }
+        var own = _donors.Where(donor => donor.Store == check.Request.Destination);
+        foreach (var peer in _peers ??= await OpenPeersAsync(cancellation))
+        {
+            foreach (var saved in own.SelectMany(donor => donor.Needs.NamesOf(hash)))
+                yield return (
+                    $"{peer.Facts.Name}:{saved.Row.Path}",
+                    () => OpenFileAsync(peer, saved.Row, cancellation)
+                );
+        }
+    }
+
+    private async Task<List<IStore>> OpenPeersAsync(CancellationToken cancellation)
+    {
+        var peers = new List<IStore>();
+        await foreach (var peer in access.OpenPeers(check.Request.Destination.Facts.Name, cancellation))
+        {
+            _opened.Push(peer);
+            peers.Add(peer);
+        }
+        return peers;
     }
 
     private async Task<List<Donor>> OpenDonorsAsync(CancellationToken cancellation)
@@ -217,7 +246,13 @@ internal sealed class ContentRepair(
         if (facts.Division is not null)
         {
             var (job, source) = (check.Writer.Name, check.Request.Source!.Facts.Name);
-            var held = await parts.HoldAsync(check.Stores, facts, source, check.Writer.Part?.Number, cancellation);
+            var held = await access.Parts.HoldAsync(
+                check.Stores,
+                facts,
+                source,
+                check.Writer.Part?.Number,
+                cancellation
+            );
             _opened.Push(held);
             return await new CatalogKeeper(state, time).IsBehindAsync(job, source, held.Store, cancellation)
                 ? throw Refused($"another node has changed {job} since the check began")

@@ -21,7 +21,7 @@ internal sealed record Damage(Finding Finding, ContentHash? Hash, BaselineEntry?
 /// The second half of a check, after the current files: checks versions and the catalog, names the snapshots that
 /// damage affects, and repairs what no later run can copy again.
 /// </summary>
-internal sealed class KeptCheck(IStateDb state, CheckedRun check, SyncPair pair, PartLocks parts, TimeProvider time)
+internal sealed class KeptCheck(IStateDb state, CheckedRun check, SyncPair pair, RepairAccess access, TimeProvider time)
 {
     private const int MaxDamages = 10_000;
     private readonly IStore _store = check.Request.Destination;
@@ -51,7 +51,7 @@ internal sealed class KeptCheck(IStateDb state, CheckedRun check, SyncPair pair,
             return findings;
 
         var needs = await ContentNeeds.ReadAsync(state, pair, damages, cancellation);
-        await using var repair = new ContentRepair(state, check, pair, damages, parts, time);
+        await using var repair = new ContentRepair(state, check, pair, damages, access, time);
         var told = new List<Finding>();
         foreach (var damage in damages)
         {

@@ -31,6 +31,9 @@ internal sealed class ClusterParts(string stateDirectory, bool isDaemon)
         catch (PeerException) { return false; }
     }
 
+    /// <summary>The connections with other nodes; null while there are none.</summary>
+    public IPeerNetwork? Network => _connection?.Network;
+
     /// <summary>Connects this node with the coordinators.</summary>
     public void Connect(ClusterIdentity identity, IPeerNetwork network) =>
         _connection = new Connection(identity.Id, Convert.ToHexStringLower(SHA256.HashData(identity.Root.RawData))[..32], network);

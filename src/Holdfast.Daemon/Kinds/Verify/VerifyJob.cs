@@ -1,3 +1,4 @@
+using Holdfast.Daemon.Cluster.Agent;
 using Holdfast.Daemon.Cluster.Archiving;
 using Holdfast.Daemon.Jobs.Running;
 using Holdfast.Daemon.Restoring;
@@ -9,7 +10,7 @@ namespace Holdfast.Daemon.Kinds.Verify;
 /// <summary>
 /// Checks the current files of a store, its versions and catalogs, and its copies of other nodes' data.
 /// </summary>
-internal sealed class VerifyJob(CopyChecks copies) : IJobKind
+internal sealed class VerifyJob(CopyChecks copies, PeerCopies peers) : IJobKind
 {
     /// <inheritdoc/>
     public Task<RunRecord> RunAsync(JobRun run, CancellationToken cancellation)
@@ -18,7 +19,7 @@ internal sealed class VerifyJob(CopyChecks copies) : IJobKind
         return copies.AddToAsync(run, () => own.RunAsync(run, cancellation), cancellation);
     }
 
-    private static RunRequest WithVersions(JobRun run, RunRequest request)
+    private RunRequest WithVersions(JobRun run, RunRequest request)
     {
         var (services, store) = (run.Services, run.Order.Destination);
         var writer = services.Requests.WriterOf(run.Job, store);
@@ -31,7 +32,13 @@ internal sealed class VerifyJob(CopyChecks copies) : IJobKind
         return request with
         {
             CheckKept = (pair, findings, token) =>
-                new KeptCheck(services.State, check, pair, services.PartLocks, services.Time).RunAsync(findings, token),
+                new KeptCheck(
+                    services.State,
+                    check,
+                    pair,
+                    new RepairAccess(services.PartLocks, peers.OpenAsync),
+                    services.Time
+                ).RunAsync(findings, token),
         };
     }
 }
