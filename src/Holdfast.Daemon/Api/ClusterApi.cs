@@ -15,5 +15,6 @@ internal static class ClusterApi
         {
             try { return await parts.Services.ReadClusterAsync(cancellation); }
             catch (RegistryException e) { throw new ProblemDetailsException(StatusCodes.Status503ServiceUnavailable, e.Message); }
-        }).RequireRole(Role.Viewer).WithName("getCluster").WithSummary("Nodes of the cluster, what they share, how safe it is, and jobs for it. Only coordinators know how safe data is.");
+        })
+            .Describe(Role.Viewer, "getCluster", "Nodes of the cluster, what they share, how safe it is, and jobs for it. Only coordinators know how safe data is.");
 }

@@ -18,8 +18,8 @@ internal static class DirectoriesApi
     private static readonly EnumerationOptions All = new() { AttributesToSkip = FileAttributes.None, IgnoreInaccessible = false };
 
     /// <summary>Adds the route.</summary>
-    public static void Map(IEndpointRouteBuilder api, TimeProvider time) => api.MapGet("/directories", (string path, CancellationToken cancellation) => ListAsync(path, time, cancellation)).RequireRole(Role.Admin)
-        .WithName("listDirectories").WithSummary("The directories in a directory of the daemon's machine, by name.");
+    public static void Map(IEndpointRouteBuilder api, TimeProvider time) => api.MapGet("/directories", (string path, CancellationToken cancellation) => ListAsync(path, time, cancellation))
+            .Describe(Role.Admin, "listDirectories", "The directories in a directory of the daemon's machine, by name.");
 
     private static async Task<DirectoryListing> ListAsync(string path, TimeProvider time, CancellationToken cancellation)
     {

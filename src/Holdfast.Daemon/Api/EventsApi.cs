@@ -11,20 +11,49 @@ using Microsoft.AspNetCore.Routing;
 namespace Holdfast.Daemon.Api;
 
 /// <summary>What happened, and what happens.</summary>
-internal static class EventsApi
+internal sealed class EventsApi(ApiContext parts)
 {
-    /// <summary>Adds the routes.</summary>
-    public static void Map(IEndpointRouteBuilder api, ApiContext parts)
+    public void Map(IEndpointRouteBuilder api)
     {
-        api.MapGet("/events", (long? since, string? name, string? job, string? store, string? run, string? severity, string? after, int? limit, CancellationToken cancellation) =>
-            ListAsync(parts, since, Filter(name, job, store, run, severity), after, limit, cancellation)).RequireRole(Role.Viewer)
-            .WithName("listEvents").WithSummary("Events, newest first; with since, those after that number, oldest first.");
-        api.MapGet("/events/stream", (HttpContext context, long? after, CancellationToken cancellation) => parts.Streams.ServeAsync(context, after, cancellation)).RequireRole(Role.Viewer)
+        api.MapGet(
+                "/events",
+                (
+                    long? since,
+                    string? name,
+                    string? job,
+                    string? store,
+                    string? run,
+                    string? severity,
+                    string? after,
+                    int? limit,
+                    CancellationToken cancellation
+                ) => ListAsync(since, Filter(name, job, store, run, severity), after, limit, cancellation)
+            )
+            .Describe(
+                Role.Viewer,
+                "listEvents",
+                "Events, newest first; with since, those after that number, oldest first."
+            );
+        api.MapGet(
+                "/events/stream",
+                (HttpContext context, long? after, CancellationToken cancellation) =>
+                    parts.Streams.ServeAsync(context, after, cancellation)
+            )
             .Produces<string>(StatusCodes.Status200OK, "text/event-stream")
-            .WithName("streamEvents").WithSummary("New events and the progress of runs as server-sent events. Continues after Last-Event-ID or after; without either, starts with the next event.");
+            .Describe(
+                Role.Viewer,
+                "streamEvents",
+                "New events and the progress of runs as server-sent events. Continues after Last-Event-ID or after; without either, starts with the next event."
+            );
     }
 
-    private static async Task<Listing<EventRecord>> ListAsync(ApiContext parts, long? since, EventFilter filter, string? after, int? limit, CancellationToken cancellation)
+    private async Task<Listing<EventRecord>> ListAsync(
+        long? since,
+        EventFilter filter,
+        string? after,
+        int? limit,
+        CancellationToken cancellation
+    )
     {
         var most = Paging.Limit(limit);
         var (events, cursor) = (parts.Services.State.Events, Paging.Number(after));
@@ -36,7 +65,15 @@ internal static class EventsApi
 
     private static EventFilter Filter(string? name, string? job, string? store, string? run, string? severity)
     {
-        if (name is not null && !EventNames.All.Contains(name)) throw ProblemDetailsException.Wrong("unknown event name");
-        return new EventFilter { Names = name is null ? null : [name], Job = job, Store = store, Run = run, MinSeverity = Paging.Word<Severity>("severity", severity) ?? Severity.Info };
+        if (name is not null && !EventNames.All.Contains(name))
+            throw ProblemDetailsException.Wrong("unknown event name");
+        return new EventFilter
+        {
+            Names = name is null ? null : [name],
+            Job = job,
+            Store = store,
+            Run = run,
+            MinSeverity = Paging.Word<Severity>("severity", severity) ?? Severity.Info,
+        };
     }
 }

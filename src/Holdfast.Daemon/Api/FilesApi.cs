@@ -13,132 +13,334 @@ using Microsoft.AspNetCore.Routing;
 namespace Holdfast.Daemon.Api;
 
 /// <summary>Files: where they are, why, what became of them, and bringing them back.</summary>
-internal static class FilesApi
+internal sealed class FilesApi(ApiContext parts)
 {
     private const int HistoryDepth = 100;
 
-    /// <summary>Adds the routes.</summary>
-    public static void Map(IEndpointRouteBuilder api, ApiContext parts)
+    public void Map(IEndpointRouteBuilder api)
     {
-        api.MapGet("/files", (string? q, string? store, string? state, string? after, int? limit, CancellationToken cancellation) => SearchAsync(parts, q, store, state, after, limit, cancellation)).RequireRole(Role.Viewer)
-            .WithName("searchFiles").WithSummary("Searches synced, deleted and failed files and directories by name. store selects those copied from or to a store.");
-        api.MapGet("/files/browse", (string? path, string? path_b64, string store, DateTimeOffset? at, bool? deleted, string? sort, string? after, int? limit, CancellationToken cancellation) =>
-            BrowseAsync(parts, Find(parts, path ?? ".", path_b64, store), at, deleted ?? false, sort, after, limit, cancellation)).RequireRole(Role.Viewer)
-            .WithName("listDirectory").WithSummary("Lists a directory of a store as it was at a time, as runs recorded it; deleted adds what was deleted before. Sorted by name (default), size or modified.");
-        api.MapGet("/files/download", (HttpContext context, string? path, string? path_b64, string store, DateTimeOffset? at, string? format, bool? check) =>
-            DownloadsApi.SendAsync(parts, context, Find(parts, path, path_b64, store), at, format, check ?? false)).RequireRole(Role.Operator).WithMetadata(new AuditedRoute())
+        api.MapGet("/files", SearchAsync)
+            .Describe(
+                Role.Viewer,
+                "searchFiles",
+                "Searches synced, deleted and failed files and directories by name. store selects those copied from or to a store."
+            );
+        api.MapGet(
+                "/files/browse",
+                (
+                    string? path,
+                    string? path_b64,
+                    string store,
+                    DateTimeOffset? at,
+                    bool? deleted,
+                    string? sort,
+                    string? after,
+                    int? limit,
+                    CancellationToken cancellation
+                ) =>
+                    BrowseAsync(
+                        Find(parts, path ?? ".", path_b64, store),
+                        at,
+                        deleted ?? false,
+                        sort,
+                        after,
+                        limit,
+                        cancellation
+                    )
+            )
+            .Describe(
+                Role.Viewer,
+                "listDirectory",
+                "Lists a directory of a store as it was at a time, as runs recorded it; deleted adds what was deleted before. Sorted by name (default), size or modified."
+            );
+        api.MapGet(
+                "/files/download",
+                (
+                    HttpContext context,
+                    string? path,
+                    string? path_b64,
+                    string store,
+                    DateTimeOffset? at,
+                    string? format,
+                    bool? check
+                ) =>
+                    DownloadsApi.SendAsync(
+                        parts,
+                        context,
+                        Find(parts, path, path_b64, store),
+                        at,
+                        format,
+                        check ?? false
+                    )
+            )
+            .WithMetadata(new AuditedRoute())
             .Produces<string>(StatusCodes.Status200OK, "application/octet-stream")
-            .WithName("downloadFile").WithSummary("Downloads a file, or a directory as an archive (format tar or zip), as it is or was at a time. The connection is closed early if the content does not match its recorded hash. check only tests whether the download is possible.");
-        api.MapGet("/files/explain", (string? path, string? path_b64, string store, CancellationToken cancellation) => ExplainAsync(parts, Find(parts, path, path_b64, store), cancellation)).RequireRole(Role.Viewer)
-            .WithName("explainFile").WithSummary("Explains a file: the rules, filters and guards that apply, its copies and its history.");
-        api.MapGet("/files/history", (string? path, string? path_b64, string store, CancellationToken cancellation) => HistoryAsync(parts, Find(parts, path, path_b64, store), cancellation)).RequireRole(Role.Viewer)
-            .WithName("getFileHistory").WithSummary("History of a file, newest first.");
-        api.MapPost("/files/restore", (FileRestore restore, CancellationToken cancellation) => RestoreAsync(parts, restore, cancellation)).RequireRole(Role.Operator)
-            .WithName("restoreFile").WithSummary("Restores a file or directory. Returns before the restore completes.");
-        api.MapPost("/runs/{id}/restore", (string id, RunRestore restore, CancellationToken cancellation) => RestoreAsync(parts, id, restore, cancellation)).RequireRole(Role.Operator)
-            .WithName("undoRun").WithSummary("Undoes a run. Returns before that completes.");
+            .Describe(
+                Role.Operator,
+                "downloadFile",
+                "Downloads a file, or a directory as an archive (format tar or zip), as it is or was at a time. The connection is closed early if the content does not match its recorded hash. check only tests whether the download is possible."
+            );
+        api.MapGet(
+                "/files/explain",
+                (string? path, string? path_b64, string store, CancellationToken cancellation) =>
+                    ExplainAsync(Find(parts, path, path_b64, store), cancellation)
+            )
+            .Describe(
+                Role.Viewer,
+                "explainFile",
+                "Explains a file: the rules, filters and guards that apply, its copies and its history."
+            );
+        api.MapGet(
+                "/files/history",
+                (string? path, string? path_b64, string store, CancellationToken cancellation) =>
+                    HistoryAsync(Find(parts, path, path_b64, store), cancellation)
+            )
+            .Describe(Role.Viewer, "getFileHistory", "History of a file, newest first.");
+        api.MapPost(
+                "/files/restore",
+                (FileRestore restore, CancellationToken cancellation) => RestoreAsync(restore, cancellation)
+            )
+            .Describe(
+                Role.Operator,
+                "restoreFile",
+                "Restores a file or directory. Returns before the restore completes."
+            );
+        api.MapPost(
+                "/runs/{id}/restore",
+                (string id, RunRestore restore, CancellationToken cancellation) =>
+                    RestoreAsync(id, restore, cancellation)
+            )
+            .Describe(Role.Operator, "undoRun", "Undoes a run. Returns before that completes.");
         api.MapGet("/restores/{id}", (string id) => parts.Restores.Find(id) ?? throw UnknownRestore())
-            .RequireRole(Role.Operator)
-            .WithName("getRestore").WithSummary("The result of a restore or an undo, by the id in its response.");
+            .Describe(Role.Operator, "getRestore", "The result of a restore or an undo, by the id in its response.");
     }
 
     private static ProblemDetailsException UnknownRestore() =>
         ProblemDetailsException.NotFound("restore not found: results are kept until the daemon restarts; see its runs");
 
-    private static async Task<Listing<FileRow>> SearchAsync(ApiContext parts, string? text, string? store, string? state, string? after, int? limit, CancellationToken cancellation)
+    private async Task<Listing<FileRow>> SearchAsync(
+        string? q,
+        string? store,
+        string? state,
+        string? after,
+        int? limit,
+        CancellationToken cancellation
+    )
     {
         var most = Paging.Limit(limit);
-        if (state is not (null or "kept" or "failed" or "deleted")) throw ProblemDetailsException.Wrong("state must be kept, failed or deleted");
-        if (store is not null && parts.Services.Config.FindStore(store) is null) throw ProblemDetailsException.NotFound("store not found");
-        var copying = parts.Services.Config.Jobs.Where(job => store is not null && job.From == store && job.KindInfo.Effect == JobEffect.CopiesFiles);
-        var query = new FileQuery(text ?? "", store, state == "failed", after, most + 1) { OnlyDeleted = state == "deleted", Jobs = [.. copying.Select(job => job.Name)] };
-        await using var records = store is null || state == "failed" ? null : await parts.Records.OpenAsync(store, cancellation);
+        if (state is not (null or "kept" or "failed" or "deleted"))
+            throw ProblemDetailsException.Wrong("state must be kept, failed or deleted");
+        if (store is not null && parts.Services.Config.FindStore(store) is null)
+            throw ProblemDetailsException.NotFound("store not found");
+        var copying = parts.Services.Config.Jobs.Where(job =>
+            store is not null && job.From == store && job.KindInfo.Effect == JobEffect.CopiesFiles
+        );
+        var query = new FileQuery(q ?? "", store, state == "failed", after, most + 1)
+        {
+            OnlyDeleted = state == "deleted",
+            Jobs = [.. copying.Select(job => job.Name)],
+        };
+        await using var records =
+            store is null || state == "failed" ? null : await parts.Records.OpenAsync(store, cancellation);
         var found = await (records?.State ?? parts.Services.State).Views.FilesAsync(query, cancellation);
         await using var returned = parts.Services.ReturnedTo(store ?? "");
         var back = new HashSet<string>(StringComparer.Ordinal);
         foreach (var file in found.Where(file => file.Deleted is not null))
-            if (await returned.HasAsync(file.Job, file.Path, cancellation)) back.Add(file.Cursor);
-        var page = Paging.Cut(found, most, file => (file.Cursor, Row: Row(file) with { Origin = parts.Services.Config.FindJob(file.Job)?.From, Deleted = back.Contains(file.Cursor) ? null : file.Deleted }), file => file.Cursor);
-        return new Listing<FileRow> { Items = [.. page.Items.Where(item => state != "deleted" || !back.Contains(item.Cursor)).Select(item => item.Row)], Next = page.Next };
+            if (await returned.HasAsync(file.Job, file.Path, cancellation))
+                back.Add(file.Cursor);
+        var page = Paging.Cut(
+            found,
+            most,
+            file =>
+                (
+                    file.Cursor,
+                    Row: Row(file) with
+                    {
+                        Origin = parts.Services.Config.FindJob(file.Job)?.From,
+                        Deleted = back.Contains(file.Cursor) ? null : file.Deleted,
+                    }
+                ),
+            file => file.Cursor
+        );
+        return new Listing<FileRow>
+        {
+            Items =
+            [
+                .. page.Items.Where(item => state != "deleted" || !back.Contains(item.Cursor)).Select(item => item.Row),
+            ],
+            Next = page.Next,
+        };
     }
 
-    private static async Task<Listing<EntryRow>> BrowseAsync(ApiContext parts, StorePath where, DateTimeOffset? at, bool deleted, string? sort, string? after, int? limit, CancellationToken cancellation)
+    private async Task<Listing<EntryRow>> BrowseAsync(
+        StorePath where,
+        DateTimeOffset? at,
+        bool deleted,
+        string? sort,
+        string? after,
+        int? limit,
+        CancellationToken cancellation
+    )
     {
         var most = Paging.Limit(limit);
         await using var returned = at is null ? parts.Services.ReturnedTo(where.Store) : null;
         await using var records = await parts.Records.OpenAsync(where.Store, cancellation);
-        var tree = new RecordedTree(records.State, where.Store, at is { } time ? new Moment(time) : Moment.Latest, returned);
-        var order = EntryOrder.Find(sort) ?? throw ProblemDetailsException.Wrong($"sort must be one of {string.Join(", ", EntryOrder.Names)}");
-        var from = string.IsNullOrEmpty(after) ? null : EntryOrder.Read(after) ?? throw ProblemDetailsException.Wrong("after must be the value of next in an earlier response");
-        var found = await order.TakeAsync(key => tree.ListAsync(where.Path, deleted, key, cancellation), from, most + 1, cancellation);
+        var tree = new RecordedTree(
+            records.State,
+            where.Store,
+            at is { } time ? new Moment(time) : Moment.Latest,
+            returned
+        );
+        var order =
+            EntryOrder.Find(sort)
+            ?? throw ProblemDetailsException.Wrong($"sort must be one of {string.Join(", ", EntryOrder.Names)}");
+        var from = string.IsNullOrEmpty(after)
+            ? null
+            : EntryOrder.Read(after)
+                ?? throw ProblemDetailsException.Wrong("after must be the value of next in an earlier response");
+        var found = await order.TakeAsync(
+            key => tree.ListAsync(where.Path, deleted, key, cancellation),
+            from,
+            most + 1,
+            cancellation
+        );
         return Paging.Cut(found, most, Rows.Of, order.Cursor);
     }
 
-    private static FileRow Row(FoundFile file) => new()
-    {
-        Job = file.Job,
-        Store = file.Store,
-        Path = Rows.Text(file.Path),
-        PathB64 = Rows.Base64(file.Path),
-        Kind = file.Kind is { } kind ? Rows.Word(kind) : null,
-        Bytes = file.Bytes,
-        Modified = file.Modified,
-        Deleted = file.Deleted,
-        State = file.Failure is null ? "kept" : "failed",
-        Message = file.Failure,
-    };
+    private static FileRow Row(FoundFile file) =>
+        new()
+        {
+            Job = file.Job,
+            Store = file.Store,
+            Path = Rows.Text(file.Path),
+            PathB64 = Rows.Base64(file.Path),
+            Kind = file.Kind is { } kind ? Rows.Word(kind) : null,
+            Bytes = file.Bytes,
+            Modified = file.Modified,
+            Deleted = file.Deleted,
+            State = file.Failure is null ? "kept" : "failed",
+            Message = file.Failure,
+        };
 
     // A path of a store, in any bytes.
     internal static StorePath Find(ApiContext parts, string? path, string? bytes, string store)
     {
-        if (parts.Services.Config.FindStore(store) is null) throw ProblemDetailsException.NotFound("store not found");
-        var text = bytes is null ? path : ByteText.FromBase64(bytes) ?? throw ProblemDetailsException.Wrong("path_b64 is not valid base 64");
-        if (text is null) throw ProblemDetailsException.Wrong("path or path_b64 is required");
-        if (text.Contains('\0', StringComparison.Ordinal)) throw ProblemDetailsException.Wrong("path must not contain NUL");
-        try { return new StorePaths(parts.Services.Config, parts.Services.Paths).Find(text, store); }
-        catch (JobException e) { throw ProblemDetailsException.Wrong(e.Message); }
+        if (parts.Services.Config.FindStore(store) is null)
+            throw ProblemDetailsException.NotFound("store not found");
+        var text = bytes is null
+            ? path
+            : ByteText.FromBase64(bytes) ?? throw ProblemDetailsException.Wrong("path_b64 is not valid base 64");
+        if (text is null)
+            throw ProblemDetailsException.Wrong("path or path_b64 is required");
+        if (text.Contains('\0', StringComparison.Ordinal))
+            throw ProblemDetailsException.Wrong("path must not contain NUL");
+        try
+        {
+            return new StorePaths(parts.Services.Config, parts.Services.Paths).Find(text, store);
+        }
+        catch (JobException e)
+        {
+            throw ProblemDetailsException.Wrong(e.Message);
+        }
     }
 
-    private static async Task<FileExplanation> ExplainAsync(ApiContext parts, StorePath where, CancellationToken cancellation)
+    private async Task<FileExplanation> ExplainAsync(StorePath where, CancellationToken cancellation)
     {
         var services = parts.Services;
         await using var records = await parts.Records.OpenAsync(where.Store, cancellation);
         var explanation = await services.ExplainerWith(records.Records).ExplainAsync(where, cancellation);
-        var origin = services.Config.Jobs.FirstOrDefault(job => job.KindInfo.Effect == JobEffect.CopiesFiles && job.To.Contains(where.Store))?.From;
-        return new FileExplanation { Origin = origin, Decisions = explanation.Decisions, Copies = explanation.Copies, History = [.. explanation.History.Select(one => Rows.Of(one.Run.Id, one.Outcome.Operation, one.Outcome))] };
+        var origin = services
+            .Config.Jobs.FirstOrDefault(job =>
+                job.KindInfo.Effect == JobEffect.CopiesFiles && job.To.Contains(where.Store)
+            )
+            ?.From;
+        return new FileExplanation
+        {
+            Origin = origin,
+            Decisions = explanation.Decisions,
+            Copies = explanation.Copies,
+            History = [.. explanation.History.Select(one => Rows.Of(one.Run.Id, one.Outcome.Operation, one.Outcome))],
+        };
     }
 
-    private static async Task<Listing<OperationRow>> HistoryAsync(ApiContext parts, StorePath where, CancellationToken cancellation)
+    private async Task<Listing<OperationRow>> HistoryAsync(StorePath where, CancellationToken cancellation)
     {
         await using var records = await parts.Records.OpenAsync(where.Store, cancellation);
-        var history = await CatalogRecords.HistoryAsync(records.Records, parts.Services.State, where.Path, HistoryDepth, cancellation);
-        return new Listing<OperationRow> { Items = [.. history.Where(one => one.Run.Destination == where.Store || one.Run.Source == where.Store).Select(one => Rows.Of(one.Run.Id, one.Outcome.Operation, one.Outcome))] };
+        var history = await CatalogRecords.HistoryAsync(
+            records.Records,
+            parts.Services.State,
+            where.Path,
+            HistoryDepth,
+            cancellation
+        );
+        return new Listing<OperationRow>
+        {
+            Items =
+            [
+                .. history
+                    .Where(one => one.Run.Destination == where.Store || one.Run.Source == where.Store)
+                    .Select(one => Rows.Of(one.Run.Id, one.Outcome.Operation, one.Outcome)),
+            ],
+        };
     }
 
-    private static async Task<RestoreAnswer> RestoreAsync(ApiContext parts, FileRestore asked, CancellationToken cancellation)
+    private async Task<RestoreAnswer> RestoreAsync(FileRestore asked, CancellationToken cancellation)
     {
         var where = Find(parts, asked.Path, asked.PathB64, asked.Store);
-        var request = new RestoreRequest { Store = where.Store, Path = where.Path, At = asked.At, Force = asked.Force || asked.Exact, IsExact = asked.Exact };
-        if (asked is { At: not null, Snapshot: not null }) throw ProblemDetailsException.Wrong("pass either at or snapshot, not both");
+        var request = new RestoreRequest
+        {
+            Store = where.Store,
+            Path = where.Path,
+            At = asked.At,
+            Force = asked.Force || asked.Exact,
+            IsExact = asked.Exact,
+        };
+        if (asked is { At: not null, Snapshot: not null })
+            throw ProblemDetailsException.Wrong("pass either at or snapshot, not both");
         if (asked.Snapshot is { } name)
         {
             await using var records = await parts.Records.OpenAsync(where.Store, cancellation);
-            request = request.Of((await new SnapshotNames(records.State, where.Store).FindAsync(name, cancellation)).Moment);
+            request = request.Of(
+                (await new SnapshotNames(records.State, where.Store).FindAsync(name, cancellation)).Moment
+            );
         }
-        if (asked.Exact && (asked.To is null || request.At is null)) throw ProblemDetailsException.Wrong("exact requires to, and at or snapshot");
+        if (asked.Exact && (asked.To is null || request.At is null))
+            throw ProblemDetailsException.Wrong("exact requires to, and at or snapshot");
         if (asked.WithDeleted && (asked.To is null || request.At is not null))
             throw ProblemDetailsException.Wrong("with_deleted requires to, and cannot be combined with at");
         request = request with { WithDeleted = asked.WithDeleted };
-        if (asked is { To: null, ChosenB64: not null }) throw ProblemDetailsException.Wrong("chosen_b64 requires to");
-        if (asked.To is not { } to) return await RestoresApi.InPlaceAsync(parts, request, where.Store, asked.DryRun, cancellation);
-        if (parts.Services.Config.FindStore(to) is null) throw ProblemDetailsException.NotFound("store not found");
-        if (to == where.Store) throw ProblemDetailsException.Wrong("to must be another store");
-        return await RestoresApi.ToStoreAsync(parts, request with { KeepsPath = true, Chosen = asked.ChosenB64?.Select(bytes => Find(parts, null, bytes, where.Store).Path).ToArray() }, to, asked.DryRun, cancellation);
+        if (asked is { To: null, ChosenB64: not null })
+            throw ProblemDetailsException.Wrong("chosen_b64 requires to");
+        if (asked.To is not { } to)
+            return await RestoresApi.InPlaceAsync(parts, request, where.Store, asked.DryRun, cancellation);
+        if (parts.Services.Config.FindStore(to) is null)
+            throw ProblemDetailsException.NotFound("store not found");
+        if (to == where.Store)
+            throw ProblemDetailsException.Wrong("to must be another store");
+        return await RestoresApi.ToStoreAsync(
+            parts,
+            request with
+            {
+                KeepsPath = true,
+                Chosen = asked.ChosenB64?.Select(bytes => Find(parts, null, bytes, where.Store).Path).ToArray(),
+            },
+            to,
+            asked.DryRun,
+            cancellation
+        );
     }
 
-    private static async Task<RestoreAnswer> RestoreAsync(ApiContext parts, string id, RunRestore asked, CancellationToken cancellation)
+    private async Task<RestoreAnswer> RestoreAsync(string id, RunRestore asked, CancellationToken cancellation)
     {
-        var run = await parts.Services.State.Runs.FindAsync(id, cancellation) ?? throw ProblemDetailsException.NotFound("run not found");
-        return await RestoresApi.InPlaceAsync(parts, new RestoreRequest { Run = run.Id, Force = asked.Force }, run.Destination, asked.DryRun, cancellation);
+        var run =
+            await parts.Services.State.Runs.FindAsync(id, cancellation)
+            ?? throw ProblemDetailsException.NotFound("run not found");
+        return await RestoresApi.InPlaceAsync(
+            parts,
+            new RestoreRequest { Run = run.Id, Force = asked.Force },
+            run.Destination,
+            asked.DryRun,
+            cancellation
+        );
     }
 }

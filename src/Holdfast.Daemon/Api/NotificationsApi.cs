@@ -9,37 +9,52 @@ using Microsoft.AspNetCore.Routing;
 namespace Holdfast.Daemon.Api;
 
 /// <summary>The channels by which people are told.</summary>
-internal static class NotificationsApi
+internal sealed class NotificationsApi(ApiContext parts)
 {
-    /// <summary>Adds the routes.</summary>
-    public static void Map(IEndpointRouteBuilder api, ApiContext parts)
+    public void Map(IEndpointRouteBuilder api)
     {
-        api.MapGet("/notifications", (CancellationToken cancellation) => ListAsync(parts, cancellation)).RequireRole(Role.Viewer)
-            .WithName("listNotificationChannels").WithSummary("Notification channels and their pending messages.");
-        api.MapPost("/notifications/test", (ChannelChoice choice, CancellationToken cancellation) => TestAsync(parts, choice, cancellation)).RequireRole(Role.Operator)
-            .WithName("testNotificationChannel").WithSummary("Sends a test message to a channel.");
+        api.MapGet("/notifications", ListAsync)
+            .Describe(Role.Viewer, "listNotificationChannels", "Notification channels and their pending messages.");
+        api.MapPost("/notifications/test", TestAsync)
+            .Describe(Role.Operator, "testNotificationChannel", "Sends a test message to a channel.");
     }
 
-    private static async Task<Listing<ChannelRow>> ListAsync(ApiContext parts, CancellationToken cancellation)
+    private async Task<Listing<ChannelRow>> ListAsync(CancellationToken cancellation)
     {
-        var waiting = (await parts.Services.State.Alerts.WaitingAsync(cancellation)).ToLookup(message => message.Channel, StringComparer.Ordinal);
+        var waiting = (await parts.Services.State.Alerts.WaitingAsync(cancellation)).ToLookup(
+            message => message.Channel,
+            StringComparer.Ordinal
+        );
         return new Listing<ChannelRow>
         {
-            Items = [.. parts.Services.Config.Notifications.Channels.Select(channel => new ChannelRow
-            {
-                Name = channel.Name,
-                Kind = Rows.Word(channel.Kind),
-                Waiting = waiting[channel.Name].Count(),
-                Error = waiting[channel.Name].Select(message => message.Error).LastOrDefault(error => error is not null),
-            })],
+            Items =
+            [
+                .. parts.Services.Config.Notifications.Channels.Select(channel => new ChannelRow
+                {
+                    Name = channel.Name,
+                    Kind = Rows.Word(channel.Kind),
+                    Waiting = waiting[channel.Name].Count(),
+                    Error = waiting[channel.Name]
+                        .Select(message => message.Error)
+                        .LastOrDefault(error => error is not null),
+                }),
+            ],
         };
     }
 
-    private static async Task<ChannelTest> TestAsync(ApiContext parts, ChannelChoice choice, CancellationToken cancellation)
+    private async Task<ChannelTest> TestAsync(ChannelChoice choice, CancellationToken cancellation)
     {
-        var channel = parts.Services.Config.Notifications.Find(choice.Channel) ?? throw ProblemDetailsException.NotFound("channel not found");
-        try { await parts.Services.Alerts.TestAsync(channel, cancellation); }
-        catch (NotifyException e) { return new ChannelTest { Channel = channel.Name, Message = e.Message }; }
+        var channel =
+            parts.Services.Config.Notifications.Find(choice.Channel)
+            ?? throw ProblemDetailsException.NotFound("channel not found");
+        try
+        {
+            await parts.Services.Alerts.TestAsync(channel, cancellation);
+        }
+        catch (NotifyException e)
+        {
+            return new ChannelTest { Channel = channel.Name, Message = e.Message };
+        }
         return new ChannelTest { Channel = channel.Name, Told = true };
     }
 }

@@ -29,6 +29,14 @@ internal static class Paging
         Next = read.Count > limit ? cursor(read[limit - 1]) : null,
     };
 
+    /// <summary>A page of a list whose cursor is the number of rows before it.</summary>
+    public static async Task<Listing<T>> SkipAsync<T>(IAsyncEnumerable<T> rows, string? after, int? limit, CancellationToken cancellation)
+    {
+        var (skipped, most) = ((int)Math.Min(Number(after) ?? 0, int.MaxValue), Limit(limit));
+        var read = await rows.Skip(skipped).Take(most + 1).ToListAsync(cancellation);
+        return Cut(read, most, row => row, _ => Text((long)skipped + most));
+    }
+
     /// <summary>The value of an enumeration that a word of a query stands for; null when nothing was said.</summary>
     /// <exception cref="ProblemDetailsException">There is no such word.</exception>
     public static T? Word<T>(string name, string? word) where T : struct, Enum

@@ -16,13 +16,13 @@ internal static class ReportsApi
     public static void Map(IEndpointRouteBuilder api, ApiContext parts)
     {
         var reports = parts.Services.Reports;
-        api.MapGet("/reports", () => new Listing<ReportFile> { Items = [.. reports.Kept] }).RequireRole(Role.Viewer)
-            .WithName("listReports").WithSummary("Reports, newest first.");
-        api.MapGet("/reports/{name}", (HttpContext context, string name) => Read(context, reports.Read(name) ?? throw ProblemDetailsException.NotFound("report not found"), name)).RequireRole(Role.Viewer)
+        api.MapGet("/reports", () => new Listing<ReportFile> { Items = [.. reports.Kept] })
+            .Describe(Role.Viewer, "listReports", "Reports, newest first.");
+        api.MapGet("/reports/{name}", (HttpContext context, string name) => Read(context, reports.Read(name) ?? throw ProblemDetailsException.NotFound("report not found"), name))
             .Produces<string>(StatusCodes.Status200OK, "text/plain")
-            .WithName("getReport").WithSummary("One report as text, JSON or HTML.");
-        api.MapPost("/reports", async (CancellationToken cancellation) => await reports.WriteNowAsync(isDry: false, isPage: false, cancellation)).RequireRole(Role.Operator)
-            .WithName("createReport").WithSummary("Writes a report now.");
+            .Describe(Role.Viewer, "getReport", "One report as text, JSON or HTML.");
+        api.MapPost("/reports", async (CancellationToken cancellation) => await reports.WriteNowAsync(isDry: false, isPage: false, cancellation))
+            .Describe(Role.Operator, "createReport", "Writes a report now.");
     }
 
     // The dashboard shows pages inside itself: no script in them, nothing from elsewhere, and out of reach of whoever is signed in.

@@ -1,5 +1,6 @@
 using Holdfast.Daemon.Api.Accounts;
 using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Http;
 
 namespace Holdfast.Daemon.Api;
 
@@ -15,6 +16,10 @@ internal static class RouteRoles
 {
     /// <summary>The route is for those with a role, and those above.</summary>
     public static TBuilder RequireRole<TBuilder>(this TBuilder route, Role role) where TBuilder : IEndpointConventionBuilder => route.WithMetadata(new RequiredRole(role));
+
+    /// <summary>Gives a route the role it requires, and its operation id and summary in the OpenAPI description.</summary>
+    public static RouteHandlerBuilder Describe(this RouteHandlerBuilder route, Role role, string name, string summary) =>
+        route.RequireRole(role).WithName(name).WithSummary(summary);
 
     /// <summary>The route is for everybody: it tells nothing that is not public, or asks for a proof of its own.</summary>
     public static TBuilder AllowAnyone<TBuilder>(this TBuilder route) where TBuilder : IEndpointConventionBuilder => route.WithMetadata(new RequiredRole(null));

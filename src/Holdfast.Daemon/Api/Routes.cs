@@ -11,28 +11,28 @@ internal static class Routes
     {
         var api = root.MapGroup("/api/v1");
         SessionApi.Map(api, parts);
-        StatusApi.Map(api, parts);
-        JobsApi.Map(api, parts);
-        RunsApi.Map(api, parts);
-        StoresApi.Map(api, parts);
+        new StatusApi(parts).Map(api);
+        new JobsApi(parts).Map(api);
+        new RunsApi(parts).Map(api);
+        new StoresApi(parts).Map(api);
         EnvironmentsApi.Map(api, parts);
         ClusterApi.Map(api, parts);
-        ConnectApi.Map(root, api, parts);
-        FilesApi.Map(api, parts);
-        SnapshotsApi.Map(api, parts);
-        UploadsApi.Map(api, parts);
-        FindingsApi.Map(api, parts);
-        EventsApi.Map(api, parts);
+        new ConnectApi(parts).Map(root, api);
+        new FilesApi(parts).Map(api);
+        new SnapshotsApi(parts).Map(api);
+        new UploadsApi(parts).Map(api);
+        new FindingsApi(parts).Map(api);
+        new EventsApi(parts).Map(api);
         ReportsApi.Map(api, parts);
-        NotificationsApi.Map(api, parts);
-        LogsApi.Map(api, parts);
-        SettingsApi.Map(api, parts);
+        new NotificationsApi(parts).Map(api);
+        new LogsApi(parts).Map(api);
+        new SettingsApi(parts).Map(api);
         DirectoriesApi.Map(api, parts.Services.Time);
-        UsersApi.Map(api, parts);
-        CommandsApi.Map(api, parts);
+        new UsersApi(parts).Map(api);
+        new CommandsApi(parts).Map(api);
         SupportApi.Map(api, parts);
         legacy(root, parts);
-        HealthApi.Map(root, parts);
+        new HealthApi(parts).Map(root);
         DocumentApi.Map(root);
     }
 }

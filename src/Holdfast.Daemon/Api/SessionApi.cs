@@ -15,19 +15,17 @@ internal static class SessionApi
     {
         api.MapPost("/session", (HttpContext context, SignIn signIn, CancellationToken cancellation) => SignInAsync(context, parts, signIn, cancellation)).AllowAnyone()
             .WithName("signIn").WithSummary("Signs in and sets the session cookie.");
-        api.MapGet("/session", (HttpContext context) => Of(AuthorizationMiddleware.Of(context)!)).RequireRole(Role.Viewer)
-            .WithName("getSession").WithSummary("The account that is signed in.");
-        api.MapDelete("/session", (HttpContext context, CancellationToken cancellation) => SignOutAsync(context, parts, cancellation)).RequireRole(Role.Viewer)
-            .WithName("signOut").WithSummary("Signs out.");
+        api.MapGet("/session", (HttpContext context) => Of(AuthorizationMiddleware.Of(context)!))
+            .Describe(Role.Viewer, "getSession", "The account that is signed in.");
+        api.MapDelete("/session", (HttpContext context, CancellationToken cancellation) => SignOutAsync(context, parts, cancellation))
+            .Describe(Role.Viewer, "signOut", "Signs out.");
         api.MapGet("/setup", (CancellationToken cancellation) => SetupStateAsync(parts, cancellation)).AllowAnyone()
             .WithName("getSetup").WithSummary("Whether the first account has yet to be created.");
         api.MapPost("/setup", (HttpContext context, Setup setup, CancellationToken cancellation) => SetUpAsync(context, parts, setup, cancellation)).AllowAnyone()
             .WithName("createFirstAccount").WithSummary("Creates the first account, an admin, and signs in; only from this machine, and only while no account exists.");
     }
 
-    /// <summary>Signs somebody in, and answers with the cookie.</summary>
-    /// <exception cref="ProblemDetailsException">The name or the password is wrong, or too many tries were.</exception>
-    public static Task<Identity> SignInAsync(HttpContext context, ApiContext parts, SignIn signIn, CancellationToken cancellation) =>
+    private static Task<Identity> SignInAsync(HttpContext context, ApiContext parts, SignIn signIn, CancellationToken cancellation) =>
         SignInAsync(context, parts, signIn, RequestFilter.Cookie, cancellation);
 
     /// <summary>Signs somebody in, and answers with a cookie of this name.</summary>

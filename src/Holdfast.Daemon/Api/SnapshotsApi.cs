@@ -10,19 +10,20 @@ using Microsoft.AspNetCore.Routing;
 namespace Holdfast.Daemon.Api;
 
 /// <summary>The snapshots of stores, and their differences.</summary>
-internal static class SnapshotsApi
+internal sealed class SnapshotsApi(ApiContext parts)
 {
-    /// <summary>Adds the routes.</summary>
-    public static void Map(IEndpointRouteBuilder api, ApiContext parts)
+    public void Map(IEndpointRouteBuilder api)
     {
         api.MapGet(
                 "/snapshots",
                 (string store, string? after, int? limit, CancellationToken cancellation) =>
-                    ListAsync(parts, FilesApi.Find(parts, ".", null, store).Store, after, limit, cancellation)
+                    ListAsync(FilesApi.Find(parts, ".", null, store).Store, after, limit, cancellation)
             )
-            .RequireRole(Role.Viewer)
-            .WithName("listSnapshots")
-            .WithSummary("The snapshots in a store, or those of a source in all its destinations, newest first.");
+            .Describe(
+                Role.Viewer,
+                "listSnapshots",
+                "The snapshots in a store, or those of a source in all its destinations, newest first."
+            );
         api.MapGet(
                 "/files/diff",
                 (
@@ -34,45 +35,28 @@ internal static class SnapshotsApi
                     string? after,
                     int? limit,
                     CancellationToken cancellation
-                ) =>
-                    DiffAsync(
-                        parts,
-                        FilesApi.Find(parts, path ?? ".", path_b64, store),
-                        from,
-                        to,
-                        after,
-                        limit,
-                        cancellation
-                    )
+                ) => DiffAsync(FilesApi.Find(parts, path ?? ".", path_b64, store), from, to, after, limit, cancellation)
             )
-            .RequireRole(Role.Viewer)
-            .WithName("diffSnapshots")
-            .WithSummary(
+            .Describe(
+                Role.Viewer,
+                "diffSnapshots",
                 "What was added, changed, renamed and removed below a path. from and to (default: last) are times, or numbers or run ids of snapshots."
             );
-        api.MapPost(
-                "/snapshots/pin",
-                (SnapshotPin pin, CancellationToken cancellation) => PinAsync(parts, pin, cancellation)
-            )
-            .RequireRole(Role.Operator)
-            .WithName("pinSnapshot")
-            .WithSummary("Keeps all contents of a snapshot whatever the rules say; remove ends that.");
-        api.MapPost(
-                "/files/purge",
-                (FilePurge purge, CancellationToken cancellation) => PurgeAsync(parts, purge, cancellation)
-            )
-            .RequireRole(Role.Admin)
-            .WithName("purgeFile")
-            .WithSummary(
+        api.MapPost("/snapshots/pin", PinAsync)
+            .Describe(
+                Role.Operator,
+                "pinSnapshot",
+                "Keeps all contents of a snapshot whatever the rules say; remove ends that."
+            );
+        api.MapPost("/files/purge", PurgeAsync)
+            .Describe(
+                Role.Admin,
+                "purgeFile",
                 "Plans to remove a path from all snapshots: a run for each destination, which needs approval."
             );
     }
 
-    private static async Task<SnapshotRow> PinAsync(
-        ApiContext parts,
-        SnapshotPin pin,
-        CancellationToken cancellation
-    ) =>
+    private async Task<SnapshotRow> PinAsync(SnapshotPin pin, CancellationToken cancellation) =>
         (
             await RecordHandler.PinAsync(
                 parts.Services,
@@ -84,19 +68,14 @@ internal static class SnapshotsApi
             )
         ).Row;
 
-    private static async Task<Listing<RunRow>> PurgeAsync(
-        ApiContext parts,
-        FilePurge purge,
-        CancellationToken cancellation
-    )
+    private async Task<Listing<RunRow>> PurgeAsync(FilePurge purge, CancellationToken cancellation)
     {
         var where = FilesApi.Find(parts, purge.Path, purge.PathB64, purge.Store);
         var runs = await RecordHandler.PlanPurgeAsync(parts.Services, where, isDry: false, cancellation);
         return new Listing<RunRow> { Items = [.. runs.Select(Rows.Of)] };
     }
 
-    private static async Task<Listing<SnapshotRow>> ListAsync(
-        ApiContext parts,
+    private async Task<Listing<SnapshotRow>> ListAsync(
         string store,
         string? after,
         int? limit,
@@ -105,11 +84,10 @@ internal static class SnapshotsApi
     {
         await using var records = await parts.Records.OpenAsync(store, cancellation);
         var all = await new SnapshotNames(records.State, store).ListAsync(cancellation);
-        return await PageAsync(all.Select(SnapshotsHandler.Row), after, limit, cancellation);
+        return await Paging.SkipAsync(all.Select(SnapshotsHandler.Row), after, limit, cancellation);
     }
 
-    private static async Task<Listing<DifferenceRow>> DiffAsync(
-        ApiContext parts,
+    private async Task<Listing<DifferenceRow>> DiffAsync(
         StorePath where,
         string from,
         string? to,
@@ -125,19 +103,6 @@ internal static class SnapshotsApi
             await names.ParseAsync(to ?? SnapshotNames.Last, cancellation)
         );
         var all = SnapshotDiff.ReadAsync(records.State, where, first, second, cancellation);
-        return await PageAsync(all.Select(SnapshotsHandler.Row), after, limit, cancellation);
-    }
-
-    // The cursor is the number of rows before the page.
-    private static async Task<Listing<T>> PageAsync<T>(
-        IAsyncEnumerable<T> rows,
-        string? after,
-        int? limit,
-        CancellationToken cancellation
-    )
-    {
-        var (skipped, most) = ((int)Math.Min(Paging.Number(after) ?? 0, int.MaxValue), Paging.Limit(limit));
-        var read = await rows.Skip(skipped).Take(most + 1).ToListAsync(cancellation);
-        return Paging.Cut(read, most, row => row, _ => Paging.Text((long)skipped + most));
+        return await Paging.SkipAsync(all.Select(SnapshotsHandler.Row), after, limit, cancellation);
     }
 }

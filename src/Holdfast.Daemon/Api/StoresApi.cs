@@ -12,30 +12,63 @@ using Microsoft.AspNetCore.Routing;
 namespace Holdfast.Daemon.Api;
 
 /// <summary>Stores: where they are, how they stand, and whether they can be reached.</summary>
-internal static class StoresApi
+internal sealed class StoresApi(ApiContext parts)
 {
-    /// <summary>Adds the routes.</summary>
-    public static void Map(IEndpointRouteBuilder api, ApiContext parts)
+    public void Map(IEndpointRouteBuilder api)
     {
-        api.MapGet("/stores", (CancellationToken cancellation) => ListAsync(parts, cancellation)).RequireRole(Role.Viewer)
-            .WithName("listStores").WithSummary("All stores, in the order of the configuration.");
-        api.MapGet("/stores/{name}", async (string name, CancellationToken cancellation) => Detail(parts.Services.Config, Find(parts, name), (await parts.Overview.ReadAsync(cancellation)).Stores)).RequireRole(Role.Viewer)
-            .WithName("getStore").WithSummary("One store.");
-        api.MapPost("/stores/{name}/test", (string name, CancellationToken cancellation) => TestAsync(parts, Find(parts, name), cancellation)).RequireRole(Role.Operator)
-            .WithName("testStore").WithSummary("Tests a store, as the command stores test does: connection, read access and capabilities. If a job writes to the store, write access is tested in a temporary directory.");
-        api.MapGet("/stores/{name}/folders", (string name, string? path, CancellationToken cancellation) => FolderLister.ListAsync(parts.Services, Find(parts, name).Name, path ?? "", cancellation)).RequireRole(Role.Admin)
-            .WithName("listFolders").WithSummary("The folders in a folder of a store as they are now, for choosing what a job copies. Paths begin at the root of the store.");
-        api.MapPost("/stores/{name}/take-over", (string name, CancellationToken cancellation) =>
-                new TakeOver(parts.Services.State, parts.Services.OpenAsync, parts.Services.Log).RunAsync(Find(parts, name).Name, isDry: false, cancellation)).RequireRole(Role.Operator)
-            .WithName("takeOverStore").WithSummary("Takes over a store that another installation changed last; the other one is refused from the next run on.");
+        api.MapGet("/stores", ListAsync)
+            .Describe(Role.Viewer, "listStores", "All stores, in the order of the configuration.");
+        api.MapGet(
+                "/stores/{name}",
+                async (string name, CancellationToken cancellation) =>
+                    Detail(parts.Services.Config, Find(name), (await parts.Overview.ReadAsync(cancellation)).Stores)
+            )
+            .Describe(Role.Viewer, "getStore", "One store.");
+        api.MapPost(
+                "/stores/{name}/test",
+                (string name, CancellationToken cancellation) => TestAsync(Find(name), cancellation)
+            )
+            .Describe(
+                Role.Operator,
+                "testStore",
+                "Tests a store, as the command stores test does: connection, read access and capabilities. If a job writes to the store, write access is tested in a temporary directory."
+            );
+        api.MapGet(
+                "/stores/{name}/folders",
+                (string name, string? path, CancellationToken cancellation) =>
+                    FolderLister.ListAsync(parts.Services, Find(name).Name, path ?? "", cancellation)
+            )
+            .Describe(
+                Role.Admin,
+                "listFolders",
+                "The folders in a folder of a store as they are now, for choosing what a job copies. Paths begin at the root of the store."
+            );
+        api.MapPost(
+                "/stores/{name}/take-over",
+                (string name, CancellationToken cancellation) =>
+                    new TakeOver(parts.Services.State, parts.Services.OpenAsync, parts.Services.Log).RunAsync(
+                        Find(name).Name,
+                        isDry: false,
+                        cancellation
+                    )
+            )
+            .Describe(
+                Role.Operator,
+                "takeOverStore",
+                "Takes over a store that another installation changed last; the other one is refused from the next run on."
+            );
     }
 
-    private static StoreConfig Find(ApiContext parts, string name) => parts.Services.Config.FindStore(name) ?? throw ProblemDetailsException.NotFound("store not found");
+    private StoreConfig Find(string name) =>
+        parts.Services.Config.FindStore(name) ?? throw ProblemDetailsException.NotFound("store not found");
 
-    private static async Task<Listing<StoreDetail>> ListAsync(ApiContext parts, CancellationToken cancellation)
+    private async Task<Listing<StoreDetail>> ListAsync(CancellationToken cancellation)
     {
         var rows = (await parts.Overview.ReadAsync(cancellation)).Stores;
-        return new Listing<StoreDetail> { Items = [.. parts.Services.Config.Stores.Select(store => Detail(parts.Services.Config, store, rows))] };
+        return new Listing<StoreDetail>
+        {
+            Items = [.. parts.Services.Config.Stores.Select(store => Detail(parts.Services.Config, store, rows))],
+        };
     }
 
     private static StoreDetail Detail(HoldfastConfig config, StoreConfig store, IReadOnlyList<StoreRow> rows)
@@ -54,16 +87,27 @@ internal static class StoresApi
             MinFreePercent = writers.Length == 0 ? null : writers.Max(job => job.Guards.MinFreePercent),
             Removable = store.Removable,
             ReadBy = [.. config.Jobs.Where(job => job.From == store.Name).Select(job => job.Name)],
-            ChangedBy = [.. config.Jobs.Where(job => JobRequests.DestinationsOf(job).Contains(store.Name)).Select(job => job.Name)],
+            ChangedBy =
+            [
+                .. config
+                    .Jobs.Where(job => JobRequests.DestinationsOf(job).Contains(store.Name))
+                    .Select(job => job.Name),
+            ],
         };
     }
 
-    private static async Task<StoreTest> TestAsync(ApiContext parts, StoreConfig store, CancellationToken cancellation)
+    private async Task<StoreTest> TestAsync(StoreConfig store, CancellationToken cancellation)
     {
         var services = parts.Services;
         var began = services.Time.GetTimestamp();
         var checks = new List<CheckRow>();
-        await foreach (var check in new StoreTester(services.Config, services.State, services.Stores.OpenAnewAsync).TestAsync(store.Name, cancellation)) checks.Add(check);
+        await foreach (
+            var check in new StoreTester(services.Config, services.State, services.Stores.OpenAnewAsync).TestAsync(
+                store.Name,
+                cancellation
+            )
+        )
+            checks.Add(check);
         return new StoreTest
         {
             Store = store.Name,

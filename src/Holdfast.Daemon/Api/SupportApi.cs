@@ -11,7 +11,7 @@ internal static class SupportApi
     /// <summary>Adds the routes.</summary>
     public static void Map(IEndpointRouteBuilder api, ApiContext parts) =>
         api.MapGet("/support-bundle", async (CancellationToken cancellation) =>
-            TypedResults.File(await new SupportBundle(parts.Services).MakeAsync(cancellation), "application/zip", $"holdfast-support-{parts.Services.Time.GetUtcNow():yyyyMMdd-HHmmss}.zip")).RequireRole(Role.Admin)
+            TypedResults.File(await new SupportBundle(parts.Services).MakeAsync(cancellation), "application/zip", $"holdfast-support-{parts.Services.Time.GetUtcNow():yyyyMMdd-HHmmss}.zip"))
             .Produces<string>(StatusCodes.Status200OK, "application/zip")
-            .WithName("getSupportBundle").WithSummary("A support bundle: status, checks, runs, events, settings and log, with the names of files, people and hosts replaced.");
+            .Describe(Role.Admin, "getSupportBundle", "A support bundle: status, checks, runs, events, settings and log, with the names of files, people and hosts replaced.");
 }

@@ -9,60 +9,83 @@ using Microsoft.AspNetCore.Routing;
 namespace Holdfast.Daemon.Api;
 
 /// <summary>Takes notices of uploads, whose owners and modes are then corrected at once.</summary>
-internal static class UploadsApi
+internal sealed class UploadsApi(ApiContext parts)
 {
-    /// <summary>Adds the route.</summary>
-    public static void Map(IEndpointRouteBuilder api, ApiContext parts) =>
-        api.MapPost("/uploads", (Upload upload, CancellationToken cancellation) => CorrectAsync(parts, upload, cancellation)).RequireRole(Role.Operator)
-            .WithName("addUpload").WithSummary("Corrects owners and modes of an uploaded file or directory at once, and returns which environments can read it.");
+    public void Map(IEndpointRouteBuilder api) =>
+        api.MapPost("/uploads", CorrectAsync)
+            .Describe(
+                Role.Operator,
+                "addUpload",
+                "Corrects owners and modes of an uploaded file or directory at once, and returns which environments can read it."
+            );
 
-    private static async Task<UploadResult> CorrectAsync(ApiContext parts, Upload upload, CancellationToken cancellation)
+    private async Task<UploadResult> CorrectAsync(Upload upload, CancellationToken cancellation)
     {
         var correction = new UploadCorrection(parts.Services);
         try
         {
-            if (string.IsNullOrEmpty(upload.Path)) throw ProblemDetailsException.Wrong("path is required: an absolute path, or STORE:PATH");
+            if (string.IsNullOrEmpty(upload.Path))
+                throw ProblemDetailsException.Wrong("path is required: an absolute path, or STORE:PATH");
             var found = await correction.FindAsync(upload.Path, cancellation);
             var runs = new List<RunRecord>();
-            foreach (var (job, path) in correction.JobsOf(found)) runs.AddRange(await RunAsync(parts, correction, job, path, cancellation));
+            foreach (var (job, path) in correction.JobsOf(found))
+                runs.AddRange(await RunAsync(correction, job, path, cancellation));
             return new UploadResult
             {
                 Store = found.Where.Store,
                 Path = found.Where.Path.ToString(),
                 Corrected = runs.Sum(run => run.Tally.Metadata),
                 Runs = [.. runs.Select(run => run.Id)],
-                Environments = await parts.Services.EnvironmentReader.FindReadersAsync(found.Where.Store, found.Where.Path, cancellation),
+                Environments = await parts.Services.EnvironmentReader.FindReadersAsync(
+                    found.Where.Store,
+                    found.Where.Path,
+                    cancellation
+                ),
                 Message = Message(runs),
             };
         }
         catch (UploadException e)
         {
-            throw e.IsMissing ? ProblemDetailsException.NotFound(e.Message) : ProblemDetailsException.Conflict(e.Message);
+            throw e.IsMissing
+                ? ProblemDetailsException.NotFound(e.Message)
+                : ProblemDetailsException.Conflict(e.Message);
         }
     }
 
     // A client that hangs up must not leave half of an upload corrected.
-    private static async Task<IReadOnlyList<RunRecord>> RunAsync(ApiContext parts, UploadCorrection correction, JobConfig job, TreePath path, CancellationToken cancellation)
+    private async Task<IReadOnlyList<RunRecord>> RunAsync(
+        UploadCorrection correction,
+        JobConfig job,
+        TreePath path,
+        CancellationToken cancellation
+    )
     {
-        var ended = new TaskCompletionSource<IReadOnlyList<RunRecord>>(TaskCreationOptions.RunContinuationsAsynchronously);
-        await parts.BackgroundRuns.BeginAsync(job.Name, async (begun, token) =>
-        {
-            try
+        var ended = new TaskCompletionSource<IReadOnlyList<RunRecord>>(
+            TaskCreationOptions.RunContinuationsAsynchronously
+        );
+        await parts.BackgroundRuns.BeginAsync(
+            job.Name,
+            async (begun, token) =>
             {
-                var runs = await correction.RunAsync(job, path, begun, token);
-                ended.SetResult(runs);
-                return runs;
+                try
+                {
+                    var runs = await correction.RunAsync(job, path, begun, token);
+                    ended.SetResult(runs);
+                    return runs;
+                }
+                catch (Exception e)
+                {
+                    ended.SetException(e);
+                    throw;
+                }
             }
-            catch (Exception e)
-            {
-                ended.SetException(e);
-                throw;
-            }
-        });
+        );
         return await ended.Task.WaitAsync(cancellation);
     }
 
     private static string? Message(List<RunRecord> runs) =>
         runs.Count == 0 ? "no job of kind permissions includes this path, so its owner and mode are not changed"
-        : runs.Find(run => run.State != RunState.Succeeded) is { } failed ? $"run {failed.Id} did not correct everything: {failed.Message}" : null;
+        : runs.Find(run => run.State != RunState.Succeeded) is { } failed
+            ? $"run {failed.Id} did not correct everything: {failed.Message}"
+        : null;
 }

@@ -152,7 +152,7 @@ internal sealed class LegacyBackupApi(ApiContext parts, SyncStatusReader reader)
         var rows = Files(file is null ? "failed" : null).SelectMany(rows => rows).Where(row => (file is null || row.Path == file) && (store is null || IsAt(row, store))).ToArray();
         if (file is not null && rows.Length == 0) throw ProblemDetailsException.NotFound("file not found");
         var jobs = rows.Select(row => row.Job).Where(job => parts.Services.Config.FindJob(job) is not null).Distinct().ToArray();
-        foreach (var job in jobs) await JobsApi.RunAsync(parts, job, planOnly: false);
+        foreach (var job in jobs) await new JobsApi(parts).RunAsync(job, planOnly: false);
         var json = new JsonObject { ["message"] = jobs.Length == 0 ? "No files failed" : $"Running {string.Join(", ", jobs)}" };
         if (file is null) json["retry_count"] = rows.Length;
         return Json(json);

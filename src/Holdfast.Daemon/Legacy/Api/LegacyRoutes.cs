@@ -46,7 +46,7 @@ internal static class LegacyRoutes
     private static async Task<SyncState> TurnAsync(ApiContext parts, string? job, Action<string> turn, string done, CancellationToken cancellation)
     {
         var jobs = job is not null ? [job] : parts.Services.Config.Jobs.Where(one => one.WritesDestinations).Select(one => one.Name).ToArray();
-        foreach (var name in jobs) JobsApi.Turn(parts, name, turn);
+        foreach (var name in jobs) new JobsApi(parts).Turn(name, turn);
         return new SyncState { Status = (await parts.Overview.ReadAsync(cancellation)).State, Jobs = jobs, Message = $"{done} {HumanFormat.Of(jobs.Length, "job")}" };
     }
 }
