@@ -68,7 +68,10 @@ internal sealed class EventPublishingStateDb(IStateDb inner, EventLog events) : 
         var groups = tally.Groups.Select(group => FindingRows.Of(job, group) with { Advice = Remedies.Of(group.Members[0]) }).ToArray();
         var count = $"{HumanFormat.Of(tally.Count, "finding")} {(tally.Count == 1 ? "is" : "are")} {what}";
         var data = new FindingsData(tally.Count, errors, warnings, tally.CountOf(Severity.Info), tally.Codes, [.. tally.First.Select(finding => FindingRows.Of(job, finding))]) { Groups = groups, NoSpace = tally.Lacking };
-        var message = $"{count}{(store == FindingOwners.NoStore ? "" : $" in {store}")}{(groups.Length == 1 ? ": " : ", first: ")}{FindingFormat.Subject(groups[0].Count, groups[0].Directory, groups[0].Path, groups[0].PathB64)}: {groups[0].Message}";
+        var first = groups[0];
+        var place = store == FindingOwners.NoStore ? "" : $" in {store}";
+        var subject = place == "" ? "" : $"{FindingFormat.Subject(first.Count, first.Directory, first.Path, first.PathB64)}: ";
+        var message = $"{count}{place}{(groups.Length == 1 ? ": " : ", first: ")}{subject}{first.Message}";
         return EventRecords.Of(name, now, severity, message, data, EventJson.Default.FindingsData) with { Job = job, Store = store };
     }
 }

@@ -50,6 +50,9 @@ internal sealed class StatusReader(
     public async Task<StatusSnapshot> ReadAsync(DaemonStatus? daemon, bool isHeld, CancellationToken cancellation)
     {
         var now = time.GetUtcNow();
+        // The checks read hundreds of small files, so they run beside the queries.
+        var machine =
+            daemon is null && CheckMachine is { } check ? Task.Run(() => check(cancellation), cancellation) : null;
         await using var stores = new OpenStores(open, state.Stores);
         var (problems, jobs, examined, findings, _) = await _collector.CollectAsync(
             daemon,
@@ -57,8 +60,8 @@ internal sealed class StatusReader(
             stores,
             cancellation
         );
-        if (daemon is null && CheckMachine is not null)
-            problems = ProblemCollector.Sort([.. problems, .. await CheckMachine(cancellation)]);
+        if (machine is not null)
+            problems = ProblemCollector.Sort([.. problems, .. await machine]);
         var storeRows = new List<StoreRow>();
         foreach (var store in examined)
             storeRows.Add(await RowAsync(store, stores, cancellation));
