@@ -28,6 +28,25 @@ internal sealed class GlobalOptions(CommandContext context)
     /// <summary>An option of the commands that change something; each command takes one of its own.</summary>
     public static Option<bool> DryRun() => new("--dry-run", "-n") { Description = "Show changes without making them." };
 
+    /// <summary>An option for a number of at least 1.</summary>
+    public static Option<int?> Count(string name, string description)
+    {
+        var option = new Option<int?>(name) { Description = description, HelpName = "N" };
+        option.Validators.Add(result =>
+        {
+            if (result.Tokens.Count == 1 && (!int.TryParse(result.Tokens[0].Value, out var count) || count < 1))
+                result.AddError($"{name} must be a number of at least 1");
+        });
+        return option;
+    }
+
+    /// <summary>An option for one of some words.</summary>
+    public static Option<string?> Choice(string name, string description, params string[] words) =>
+        new Option<string?>(name) { Description = description, HelpName = string.Join('|', words) }.AcceptOnlyFromAmong(words);
+
+    /// <summary>The option that selects by severity.</summary>
+    public static Option<string?> Severity() => Choice("--severity", "Minimum severity.", "info", "warning", "error");
+
     /// <summary>Where a command puts what it has to say.</summary>
     public Screen Screen(ParseResult parse) => new(Context, parse.GetValue(Json));
 

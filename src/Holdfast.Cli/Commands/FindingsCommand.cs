@@ -12,13 +12,12 @@ internal static class FindingsCommand
     {
         var all = new Option<bool>("--all") { Description = "Include closed findings." };
         var job = new Option<string?>("--job") { Description = "Only findings of this job.", HelpName = "JOB" };
-        var severity = new Option<string?>("--severity") { Description = "Minimum severity.", HelpName = "info|warning|error" };
-        severity.AcceptOnlyFromAmong("info", "warning", "error");
+        var severity = GlobalOptions.Severity();
         var files = new Option<bool>("--files") { Description = "List each file. Otherwise findings of one kind in one directory are one line, with a + after its ID." };
         var command = new Command("findings", "List and acknowledge findings.") { all, files, job, severity };
         // Programs get each finding by itself, as they always did.
         command.SetAction((parse, cancellation) =>
-            globals.SendAsync(parse, RequestForms.Request(CommandNames.Findings).With("grouped", !parse.GetValue(files) && !parse.GetValue(globals.Json)).With("all", parse.GetValue(all)).With("job", parse.GetValue(job)).With("severity", parse.GetValue(severity)), new FindingsView(globals.Screen(parse)), cancellation));
+            globals.SendAsync(parse, RequestForms.Request(CommandNames.Findings).With("grouped", !parse.GetValue(files) && !parse.GetValue(globals.Json)).With(parse, all, job, severity), new FindingsView(globals.Screen(parse)), cancellation));
         command.Add(Acknowledge(globals));
         command.Add(Snooze(globals));
         command.Add(Mark(globals, "reopen", "Reopen an acknowledged or snoozed finding.", []));
@@ -49,8 +48,7 @@ internal static class FindingsCommand
         command.SetAction((parse, cancellation) =>
         {
             var request = RequestForms.Request(CommandNames.MarkFinding, [word, .. parse.GetRequiredValue(id)])
-                .With("by", globals.Context.Variable("SUDO_USER") ?? globals.Context.Variable("USER")).With("dry-run", parse.GetValue(dryRun));
-            foreach (var option in options) request = request.With(option.Name.TrimStart('-'), parse.GetResult(option)?.Tokens is [var token] ? token.Value : null);
+                .With("by", globals.Context.Variable("SUDO_USER") ?? globals.Context.Variable("USER")).With(parse, command.Options);
             return globals.SendAsync(parse, request, new FindingsView(globals.Screen(parse)), cancellation);
         });
         return command;

@@ -21,7 +21,7 @@ internal static class ListCommand
             ? path.SendAsync(
                 globals,
                 parse,
-                RequestForms.Request(CommandNames.List).With("at", PastTime.ParseMoment("--at", parse.GetValue(at), globals.Context.Time)).With("deleted", parse.GetValue(deleted)),
+                RequestForms.Request(CommandNames.List).With("at", PastTime.ParseMoment("--at", parse.GetValue(at), globals.Context.Time)).With(parse, deleted),
                 new EntryView(globals.Screen(parse)),
                 cancellation)
             : throw new CommandException(ExitCode.Usage, "ls: a path is required, such as STORE:."));

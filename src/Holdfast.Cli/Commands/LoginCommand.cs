@@ -17,7 +17,7 @@ internal static class LoginCommand
         var google = new Command("google", "Sign in to Google Drive, or renew an expired sign-in.") { store, device, noBrowser, dryRun };
         google.SetAction((parse, cancellation) =>
         {
-            var request = RequestForms.Request(CommandNames.Login, parse.GetValue(store) is { } name ? ["google", name] : ["google"]).With("device", parse.GetValue(device)).With("dry-run", parse.GetValue(dryRun));
+            var request = RequestForms.Request(CommandNames.Login, parse.GetValue(store) is { } name ? ["google", name] : ["google"]).With(parse, device, dryRun);
             return globals.SendAsync(parse, request, new SignInView(globals.Screen(parse), globals.Context, !parse.GetValue(noBrowser)), cancellation);
         });
         return new Command(CommandNames.Login, "Sign in to a cloud store.") { google };

@@ -14,7 +14,7 @@ internal static class MigrateCommand
         var dryRun = GlobalOptions.DryRun();
         var command = new Command("migrate", "Merge a platform's data into one directory and set HOST_DATA_PATH. Removes nothing.") { to, dryRun };
         command.SetAction((parse, cancellation) => globals.SendAsync(parse, RequestForms.Request(CommandNames.Migrate)
-            .With("to", parse.GetValue(to) is { } path ? globals.Context.FullPath(path) : null).With("dry-run", parse.GetValue(dryRun)), cancellation));
+            .With("to", parse.GetValue(to) is { } path ? globals.Context.FullPath(path) : null).With(parse, dryRun), cancellation));
         return command;
     }
 }

@@ -7,13 +7,17 @@ namespace Holdfast.Cli.Commands;
 /// <summary><c>holdfast notify test CHANNEL</c>.</summary>
 internal static class NotifyCommand
 {
-    /// <summary>Makes the command.</summary>
-    public static Command Make(GlobalOptions globals)
-    {
-        var channel = new Argument<string>("channel") { Description = "Channel name." };
-        var dryRun = GlobalOptions.DryRun();
-        var test = new Command("test", "Send a test notification.") { channel, dryRun };
-        test.SetAction((parse, cancellation) => globals.SendAsync(parse, RequestForms.Request(CommandNames.Notify, "test", parse.GetRequiredValue(channel)).With("dry-run", parse.GetValue(dryRun)), cancellation));
-        return new Command(CommandNames.Notify, "Manage notifications.") { test };
-    }
+    public static Command Make(GlobalOptions globals) =>
+        new(CommandNames.Notify, "Manage notifications.")
+        {
+            globals.Forward(
+                new("test", "Send a test notification.")
+                {
+                    new Argument<string>("channel") { Description = "Channel name." },
+                    GlobalOptions.DryRun(),
+                },
+                CommandNames.Notify,
+                "test"
+            ),
+        };
 }

@@ -4,6 +4,7 @@ using Holdfast.Cli.Host;
 using Holdfast.Cli.Rendering;
 using Holdfast.Contracts;
 using Holdfast.Daemon.Configuration;
+using Holdfast.Formatting;
 
 namespace Holdfast.Cli.Commands;
 
@@ -86,7 +87,7 @@ internal static class RecoverCommand
             });
             return;
         }
-        var what = $"the state of {back.Machine} as of {back.Made.ToUniversalTime():yyyy-MM-dd HH:mm} UTC";
+        var what = $"the state of {back.Machine} as of {HumanFormat.Utc(back.Made)}";
         if (back.InTheWay.Count > 0)
         {
             screen.Line(Printable.Text($"Not recovered: {what}. These files already exist and differ:"));

@@ -38,9 +38,8 @@ internal static class RestoreCommand
             if (path.IsBackup(parse) && Place(parse.GetValue(to), globals.Context) is not ['/', ..])
                 throw new CommandException(ExitCode.Usage, "restore: --backup requires a directory to restore to, such as: --to ./back");
             var isBrief = !parse.GetValue(verbose) && !parse.GetValue(dryRun) && !parse.GetValue(globals.Json);
-            var request = RequestForms.Request(CommandNames.Restore).With("exact", parse.GetValue(exact)).With("everything", parse.GetValue(everything)).With("brief", isBrief).With("numeric-owners", parse.GetValue(numeric))
-                .With("update", parse.GetValue(update))
-                .With("run", id).With("at", PastTime.ParseMoment("--at", parse.GetValue(at), globals.Context.Time)).With("from", parse.GetValue(from)).With("to", Place(parse.GetValue(to), globals.Context)).With("force", parse.GetValue(force)).With("retrieve", parse.GetValue(retrieve)).With("retrieve-days", parse.GetValue(days)).With("dry-run", parse.GetValue(dryRun));
+            var request = RequestForms.Request(CommandNames.Restore).With(parse, exact, everything).With("brief", isBrief).With(parse, numeric, update)
+                .With("run", id).With("at", PastTime.ParseMoment("--at", parse.GetValue(at), globals.Context.Time)).With(parse, from).With("to", Place(parse.GetValue(to), globals.Context)).With(parse, force, retrieve, days, dryRun);
             return path.SendAsync(globals, parse, request, new LineView(globals.Screen(parse)), cancellation);
         });
         return command;
@@ -54,7 +53,7 @@ internal static class RestoreCommand
         var dryRun = GlobalOptions.DryRun();
         var command = new Command("undo", "Undo all changes of a run.") { run, force, dryRun };
         command.SetAction((parse, cancellation) => globals.SendAsync(
-            parse, RequestForms.Request(CommandNames.Restore).With("run", parse.GetRequiredValue(run)).With("force", parse.GetValue(force)).With("dry-run", parse.GetValue(dryRun)), cancellation));
+            parse, RequestForms.Request(CommandNames.Restore).With("run", parse.GetRequiredValue(run)).With(parse, force, dryRun), cancellation));
         return command;
     }
 

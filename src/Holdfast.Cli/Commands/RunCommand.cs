@@ -18,7 +18,7 @@ internal static class RunCommand
         var once = new Option<bool>("--once") { Description = "Run each job once.", Hidden = true };
         var command = new Command("run", "Run jobs now.") { jobs, report, room, once, dryRun };
         command.SetAction((parse, cancellation) =>
-            globals.SendAsync(parse, RequestForms.Request(CommandNames.Run, parse.GetValue(jobs) ?? []).With("report", parse.GetValue(report)).With("make-room", parse.GetValue(room)).With("dry-run", parse.GetValue(dryRun)), cancellation));
+            globals.SendAsync(parse, RequestForms.Request(CommandNames.Run, parse.GetValue(jobs) ?? []).With(parse, report, room, dryRun), cancellation));
         return command;
     }
 }

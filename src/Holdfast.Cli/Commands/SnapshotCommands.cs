@@ -26,10 +26,7 @@ internal static class SnapshotCommands
             {
                 if (!path.IsGiven(parse))
                     throw new CommandException(ExitCode.Usage, "snapshots: a store is required, or --backup LOCATION");
-                var request = RequestForms
-                    .Request(CommandNames.Snapshots)
-                    .With("limit", parse.GetValue(limit))
-                    .With("all", parse.GetValue(all));
+                var request = RequestForms.Request(CommandNames.Snapshots).With(parse, limit, all);
                 return path.SendAsync(globals, parse, request, new SnapshotView(globals.Screen(parse)), cancellation);
             }
         );
@@ -97,8 +94,7 @@ internal static class SnapshotCommands
                 var request = RequestForms
                     .Request(CommandNames.Pin, parse.GetRequiredValue(store))
                     .With("snapshot", parse.GetRequiredValue(snapshot))
-                    .With("remove", parse.GetValue(remove))
-                    .With("dry-run", parse.GetValue(dryRun));
+                    .With(parse, remove, dryRun);
                 var screen = globals.Screen(parse);
                 return globals.Client(parse, screen).RunAsync(request, new SnapshotView(screen), cancellation);
             }
@@ -125,7 +121,7 @@ internal static class SnapshotCommands
                 if (!path.IsGiven(parse))
                     throw new CommandException(ExitCode.Usage, "purge: a path is required");
                 var request = path.AddTo(RequestForms.Request(CommandNames.Purge), parse, globals.Context);
-                return globals.SendAsync(parse, request.With("dry-run", parse.GetValue(dryRun)), cancellation);
+                return globals.SendAsync(parse, request.With(parse, dryRun), cancellation);
             }
         );
         return command;

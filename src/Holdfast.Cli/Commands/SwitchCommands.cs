@@ -37,7 +37,7 @@ internal static class SwitchCommands
             var chosen = parse.GetValue(job);
             if (chosen is null != parse.GetValue(all)) throw new CommandException(ExitCode.Usage, $"{name}: pass either a job or --all");
             var request = chosen is null ? RequestForms.Request(name).With("all", true) : RequestForms.Request(name, chosen);
-            return globals.SendAsync(parse, request.With("for", length is null ? null : parse.GetValue(length)).With("dry-run", parse.GetValue(dryRun)), cancellation);
+            return globals.SendAsync(parse, request.With("for", length is null ? null : parse.GetValue(length)).With(parse, dryRun), cancellation);
         });
         return command;
     }

@@ -11,8 +11,8 @@ internal static class TokenCommand
     public static Command Make(GlobalOptions globals) => new(CommandNames.Token, "Manage API tokens.")
     {
         Create(globals),
-        globals.Part("list", "List tokens, without their secrets.", CommandNames.Token),
-        globals.Part("revoke", "Revoke a token.", CommandNames.Token, new Argument<string>("id") { Description = "Token ID, or its name if that is unique." }),
+        globals.Forward(new("list", "List tokens, without their secrets."), CommandNames.Token, "list"),
+        globals.Forward(new("revoke", "Revoke a token.") { new Argument<string>("id") { Description = "Token ID, or its name if that is unique." } }, CommandNames.Token, "revoke"),
     };
 
     private static Command Create(GlobalOptions globals)
@@ -20,9 +20,6 @@ internal static class TokenCommand
         var name = new Argument<string>("name") { Description = "Name of the token, such as the program that uses it." };
         var role = UserCommand.Role("Permissions: viewer, operator or admin.");
         var expires = new Option<string?>("--expires") { Description = "Expiry date, such as 2027-01-31. Default: never.", HelpName = "TIME" };
-        var command = new Command("create", "Create a token. Shown only once.") { name, role, expires };
-        command.SetAction((parse, cancellation) => globals.SendAsync(parse,
-            RequestForms.Request(CommandNames.Token, "create", parse.GetRequiredValue(name)).With("role", parse.GetRequiredValue(role)).With("expires", parse.GetValue(expires)), cancellation));
-        return command;
+        return globals.Forward(new("create", "Create a token. Shown only once.") { name, role, expires }, CommandNames.Token, "create");
     }
 }

@@ -17,11 +17,11 @@ internal static class UserCommand
     public static Command Make(GlobalOptions globals) => new(CommandNames.User, "Manage user accounts.")
     {
         Add(globals),
-        globals.Part("list", "List accounts.", CommandNames.User),
-        globals.Part("setup", "Show the link to create the first account in a browser.", CommandNames.User),
+        globals.Forward(new("list", "List accounts."), CommandNames.User, "list"),
+        globals.Forward(new("setup", "Show the link to create the first account in a browser."), CommandNames.User, "setup"),
         Password(globals),
         ChangeRole(globals),
-        globals.Part("remove", "Remove an account and end its sessions.", CommandNames.User, Name()),
+        globals.Forward(new("remove", "Remove an account and end its sessions.") { Name() }, CommandNames.User, "remove"),
     };
 
     /// <summary>An option that says a role.</summary>
@@ -53,9 +53,7 @@ internal static class UserCommand
     private static Command ChangeRole(GlobalOptions globals)
     {
         var (name, role) = (Name(), Role("New permissions: viewer, operator or admin."));
-        var command = new Command("role", "Change the role of an account and end its sessions.") { name, role };
-        command.SetAction((parse, cancellation) => globals.SendAsync(parse, RequestForms.Request(CommandNames.User, "role", parse.GetRequiredValue(name)).With("role", parse.GetRequiredValue(role)), cancellation));
-        return command;
+        return globals.Forward(new("role", "Change the role of an account and end its sessions.") { name, role }, CommandNames.User, "role");
     }
 
     private static Argument<string> Name() => new("name") { Description = "Account name." };

@@ -19,7 +19,7 @@ internal static class VerifyCommand
         backup.AddLocationTo(command);
         command.SetAction((parse, cancellation) =>
         {
-            var request = RequestForms.Request(CommandNames.Verify, parse.GetValue(jobs) ?? []).With("read", parse.GetValue(read));
+            var request = RequestForms.Request(CommandNames.Verify, parse.GetValue(jobs) ?? []).With(parse, read);
             return backup.IsBackup(parse) && request.Args.Count > 0
                 ? throw new CommandException(ExitCode.Usage, "verify: --backup cannot be combined with names of jobs")
                 : backup.SendWithoutPathAsync(globals, parse, request, new LineView(globals.Screen(parse)), cancellation);

@@ -24,10 +24,15 @@ public sealed partial class HoldfastClient
         using var answer = await AnswerAsync(method, path, body, cancellation);
         try
         {
-            return JsonSerializer.Deserialize(await answer.Content.ReadAsByteArrayAsync(cancellation), type) ?? throw new IOException($"{_where} sent an empty response");
+            return Parse(await answer.Content.ReadAsByteArrayAsync(cancellation), type);
         }
-        catch (JsonException e) { throw new IOException($"{_where} sent an invalid response: {e.Message}", e); }
         catch (HttpRequestException e) { throw new IOException($"{_where} closed the connection during its response: {e.Message}", e); }
+    }
+
+    private T Parse<T>(ReadOnlyMemory<byte> json, JsonTypeInfo<T> type)
+    {
+        try { return JsonSerializer.Deserialize(json.Span, type) ?? throw new JsonException("it is empty"); }
+        catch (JsonException e) { throw new IOException($"{_where} sent an invalid response: {e.Message}", e); }
     }
 
     private async Task DeleteAsync(string path, CancellationToken cancellation)
@@ -61,7 +66,7 @@ public sealed partial class HoldfastClient
 
     private static string Query(string path, params ReadOnlySpan<(string Name, string? Value)> words)
     {
-        var mark = '?';
+        var mark = path.Contains('?', StringComparison.Ordinal) ? '&' : '?';
         foreach (var (name, value) in words)
         {
             if (value is null) continue;

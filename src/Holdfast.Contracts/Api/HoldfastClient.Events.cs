@@ -1,6 +1,5 @@
 using System.Globalization;
 using System.Runtime.CompilerServices;
-using System.Text.Json;
 using Holdfast.Contracts.Control;
 using Holdfast.Contracts.Events;
 
@@ -54,13 +53,7 @@ public sealed partial class HoldfastClient
         {
             if (line.IsEmpty) isEvent = false;
             else if (line.Span.StartsWith("id: "u8)) isEvent = true;
-            else if (isEvent && line.Span.StartsWith("data: "u8)) yield return Event(line["data: "u8.Length..]);
+            else if (isEvent && line.Span.StartsWith("data: "u8)) yield return Parse(line["data: "u8.Length..], EventJson.Default.EventRecord);
         }
-    }
-
-    private EventRecord Event(ReadOnlyMemory<byte> data)
-    {
-        try { return JsonSerializer.Deserialize(data.Span, EventJson.Default.EventRecord) ?? throw new JsonException("nothing"); }
-        catch (JsonException e) { throw new IOException($"{_where} sent an invalid response: {e.Message}", e); }
     }
 }

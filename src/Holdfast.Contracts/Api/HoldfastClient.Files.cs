@@ -36,10 +36,9 @@ public sealed partial class HoldfastClient
     /// <summary>Entries of a directory, as runs recorded them.</summary>
     public Task<Listing<EntryRow>> DirectoryAsync(FileName directory, DirectoryChoice choice, Page page, CancellationToken cancellation)
     {
-        ArgumentNullException.ThrowIfNull(directory);
         ArgumentNullException.ThrowIfNull(choice);
         return GetAsync(
-            Listed("api/v1/files/browse", page, ("path", directory.Path), ("path_b64", directory.Bytes), ("store", directory.Store), ("at", Time(choice.At)), ("deleted", choice.Deleted ? "true" : null), ("sort", choice.Sort)),
+            Listed(FileQuery("api/v1/files/browse", directory), page, ("at", Time(choice.At)), ("deleted", choice.Deleted ? "true" : null), ("sort", choice.Sort)),
             ApiJson.Default.ListingEntryRow, cancellation);
     }
 
@@ -51,25 +50,18 @@ public sealed partial class HoldfastClient
     /// <param name="cancellation">Cancels the download.</param>
     public async Task DownloadAsync(FileName name, DateTimeOffset? at, string? format, Stream to, CancellationToken cancellation)
     {
-        ArgumentNullException.ThrowIfNull(name);
-        using var answer = await AnswerAsync(HttpMethod.Get, Query("api/v1/files/download", ("path", name.Path), ("path_b64", name.Bytes), ("store", name.Store), ("at", Time(at)), ("format", format)), null, cancellation);
+        using var answer = await AnswerAsync(HttpMethod.Get, Query(FileQuery("api/v1/files/download", name), ("at", Time(at)), ("format", format)), null, cancellation);
         try { await answer.Content.CopyToAsync(to, cancellation); }
         catch (HttpRequestException e) { throw new IOException($"{_where} aborted the download; its log contains the reason: {e.Message}", e); }
     }
 
     /// <summary>Explains a file: the rules and guards that apply, and its copies.</summary>
-    public Task<FileExplanation> ExplainAsync(FileName name, CancellationToken cancellation)
-    {
-        ArgumentNullException.ThrowIfNull(name);
-        return GetAsync(Query("api/v1/files/explain", ("path", name.Path), ("path_b64", name.Bytes), ("store", name.Store)), ApiJson.Default.FileExplanation, cancellation);
-    }
+    public Task<FileExplanation> ExplainAsync(FileName name, CancellationToken cancellation) =>
+        GetAsync(FileQuery("api/v1/files/explain", name), ApiJson.Default.FileExplanation, cancellation);
 
     /// <summary>History of a file, newest first.</summary>
-    public Task<Listing<OperationRow>> FileHistoryAsync(FileName name, CancellationToken cancellation)
-    {
-        ArgumentNullException.ThrowIfNull(name);
-        return GetAsync(Query("api/v1/files/history", ("path", name.Path), ("path_b64", name.Bytes), ("store", name.Store)), ApiJson.Default.ListingOperationRow, cancellation);
-    }
+    public Task<Listing<OperationRow>> FileHistoryAsync(FileName name, CancellationToken cancellation) =>
+        GetAsync(FileQuery("api/v1/files/history", name), ApiJson.Default.ListingOperationRow, cancellation);
 
     /// <summary>Restores a file or directory.</summary>
     public Task<RestoreAnswer> RestoreFileAsync(FileRestore what, CancellationToken cancellation) =>
@@ -78,6 +70,12 @@ public sealed partial class HoldfastClient
     /// <summary>The result of a restore or an undo, by its <see cref="RestoreAnswer.Id"/>.</summary>
     public Task<RestoreReport> RestoreReportAsync(string id, CancellationToken cancellation) =>
         GetAsync($"api/v1/restores/{Part(id)}", ApiJson.Default.RestoreReport, cancellation);
+
+    private static string FileQuery(string route, FileName name)
+    {
+        ArgumentNullException.ThrowIfNull(name);
+        return Query(route, ("path", name.Path), ("path_b64", name.Bytes), ("store", name.Store));
+    }
 
     private static string? Time(DateTimeOffset? moment) => moment?.ToString("O", System.Globalization.CultureInfo.InvariantCulture);
 }

@@ -28,7 +28,7 @@ public sealed partial class HoldfastClient
 
     /// <summary>Pauses a job until a given time; a current run finishes.</summary>
     public Task<JobDetail> PauseJobAsync(string job, DateTimeOffset until, CancellationToken cancellation) =>
-        PostAsync($"api/v1/jobs/{Part(job)}/pause?until={Uri.EscapeDataString(until.ToString("o", System.Globalization.CultureInfo.InvariantCulture))}", ApiJson.Default.JobDetail, cancellation);
+        PostAsync(Query($"api/v1/jobs/{Part(job)}/pause", ("until", Time(until))), ApiJson.Default.JobDetail, cancellation);
 
     /// <summary>Resumes a paused job.</summary>
     public Task<JobDetail> ResumeJobAsync(string job, CancellationToken cancellation) => PostAsync($"api/v1/jobs/{Part(job)}/resume", ApiJson.Default.JobDetail, cancellation);

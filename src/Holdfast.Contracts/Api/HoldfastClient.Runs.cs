@@ -27,7 +27,7 @@ public sealed partial class HoldfastClient
     /// <param name="page">The page.</param>
     /// <param name="cancellation">Cancels the request.</param>
     public Task<Listing<RunRow>> RunsAsync(string? job, string? state, Page page, CancellationToken cancellation) =>
-        GetAsync(Listed("api/v1/runs", page, ("job", job), ("state", state)), ApiJson.Default.ListingRunRow, cancellation);
+        RunsAsync(new RunChoice { Job = job, State = state }, page, cancellation);
 
     /// <summary>Runs, newest first.</summary>
     public Task<Listing<RunRow>> RunsAsync(RunChoice choice, Page page, CancellationToken cancellation)

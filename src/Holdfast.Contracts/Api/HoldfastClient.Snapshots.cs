@@ -28,21 +28,10 @@ public sealed partial class HoldfastClient
         string? to,
         Page page,
         CancellationToken cancellation
-    )
-    {
-        ArgumentNullException.ThrowIfNull(name);
-        return GetAsync(
-            Listed(
-                "api/v1/files/diff",
-                page,
-                ("path", name.Path),
-                ("path_b64", name.Bytes),
-                ("store", name.Store),
-                ("from", from),
-                ("to", to)
-            ),
+    ) =>
+        GetAsync(
+            Listed(FileQuery("api/v1/files/diff", name), page, ("from", from), ("to", to)),
             ApiJson.Default.ListingDifferenceRow,
             cancellation
         );
-    }
 }

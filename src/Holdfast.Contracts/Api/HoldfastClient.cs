@@ -81,7 +81,7 @@ public sealed partial class HoldfastClient : IDisposable
         var lines = new LineReader(body);
         while (true)
         {
-            var controlEvent = Parse(await ReadAsync(lines, cancellation));
+            var controlEvent = Parse(await ReadAsync(lines, cancellation), ControlJson.Default.ControlEvent);
             yield return controlEvent;
             if (controlEvent.Kind == ControlEvent.End) break;
         }
@@ -132,7 +132,7 @@ public sealed partial class HoldfastClient : IDisposable
         using var hangUp = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         await using var late = cancel.Register(() => hangUp.CancelAfter(Patience));
         using var message = Message(HttpMethod.Post, new Uri("api/v1/commands", UriKind.Relative));
-        message.Content = new ByteArrayContent(JsonSerializer.SerializeToUtf8Bytes(request, ControlJson.Default.ControlRequest)) { Headers = { ContentType = new MediaTypeHeaderValue("application/json") } };
+        message.Content = Body(request, ControlJson.Default.ControlRequest);
         HttpResponseMessage answer;
         try { answer = await _way.SendAsync(message, hangUp.Token); }
         catch (HttpRequestException e) when (e.HttpRequestError == HttpRequestError.InvalidResponse) { throw new IOException($"{_where} sent an invalid response: use the same release of client and daemon", e); }
@@ -165,17 +165,9 @@ public sealed partial class HoldfastClient : IDisposable
         }
     }
 
-    private async Task<ReadOnlyMemory<byte>?> ReadAsync(LineReader lines, CancellationToken cancellation)
+    private async Task<ReadOnlyMemory<byte>> ReadAsync(LineReader lines, CancellationToken cancellation)
     {
-        try { return await lines.ReadAsync(cancellation); }
-        catch (HttpRequestException e) { throw new IOException($"{_where} closed the connection before the command ended: {e.Message}", e); }
-        catch (HttpIOException e) { throw new IOException($"{_where} closed the connection before the command ended: {e.Message}", e); }
-    }
-
-    private ControlEvent Parse(ReadOnlyMemory<byte>? line)
-    {
-        if (line is not { } bytes) throw new IOException($"{_where} closed the connection before the command ended");
-        try { return JsonSerializer.Deserialize(bytes.Span, ControlJson.Default.ControlEvent) ?? throw new JsonException("nothing"); }
-        catch (JsonException e) { throw new IOException($"{_where} sent an invalid response: {e.Message}", e); }
+        try { return await lines.ReadAsync(cancellation) ?? throw new IOException($"{_where} closed the connection before the command ended"); }
+        catch (Exception e) when (e is HttpRequestException or HttpIOException) { throw new IOException($"{_where} closed the connection before the command ended: {e.Message}", e); }
     }
 }

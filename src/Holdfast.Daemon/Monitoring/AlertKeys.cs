@@ -82,12 +82,12 @@ internal static class AlertKeys
 
     private static bool IsOfFullDisk(EventRecord happened) => Number(happened, "no_space") is > 0 and var lacking && lacking == Number(happened, "errors") + Number(happened, "warnings");
 
-    private static bool IsTrue(EventRecord happened, string field) =>
-        happened.Data.ValueKind == JsonValueKind.Object && happened.Data.TryGetProperty(field, out var value) && value.ValueKind == JsonValueKind.True;
+    private static bool IsTrue(EventRecord happened, string name) => Field(happened, name).ValueKind == JsonValueKind.True;
 
-    private static long Number(EventRecord happened, string field) =>
-        happened.Data.ValueKind == JsonValueKind.Object && happened.Data.TryGetProperty(field, out var value) && value.TryGetInt64(out var number) ? number : 0;
+    private static long Number(EventRecord happened, string name) => Field(happened, name) is { ValueKind: JsonValueKind.Number } value ? value.GetInt64() : 0;
 
-    private static string? Text(EventRecord happened, string field) =>
-        happened.Data.ValueKind == JsonValueKind.Object && happened.Data.TryGetProperty(field, out var value) && value.ValueKind == JsonValueKind.String ? value.GetString() : null;
+    private static string? Text(EventRecord happened, string name) => Field(happened, name) is { ValueKind: JsonValueKind.String } value ? value.GetString() : null;
+
+    private static JsonElement Field(EventRecord happened, string name) =>
+        happened.Data.ValueKind == JsonValueKind.Object && happened.Data.TryGetProperty(name, out var value) ? value : default;
 }

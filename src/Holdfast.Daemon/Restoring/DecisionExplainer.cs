@@ -74,7 +74,7 @@ internal sealed class DecisionExplainer(HoldfastConfig config, JobConfig job, st
         {
             var above = finding.Code is "unlisted" or "mount-skipped" && path.IsBelow(finding.Path);
             if (finding.Path == path || above)
-                Add("finding", $"{(above ? $"parent directory {finding.Path}: " : "")}{finding.Message} (open since {since.ToUniversalTime():yyyy-MM-dd HH:mm} UTC)", null);
+                Add("finding", $"{(above ? $"parent directory {finding.Path}: " : "")}{finding.Message} (open since {HumanFormat.Utc(since)})", null);
         }
     }
 

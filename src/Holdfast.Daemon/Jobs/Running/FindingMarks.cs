@@ -19,7 +19,7 @@ internal sealed class FindingMarks(IStateDb state, EventLog events, TimeProvider
     /// <summary>Snoozes findings: they are not counted until a given time.</summary>
     /// <exception cref="JobException">There is no such finding, it is over, or what is said of it makes no sense.</exception>
     public Task<IReadOnlyList<KnownFinding>> SnoozeAsync(FindingChoice choice, DateTimeOffset until, string? note, string? by, CancellationToken cancellation) =>
-        until <= time.GetUtcNow() ? throw new JobException($"the end of the snooze is in the past: {until.ToUniversalTime():yyyy-MM-dd HH:mm} UTC")
+        until <= time.GetUtcNow() ? throw new JobException($"the end of the snooze is in the past: {HumanFormat.Utc(until)}")
             : MarkAsync(choice, "snoozed", new FindingMark(until, Note(note), by, time.GetUtcNow()), by, cancellation);
 
     /// <summary>Reopens findings that were acknowledged or snoozed.</summary>

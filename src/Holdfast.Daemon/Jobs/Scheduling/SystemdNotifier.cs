@@ -19,9 +19,6 @@ internal sealed class SystemdNotifier : IDisposable
         if (supervisor is not null) _socket = new Socket(AddressFamily.Unix, SocketType.Dgram, ProtocolType.Unspecified);
     }
 
-    /// <summary>Whether the status is sent.</summary>
-    public bool HasSupervisor => _supervisor is not null;
-
     /// <summary>How often the watchdog must be notified: half of its timeout; null when it is off.</summary>
     public TimeSpan? WatchdogInterval { get; }
 

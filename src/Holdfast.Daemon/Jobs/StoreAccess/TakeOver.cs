@@ -4,6 +4,7 @@ using Holdfast.Daemon.Jobs.Logging;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
 using Holdfast.Engine.Running;
+using Holdfast.Formatting;
 
 namespace Holdfast.Daemon.Jobs.StoreAccess;
 
@@ -44,5 +45,5 @@ internal sealed class TakeOver(IStateDb state, StoreOpening open, ILog log)
 
     private static string Last(WriterRecord? last) => last is null ? "who changed it last cannot be read"
         : string.Create(CultureInfo.InvariantCulture,
-            $"last changed by {last.Installation.Host} at {last.Started.ToUniversalTime():yyyy-MM-dd HH:mm} UTC (run {last.Run}, from {string.Join(", ", last.Sources)})");
+            $"last changed by {last.Installation.Host} at {HumanFormat.Utc(last.Started)} (run {last.Run}, from {string.Join(", ", last.Sources)})");
 }

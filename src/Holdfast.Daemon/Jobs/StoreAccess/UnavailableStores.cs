@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
-using System.Globalization;
 using Holdfast.Daemon.Jobs.Problems;
 using Holdfast.Engine.Abstractions;
+using Holdfast.Formatting;
 
 namespace Holdfast.Daemon.Jobs.StoreAccess;
 
@@ -14,7 +14,7 @@ public sealed record Absence(string Store, DateTimeOffset? Since, string Why, Da
 {
     /// <summary>A sentence for people.</summary>
     public string Text => Since is { } since
-        ? string.Create(CultureInfo.InvariantCulture, $"store {Store} is away since {since.ToUniversalTime():yyyy-MM-dd HH:mm} UTC: {Why}")
+        ? $"store {Store} is away since {HumanFormat.Utc(since)}: {Why}"
         : $"store {Store} is away: {Why}";
 }
 
