@@ -44,7 +44,8 @@ public static class StoreCatalog
         if (settings.WholeEvery is not null || store.Facts.HasChanges)
         {
             var lists = new BlockLists(settings.Calls, settings.BlockLists, settings.Note);
-            store = new IncrementalStore(store, lists, time, new IncrementalOptions { WholeEvery = settings.WholeEvery, SpillDirectory = settings.TemporaryDirectory }, settings.Note);
+            var options = new IncrementalOptions { WholeEvery = settings.WholeEvery, SpillDirectory = settings.TemporaryDirectory };
+            store = new IncrementalStore(store, lists, time, options with { MinSize = settings.MinDeltaSize ?? options.MinSize }, settings.Note);
         }
         return settings.Compresses || store.Facts.HasCompressed ? new CompressedStore(store, settings.Compresses, settings.TemporaryDirectory) : store;
     }

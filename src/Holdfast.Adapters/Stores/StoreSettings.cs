@@ -58,6 +58,9 @@ public sealed record StoreSettings
     /// <summary>How old a whole file may get while only changes to it are stored; null to write whole files.</summary>
     public TimeSpan? WholeEvery { get; init; }
 
+    /// <summary>The smallest file whose changes are sent as deltas; null for the default.</summary>
+    public long? MinDeltaSize { get; init; }
+
     /// <summary>The directory with lists of the blocks of large files, by which their changes are found; null to write whole files.</summary>
     public string? BlockLists { get; init; }
 

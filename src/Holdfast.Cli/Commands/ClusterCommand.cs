@@ -6,6 +6,7 @@ using Holdfast.Contracts;
 using Holdfast.Contracts.Commands;
 using Holdfast.Contracts.Control;
 using Holdfast.Daemon.Configuration;
+using Holdfast.Daemon.Configuration.Loading;
 
 namespace Holdfast.Cli.Commands;
 
@@ -43,9 +44,11 @@ internal static class ClusterCommand
         var role = new Option<string?>("--role") { Description = "Role of the machines: ephemeral (default), source, storage or coordinator.", HelpName = "ROLE" };
         var uses = new Option<int?>("--uses") { Description = "Number of machines that can join with it (default 1).", HelpName = "N" };
         var valid = new Option<string?>("--valid") { Description = "Time until it expires (default 1h).", HelpName = "TIME" };
-        var command = new Command("token", "Create a token with which other machines join.") { role, uses, valid };
+        var replaces = new Option<string?>("--replaces") { Description = "Let the machine fetch the shares of this node or host, with 'join --fetch'.", HelpName = "NODE" };
+        var command = new Command("token", "Create a token with which other machines join.") { role, uses, valid, replaces };
         command.SetAction((parse, cancellation) => globals.SendAsync(parse, RequestForms.Request(CommandNames.Cluster, "token").With("role", parse.GetValue(role))
-            .With("uses", parse.GetValue(uses)?.ToString(System.Globalization.CultureInfo.InvariantCulture)).With("valid", parse.GetValue(valid)), cancellation));
+            .With("uses", parse.GetValue(uses)?.ToString(System.Globalization.CultureInfo.InvariantCulture)).With("valid", parse.GetValue(valid))
+            .With("replaces", parse.GetValue(replaces)), cancellation));
         return command;
     }
 
@@ -57,12 +60,15 @@ internal static class ClusterCommand
         var receive = new Option<string[]>("--receive") { Description = "Receive sets that the cluster distributes, such as training=/data/sets. Can be repeated.", HelpName = "NAME=DIR" };
         var label = new Option<string[]>("--label") { Description = "Label of this machine, by which jobs distribute sets. Can be repeated.", HelpName = "LABEL" };
         var again = new Option<bool>("--again") { Description = "Join with a new identity, although the machine belongs to the cluster." };
-        var command = new Command("join", "Join a cluster, with a token from 'holdfast cluster token'.") { token, name, share, receive, label, again };
+        var fetch = new Option<bool>("--fetch") { Description = "Copy the files of the machine that this one replaces into its shares. Existing files stay." };
+        var command = new Command("join", "Join a cluster, with a token from 'holdfast cluster token'.") { token, name, share, receive, label, again, fetch };
         command.SetAction((parse, cancellation) =>
         {
-            var request = RequestForms.Request(CommandNames.Cluster, "join").With("token", Read(globals, parse, parse.GetValue(token))).With("name", parse.GetValue(name)).With("again", parse.GetValue(again));
+            var request = RequestForms.Request(CommandNames.Cluster, "join").With("token", Read(globals, parse, parse.GetValue(token))).With("name", parse.GetValue(name)).With("again", parse.GetValue(again))
+                .With("fetch", parse.GetValue(fetch));
             var wanted = Directories(globals, "--share", parse.GetValue(share), isReceiver: false).Concat(Directories(globals, "--receive", parse.GetValue(receive), isReceiver: true)).ToArray();
             var labels = parse.GetValue(label) ?? [];
+            if (parse.GetValue(fetch)) foreach (var directory in wanted) Directory.CreateDirectory(directory.Path);
             if (wanted.Length > 0 || labels.Length > 0) Configure(globals, parse, wanted, labels);
             return EnterAsync(globals, parse, request, cancellation);
         });
@@ -161,14 +167,11 @@ internal static class ClusterCommand
         {
             // The command may run at each start of a machine.
             var config = daemon.Load().Config;
-            if (wanted.FirstOrDefault(share => config?.Stores.Any(store => (share.IsReceiver ? store.Receive : store.Share) == share.Name && store.Path == share.Path) != true) is { } missing)
-            {
-                throw new CommandException(ExitCode.Usage, missing.IsReceiver
-                    ? $"--receive: {daemon.ConfigFile} exists and does not receive {missing.Name} in {missing.Path}; add 'receive: {missing.Name}' to its store there"
-                    : $"--share: {daemon.ConfigFile} exists and does not share {missing.Path} as {missing.Name}; add 'share: {missing.Name}' to its store there");
-            }
-            if (labels.Except(config?.Cluster.Labels ?? [], StringComparer.Ordinal).FirstOrDefault() is { } label)
-                throw new CommandException(ExitCode.Usage, $"--label: {daemon.ConfigFile} exists and does not have the label {label}; add it to 'labels' below 'cluster' there");
+            var missing = wanted.Where(share => config?.Stores.Any(store => (share.IsReceiver ? store.Receive : store.Share) == share.Name && store.Path == share.Path) != true).ToArray();
+            if (missing.FirstOrDefault(share => !share.IsReceiver) is { } unshared)
+                throw new CommandException(ExitCode.Usage, $"--share: {daemon.ConfigFile} exists and does not share {unshared.Path} as {unshared.Name}; add 'share: {unshared.Name}' to its store there");
+            string[] added = [.. labels.Except(config?.Cluster.Labels ?? [], StringComparer.Ordinal)];
+            if (missing.Length + added.Length > 0) Extend(globals, parse, config, missing, added);
             return;
         }
         foreach (var share in wanted.Where(share => !Directory.Exists(share.Path)))
@@ -185,5 +188,31 @@ internal static class ClusterCommand
         }
         ConfigInit.Save(daemon.NewConfigFile, text);
         globals.Screen(parse).Note(Printable.Text($"Created {daemon.NewConfigFile}"));
+    }
+
+    private static void Extend(GlobalOptions globals, ParseResult parse, HoldfastConfig? config, SharedDirectory[] receivers, string[] labels)
+    {
+        var daemon = globals.Daemon(parse);
+        var before = daemon.Settings.Read();
+        var text = config is null ? before : labels.Aggregate(before, ConfigText.AddLabel);
+        foreach (var receiver in config is null ? [] : receivers)
+        {
+            var present = config!.Stores.FirstOrDefault(store => store.Receive == receiver.Name && store.Path is not null);
+            // Programs may be reading the sets that were received there.
+            if (present is not null && Path.Exists(Path.Combine(present.Path!, "current")))
+                throw new CommandException(ExitCode.Usage, $"--receive: {receiver.Name} is received in {present.Path} already; to move it, change the store '{present.Name}' in {daemon.ConfigFile}");
+            text = present is null ? ConfigText.AddReceiver(text, receiver) : ConfigText.SetPath(text, present.Name, receiver.Path);
+            Directory.CreateDirectory(receiver.Path);
+        }
+        var result = daemon.Load(daemon.ConfigFile, text);
+        if (result.Config is not { } changed || labels.Except(changed.Cluster.Labels).Any()
+            || !receivers.All(receiver => changed.Stores.Any(store => store.Receive == receiver.Name && store.Path == receiver.Path)))
+        {
+            ConfigCommand.Print(globals.Screen(parse), result);
+            throw new CommandException(ExitCode.Usage, $"{daemon.ConfigFile} was not changed; add 'receive' to a store and 'labels' to 'cluster' there yourself");
+        }
+        if (!daemon.Settings.Save(text, SettingsFile.Digest(before), isForDaemon: true))
+            throw new CommandException(ExitCode.Failed, $"{daemon.ConfigFile} was changed meanwhile; try again");
+        globals.Screen(parse).Note(Printable.Text($"Changed {daemon.ConfigFile}"));
     }
 }

@@ -45,25 +45,38 @@ internal sealed class ClusterView(Screen screen, TimeProvider time, bool isSumma
 
     private void Summary(ClusterRow row)
     {
-        var silent = row.Nodes.Where(node => node.State is not ("online" or "leaving")).ToArray();
-        screen.Line($"{screen.Paint("nodes   ", silent.Length == 0 ? Tone.Good : Tone.Warning)} {HumanFormat.Count(row.Nodes.Count - silent.Length)} of {HumanFormat.Count(row.Nodes.Count)} online");
+        var nodes = row.Nodes.Where(node => !HasVanished(row, node)).ToArray();
+        var silent = nodes.Where(node => node.State is not ("online" or "leaving")).ToArray();
+        screen.Line($"{screen.Paint("nodes   ", silent.Length == 0 ? Tone.Good : Tone.Warning)} {HumanFormat.Count(nodes.Length - silent.Length)} of {HumanFormat.Count(nodes.Length)} online");
         // Rented machines come and go: over time there are hundreds, and the last ones matter most.
         foreach (var node in silent.OrderBy(node => node.Role == "ephemeral").ThenByDescending(node => node.Seen).Take(MaxLines))
             screen.Line($"{screen.Paint($"{node.State.Replace('_', ' '),-8}", Tone.Warning)} {Printable.Text(node.Name)}{(node.Seen is { } seen ? $", last report {HumanFormat.Ago(seen, time.GetUtcNow())}" : "")}");
         More(silent.Length);
         if (!row.Coordinator) return;
+        var vanished = row.Trees.Where(tree => tree is { State: "safe" or "vanished", CopiedUntil: not null })
+            .Where(tree => time.GetUtcNow() - tree.Vanished < TimeSpan.FromDays(1)).OrderByDescending(tree => tree.Vanished).ToArray();
+        foreach (var tree in vanished.Take(MaxLines))
+        {
+            var (gone, copied) = (HumanFormat.Ago(tree.Vanished!.Value, time.GetUtcNow()), HumanFormat.Ago(tree.CopiedUntil!.Value, time.GetUtcNow()));
+            screen.Line(Printable.Text($"vanished {tree.Share} of {tree.Node} {gone}; its copies are from {copied}"));
+        }
+        More(vanished.Length);
         foreach (var (node, store) in row.Nodes.Except(silent).SelectMany(node => node.Stores.Where(store => !store.Present).Select(store => (node, store))))
         {
             var held = row.Trees.Count(tree => tree.Holders.Any(copy => copy.Node == node.Name && copy.Store == store.Name));
             screen.Line($"{screen.Paint("away    ", Tone.Warning)} {Printable.Text($"{store.Name} of {node.Name} is not connected")}{(held == 0 ? "" : $"; it has copies of {HumanFormat.Of(held, "share")}")}");
         }
-        var wanted = row.Trees.Where(tree => tree.Job is not null && tree.State != "removing").ToArray();
+        var wanted = row.Trees.Where(tree => tree.Job is not null && tree.State is not ("removing" or "vanished")).ToArray();
         var safe = wanted.Count(tree => tree.State == "safe");
         var atRisk = row.FilesAtRisk == 0 ? "" : $"; {HumanFormat.Of(row.FilesAtRisk, "file")}, {HumanFormat.Bytes(row.BytesAtRisk)}, with too few";
         screen.Line($"{screen.Paint("copies  ", safe == wanted.Length ? Tone.Good : Tone.Warning)} {HumanFormat.Count(safe)} of {HumanFormat.Of(wanted.Length, "share")} have all{atRisk}");
         var others = row.Trees.Where(tree => tree.State == "not_replicated").Select(tree => $"{tree.Share} of {tree.Node}").ToArray();
         if (others.Length > 0) screen.Line($"{screen.Paint("no job  ", Tone.Warning)} {Printable.Text($"copies {string.Join(", ", others.Take(MaxNames))}{(others.Length > MaxNames ? $" and {HumanFormat.Count(others.Length - MaxNames)} more" : "")}")}");
     }
+
+    // A rented machine that is gone needs attention only if its data does.
+    private static bool HasVanished(ClusterRow row, ClusterNodeRow node) => node is { Role: "ephemeral", State: "silent" }
+        && row.Trees.All(tree => tree.Node != node.Name || tree.State is "safe" or "vanished" or "removing");
 
     private void More(int count)
     {
@@ -88,7 +101,7 @@ internal sealed class ClusterView(Screen screen, TimeProvider time, bool isSumma
         var grid = new Grid("node", "role", "status", "last report", "zone", "free space for copies");
         foreach (var node in row.Nodes)
         {
-            var tone = node.State == "online" ? Tone.Good : node.State is "silent" or "suspended" ? Tone.Bad : Tone.Warning;
+            var tone = node.State == "online" ? Tone.Good : HasVanished(row, node) ? Tone.Plain : node.State is "silent" or "suspended" ? Tone.Bad : Tone.Warning;
             var stores = node.Stores.Select(store => !store.Present ? $"{store.Name}: not connected" : store is { Free: { } free, Total: { } total } ? $"{store.Name}: {HumanFormat.Bytes(free)} of {HumanFormat.Bytes(total)}" : store.Name);
             grid.Add(node.Name == row.Node ? $"{node.Name} (this node)" : node.Name, node.Role, new Cell(node.State.Replace('_', ' '), tone), node.Seen is { } seen ? HumanFormat.Ago(seen, time.GetUtcNow()) : "-", node.Zone ?? "-", string.Join(", ", stores) is { Length: > 0 } text ? text : "-");
         }
@@ -103,8 +116,8 @@ internal sealed class ClusterView(Screen screen, TimeProvider time, bool isSumma
         {
             // What changed since then on a node that does not report is not known.
             var asOf = tree.State == "safe" && row.Nodes.FirstOrDefault(node => node.Name == tree.Node) is { State: "silent", Seen: { } seen } ? $" {HumanFormat.Ago(seen, time.GetUtcNow())}" : "";
-            var tone = tree.State switch { "safe" => Tone.Good, "copying" or "removing" => Tone.Plain, "not_replicated" => Tone.Warning, _ => Tone.Bad };
-            grid.Add(tree.Share, tree.Node, new Cell(tree.State.Replace('_', ' ') + asOf, tone), tree.Job is null ? "-" : $"{tree.Current} of {tree.Copies}", tree.Holders.Count == 0 ? "-" : string.Join(", ", tree.Holders.Select(copy => $"{copy.Node}:{copy.Store}{(copy.Current || tree.State == "removing" ? "" : " (updating)")}")));
+            var tone = tree.State switch { "safe" => Tone.Good, "copying" or "removing" or "vanished" => Tone.Plain, "not_replicated" => Tone.Warning, _ => Tone.Bad };
+            grid.Add(tree.Share, tree.Node, new Cell(tree.State.Replace('_', ' ') + asOf, tone), tree.Job is null ? "-" : $"{tree.Current} of {tree.Copies}", tree.Holders.Count == 0 ? "-" : string.Join(", ", tree.Holders.Select(copy => $"{copy.Node}:{copy.Store}{(copy.Current || tree.State is "removing" or "vanished" ? "" : " (updating)")}")));
         }
         grid.Show(screen);
         screen.Line();

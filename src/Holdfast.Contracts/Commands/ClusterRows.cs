@@ -137,7 +137,7 @@ public sealed record ClusterTreeRow
     /// <summary>Name of its node.</summary>
     public required string Node { get; init; }
 
-    /// <summary><c>safe</c>, <c>copying</c>, <c>at_risk</c>, <c>lost</c>, <c>not_replicated</c>, or <c>removing</c> while copies are removed that <c>cluster forget</c> gave up.</summary>
+    /// <summary><c>safe</c>, <c>copying</c>, <c>at_risk</c>, <c>lost</c>, <c>vanished</c> if its ephemeral machine is gone and its copies lack only the last changes, <c>not_replicated</c>, or <c>removing</c> while copies are removed that <c>cluster forget</c> gave up.</summary>
     public required string State { get; init; }
 
     /// <summary>The job that asks for copies.</summary>
@@ -166,6 +166,12 @@ public sealed record ClusterTreeRow
 
     /// <summary>Why.</summary>
     public string? Reason { get; init; }
+
+    /// <summary>When its ephemeral machine vanished; null while that is there.</summary>
+    public DateTimeOffset? Vanished { get; init; }
+
+    /// <summary>Of a machine that vanished: up to when a copy has all changes.</summary>
+    public DateTimeOffset? CopiedUntil { get; init; }
 
     /// <summary>Some of these files.</summary>
     public IReadOnlyList<ClusterFileRow> Files { get => field ?? []; init; } = [];

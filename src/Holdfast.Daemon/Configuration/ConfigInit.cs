@@ -131,6 +131,10 @@ public static class ConfigInit
         return text.ToString();
     }
 
+    /// <summary>The store for the sets of a share, as one line of a configuration.</summary>
+    internal static string EntryOf(SharedDirectory receiver) =>
+        $"{YamlText.Scalar($"{receiver.Name}-sets")}: {{ kind: local, path: {YamlText.Quoted(receiver.Path)}, receive: {YamlText.Scalar(receiver.Name)} }}";
+
     /// <summary>The cron expression for a time such as <c>02:00</c>, or for one that is an expression already; null when the text is neither.</summary>
     public static string? Cron(string text)
     {

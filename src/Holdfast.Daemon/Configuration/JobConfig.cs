@@ -108,6 +108,9 @@ public sealed record JobConfig
     /// <summary>How old the whole files on servers may get while changes to them are stored; null to send each change as a whole file.</summary>
     public TimeSpan? WholeEvery { get; init; }
 
+    /// <summary>The smallest file whose changes are sent as deltas; null for the default.</summary>
+    internal long? MinDeltaSize { get; init; }
+
     /// <summary>How often what failed is tried in all, the first time included.</summary>
     public int MaxAttempts { get; init; } = 5;
 

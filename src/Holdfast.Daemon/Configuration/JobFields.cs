@@ -15,12 +15,12 @@ internal static class JobFields
 
     // Kinds that have some of the fields because of what their jobs do. Other fields are listed in JobKindInfo.Settings.
     private static readonly string[] Copying = Where(kind => kind.Effect == JobEffect.CopiesFiles);
-    private static readonly string[] Excluding = Where(kind => kind.Effect is JobEffect.CopiesFiles or JobEffect.MergesDatabases || kind.Kind == JobKind.Replicate);
+    private static readonly string[] Excluding = Where(kind => kind.Effect is JobEffect.CopiesFiles or JobEffect.MergesDatabases || kind.Kind is JobKind.Replicate or JobKind.Distribute);
     private static readonly string[] Watching = Where(kind => kind.CanWatch);
     private static readonly string[] Retrying = Where(kind => kind.HasRetries);
     private static readonly string[] Checking = Where(kind => kind.ChecksAnotherJob);
     private static readonly string[] Permitting = Where(kind => kind.Effect == JobEffect.SetsPermissions);
-    private static readonly string[] Saving = Where(kind => kind.Kind is JobKind.Copy or JobKind.Backup);
+    private static readonly string[] Saving = Where(kind => kind.Kind is JobKind.Copy or JobKind.Backup or JobKind.Replicate);
     private static readonly string[] Dividing = Where(kind => kind.MayHaveParts);
     private static readonly string[] Mirroring = Where(kind => kind.Kind == JobKind.Mirror);
     private static readonly string[] Shrinking = Where(kind => kind.Kind is JobKind.Mirror or JobKind.Distribute || kind.RemovesSource);
@@ -83,12 +83,17 @@ internal static class JobFields
         Of.Values("bandwidth", new BandwidthShape(), "Bandwidth limit in bytes per second, for times of the week or in general; the first match applies.", (job, limits) => job with { Bandwidth = limits }) with { Kinds = Copying, DefaultInWords = "no limit" },
         Of.Value("parts", new CountShape(1, SharePart.Maximum), "Number of parts that nodes of a cluster whose configuration has the job do at the same time: for trees that one machine cannot copy in time.", job => job.Parts, (job, parts) => job with { Parts = parts }) with { Kinds = Dividing },
         Of.Value("late-after", Interval, "How long the job may go without success before it is overdue.", (job, after) => job with { LateAfter = after }) with { DefaultInWords = "twice the interval, or ten minutes after the scheduled time" },
-        // These three become the filters of the job, see ConfigBuilder.
+        // These become the filters of the job, see ConfigBuilder.
         new("filters", new ListShape(new FilterShape()), "Ordered filter rules as in rsync: the first match decides; files without a match are included.") { DefaultInWords = "everything is included" },
         new("filter-from", new ListShape(new PathShape("a file of filters")), "Files with filter rules, one per line, applied after filters; # starts a comment.") { Alias = "filters-from", DefaultInWords = "no file" },
         new("exclude", new ListShape(new ExcludeShape()), "Patterns of files to exclude at any level, applied before filters.") { Kinds = Excluding, DefaultInWords = "nothing is excluded" },
+        new("include", new ListShape(new ExcludeShape()), "Patterns of the only files to distribute, applied after exclude and filters.")
+        {
+            Kinds = Where(kind => kind.Kind == JobKind.Distribute),
+            DefaultInWords = "all files",
+        },
         Of.Section("keep", Keep, "Versions to keep in each destination: those matched by any of these rules.", _ => new KeepRules(), (job, keep) => job with { Keep = keep.HasRules ? keep : KeepRules.Default with { Deleted = keep.Deleted } }),
-        Of.Value("whole-every", Days, "Between whole uploads, send only the changed blocks of large files to destinations on servers; the object itself is outdated for up to this time.", (job, every) => job with { WholeEvery = every }) with { Kinds = Saving, DefaultInWords = "each change is sent as a whole file" },
+        Of.Value("whole-every", Days, "Between whole uploads, send only the changed blocks of large files to destinations on servers; the object itself is outdated for up to this time.", (job, every) => job with { WholeEvery = every }) with { Kinds = Saving, DefaultInWords = "each change is sent as a whole file; for replicate 30d" },
         Of.Value("batch", Number, "Number of files to flush and record together; an interruption repeats at most one batch.", (job, files) => job with { Batch = files }) with { Kinds = Copying, DefaultInWords = "2500, or five seconds of work" },
         Of.Value("retries", Number, "Number of attempts for temporary errors.", job => job.MaxAttempts, (job, attempts) => job with { MaxAttempts = attempts }) with { Kinds = Retrying },
         Of.Value("backoff", Interval, "Delay before the second attempt; it doubles with each further attempt, with random jitter.", job => job.Backoff, (job, delay) => job with { Backoff = delay }) with { Kinds = Retrying },

@@ -65,6 +65,9 @@ public sealed record ClusterNode
     /// <summary>When it last reported, by the coordinator's clock; null when it never did.</summary>
     public DateTimeOffset? Seen { get; init; }
 
+    /// <summary>Trees of a machine that it replaces. It may read their copies, whatever its role.</summary>
+    public IReadOnlyList<InheritedTree> Inherits { get; init => field = value ?? []; } = [];
+
     /// <summary>The host of an address such as <c>192.0.2.1:7443</c> or <c>[2001:db8::1]:7443</c>.</summary>
     public static string HostOf(string address)
     {

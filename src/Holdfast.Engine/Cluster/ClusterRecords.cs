@@ -82,6 +82,9 @@ public sealed record KnownTree
     /// <summary>How long it has been unavailable at its origin; null while it is available.</summary>
     public TimeSpan? Gone { get; init; }
 
+    /// <summary>Since when the host that has it does not answer, by the coordinator's clock; null while it does.</summary>
+    public DateTimeOffset? Unreachable { get; init; }
+
     /// <summary>Whether an administrator gave it up: no copies are asked for, and holders drop those that they have.</summary>
     public bool IsForgotten { get; init; }
 

@@ -52,6 +52,9 @@ public sealed record ReplicationRule(string Name, IReadOnlyList<string> Shares, 
     /// <summary>How long copies stay of trees that are gone; null until an administrator gives them up.</summary>
     public TimeSpan? Gone { get; init; }
 
+    /// <summary>How old whole files on servers may get while their changes are stored as deltas; null for the default.</summary>
+    public TimeSpan? WholeEvery { get; init; }
+
     /// <summary>Filters of the files that are copied, as they are written in a configuration.</summary>
     public IReadOnlyList<string> Filters { get; init => field = value ?? []; } = [];
 
@@ -131,6 +134,9 @@ public sealed record TreeStatus
     /// <summary>Whether its node cannot read it, by its last report.</summary>
     public bool IsUnreadable { get; init; }
 
+    /// <summary>Since when its host does not answer, or its node no longer shares it; null if neither.</summary>
+    public DateTimeOffset? Ended { get; init; }
+
     /// <summary>Number of files in the tree; null when not known.</summary>
     public long? Files { get; init; }
 
@@ -173,7 +179,11 @@ public sealed record TreeStatus
 /// <param name="Bytes">Their size.</param>
 /// <param name="Confirmed">When its holder last confirmed it, by the coordinator's clock.</param>
 /// <param name="Missing">Number of files that could not be copied.</param>
-public sealed record TreeCopy(string Node, string Store, bool IsCurrent, long Files, long Bytes, DateTimeOffset Confirmed, int Missing);
+public sealed record TreeCopy(string Node, string Store, bool IsCurrent, long Files, long Bytes, DateTimeOffset Confirmed, int Missing)
+{
+    /// <summary>Whether it had all files of the tree at some time.</summary>
+    public bool WasComplete { get; init; }
+}
 
 /// <summary>A file of which fewer copies exist than asked for. After its node vanished without a copy, it is lost.</summary>
 /// <param name="Tree">The tree.</param>

@@ -59,6 +59,7 @@ public static class CopyRules
             IsEphemeral = tree.IsEphemeral,
             IsRemote = tree.IsRemote,
             IsUnreadable = tree is { Problem: not null, IsShared: true },
+            Ended = tree.Unreachable ?? (tree.IsShared ? null : now - tree.Gone),
             Files = tree.Files,
             Bytes = tree.Bytes,
             FilesAtRisk = files,
@@ -69,7 +70,10 @@ public static class CopyRules
             Reason = tree.IsForgotten ? ExplainRemoval(copies) : isAtRisk ? Unreadable(tree) ?? problem ?? Explain(tree, copies, needed) : null,
             Deleted = copies.Select(copy => copy.Deleted).OfType<DeletedFiles>().MaxBy(deleted => deleted.Files),
             Holders = [.. copies.Where(copy => copy.Session is not null || copy.Files > 0 || tree.IsForgotten && copy.IsHeld).Select(copy => new TreeCopy(
-                copy.Node, copy.Store, copy.Session is not null && copy.Session == tree.Session && copy.Generation >= tree.Generation, copy.Files, copy.Bytes, now - copy.Age, copy.Missing))],
+                copy.Node, copy.Store, copy.Session is not null && copy.Session == tree.Session && copy.Generation >= tree.Generation, copy.Files, copy.Bytes, now - copy.Age, copy.Missing)
+            {
+                WasComplete = copy.Missing == 0 && (copy.Session is not null || IsUncompared(copy)),
+            })],
             Next = [.. copies.Where(copy => copy is { Session: null, Rule: not null, Surplus: null } && !tree.IsForgotten).Select(copy => (copy.Node, copy.Store))],
         };
     }

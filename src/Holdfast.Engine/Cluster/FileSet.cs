@@ -1,12 +1,17 @@
+using System.Security.Cryptography;
+using System.Text;
 using System.Text.Json.Serialization;
 
 namespace Holdfast.Engine.Cluster;
 
-/// <summary>Everything that a node shares under one name, as it was at a moment when nothing changed there.</summary>
+/// <summary>The files that a job distributes, as they were at a moment when they did not change.</summary>
 public sealed record FileSet
 {
     /// <summary>A larger set is compared with another one by its size alone.</summary>
     public const int MaxNames = 1_000;
+
+    /// <summary>Most files that one node contributes to a combined set.</summary>
+    public const int MaxCombined = 10_000;
 
     /// <summary>The time of its newest file and a digest of names, sizes and times, such as <c>20261222-112431-1a2b3c4d5e6f7a8b</c>.</summary>
     public required string Id { get; init; }
@@ -23,6 +28,26 @@ public sealed record FileSet
     /// <summary>Its files, unless there are more than <see cref="MaxNames"/>.</summary>
     public IReadOnlyList<SetFile> Names { get; init => field = value ?? []; } = [];
 
+    /// <summary>Its oldest files, if it has too many to name all.</summary>
+    public IReadOnlyList<SetFile> Oldest { get; init => field = value ?? []; } = [];
+
+    /// <summary>A digest of the paths of its files; null from nodes of earlier versions.</summary>
+    public string? PathDigest { get; init; }
+
+    /// <summary>Whether it consists of files of several nodes, none of which has it as a whole.</summary>
+    public bool IsCombined { get; init; }
+
+    /// <summary>Whether all its files are named.</summary>
+    [JsonIgnore]
+    public bool HasNames => Names.Count == Files;
+
+    /// <summary>Some of its named files, to compare another set with.</summary>
+    public FileSet With(Func<SetFile, bool> selects)
+    {
+        SetFile[] names = [.. Names.Where(selects)];
+        return this with { Names = names, Files = names.Length, Bytes = names.Sum(file => file.Size) };
+    }
+
     /// <summary>Whether an id can be the name of a directory: it comes from another machine.</summary>
     public static bool IsId(string id)
     {
@@ -31,16 +56,14 @@ public sealed record FileSet
     }
 }
 
-/// <summary>A file of a set.</summary>
-/// <param name="Path">Its path.</param>
-/// <param name="Size">Its size in bytes.</param>
-public sealed record SetFile(string Path, long Size);
-
 /// <summary>What a node has to distribute under the name of a share. Ages are measured by its own clock.</summary>
 public sealed record SetReport
 {
     /// <summary>Name of the share.</summary>
     public required string Share { get; init; }
+
+    /// <summary>See <see cref="SetDelivery.Selection"/>. Null from nodes of earlier versions, which report all files.</summary>
+    public string? Selection { get; init; }
 
     /// <summary>The set; null while files are being written, or are not known.</summary>
     public FileSet? Set { get; init; }
@@ -75,7 +98,11 @@ public sealed record SetReport
 /// <param name="Number">Number of the request.</param>
 /// <param name="IsRunning">Whether the hook still runs.</param>
 /// <param name="Problem">Why it failed; null when it did not.</param>
-public sealed record ExportReport(string Job, long Number, bool IsRunning, string? Problem);
+public sealed record ExportReport(string Job, long Number, bool IsRunning, string? Problem)
+{
+    /// <summary>How long the hook ran; null until it has ended, and from nodes of earlier versions.</summary>
+    public TimeSpan? Took { get; init; }
+}
 
 /// <summary>A store that receives sets.</summary>
 public sealed record ReceiverReport
@@ -108,6 +135,9 @@ public sealed record SetDelivery
     /// <summary>Stands before the name of a role or label.</summary>
     public const string RolePrefix = "role:";
 
+    /// <summary>The selection of a job that distributes whole shares.</summary>
+    public const string AllFiles = "all";
+
     /// <summary>Name of the job.</summary>
     public required string Job { get; init; }
 
@@ -117,10 +147,30 @@ public sealed record SetDelivery
     /// <summary>Who receives it: <c>role:NAME</c> for a role or label, or the name of a store.</summary>
     public IReadOnlyList<string> To { get; init => field = value ?? []; } = [];
 
+    /// <summary>Filters of the files that belong to a set, as they are written in a configuration.</summary>
+    public IReadOnlyList<string> Filters { get; init => field = value ?? []; } = [];
+
+    /// <summary>How long a file must be unchanged to enter a combined set; null if the job does not combine files.</summary>
+    public TimeSpan? FileQuiet { get; init; }
+
+    /// <summary>Identifies the files that nodes report for this job. Jobs with equal settings share reports.</summary>
+    [JsonIgnore]
+    public string Selection => Filters.Count == 0 && FileQuiet is null ? AllFiles : Convert.ToHexStringLower(
+        SHA256.HashData(Encoding.UTF8.GetBytes(FormattableString.Invariant($"{FileQuiet?.Ticks}\n{string.Join('\n', Filters)}")))[..8]);
+
+    /// <summary>Id of the coordinator that passes the set on to nodes which cannot reach it; null for none.</summary>
+    public string? Relay { get; init; }
+
+    /// <summary>Trees that may have files of the set, besides the stores that have received it.</summary>
+    public IReadOnlyList<SetPlace> Places { get; init => field = value ?? []; } = [];
+
+    /// <summary>Earlier versions of combined files that stores still have. They return if a newer one is lost.</summary>
+    public IReadOnlyList<SetFile> Replaced { get; init => field = value ?? []; } = [];
+
     /// <summary>The set; null while there is none.</summary>
     public FileSet? Set { get; init; }
 
-    /// <summary>Id of the node that made it.</summary>
+    /// <summary>Id of the node that made it; of a combined set, that of the coordinator.</summary>
     public string? Origin { get; init; }
 
     /// <summary>How long ago it was made.</summary>
@@ -151,8 +201,28 @@ public sealed record SetDelivery
         bool Has(string name) => receiver.Labels.Contains(name, StringComparer.Ordinal) || receiver.IsLocal && string.Equals(name, role.ToString(), StringComparison.OrdinalIgnoreCase);
     }
 
-    /// <summary>What nodes need of it. It is the same in each answer until something changes: they keep it on disk.</summary>
-    public SetDelivery ForNodes() => this with { Age = TimeSpan.Zero, Set = Set is null ? null : Set with { Names = [] } };
+    /// <summary>The reports that are about the files of this job.</summary>
+    public IReadOnlyList<KnownSet> OffersAmong(IEnumerable<KnownSet> sets)
+    {
+        var selection = Selection;
+        return [.. sets.Where(set => set.Report.Share == Share && (set.Report.Selection ?? selection) == selection)];
+    }
+
+    /// <summary>What a node needs of it. It is the same in each answer until something changes: nodes keep it on disk.</summary>
+    public SetDelivery ForNode(NodeReport report)
+    {
+        ArgumentNullException.ThrowIfNull(report);
+        if (Set is not { } set) return this with { Age = TimeSpan.Zero };
+        var needsNames = set.IsCombined && (report.Node == Relay || report.Receivers.Any(one => one.Share == Share && one.Set?.Id != set.Id));
+        return this with
+        {
+            Age = TimeSpan.Zero,
+            Set = set with { Names = needsNames ? set.Names : [], Oldest = [] },
+            Replaced = [],
+            // A copy of the share serves a set like a store that has received it, also to nodes of earlier versions.
+            From = set.IsCombined ? From : [.. From.Union(Places.Select(place => place.Node), StringComparer.Ordinal)],
+        };
+    }
 }
 
 /// <summary>Asks a node to make a new set.</summary>
@@ -171,7 +241,17 @@ public sealed record SetOverview(IReadOnlyList<KnownSet> Sets, IReadOnlyList<Kno
 /// <param name="Node">The node.</param>
 /// <param name="Report">The report.</param>
 /// <param name="Silence">How long the node has not reported.</param>
-public sealed record KnownSet(ClusterNode Node, SetReport Report, TimeSpan Silence);
+public sealed record KnownSet(ClusterNode Node, SetReport Report, TimeSpan Silence)
+{
+    /// <summary>Whether the node can be asked for files.</summary>
+    public bool IsPresent => Silence < Patience.Present;
+}
+
+/// <summary>A tree that a node serves under the name of a set.</summary>
+/// <param name="Node">Id of that node.</param>
+/// <param name="Origin">Id of the node whose share it is, or is a copy of. For a received set, that of the serving node.</param>
+/// <param name="Set">Id of a received set, or the selection of the job.</param>
+public sealed record SetPlace(string Node, string Origin, string Set);
 
 /// <summary>What a node last reported of a store that receives sets.</summary>
 /// <param name="Node">The node.</param>

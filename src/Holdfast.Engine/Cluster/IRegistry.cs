@@ -121,7 +121,11 @@ public interface IRegistry : IAsyncDisposable
 /// <param name="Role">The role that nodes get.</param>
 /// <param name="Uses">How many nodes may still join with it.</param>
 /// <param name="Expires">When it ends, by the coordinator's clock.</param>
-public sealed record JoinToken(ReadOnlyMemory<byte> Digest, NodeRole Role, int Uses, DateTimeOffset Expires);
+public sealed record JoinToken(ReadOnlyMemory<byte> Digest, NodeRole Role, int Uses, DateTimeOffset Expires)
+{
+    /// <summary>Trees of the machine that nodes with this token replace.</summary>
+    public IReadOnlyList<InheritedTree> Inherits { get; init => field = value ?? []; } = [];
+}
 
 /// <summary>A holder's request to drop a copy.</summary>
 /// <param name="Node">Id of the holder.</param>

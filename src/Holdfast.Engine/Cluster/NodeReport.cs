@@ -115,6 +115,9 @@ public sealed record TreeReport
     /// <summary>Why the tree cannot be read now; null when it can.</summary>
     public string? Problem { get; init; }
 
+    /// <summary>Whether that is because its host does not answer, as opposed to refusing the login or lacking the directory.</summary>
+    public bool IsUnreachable { get; init; }
+
     /// <summary>Number of files; null before they were counted.</summary>
     public long? Files { get; init; }
 

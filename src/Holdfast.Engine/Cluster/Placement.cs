@@ -47,7 +47,8 @@ public static class Placement
         if (roomy.Length == 0) return (null, $"no store has room for {(tree.Bytes is { } bytes ? HumanFormat.Bytes(bytes) : "it")}: {string.Join(", ", possible.Take(3).Select(Fill))}; {Remedy(tree)}");
         var zones = kept.Select(store => store.Node.Zone).ToHashSet(StringComparer.Ordinal);
         var machines = kept.Select(store => store.Machine).ToHashSet(StringComparer.Ordinal);
-        return (roomy.GroupBy(store => (machines.Contains(store.Machine), zones.Contains(store.Node.Zone) ? 2 : store.Node.Zone == tree.Zone ? 1 : 0)).MinBy(group => group.Key)!.MaxBy(store => Score(tree.Id, store)), null);
+        // A node's own disk follows a changing file within seconds, and cheaply. A server is updated at intervals.
+        return (roomy.GroupBy(store => (machines.Contains(store.Machine), store.Store.Machine is not null, zones.Contains(store.Node.Zone) ? 2 : store.Node.Zone == tree.Zone ? 1 : 0)).MinBy(group => group.Key)!.MaxBy(store => Score(tree.Id, store)), null);
     }
 
     /// <summary>Chooses a store that takes over a copy from one that is too full. It stays below the level at which its own copies would have to go, so that two full stores never exchange copies.</summary>

@@ -4,102 +4,252 @@ using Holdfast.Formatting;
 
 namespace Holdfast.Engine.Cluster;
 
+/// <summary>What a job asks of its sets.</summary>
+/// <param name="Quiet">How long nothing must have changed in a complete set.</param>
+/// <param name="Marker">Name of the file that is written last; null for any.</param>
+/// <param name="MaxDelete">How much smaller a set may be without approval.</param>
+/// <param name="Filters">Which files belong to it.</param>
+public sealed record SetDemands(TimeSpan Quiet, string? Marker, MassLimit MaxDelete, FilterSet Filters);
+
+/// <summary>A set that is to replace the one which a job distributes.</summary>
+/// <param name="Set">The set.</param>
+/// <param name="Age">How long ago its newest file was written.</param>
+/// <param name="Origin">The node that made it; null for a combined set.</param>
+public sealed record SetProposal(FileSet Set, TimeSpan Age, ClusterNode? Origin)
+{
+    /// <summary>Why it needs approval; null if it does not.</summary>
+    public string? Question { get; init; }
+
+    /// <summary>The guard that asks.</summary>
+    public RunReasons Guard { get; init; }
+
+    /// <summary>See <see cref="SetDelivery.Replaced"/>.</summary>
+    public IReadOnlyList<SetFile> Replaced { get; init; } = [];
+}
+
 /// <summary>Decides which set a job distributes.</summary>
 public static class SetRules
 {
-    /// <summary>A set without this many bytes is too small to judge by its size.</summary>
-    private const long FewBytes = 1_000_000;
-
     /// <summary>Ages that differ by less may be those of one moment.</summary>
-    private static readonly TimeSpan Tolerance = TimeSpan.FromSeconds(1);
+    internal static readonly TimeSpan Tolerance = TimeSpan.FromSeconds(1);
+
+    // Anything smaller is not judged by its size.
+    private const long FewBytes = 1_000_000;
+    private const int MaxExamples = 5;
 
     /// <summary>What a job distributes now.</summary>
-    /// <param name="known">All that is known of sets.</param>
-    /// <param name="job">Name of the job.</param>
-    /// <param name="share">Name of its share.</param>
     public static SetDelivery DeliveryOf(SetOverview known, string job, string share)
     {
         ArgumentNullException.ThrowIfNull(known);
-        return known.Deliveries.FirstOrDefault(one => one.Job == job && one.Share == share) ?? new SetDelivery { Job = job, Share = share };
+        return known.Deliveries.FirstOrDefault(one => one.Job == job && one.Share == share)
+            ?? new SetDelivery { Job = job, Share = share };
     }
 
-    /// <summary>Finds the set that is to replace the one which a job distributes now.</summary>
-    /// <param name="sets">What nodes have.</param>
-    /// <param name="delivery">What is distributed now.</param>
-    /// <param name="quiet">How long nothing must have changed in a complete set.</param>
-    /// <param name="marker">Name of the file that is written last; null for any.</param>
-    /// <returns>The set; null when the present one stays.</returns>
-    public static KnownSet? FindNewer(IReadOnlyList<KnownSet> sets, SetDelivery delivery, TimeSpan quiet, string? marker)
+    /// <summary>The next set of a job; null while the present one stays.</summary>
+    public static SetProposal? Propose(SetOverview known, SetDelivery delivery, SetDemands demands)
     {
-        ArgumentNullException.ThrowIfNull(sets);
+        ArgumentNullException.ThrowIfNull(known);
         ArgumentNullException.ThrowIfNull(delivery);
-        var complete = sets.Where(set => set.Report.Share == delivery.Share && set.Silence < Patience.Present && IsComplete(set.Report, quiet, marker)).OrderBy(set => set.Report.Age).ThenBy(set => set.Node.Id, StringComparer.Ordinal);
-        if (complete.FirstOrDefault() is not { } newest || newest.Report.Set!.Id == delivery.Set?.Id) return null;
-        if (delivery.Set is null || newest.Report.Age + Tolerance < delivery.Age) return newest;
+        ArgumentNullException.ThrowIfNull(demands);
+        if (delivery.FileQuiet is not null)
+            return new SetCombiner(known, delivery, demands).Propose();
+        if (FindNewer(known.Sets, delivery, demands.Quiet, demands.Marker) is not { } newer)
+            return null;
+        var proposal = new SetProposal(newer.Report.Set!, newer.Report.Age, newer.Node);
+        // Sets without names, and those of earlier versions, have no details.
+        if (newer.Report.Damage is { } damage && proposal.Set.Names.All(file => file.Damage is null))
+            return proposal with { Question = damage, Guard = RunReasons.DamagedSet };
+        var isOther = delivery.Origin is not null && delivery.Origin != newer.Node.Id;
+        proposal = Judge(proposal, Previous(known, delivery), demands, isOther);
+        return isOther && proposal.Guard == RunReasons.MaxDelete
+            ? proposal with
+            {
+                Question =
+                    $"{proposal.Question}; it is from another node, {newer.Node.Name}. To distribute the files of both, set 'combine: files'",
+            }
+            : proposal;
+    }
+
+    /// <summary>The set that a new one is compared with. A registry that was replaced knows only what nodes have.</summary>
+    public static FileSet? Previous(SetOverview known, SetDelivery delivery)
+    {
+        ArgumentNullException.ThrowIfNull(known);
+        ArgumentNullException.ThrowIfNull(delivery);
+        return delivery.Set
+            ?? known
+                .Receivers.Where(receiver => delivery.IsFor(receiver.Report, receiver.Node.Role))
+                .Select(receiver => receiver.Report.Set)
+                .OfType<FileSet>()
+                .GroupBy(set => set.Id, StringComparer.Ordinal)
+                .MaxBy(same => same.Count())
+                ?.First();
+    }
+
+    /// <summary>Finds the set of one node that is to replace the present one; null if there is none.</summary>
+    public static KnownSet? FindNewer(
+        IReadOnlyList<KnownSet> sets,
+        SetDelivery delivery,
+        TimeSpan quiet,
+        string? marker
+    )
+    {
+        ArgumentNullException.ThrowIfNull(delivery);
+        var offers = delivery.OffersAmong(sets);
+        var complete = offers
+            .Where(set => set.IsPresent && Explain(set.Report, quiet, marker) is null)
+            .OrderBy(set => set.Report.Age)
+            .ThenBy(set => set.Node.Id, StringComparer.Ordinal);
+        if (complete.FirstOrDefault() is not { } newest || newest.Report.Set!.Id == delivery.Set?.Id)
+            return null;
+        if (delivery.Set is null || newest.Report.Age + Tolerance < delivery.Age)
+            return newest;
         // Files with earlier dates were put there, or some were removed.
-        if (newest.Node.Id == delivery.Origin) return newest;
+        if (newest.Node.Id == delivery.Origin)
+            return newest;
         // Nobody can copy the present one any more.
         var origin = sets.FirstOrDefault(set => set.Node.Id == delivery.Origin);
         return delivery.From.Count == 0 && (origin is null || origin.Silence > Patience.Lost) ? newest : null;
-    }
-
-    /// <summary>The age of the set that is distributed, or of the newest files while none is, if that is above a limit.</summary>
-    /// <param name="sets">What nodes have.</param>
-    /// <param name="delivery">What is distributed now.</param>
-    /// <param name="limit">How old a set may get; null for any age.</param>
-    /// <returns>The age; null when it is within the limit, or there are no files.</returns>
-    public static TimeSpan? FindStaleAge(IReadOnlyList<KnownSet> sets, SetDelivery delivery, TimeSpan? limit)
-    {
-        ArgumentNullException.ThrowIfNull(sets);
-        ArgumentNullException.ThrowIfNull(delivery);
-        var age = delivery.Set is not null ? delivery.Age : sets.Where(set => set.Report.Share == delivery.Share && set.Report.Set is { Files: > 0 }).Min(set => (TimeSpan?)set.Report.Age);
-        return age > limit ? age : null;
     }
 
     /// <summary>Why a share has no complete set; null when it has one.</summary>
     public static string? Explain(SetReport report, TimeSpan quiet, string? marker)
     {
         ArgumentNullException.ThrowIfNull(report);
-        if (report.Set is not { } set) return report.Problem ?? "its files are not known yet";
-        if (set.Files == 0) return report.IsChanging ? "files are being written" : "it is empty";
-        if (report.IsChanging) return "files are being written";
-        if (report.Quiet < quiet) return $"files changed {HumanFormat.Time(report.Quiet)} ago";
-        if (report.IsBeingChecked) return "its files are being checked";
-        return marker is null || NameOf(set.Newest) == marker ? null : $"its newest file is {set.Newest}, not {marker}";
+        if (report.Set is not { } set)
+            return report.Problem ?? "its files are not known yet";
+        if (report.IsChanging)
+            return "files are being written";
+        if (set.Files == 0)
+            return "it is empty";
+        if (report.Quiet < quiet)
+            return $"files changed {HumanFormat.Time(report.Quiet)} ago";
+        if (report.IsBeingChecked)
+            return "its files are being checked";
+        return marker is null || set.Newest?[(set.Newest.LastIndexOf('/') + 1)..] == marker
+            ? null
+            : $"its newest file is {set.Newest}, not {marker}";
     }
 
-    /// <summary>Whether a share may soon have another complete set than the one that is distributed.</summary>
+    /// <summary>Why the files of a node are not distributed as the job says, until somebody acts; null if they are.</summary>
+    public static string? FindObstacle(SetReport report, SetDelivery delivery)
+    {
+        ArgumentNullException.ThrowIfNull(report);
+        ArgumentNullException.ThrowIfNull(delivery);
+        if (delivery.FileQuiet is null)
+            return report.Selection is null && delivery.Filters.Count > 0
+                ? "its version of Holdfast ignores the filters of the job; upgrade it"
+                : null;
+        if (report.Selection is null)
+            return "its version of Holdfast cannot contribute to a combined set; upgrade it";
+        if (report.Set is { HasNames: false })
+            return $"it has more than {HumanFormat.Count(FileSet.MaxCombined)} files, too many to combine; exclude some";
+        return report.Export is { IsRunning: true } ? null : report.Problem;
+    }
+
+    /// <summary>Whether a node may soon have other complete files than those that are distributed.</summary>
     public static bool IsComing(KnownSet set, SetDelivery delivery, TimeSpan quiet)
     {
         ArgumentNullException.ThrowIfNull(set);
         ArgumentNullException.ThrowIfNull(delivery);
-        if (set.Report.Share != delivery.Share || set.Silence >= Patience.Present) return false;
-        return set.Report.IsChanging || set.Report.IsBeingChecked || set.Report.Export is { IsRunning: true } || set.Report is { Set.Files: > 0 } report && report.Set.Id != delivery.Set?.Id && report.Quiet < quiet;
+        var report = set.Report;
+        if (report.Share != delivery.Share || !set.IsPresent)
+            return false;
+        return report.IsChanging
+            || report.IsBeingChecked
+            || report.Export is { IsRunning: true }
+            || (
+                report.Set is { Files: > 0 } files
+                && files.Id != delivery.Set?.Id
+                && (report.Quiet < quiet || files.Names.Any(file => file.IsPending))
+            );
     }
 
-    /// <summary>Compares a set with the one before it.</summary>
+    /// <summary>Why a set needs approval for being smaller than the one before; null if it does not.</summary>
     /// <param name="before">The set before.</param>
     /// <param name="after">The new one.</param>
-    /// <param name="limit">How much smaller a set may be without approval. Its number of files only counts without a percentage: sets often have few files.</param>
-    /// <returns>Why the new one needs approval; null when it does not.</returns>
-    public static string? FindLoss(FileSet before, FileSet after, MassLimit limit)
+    /// <param name="limit">How much smaller it may be. By default no file may be missing: sets often have few files.</param>
+    /// <param name="isOfOtherNode">Whether another node made it.</param>
+    public static string? FindLoss(FileSet before, FileSet after, MassLimit limit, bool isOfOtherNode = false)
     {
         ArgumentNullException.ThrowIfNull(before);
         ArgumentNullException.ThrowIfNull(after);
         ArgumentNullException.ThrowIfNull(limit);
-        if (limit.IsNone) return null;
-        var missing = before.Files - after.Files;
-        var allowed = limit.Percent is { } percent ? before.Files * percent / 100 : limit.Files ?? 0;
-        if (missing > allowed) return $"the new set has {HumanFormat.Of(after.Files, "file")}, and the one before had {HumanFormat.Count(before.Files)}";
-        if (limit.Percent is { } share && before.Bytes >= FewBytes && after.Bytes < before.Bytes * (100 - share) / 100)
-            return string.Create(CultureInfo.InvariantCulture, $"the new set has {HumanFormat.Bytes(after.Bytes)}, and the one before had {HumanFormat.Bytes(before.Bytes)} (limit {share:0.##} %)");
-        // One file of many that lost its content hardly changes the size of the set.
+        if (limit.IsNone)
+            return null;
+        var allowed =
+            limit == GuardRules.Default.MaxDelete ? 0
+            : limit.Percent is { } percent ? before.Files * percent / 100
+            : limit.Files ?? 0;
         var sizes = after.Names.ToDictionary(file => file.Path, file => file.Size, StringComparer.Ordinal);
-        var shrunk = before.Names.FirstOrDefault(file => file.Size >= FewBytes && sizes.TryGetValue(file.Path, out var size) && size < file.Size / 2);
-        return shrunk is null ? null : $"{shrunk.Path} has {HumanFormat.Bytes(sizes[shrunk.Path])} in the new set, and had {HumanFormat.Bytes(shrunk.Size)}";
+        string[] missing = after.HasNames
+            ? [.. before.Names.Select(file => file.Path).Where(path => !sizes.ContainsKey(path))]
+            : [];
+        if (missing.Length > allowed)
+            return $"the new set lacks {HumanFormat.Of(missing.Length, "file")} of the one before: {Examples(missing)}";
+        if (before.Files - after.Files > allowed)
+            return $"the new set has {HumanFormat.Of(after.Files, "file")}, and the one before had {HumanFormat.Count(before.Files)}";
+        var hasOtherNames =
+            before.PathDigest is not null && after.PathDigest is not null && before.PathDigest != after.PathDigest;
+        if (
+            allowed == 0
+            && hasOtherNames
+            && !(before.HasNames && after.HasNames)
+            && (isOfOtherNode || before.Files == after.Files)
+        )
+            return "the new set has other files than the one before, and too many to compare them by name";
+        // One file of many that lost its content hardly changes the size of the set.
+        var shrunk = before.Names.FirstOrDefault(file =>
+            sizes.TryGetValue(file.Path, out var size) && HasShrunk(file, size)
+        );
+        if (shrunk is not null)
+            return $"{shrunk.Path} has {HumanFormat.Bytes(sizes[shrunk.Path])} in the new set, and had {HumanFormat.Bytes(shrunk.Size)}";
+        if (limit.Percent is { } share && before.Bytes >= FewBytes && after.Bytes < before.Bytes * (100 - share) / 100)
+            return string.Create(
+                CultureInfo.InvariantCulture,
+                $"the new set has {HumanFormat.Bytes(after.Bytes)}, and the one before had {HumanFormat.Bytes(before.Bytes)} (limit {share:0.##} %)"
+            );
+        return null;
     }
 
-    private static bool IsComplete(SetReport report, TimeSpan quiet, string? marker) => Explain(report, quiet, marker) is null;
+    /// <summary>The first items of a list, for a message.</summary>
+    public static string Examples(IReadOnlyList<string> items, string separator = ", ")
+    {
+        ArgumentNullException.ThrowIfNull(items);
+        return string.Join(separator, items.Take(MaxExamples))
+            + (items.Count > MaxExamples ? $" and {HumanFormat.Count(items.Count - MaxExamples)} more" : "");
+    }
 
-    private static string? NameOf(string? path) => path?[(path.LastIndexOf('/') + 1)..];
+    internal static bool HasShrunk(SetFile before, long size) => before.Size >= FewBytes && size < before.Size / 2;
+
+    /// <summary>Adds the question that a set raises. What was approved before, or is excluded now, raises none.</summary>
+    internal static SetProposal Judge(
+        SetProposal proposal,
+        FileSet? before,
+        SetDemands demands,
+        bool isOfOtherNode = false
+    )
+    {
+        // A link that is made again with each set is the same link.
+        static object Identity(SetFile file) => file.TargetB64 is null ? file.Version : (file.Path, file.TargetB64);
+        var approved = (before?.Names ?? []).Where(file => file.Damage is not null).Select(Identity).ToHashSet();
+        string[] damage =
+        [
+            .. proposal
+                .Set.Names.Where(file => file.Damage is not null && !approved.Contains(Identity(file)))
+                .Select(file => file.Damage!),
+        ];
+        if (damage.Length > 0)
+            return proposal with { Question = Examples(damage, "; "), Guard = RunReasons.DamagedSet };
+        if (before is { HasNames: true } && demands.Filters.Rules.Count > 0)
+            before = before.With(file =>
+                demands.Filters.DecideFromRoot(file.ToTreePath(), isDirectory: false).Included
+            );
+        return before is not null && FindLoss(before, proposal.Set, demands.MaxDelete, isOfOtherNode) is { } loss
+            ? proposal with
+            {
+                Question = loss,
+                Guard = RunReasons.MaxDelete,
+            }
+            : proposal;
+    }
 }

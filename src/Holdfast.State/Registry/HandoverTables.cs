@@ -10,8 +10,9 @@ internal static class HandoverTables
     {
         Clock = now,
         Tokens = await session.QueryAsync(
-            "SELECT digest, role, uses, clock_expires FROM tokens WHERE uses > 0 AND clock_expires > $1 ORDER BY digest",
-            row => new JoinToken(row.Blob(0), (NodeRole)row.Int64(1), (int)row.Int64(2), row.Clock(3)), now),
+            "SELECT digest, role, uses, clock_expires, inherits FROM tokens WHERE uses > 0 AND clock_expires > $1 ORDER BY digest",
+            row => new JoinToken(row.Blob(0), (NodeRole)row.Int64(1), (int)row.Int64(2), row.Clock(3)) { Inherits = RegistryTables.ReadInherits(row, 4) },
+            now),
         // Trees that were given up, and have no copies any more, are not to appear again.
         Trees = await session.QueryAsync(
             """
@@ -33,9 +34,7 @@ internal static class HandoverTables
     public static async Task WriteAsync(IRegistrySession session, RegistryHandover handover)
     {
         await session.ExecuteAsync("DELETE FROM tokens");
-        await session.ExecuteAllAsync(
-            "INSERT INTO tokens (digest, role, uses, clock_expires) VALUES ($1, $2, $3, $4)",
-            [.. handover.Tokens.Select(token => new RegistryValue[] { token.Digest, (long)token.Role, token.Uses, token.Expires })]);
+        await session.ExecuteAllAsync(RegistryTables.AddToken, [.. handover.Tokens.Select(RegistryTables.RowOf)]);
         // Of trees that were not reported since the epoch began, files are named by the numbers of an earlier session.
         await session.ExecuteAllAsync(
             "UPDATE files SET generation = 0 WHERE tree IN (SELECT id FROM trees WHERE node = $1 AND share = $2 AND session <> $3 AND unnamed = $4)",

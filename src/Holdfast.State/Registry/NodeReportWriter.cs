@@ -149,6 +149,13 @@ internal sealed class NodeReportWriter(RegistryTransaction transaction, NodeRepo
                       ephemeral = $4, remote = $5, shared = 1, problem = $6, files = $7, bytes = $8, machine = $9 WHERE id = $1
                     """,
                     id, tree.Generation, isUncertain, tree.IsEphemeral, tree.IsRemote, tree.Problem, tree.Files, tree.Bytes, tree.Machine);
+                // A node that has just started knows nothing of the host until it has counted its files, or failed to.
+                if (tree.IsRemote && (tree.Problem is not null || tree.Files is not null))
+                {
+                    await _session.ExecuteAsync(
+                        "UPDATE trees SET clock_unreachable = CASE WHEN $2 = 1 THEN coalesce(clock_unreachable, $3) END WHERE id = $1",
+                        id, tree.IsUnreachable, clock);
+                }
                 _hasChanges = true;
                 _hasNewLayout |= isOther;
             }

@@ -91,7 +91,7 @@ public sealed class Registry : IRegistry
         await ChangeAsync(
             async transaction =>
             {
-                await transaction.Session.ExecuteAsync("INSERT INTO tokens (digest, role, uses, clock_expires) VALUES ($1, $2, $3, $4)", token.Digest, (long)token.Role, token.Uses, token.Expires);
+                await transaction.Session.ExecuteAsync(RegistryTables.AddToken, RegistryTables.RowOf(token));
                 await transaction.CountChangeAsync(isLayout: false);
                 return true;
             },
@@ -106,8 +106,9 @@ public sealed class Registry : IRegistry
                 // A clock that is ahead for some time must not end tokens for good.
                 await session.ExecuteAsync("DELETE FROM tokens WHERE uses <= 0 OR clock_expires <= $1", now - ExpiredTokensStay);
                 var used = await session.QueryAsync(
-                    "UPDATE tokens SET uses = uses - 1 WHERE digest = $1 AND uses > 0 AND clock_expires > $2 RETURNING role, uses, clock_expires",
-                    row => new JoinToken(digest, (NodeRole)row.Int64(0), (int)row.Int64(1), row.Clock(2)), digest, now);
+                    "UPDATE tokens SET uses = uses - 1 WHERE digest = $1 AND uses > 0 AND clock_expires > $2 RETURNING role, uses, clock_expires, inherits",
+                    row => new JoinToken(digest, (NodeRole)row.Int64(0), (int)row.Int64(1), row.Clock(2)) { Inherits = RegistryTables.ReadInherits(row, 3) },
+                    digest, now);
                 if (used is not [var token]) return null;
                 await transaction.CountChangeAsync(isLayout: false);
                 return token;
@@ -134,6 +135,7 @@ public sealed class Registry : IRegistry
                       leaving = excluded.leaving, clock_joined = excluded.clock_joined, epoch = 0, sessions = '', doubt = 0, compared = 0
                     """,
                     node.Id, name, (long)node.Role, (long)node.State, node.Zone, JsonSerializer.Serialize(node.Addresses, RegistryJson.Default.IReadOnlyListString), node.Version, node.IsLeaving, node.Joined, node.Seen);
+                await session.ExecuteAsync("UPDATE nodes SET inherits = $2 WHERE id = $1", node.Id, RegistryTables.TextOf(node.Inherits));
                 return (await RegistryTables.NodeAsync(session, node.Id))!;
             },
             cancellation);
@@ -198,7 +200,7 @@ public sealed class Registry : IRegistry
                 Assignments = result == ReportResult.Taken ? await AssignmentsAsync(transaction, report.Node) : [],
                 Surplus = result == ReportResult.Taken ? await SurplusAsync(transaction, report.Node) : [],
                 Places = result == ReportResult.Taken ? await PlacesAsync(transaction, report.Node) : [],
-                Deliveries = result == ReportResult.Taken ? [.. (await SetTables.DeliveriesAsync(transaction)).Select(delivery => delivery.ForNodes())] : [],
+                Deliveries = result == ReportResult.Taken ? [.. (await SetTables.DeliveriesAsync(transaction)).Select(delivery => delivery.ForNode(report))] : [],
             },
             cancellation);
     }

@@ -35,7 +35,18 @@ internal sealed record RegistryContent(IReadOnlyList<ClusterStore> Stores, IRead
 /// <summary>Reads the tables of a registry.</summary>
 internal static class RegistryTables
 {
-    private const string Node = "id, name, role, state, zone, addresses, version, leaving, clock_joined, clock_seen, reported, epoch, doubt";
+    private const string Node = "id, name, role, state, zone, addresses, version, leaving, clock_joined, clock_seen, reported, epoch, doubt, inherits";
+
+    /// <summary>Inserts what <see cref="RowOf"/> returns.</summary>
+    public const string AddToken = "INSERT INTO tokens (digest, role, uses, clock_expires, inherits) VALUES ($1, $2, $3, $4, $5)";
+
+    public static RegistryValue[] RowOf(JoinToken token) => [token.Digest, (long)token.Role, token.Uses, token.Expires, TextOf(token.Inherits)];
+
+    public static string? TextOf(IReadOnlyList<InheritedTree> trees) =>
+        trees.Count == 0 ? null : JsonSerializer.Serialize(trees, RegistryJson.Default.IReadOnlyListInheritedTree);
+
+    public static IReadOnlyList<InheritedTree> ReadInherits(ISqlRow row, int column) =>
+        row.TextOrNull(column) is { } text ? JsonSerializer.Deserialize(text, RegistryJson.Default.IReadOnlyListInheritedTree)! : [];
 
     /// <summary>Reads all nodes, with the time of their last report and whether it can be relied on.</summary>
     public static Task<List<(ClusterNode Node, long? Reported, bool IsConfirmed)>> NodesAsync(RegistryTransaction transaction) =>
@@ -72,7 +83,7 @@ internal static class RegistryTables
         var (session, time) = (transaction.Session, transaction.Time);
         var nodes = (await NodesAsync(transaction)).ToDictionary(node => node.Node.Id, StringComparer.Ordinal);
         var trees = await session.QueryAsync(
-            "SELECT id, node, share, session, generation, unnamed, more_files, more_bytes, ephemeral, remote, shared, problem, files, bytes, clock_since, machine, gone FROM trees WHERE $1 = 0 OR id = $1 ORDER BY id" + (isLocked ? " FOR UPDATE" : ""),
+            "SELECT id, node, share, session, generation, unnamed, more_files, more_bytes, ephemeral, remote, shared, problem, files, bytes, clock_since, machine, gone, clock_unreachable FROM trees WHERE $1 = 0 OR id = $1 ORDER BY id" + (isLocked ? " FOR UPDATE" : ""),
             row =>
             {
                 var (node, reported, _) = nodes.GetValueOrDefault(row.Text(1));
@@ -91,6 +102,7 @@ internal static class RegistryTables
                     Bytes = row.Int64OrNull(13),
                     Since = row.ClockOrNull(14),
                     Machine = row.TextOrNull(15),
+                    Unreachable = row.ClockOrNull(17),
                     Zone = node?.Zone,
                     IsReachable = node is { Addresses.Count: > 0 },
                     Silence = reported is { } moment ? time.Since(moment) : TimeSpan.MaxValue,
@@ -213,6 +225,7 @@ internal static class RegistryTables
         IsLeaving = row.Flag(7),
         Joined = row.Clock(8),
         Seen = row.ClockOrNull(9),
+        Inherits = ReadInherits(row, 13),
     };
 }
 
@@ -223,5 +236,6 @@ internal static class RegistryTables
 [JsonSerializable(typeof(SetReport))]
 [JsonSerializable(typeof(ReceiverReport))]
 [JsonSerializable(typeof(SetDelivery))]
+[JsonSerializable(typeof(IReadOnlyList<InheritedTree>))]
 [JsonSerializable(typeof(IReadOnlyList<string>))]
 internal sealed partial class RegistryJson : JsonSerializerContext;

@@ -13,18 +13,20 @@ internal static class SetTables
     public static async Task WriteAsync(RegistryTransaction transaction, NodeReport report)
     {
         var (session, now) = (transaction.Session, transaction.Time.Now);
-        var sets = (await session.QueryAsync("SELECT share, report, made, changed FROM sets WHERE node = $1", row => (Share: row.Text(0), Report: row.Text(1), Made: row.Int64(2), Changed: row.Int64(3)), report.Node))
-            .ToDictionary(set => set.Share, StringComparer.Ordinal);
-        foreach (var set in report.Sets.DistinctBy(set => set.Share, StringComparer.Ordinal))
+        var sets = (await session.QueryAsync("SELECT share, report, made, changed, selection FROM sets WHERE node = $1", row => (Key: (Share: row.Text(0), Selection: row.Text(4)), Report: row.Text(1), Made: row.Int64(2), Changed: row.Int64(3)), report.Node))
+            .ToDictionary(set => set.Key);
+        static (string Share, string Selection) KeyOf(SetReport set) => (set.Share, set.Selection ?? SetDelivery.AllFiles);
+        foreach (var set in report.Sets.DistinctBy(KeyOf))
         {
             var text = JsonSerializer.Serialize(set with { Age = TimeSpan.Zero, Quiet = TimeSpan.Zero }, RegistryJson.Default.SetReport);
             var (made, changed) = (now - (long)set.Age.TotalMilliseconds, now - (long)set.Quiet.TotalMilliseconds);
-            if (sets.Remove(set.Share, out var known) && known.Report == text && Math.Abs(known.Made - made) < Jitter && Math.Abs(known.Changed - changed) < Jitter) continue;
+            if (sets.Remove(KeyOf(set), out var known) && known.Report == text && Math.Abs(known.Made - made) < Jitter && Math.Abs(known.Changed - changed) < Jitter) continue;
             await session.ExecuteAsync(
-                "INSERT INTO sets (node, share, report, made, changed) VALUES ($1, $2, $3, $4, $5) ON CONFLICT (node, share) DO UPDATE SET report = excluded.report, made = excluded.made, changed = excluded.changed",
-                report.Node, set.Share, text, made, changed);
+                "INSERT INTO sets (node, share, report, made, changed, selection) VALUES ($1, $2, $3, $4, $5, $6) ON CONFLICT (node, share, selection) DO UPDATE SET report = excluded.report, made = excluded.made, changed = excluded.changed",
+                report.Node, set.Share, text, made, changed, KeyOf(set).Selection);
         }
-        foreach (var gone in sets.Keys) await session.ExecuteAsync("DELETE FROM sets WHERE node = $1 AND share = $2", report.Node, gone);
+        foreach (var gone in sets.Keys)
+            await session.ExecuteAsync("DELETE FROM sets WHERE node = $1 AND share = $2 AND selection = $3", report.Node, gone.Share, gone.Selection);
         var receivers = (await session.QueryAsync("SELECT store, report FROM receivers WHERE node = $1", row => (Store: row.Text(0), Report: row.Text(1)), report.Node)).ToDictionary(one => one.Store, one => one.Report, StringComparer.Ordinal);
         foreach (var receiver in report.Receivers.DistinctBy(one => one.Store, StringComparer.Ordinal))
         {
@@ -43,10 +45,37 @@ internal static class SetTables
         var deliveries = await transaction.Session.QueryAsync(
             "SELECT delivery, made FROM deliveries ORDER BY job", row => JsonSerializer.Deserialize(row.Text(0), RegistryJson.Default.SetDelivery)! with { Age = transaction.Time.Since(row.Int64(1)) });
         if (deliveries.Count == 0) return [];
-        var holders = await transaction.Session.QueryAsync(
-            "SELECT r.node, r.share, r.has, n.reported FROM receivers r JOIN nodes n ON n.id = r.node WHERE r.has IS NOT NULL ORDER BY r.node",
-            row => (Node: row.Text(0), Share: row.Text(1), Set: row.Text(2), IsThere: row.Int64OrNull(3) is { } reported && transaction.Time.Since(reported) < Patience.Present));
-        return [.. deliveries.Select(delivery => delivery with { From = [.. holders.Where(one => one.IsThere && one.Share == delivery.Share && one.Set == delivery.Set?.Id).Select(one => one.Node).Distinct(StringComparer.Ordinal)] })];
+        // Each is a node, a share, and what the node has: a received set, a selection of its own files, or a copy of another's.
+        async Task<ILookup<string, (string Node, string Has)>> FindAsync(string places) => (await transaction.Session.QueryAsync(
+            $"SELECT DISTINCT p.node, p.share, p.has, n.reported FROM ({places}) p JOIN nodes n ON n.id = p.node ORDER BY p.node, p.has",
+            row => (Node: row.Text(0), Share: row.Text(1), Has: row.Text(2), IsThere: row.Int64OrNull(3) is { } at && transaction.Time.Since(at) < Patience.Present)))
+            .Where(one => one.IsThere).ToLookup(one => one.Share, one => (one.Node, one.Has), StringComparer.Ordinal);
+        var received = await FindAsync("SELECT node, share, has FROM receivers WHERE has IS NOT NULL");
+        var made = await FindAsync("SELECT node, share, selection AS has FROM sets");
+        var copied = await FindAsync(
+            """
+            SELECT c.node, t.share, t.node AS has FROM trees t JOIN copies c ON c.tree = t.id
+            WHERE c.held = 1 AND c.dropping IS NULL AND t.share IN (SELECT share FROM receivers)
+            """);
+        return [.. deliveries.Select(Locate)];
+
+        SetDelivery Locate(SetDelivery delivery)
+        {
+            if (delivery.Set is not { } set) return delivery;
+            var (share, selection) = (delivery.Share, delivery.Selection);
+            var origins = set.Names.Select(file => file.Origin).Append(set.IsCombined ? null : delivery.Origin).ToHashSet(StringComparer.Ordinal);
+            var copies = copied[share].Where(one => origins.Contains(one.Has)).Select(one => new SetPlace(one.Node, one.Has, selection));
+            return delivery with
+            {
+                From = [.. received[share].Where(one => one.Has == set.Id).Select(one => one.Node)],
+                Places = !set.IsCombined ? [.. copies] :
+                [
+                    .. made[share].Where(one => one.Has == selection).Select(one => new SetPlace(one.Node, one.Node, selection)),
+                    .. copies,
+                    .. received[share].Where(one => one.Has != set.Id).Select(one => new SetPlace(one.Node, one.Node, one.Has)),
+                ],
+            };
+        }
     }
 
     /// <summary>Reads all that is known.</summary>
@@ -56,7 +85,7 @@ internal static class SetTables
         var nodes = (await RegistryTables.NodesAsync(transaction)).Select(node => (node.Node, Silence: node.Reported is { } reported ? time.Since(reported) : TimeSpan.MaxValue))
             .Where(node => node.Node.State != NodeState.Revoked && (node.Node.IsDurable || node.Silence < Patience.Vanished)).ToDictionary(node => node.Node.Id, StringComparer.Ordinal);
         var sets = await session.QueryAsync(
-            "SELECT node, report, made, changed FROM sets ORDER BY node, share",
+            "SELECT node, report, made, changed FROM sets ORDER BY node, share, selection",
             row => (Node: row.Text(0), Report: JsonSerializer.Deserialize(row.Text(1), RegistryJson.Default.SetReport)! with { Age = time.Since(row.Int64(2)), Quiet = time.Since(row.Int64(3)) }));
         var receivers = await session.QueryAsync("SELECT node, report FROM receivers ORDER BY node, store", row => (Node: row.Text(0), Report: JsonSerializer.Deserialize(row.Text(1), RegistryJson.Default.ReceiverReport)!));
         return new SetOverview(
@@ -70,7 +99,7 @@ internal static class SetTables
     {
         await transaction.Session.ExecuteAsync(
             "INSERT INTO deliveries (job, node, delivery, made) VALUES ($1, $2, $3, $4) ON CONFLICT (job) DO UPDATE SET node = excluded.node, delivery = excluded.delivery, made = excluded.made",
-            delivery.Job, node, JsonSerializer.Serialize(delivery with { Age = TimeSpan.Zero, From = [] }, RegistryJson.Default.SetDelivery), transaction.Time.Now - (long)delivery.Age.TotalMilliseconds);
+            delivery.Job, node, JsonSerializer.Serialize(delivery with { Age = TimeSpan.Zero, From = [], Places = [] }, RegistryJson.Default.SetDelivery), transaction.Time.Now - (long)delivery.Age.TotalMilliseconds);
         await transaction.CountChangeAsync(isLayout: false);
     }
 

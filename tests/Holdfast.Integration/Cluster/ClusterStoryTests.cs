@@ -71,7 +71,7 @@ public sealed class ClusterStoryTests : IAsyncLifetime
         spot.Write("games/last.txt", "the last game");
         await hub.UntilAsync(row => row.Trees.Any(tree => tree.Node == "spot" && tree.Files.Any(file => file.Path == "last.txt")), "the file at risk to be named");
         await spot.Daemon!.KillAsync();
-        var lost = (await hub.UntilAsync(row => row.Trees.Any(tree => tree is { Node: "spot", State: "lost" }), "the vanished machine to be noticed")).Trees.Single(tree => tree.Node == "spot");
+        var lost = (await hub.UntilAsync(row => row.Trees.Any(tree => tree is { Node: "spot", State: "vanished" or "lost" }), "the vanished machine to be noticed")).Trees.Single(tree => tree.Node == "spot");
         Assert.Contains(lost.Files, file => file is { Path: "last.txt", Copies: < 2 });
         Assert.DoesNotContain(lost.Files, file => file.Path == "notes.txt");
 

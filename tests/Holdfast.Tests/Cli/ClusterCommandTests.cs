@@ -58,8 +58,17 @@ public sealed class ClusterCommandTests : IDisposable
 
         Assert.Equal(0, (await RunAsync(token, command)).ExitCode);
         (exitCode, _, error) = await RunAsync(token, "cluster", "join", "--label", "judge");
+        Assert.True(exitCode == 0, error);
+        (exitCode, _, error) = await RunAsync(token, "cluster", "join", "--receive", "training=other", "--receive", "models=models");
+        Assert.True(exitCode == 0, error);
+        config = Reading.Good(await File.ReadAllTextAsync(Path.Combine(_place.Path, "holdfast.yaml"), Cancellation));
+        Assert.Equal(["judge", "trainer"], config.Cluster.Labels);
+        Assert.Equal(["models", "data", "other"], config.Stores.Select(store => Path.GetFileName(store.Path)));
+
+        _place.Make("other/current");
+        (exitCode, _, error) = await RunAsync(token, command);
         Assert.Equal(2, exitCode);
-        Assert.Contains("does not have the label judge", error, StringComparison.Ordinal);
+        Assert.Contains("training is received in", error, StringComparison.Ordinal);
     }
 
     [Theory]

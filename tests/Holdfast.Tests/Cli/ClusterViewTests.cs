@@ -19,7 +19,7 @@ public sealed class ClusterViewTests
         {
             Node = "hub",
             Coordinator = true,
-            Nodes = [.. Enumerable.Range(1, 40).Select(i => Node($"gpu-{i}", "online", 0)), Node("vast-7", "silent", 180)],
+            Nodes = [.. Enumerable.Range(1, 40).Select(i => Node($"gpu-{i}", "online", 0)), Node("vast-7", "silent", 180) with { Role = "source" }],
             Trees =
             [
                 new ClusterTreeRow
@@ -79,8 +79,23 @@ public sealed class ClusterViewTests
 
         Assert.StartsWith("silent   store", text[1], StringComparison.Ordinal);
         Assert.StartsWith("silent   spot-1,", text[2], StringComparison.Ordinal);
-        Assert.Equal(["         and 291 more; see: holdfast cluster nodes", "         and 40 more; see: holdfast cluster nodes"], text.Where(line => line.Contains("see:", StringComparison.Ordinal)));
+        Assert.Equal(["         and 41 more; see: holdfast cluster nodes", "         and 40 more; see: holdfast cluster nodes"], text.Where(line => line.Contains("see:", StringComparison.Ordinal)));
         Assert.True(text.Length < 50);
+    }
+
+    [Fact]
+    public void A_rented_machine_that_vanished_with_its_data_copied_is_one_calm_line()
+    {
+        var (gone, copied) = (_time.GetUtcNow().AddMinutes(-3), _time.GetUtcNow().AddMinutes(-4));
+        var text = Show(new ClusterRow
+        {
+            Node = "hub",
+            Coordinator = true,
+            Nodes = [Node("gpu", "online", 0), Node("spot", "silent", 3)],
+            Trees = [new ClusterTreeRow { Share = "games", Node = "spot", State = "vanished", Job = "keep", Vanished = gone, CopiedUntil = copied }],
+        });
+
+        Assert.StartsWith("nodes    1 of 1 online\nvanished games of spot 3 min ago; its copies are from 4 min ago\n", text, StringComparison.Ordinal);
     }
 
     private ClusterNodeRow Node(string name, string state, int minutes) => new() { Id = name, Name = name, Role = "ephemeral", State = state, Seen = _time.GetUtcNow().AddMinutes(-minutes) };

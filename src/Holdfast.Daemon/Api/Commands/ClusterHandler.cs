@@ -68,7 +68,9 @@ internal static class ClusterHandler
         if (addresses.Length == 0) throw new UsageException("other machines cannot reach this coordinator; set cluster.listen in the configuration, such as \"*:7443\"");
         var secret = JoinTokenText.NewSecret();
         var expires = call.Services.Time.GetUtcNow() + lasts;
-        await (await open(cancellation)).AddTokenAsync(new JoinToken(JoinTokenText.Digest(secret), role, uses, expires), cancellation);
+        var registry = await open(cancellation);
+        var inherits = call.Option("replaces") is { } machine ? await ClusterReplacement.FindTreesAsync(registry, machine, cancellation) : [];
+        await registry.AddTokenAsync(new JoinToken(JoinTokenText.Digest(secret), role, uses, expires) { Inherits = inherits }, cancellation);
         await call.NoteAsync("cluster token", PeerCertificate.WordOf(role));
         var text = new JoinTokenText(addresses, PeerCertificate.FingerprintOf(identity.Root), secret).Format();
         await call.RowAsync(new JoinTokenRow { Token = text, Role = PeerCertificate.WordOf(role), Uses = uses, Expires = expires }, RowJson.Default.JoinTokenRow, cancellation);
@@ -88,7 +90,7 @@ internal static class ClusterHandler
             if (call.Has("again") is false)
             {
                 await call.Sink.OutputAsync($"This machine belongs to the cluster already, as {known.Name}.", cancellation);
-                return ExitCode.Done;
+                return await ClusterReplacement.FetchAsync(call, known, cancellation);
             }
         }
         var isNew = Load(call) is null;
@@ -103,8 +105,9 @@ internal static class ClusterHandler
         await call.Sink.OutputAsync($"Joined the cluster as {identity.Name}, with the role {PeerCertificate.WordOf(identity.Role)}.", cancellation);
         var shares = call.Services.Config.Stores.Where(store => store.Share is not null).Select(store => store.Share!).ToArray();
         await call.Sink.OutputAsync(shares.Length > 0 ? $"Shared with it: {string.Join(", ", shares)}." : "Nothing is shared yet: add 'share: NAME' to a store in the configuration.", cancellation);
+        var fetched = await ClusterReplacement.FetchAsync(call, identity, cancellation);
         await ReportStartAsync(call, isNew, cancellation);
-        return ExitCode.Done;
+        return fetched;
     }
 
     private static ClusterIdentity? Load(CommandCall call) => Changed(() => ClusterIdentity.Load(call.Services.Config.StateDirectory, call.Services.Time));

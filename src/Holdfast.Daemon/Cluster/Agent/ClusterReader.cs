@@ -50,8 +50,8 @@ internal sealed class ClusterReader(string stateDirectory, Func<CancellationToke
             Parts = [.. parts.Select(part => Part(part, names))],
             Problem = view.Problem,
             Nodes = [.. view.Nodes.Select(node => Node(node, stores[node.Id], time.GetUtcNow())).OrderBy(node => node.Name, StringComparer.Ordinal)],
-            FilesAtRisk = trees.Sum(tree => tree.FilesAtRisk),
-            BytesAtRisk = trees.Sum(tree => tree.BytesAtRisk),
+            FilesAtRisk = trees.Where(tree => tree.State != "vanished").Sum(tree => tree.FilesAtRisk),
+            BytesAtRisk = trees.Where(tree => tree.State != "vanished").Sum(tree => tree.BytesAtRisk),
             Trees = [.. trees.OrderBy(tree => Array.IndexOf(Order, tree.State)).ThenBy(tree => tree.Node, StringComparer.Ordinal).ThenBy(tree => tree.Share, StringComparer.Ordinal)],
         };
     }
@@ -77,10 +77,7 @@ internal sealed class ClusterReader(string stateDirectory, Func<CancellationToke
     public async Task<long> SumAtRiskAsync(CancellationToken cancellation)
     {
         if (open is null || ClusterIdentity.Load(stateDirectory, time) is not { Role: NodeRole.Coordinator }) return 0;
-        IRegistry registry;
-        try { registry = await open(cancellation); }
-        catch (RegistryException e) when (e.Refusal == RegistryRefusal.Standby) { return 0; }
-        return (await registry.TreesAsync(time.GetUtcNow(), cancellation)).Sum(tree => tree.BytesAtRisk);
+        return (await ReadAsync(cancellation)).BytesAtRisk;
     }
 
     /// <summary>Reads what a replication job checks besides: the stores for copies, and the trees of which many files were deleted.</summary>
@@ -97,7 +94,7 @@ internal sealed class ClusterReader(string stateDirectory, Func<CancellationToke
         );
     }
 
-    private static readonly string[] Order = ["lost", "at_risk", "copying", "not_replicated", "removing", "safe"];
+    private static readonly string[] Order = ["lost", "at_risk", "copying", "not_replicated", "removing", "safe", "vanished"];
 
     private static ClusterNodeRow Node(ClusterNode node, IEnumerable<StoreReport> stores, DateTimeOffset now) => new()
     {
@@ -139,6 +136,9 @@ internal sealed class ClusterReader(string stateDirectory, Func<CancellationToke
         Unknown = tree.IsUnknown,
         Since = tree.Since,
         Reason = tree.Reason,
+        Vanished = VanishedAt(tree, nodes.GetValueOrDefault(tree.Tree.Node), reader),
+        CopiedUntil = VanishedAt(tree, nodes.GetValueOrDefault(tree.Tree.Node), reader) is { } end && tree.Holders.Any(copy => copy.WasComplete)
+            ? CopiedUntil(tree, files, end) : null,
         Files = [.. files.Select(file => new ClusterFileRow { Path = file.Path.ToString(), PathB64 = file.Path.Utf8 is null ? Convert.ToBase64String(file.Path.Bytes) : null, Bytes = file.Size, Copies = file.Copies, Since = file.Since })],
         Holders = [.. tree.Holders.Select(copy => new ClusterCopyRow { Node = NameOf(copy.Node, nodes), Store = copy.Store, Current = copy.IsCurrent, Files = copy.Files, Bytes = copy.Bytes, Confirmed = copy.Confirmed, Missing = copy.Missing })],
         Next = [.. tree.Next.Select(place => new ClusterPlaceRow(NameOf(place.Node, nodes), place.Store))],
@@ -149,17 +149,33 @@ internal sealed class ClusterReader(string stateDirectory, Func<CancellationToke
         if (tree.IsForgotten) return "removing";
         if (tree.Rule is null) return "not_replicated";
         if (tree is { FilesAtRisk: 0, IsUnknown: false }) return "safe";
-        // Whoever reads this is there, even if its own report is late after a restart.
-        var isSilent = node?.Id != reader && (node?.Seen is not { } seen || time.GetUtcNow() - seen > Silence);
+        var (now, isSilent) = (time.GetUtcNow(), IsSilent(node, reader));
+        // Rented machines vanish every day, with what they wrote in their last moments.
+        if (VanishedAt(tree, node, reader) is { } end && tree.Holders.Count(copy => copy.WasComplete) is > 0 and var copies
+            && !IsLate(tree, files, end))
+            return copies < tree.Copies && now - end > Default ? "at_risk" : "vanished";
         // What a silent node read on another machine is still there.
         if (isSilent && tree is { IsEphemeral: true, IsRemote: false }) return "lost";
-        return isSilent || tree.IsUnreadable || IsLate(tree, files) ? "at_risk" : "copying";
+        return isSilent || tree.IsUnreadable || IsLate(tree, files, now) ? "at_risk" : "copying";
+    }
+
+    // Whoever reads this is there, even if its own report is late after a restart.
+    private bool IsSilent(ClusterNode? node, string reader) =>
+        node?.Id != reader && (node?.Seen is not { } seen || time.GetUtcNow() - seen > Silence);
+
+    private DateTimeOffset? VanishedAt(TreeStatus tree, ClusterNode? node, string reader) =>
+        !tree.IsEphemeral ? null : tree.IsRemote ? tree.Ended : IsSilent(node, reader) ? node?.Seen ?? tree.Ended : null;
+
+    private static DateTimeOffset CopiedUntil(TreeStatus tree, IReadOnlyList<FileAtRisk> files, DateTimeOffset end)
+    {
+        var isNamed = !tree.IsUnknown && files.Count >= tree.FilesAtRisk;
+        var first = isNamed ? files.Where(file => file.Copies == 0).Min(file => (DateTimeOffset?)file.Since) : tree.Since;
+        return first < end ? first.Value : end;
     }
 
     // A large file that keeps changing is copied at long intervals. Its copies are late only if the next one is.
-    private bool IsLate(TreeStatus tree, IReadOnlyList<FileAtRisk> files)
+    private static bool IsLate(TreeStatus tree, IReadOnlyList<FileAtRisk> files, DateTimeOffset now)
     {
-        var now = time.GetUtcNow();
         if (now - tree.Since <= Default) return false;
         var hasCopies = tree.Holders.Count(copy => copy is { Files: > 0, Missing: 0 }) >= tree.Copies;
         if (!hasCopies || tree.IsUnknown || files.Count < tree.FilesAtRisk) return true;

@@ -82,7 +82,7 @@ internal sealed class ClusterService
             Time = Time,
             Log = Log,
         });
-        var trees = new NodeTrees(identity.Id, shares, copies, runs, Time, hosts);
+        var trees = new NodeTrees(identity.Id, shares, copies, runs, State.Baselines, Time, hosts);
         PeerNetwork? network = null;
         IReadOnlyList<SetDelivery> Deliveries() => agent?.View?.Deliveries ?? identity.View?.Deliveries ?? [];
         var slots = new CopySlots(ParallelCopies, Time);
@@ -93,18 +93,17 @@ internal sealed class ClusterService
             Stores = Stores,
             Copier = new SetCopier(Config, State, Stores, Ids.Next, Time),
             Slots = slots,
-            Open = (node, tree, basis, token) => network!.OpenTreeAsync(node, tree, basis, token),
+            Finder = new SetFinder(identity.Id, (node, tree, basis, token) => network!.OpenTreeAsync(node, tree, basis, token), new Random(Random.Next())),
             Deliveries = Deliveries,
             IsAnswered = () => agent is { IsAnswered: true },
             NameOf = id => agent?.View?.Nodes.FirstOrDefault(node => node.Id == id)?.Name ?? ClusterNode.ShortId(id),
             Changed = () => agent?.Wake(),
-            Random = new Random(Random.Next()),
             Time = Time,
             Log = Log,
         };
         SetReceiver[] receivers = [.. Config.Stores.Where(store => store.Receive is not null).Select(store => new SetReceiver(store, receiving))];
-        var sources = shares.Select(share => new SetSource(share, () => Deliveries().Any(delivery => delivery.Share == share.Name), Time)).ToArray();
-        var served = new SetTrees(identity.Id, trees, shares, receivers, Deliveries);
+        var sources = shares.Select(share => new SetSource(share, Deliveries, () => agent?.Wake(), Time)).ToArray();
+        var served = new SetTrees(identity.Id, trees, receivers, Deliveries, receiving.Finder);
         await using var peers = network = await PeerNetwork.StartAsync(identity, new PeerNetworkOptions { Config = Config.Cluster, Trees = served, Coordinator = coordinator, Log = Log, Time = Time, Random = Random }, cancellation);
         Parts.Connect(identity, network);
         var room = new VersionRoom(State, copies, runs, Log);
@@ -171,7 +170,7 @@ internal sealed class ClusterService
     private static ReplicationRule RuleOf(JobConfig job)
     {
         var options = job.OptionsOf<ReplicateOptions>();
-        return new ReplicationRule(job.Name, options.Shares, job.To, options.Copies) { Keep = job.Keep, Gone = options.Gone, Filters = [.. job.Filters.Rules.Select(rule => rule.Text)] };
+        return new ReplicationRule(job.Name, options.Shares, job.To, options.Copies) { Keep = job.Keep, WholeEvery = job.WholeEvery, Gone = options.Gone, Filters = [.. job.Filters.Rules.Select(rule => rule.Text)] };
     }
 
     private MergePlace? MergingOn(string node)

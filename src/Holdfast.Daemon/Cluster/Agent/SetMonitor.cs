@@ -4,7 +4,7 @@ using Holdfast.Engine.Model;
 
 namespace Holdfast.Daemon.Cluster.Agent;
 
-/// <summary>Starts jobs that distribute sets as soon as a new set is complete, or the newest one is too old. Their own turns come once a minute.</summary>
+/// <summary>Starts jobs that distribute sets as soon as a new set is complete, or files are getting too old. Their own turns come once a minute.</summary>
 /// <param name="config">The configuration.</param>
 /// <param name="open">Opens the registry.</param>
 /// <param name="start">Starts a job soon.</param>
@@ -13,6 +13,7 @@ internal sealed class SetMonitor(HoldfastConfig config, Func<CancellationToken, 
 {
     private const string NotTold = "";
     private const string TooOld = "too old: ";
+    private const string ExportDue = "export due: ";
     private static readonly TimeSpan LookEvery = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(30);
     private readonly Dictionary<string, string> _started = new(StringComparer.Ordinal);
@@ -38,9 +39,10 @@ internal sealed class SetMonitor(HoldfastConfig config, Func<CancellationToken, 
     {
         var (options, delivery) = (job.OptionsOf<DistributeOptions>(), SetRules.DeliveryOf(known, job.Name, job.From!));
         // Nodes look for sets only after a run has told them what is distributed.
-        var isTold = delivery.To.SequenceEqual(job.To, StringComparer.Ordinal);
-        var occasion = isTold ? SetRules.FindNewer(known.Sets, delivery, options.Quiet, options.Marker)?.Report.Set?.Id : NotTold;
-        if (occasion is null && SetRules.FindStaleAge(known.Sets, delivery, options.FreshWithin) is not null) occasion = TooOld + delivery.Set?.Id;
+        var isTold = options.IsTold(job, delivery);
+        var occasion = isTold ? SetRules.Propose(known, delivery, options.DemandsOf(job))?.Set.Id : NotTold;
+        if (options.FreshWithin is { } limit && new SetAges(known, delivery, options.AgeFilters).OlderThan(limit).Count > 0) occasion += TooOld + delivery.Set?.Id;
+        if (SetExports.FindDue(delivery, known, options).Count > 0) occasion += ExportDue + delivery.Set?.Id;
         // A set that waits for approval stays the newest one. It is no reason to start again.
         if (occasion is null || _started.GetValueOrDefault(job.Name) == occasion) return;
         _started[job.Name] = occasion;

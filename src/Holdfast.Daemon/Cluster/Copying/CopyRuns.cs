@@ -24,6 +24,10 @@ internal delegate JobRunner CreateRunner(HoldfastConfig config, StoreOpener stor
 /// <param name="create">Creates runners.</param>
 internal sealed class CopyRuns(HoldfastConfig config, StoreOpener stores, CreateRunner create)
 {
+    // Shares have databases that change every few seconds, also small ones.
+    private const long MinDeltaSize = 128 << 10;
+    private static readonly TimeSpan DefaultWholeEvery = TimeSpan.FromDays(30);
+
     /// <summary>The directory of a copy in its store.</summary>
     public static string DirectoryOf(ClusterNode? node, TreeId tree) => $"{(node is null ? "" : $"{node.Name}.")}{ClusterNode.ShortId(tree.Node)}/{tree.Share}";
 
@@ -122,16 +126,29 @@ internal sealed class CopyRuns(HoldfastConfig config, StoreOpener stores, Create
         return true;
     }
 
+    /// <summary>Whether a copy is on a server.</summary>
+    public bool IsOnServer(string store) => config.FindStore(store) is { IsRemote: true };
+
+    /// <summary>Stores the files of a copy whole that are stored as deltas, so that any program can read them.</summary>
+    /// <exception cref="StoreException">Its store is not there, or in use.</exception>
+    public async Task RewriteDeltasAsync(HeldCopy copy, CancellationToken cancellation)
+    {
+        await using var store = await OpenAsync(copy, writable: true, cancellation);
+        if (store.GetCapability<IIncrementalStore>() is not { } deltas || (await deltas.ListChangedAsync(cancellation)).Count == 0) return;
+        await using var held = await StoreLocking.LockAsync(store, cancellation);
+        foreach (var file in await deltas.ListChangedAsync(cancellation)) await deltas.RewriteAsync(file.Entry, null, cancellation);
+    }
+
     /// <summary>Copies what changed.</summary>
     /// <param name="copy">The copy.</param>
-    /// <param name="keep">Which versions it keeps.</param>
+    /// <param name="rule">The rule that asks for it; null if it is not known.</param>
     /// <param name="source">Name of the tree for people.</param>
     /// <param name="open">Opens the tree.</param>
     /// <param name="scope">The names that changed.</param>
     /// <param name="begun">Told how far it is.</param>
     /// <param name="makeRoom">Makes room when new data does not fit.</param>
     /// <param name="cancellation">Ends it.</param>
-    public async Task<RunRecord> RunAsync(HeldCopy copy, KeepRules keep, string source, Func<CancellationToken, ValueTask<IStore>> open, Scope scope, Action<RunProgress> begun, MakeRoom makeRoom, CancellationToken cancellation)
+    public async Task<RunRecord> RunAsync(HeldCopy copy, ReplicationRule? rule, string source, Func<CancellationToken, ValueTask<IStore>> open, Scope scope, Action<RunProgress> begun, MakeRoom makeRoom, CancellationToken cancellation)
     {
         var store = StoreOf(copy);
         var job = new JobConfig
@@ -140,7 +157,9 @@ internal sealed class CopyRuns(HoldfastConfig config, StoreOpener stores, Create
             Kind = JobKind.Backup,
             From = source,
             To = [store.Name],
-            Keep = keep,
+            Keep = rule?.Keep ?? KeepRules.Default,
+            WholeEvery = rule?.WholeEvery ?? DefaultWholeEvery,
+            MinDeltaSize = MinDeltaSize,
             HasPins = false,
             Conflict = ConflictRule.Overwrite,
             // A copy removes nothing for good, so no run needs approval.

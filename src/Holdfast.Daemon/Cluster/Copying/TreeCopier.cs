@@ -58,8 +58,11 @@ internal sealed class TreeCopier(Assignment assignment, CopyServices services)
     private readonly DeletionWatch _deletions = new(services.Baselines, (within, cancellation) => services.Network.ArchivedAsync(assignment.Tree, within, cancellation), services.Time);
     private volatile Assignment _assignment = assignment;
     private HeldCopy? _copy = services.Copies.Find(assignment.Tree, assignment.Store);
+    private readonly ServerPace? _pace = services.Runs.IsOnServer(assignment.Store) ? new ServerPace(services.Time) : null;
     private long _compared;
     private string? _lastProblem;
+
+    private ReplicationRule? Rule => services.View()?.Rules.FirstOrDefault(rule => rule.Name == _assignment.Rule);
 
     /// <summary>Takes over a newer assignment of the same copy.</summary>
     public void Update(Assignment newer) => _assignment = newer;
@@ -103,10 +106,21 @@ internal sealed class TreeCopier(Assignment assignment, CopyServices services)
             try { await CompareWithRecordsAsync(copy, waiting); }
             catch (Exception e) when (!IsAsked(e, waiting)) { problem = e.Message; }
         }
+        try { await RewriteIfGoneAsync(waiting); }
+        catch (Exception e) when (!IsAsked(e, waiting)) { problem = e.Message; }
         if (problem is not null && problem != _lastProblem) services.Log.Warn("cluster", "could not copy a tree; trying again", ("share", _tree.Share), ("node", NameOf(_tree.Node)), ("error", problem));
         if (problem is null && _lastProblem is not null) services.Log.Info("cluster", "copying a tree again", ("share", _tree.Share), ("node", NameOf(_tree.Node)));
         _lastProblem = problem;
         return problem is null;
+    }
+
+    // People turn to a copy when its origin is gone, perhaps with other programs than Holdfast.
+    private async Task RewriteIfGoneAsync(CancellationToken cancellation)
+    {
+        if (_pace is not { IsRewriteDue: true } || _copy is not { Position: not null, Drop: null } copy) return;
+        using var slot = await services.FirstSlots.EnterAsync(Urgency(), cancellation);
+        await services.Runs.RewriteDeltasAsync(copy, cancellation);
+        _pace.Rewritten();
     }
 
     // Whatever else goes wrong with one tree is tried again: it must not end the copying of all others.
@@ -131,7 +145,12 @@ internal sealed class TreeCopier(Assignment assignment, CopyServices services)
         var changes = await services.Network.ChangesAsync(node, _tree, _copy?.Position, PatienceFor(node == _tree.Node), waiting);
         var isOrigin = node == _tree.Node && !changes.IsOfCopy;
         if (!isOrigin && _copy is { Position: { } position } known && Includes(position, changes.Position)) return Confirm(known);
-        if (ScopeOf(changes.Scope).Items is { Count: 0 }) return Confirm(_deletions.IsDue ? _copy = await _deletions.LookAsync(_copy!, cancellation) : _copy!);
+        if (ScopeOf(changes.Scope).Items is { Count: 0 })
+        {
+            if (isOrigin) _pace?.OriginAnswered();
+            return Confirm(_deletions.IsDue ? _copy = await _deletions.LookAsync(_copy!, cancellation) : _copy!);
+        }
+        if (_pace is not null) await _pace.WaitAsync(Rule is { Copies: > 1 }, () => Urgency() == CopySlots.Leaving, waiting);
 
         using var first = _copy?.Position is null && Urgency() != CopySlots.Leaving ? await services.FirstSlots.EnterAsync(Urgency(), waiting) : null;
         using var slot = await services.Slots.EnterAsync(Urgency(), waiting);
@@ -156,6 +175,11 @@ internal sealed class TreeCopier(Assignment assignment, CopyServices services)
 
         async ValueTask<IStore> OpenTreeAsync(HeldCopy? copy, CancellationToken token)
         {
+            // Comparing blocks reads the whole file, which a server would have to send.
+            var local = _pace is null ? null : services.Copies.All.FirstOrDefault(other => other.Tree == _tree
+                && other is { Position: not null, Drop: null } && !services.Runs.IsOnServer(other.Store));
+            try { basis ??= local is null ? null : await services.Runs.OpenAsync(local, token); }
+            catch (StoreException) { /* that disk is away, and the copy itself serves */ }
             if (copy is not null) basis ??= await services.Runs.OpenAsync(copy, token);
             return await services.Network.OpenTreeAsync(node, _tree, basis, token);
         }
@@ -165,7 +189,6 @@ internal sealed class TreeCopier(Assignment assignment, CopyServices services)
     {
         var copy = _copy ?? await BeginAsync(cancellation);
         var source = $"{_tree.Share}@{NameOf(_tree.Node)}";
-        var keep = services.View()?.Rules.FirstOrDefault(rule => rule.Name == _assignment.Rule)?.Keep ?? KeepRules.Default;
         var isFirst = copy.Session is null;
         if (isFirst) cancellation = waiting;
         // Only an update from the origin covers what an interrupted one brought.
@@ -176,6 +199,7 @@ internal sealed class TreeCopier(Assignment assignment, CopyServices services)
         services.Copies.Note(_copy = copy);
         var run = await RunAsync(scope);
         if (run.State is not (RunState.Succeeded or RunState.Partial)) return run.Message ?? $"run {run.Id} ended as {run.State.ToString().ToLowerInvariant()}";
+        _pace?.Updated(hasReplaced: run.Tally.Replaces > 0);
         if (scope.IsAll) _compared = services.Time.GetTimestamp();
         if (run is { State: RunState.Partial, Missed: null }) return run.Message ?? $"run {run.Id} was not complete";
         _copy = copy with
@@ -194,7 +218,7 @@ internal sealed class TreeCopier(Assignment assignment, CopyServices services)
         services.Changed();
         return run.State == RunState.Partial ? run.Message ?? "some files could not be copied" : null;
 
-        Task<RunRecord> RunAsync(Scope names) => services.Runs.RunAsync(copy, keep, source, token => open(copy, token), names, progress => services.Copies.Follow(copy, progress),
+        Task<RunRecord> RunAsync(Scope names) => services.Runs.RunAsync(copy, Rule, source, token => open(copy, token), names, progress => services.Copies.Follow(copy, progress),
             (store, token) => services.Room.OfferAsync(copy, store, token), cancellation);
     }
 

@@ -40,7 +40,7 @@ internal sealed class PeerGate(PeerDirectory directory, bool isCoordinator, ILog
             if (caller is null) throw new PeerRefusedException(401, "a certificate of the cluster is required");
             var role = directory.Check(caller);
             // Sets are for all nodes. Which of them this node has is decided where they are opened.
-            if (role < needed && !IsOfSet(context)) throw new PeerRefusedException(403, $"this requires the role {PeerCertificate.WordOf(needed)}; the node has the role {PeerCertificate.WordOf(role)}");
+            if (role < needed && !IsOfSet(context) && !IsInherited(context, caller)) throw new PeerRefusedException(403, $"this requires the role {PeerCertificate.WordOf(needed)}; the node has the role {PeerCertificate.WordOf(role)}");
         }
         if (access.IsOfCoordinators && !isCoordinator) throw new PeerRefusedException(421, "this node is not a coordinator");
         var who = access.Role is null ? "" : caller!.Id;
@@ -55,6 +55,10 @@ internal sealed class PeerGate(PeerDirectory directory, bool isCoordinator, ILog
             if (_active.AddOrUpdate(who, 0, (_, count) => count - 1) == 0) _active.TryRemove(new KeyValuePair<string, int>(who, 0));
         }
     }
+
+    private bool IsInherited(HttpContext context, PeerCertificate caller) =>
+        context.Request.RouteValues["node"] is string node && context.Request.RouteValues["share"] is string share
+        && directory.Find(caller.Id)?.Inherits.Any(tree => tree.Name == new TreeId(node, share)) == true;
 
     private static bool IsOfSet(HttpContext context) => context.Request.RouteValues["share"] is string tree && SetName.Parse(tree) is not null;
 

@@ -203,7 +203,7 @@ internal sealed class PeerNetwork : IPeerNetwork
         _routes.Dispose();
     }
 
-    private static string AddressOf(TreeId tree) => $"{PeerConnections.Root}/trees/{Uri.EscapeDataString(tree.Node)}/{Uri.EscapeDataString(tree.Share)}";
+    internal static string AddressOf(TreeId tree) => $"{PeerConnections.Root}/trees/{Uri.EscapeDataString(tree.Node)}/{Uri.EscapeDataString(tree.Share)}";
 
     private static bool IsOfConnection(Exception error, CancellationToken cancellation) =>
         error is HttpRequestException or IOException or JsonException || (error is OperationCanceledException && !cancellation.IsCancellationRequested);

@@ -24,7 +24,7 @@ internal sealed class NodeSets(
     {
         get
         {
-            lock (_gate) return [.. sources.Select(source => source.Report()).OfType<SetReport>().Select(Complete)];
+            lock (_gate) return [.. sources.SelectMany(source => source.Reports).Select(Complete)];
         }
     }
 
@@ -48,8 +48,9 @@ internal sealed class NodeSets(
         if (asked is { Export: { } request })
         {
             Note(asked, new ExportReport(asked.Job, request.Number, IsRunning: true, Problem: null));
+            var began = time.GetTimestamp();
             var problem = await hooks.ExportAsync(request.Hook, asked.Job, asked.Share, cancellation);
-            Note(asked, new ExportReport(asked.Job, request.Number, IsRunning: false, problem));
+            Note(asked, new ExportReport(asked.Job, request.Number, IsRunning: false, problem) { Took = time.GetElapsedTime(began) });
         }
     }, cancellation);
 

@@ -46,16 +46,23 @@ internal sealed class SetCopier(HoldfastConfig config, IStateDb state, StoreOpen
             await state.Stores.SaveAsync(KnownStore.Of(store.Facts, time.GetUtcNow()), cancellation);
             await PruneAsync(place, store, current, set.Bytes, cancellation);
         }
-        await using var basis = current is null ? null : SetDirectory.View(store, current, ownsStore: false);
+        await using var basis = current is null ? null : await SetDirectory.OpenAsync(store, current, ownsStore: false, cancellation);
         await using var tree = await open(basis, cancellation);
-        await CompareAsync(tree, set, cancellation);
+        await SetListing.RequireAsync(tree, set, cancellation);
         await CopyAsync(place, delivery.Job, source, tree, store, cancellation);
         // Files that changed meanwhile belong to another set.
-        await CompareAsync(tree, set, cancellation);
+        await SetListing.RequireAsync(tree, set, cancellation);
         await CompleteAsync(tree, store, set, cancellation);
         string name;
         await using (await StoreLocking.LockAsync(store, cancellation)) name = await SetDirectory.NameAsync(store, set.Id, cancellation);
         return await SwitchAsync(store, name, cancellation);
+    }
+
+    /// <summary>Records the files of a set that an earlier version received.</summary>
+    public async Task AdoptAsync(StoreConfig place, string name, CancellationToken cancellation)
+    {
+        await using var store = await stores.OpenAsync(place.Name, null, writable: true, cancellation);
+        await using (await StoreLocking.LockAsync(store, cancellation)) await SetDirectory.AdoptAsync(store, name, cancellation);
     }
 
     /// <summary>Removes earlier sets. Programs that run for long still use them, so some stay while there is room.</summary>
@@ -70,12 +77,6 @@ internal sealed class SetCopier(HoldfastConfig config, IStateDb state, StoreOpen
 
         async Task<bool> HasRoomAsync() => store.GetCapability<ICapacityStore>() is { } measurable && await measurable.CapacityAsync(cancellation) is { TotalBytes: > 0 } room
             && room.FreeBytes - needed >= room.TotalBytes * (100 - place.MaxFull) / 100;
-    }
-
-    private static async Task CompareAsync(IStore tree, FileSet set, CancellationToken cancellation)
-    {
-        var found = await SetListing.ReadAsync(tree, cancellation);
-        if (found.Set.Id != set.Id) throw new StoreException(tree.Facts.Name, TreePath.Root, StoreFault.Unavailable, "the files have changed since this set was made; waiting for the next complete one");
     }
 
     private async Task CopyAsync(StoreConfig place, string job, string source, IStore tree, IStore store, CancellationToken cancellation)

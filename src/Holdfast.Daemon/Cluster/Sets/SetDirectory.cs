@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text;
+using Holdfast.Daemon.Cluster.Trees;
 using Holdfast.Daemon.Jobs.StoreAccess;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Cluster;
@@ -34,8 +35,26 @@ internal static class SetDirectory
     /// <summary>Id of the set that has a name.</summary>
     public static string IdOf(string name) => string.Join('-', name.Split('-').Take(IdParts));
 
-    /// <summary>A set as a store of its own, for reading.</summary>
-    public static IStore View(IStore store, string name, bool ownsStore = true) => new RelocatedStore(store, PathOf(name), TreePath.Root, Above) { OwnsInner = ownsStore };
+    /// <summary>A set as a store of its own, for reading, without the files that programs have added.</summary>
+    public static async ValueTask<IStore> OpenAsync(IStore store, string name, bool ownsStore, CancellationToken cancellation) =>
+        View(store, PathOf(name), await SetRecord.ReadAsync(store, name, cancellation), ownsStore);
+
+    /// <summary>Lists a set; null if its files were changed or removed.</summary>
+    public static async Task<FileSet?> ExamineAsync(IStore store, string name, CancellationToken cancellation)
+    {
+        var record = await SetRecord.ReadAsync(store, name, cancellation);
+        var found = (await SetListing.ReadAsync(View(store, PathOf(name), record, ownsStore: false), FileSet.MaxCombined, null, cancellation)).Set;
+        // Where times are less exact than at the origin, a set looks different from the start.
+        var isWhole = found.Id == (record?.Seal ?? IdOf(name)) || (record is null && store.Facts.Fidelity.MtimeGrain > 1);
+        return isWhole ? found with { Id = IdOf(name) } : null;
+    }
+
+    /// <summary>Records the files of a set that an earlier version received.</summary>
+    public static async Task AdoptAsync(IStore store, string name, CancellationToken cancellation)
+    {
+        var record = await SetRecord.OfAsync(View(store, PathOf(name), null, ownsStore: false), cancellation);
+        if (record.Seal == IdOf(name) || store.Facts.Fidelity.MtimeGrain > 1) await record.WriteAsync(store, name, cancellation);
+    }
 
     /// <summary>Shows a tree where a set is copied to.</summary>
     public static IStore AsIncoming(IStore tree) => new RelocatedStore(tree, TreePath.Root, Incoming, Above);
@@ -45,7 +64,7 @@ internal static class SetDirectory
     {
         for (var name = id; await store.StatAsync(PathOf(name), cancellation) is { IsDirectory: true }; name = NameAfter(name))
         {
-            if ((await SetListing.ReadAsync(View(store, name, ownsStore: false), cancellation)).Set.Id == id) return name;
+            if (await ExamineAsync(store, name, cancellation) is not null) return name;
         }
         return null;
     }
@@ -57,6 +76,7 @@ internal static class SetDirectory
         var name = id;
         while (await store.StatAsync(PathOf(name), cancellation) is not null) name = NameAfter(name);
         var copied = await store.StatAsync(Incoming, cancellation) ?? throw new StoreException(store.Facts.Name, Incoming, StoreFault.NotFound, "was removed by another program");
+        await (await SetRecord.OfAsync(View(store, Incoming, null, ownsStore: false), cancellation)).WriteAsync(store, name, cancellation);
         await store.GetCapability<IMovingStore>()!.MoveAsync(copied, PathOf(name), cancellation);
         return name;
     }
@@ -88,15 +108,21 @@ internal static class SetDirectory
         {
             if (entry.Path.Depth == 2 && entry.IsDirectory) names.Add(Encoding.UTF8.GetString(entry.Path.Name));
         }
-        return [.. names];
+        return await names.ToAsyncEnumerable().Where(async (name, token) => await SetRecord.ReadAsync(store, name, token) is not { Paths.Count: 0 })
+            .ToListAsync(cancellation);
     }
 
-    /// <summary>Removes a set for good.</summary>
+    /// <summary>Removes a set for good. Files that programs added stay, with their directories.</summary>
     public static async Task RemoveAsync(IStore store, string name, CancellationToken cancellation)
     {
         var entries = new List<Entry>();
         await foreach (var entry in store.ListAsync(new ListRequest(Scope.Of([new ScopeItem(PathOf(name), true)]), FilterSet.Empty), cancellation)) entries.Add(entry);
+        var (record, depth) = (await SetRecord.ReadAsync(store, name, cancellation), PathOf(name).Bytes.Length + 1);
+        var added = entries.Where(entry => entry.Path.Bytes.Length > depth && record?.Has(TreePath.FromBytes(entry.Path.Bytes[depth..].ToArray())) == false)
+            .SelectMany(entry => entry.Path.AndAbove()).ToHashSet();
+        entries.RemoveAll(entry => added.Contains(entry.Path));
         await RemoveAsync(store, entries, cancellation);
+        await (added.Count == 0 ? SetRecord.DeleteAsync(store, name, cancellation) : new SetRecord("", []).WriteAsync(store, name, cancellation));
     }
 
     /// <summary>Removes entries for good, the contents of directories before them.</summary>
@@ -111,6 +137,12 @@ internal static class SetDirectory
             var present = entry.IsDirectory ? await store.StatAsync(entry.Path, cancellation) : entry;
             if (present is not null) await store.DeleteAsync(present, cancellation);
         }
+    }
+
+    private static IStore View(IStore store, TreePath directory, SetRecord? record, bool ownsStore)
+    {
+        var all = new RelocatedStore(store, directory, TreePath.Root, Above) { OwnsInner = ownsStore };
+        return record is null ? all : new TreeStore(all, new SharePart(1, 1), FilterSet.Empty) { Selects = record.Has };
     }
 
     private static string NameAfter(string name)

@@ -26,8 +26,8 @@ internal sealed record SetServices
     /// <summary>How many copies run at once on this node.</summary>
     public required CopySlots Slots { get; init; }
 
-    /// <summary>Opens a tree of another node; an earlier copy spares transferring what is in it.</summary>
-    public required Func<string, TreeId, IStore?, CancellationToken, ValueTask<IStore>> Open { get; init; }
+    /// <summary>Knows where sets can be copied from.</summary>
+    public required SetFinder Finder { get; init; }
 
     /// <summary>What jobs distribute, by the last answer of a coordinator.</summary>
     public required Func<IReadOnlyList<SetDelivery>> Deliveries { get; init; }
@@ -40,9 +40,6 @@ internal sealed record SetServices
 
     /// <summary>Called when something changed that the registry is to know soon.</summary>
     public required Action Changed { get; init; }
-
-    /// <summary>Randomness for the choice of nodes to copy from.</summary>
-    public required Random Random { get; init; }
 
     /// <summary>The clock.</summary>
     public required TimeProvider Time { get; init; }
@@ -63,7 +60,6 @@ internal sealed class SetReceiver(StoreConfig store, SetServices services)
     private const int ExamineFactor = 100;
     private TimeSpan _untilExamined = ExamineEvery;
     private long _examined;
-    private string? _seal;
     private volatile string? _name;
     private volatile ReceiverReport _report = new()
     {
@@ -84,7 +80,13 @@ internal sealed class SetReceiver(StoreConfig store, SetServices services)
     public async ValueTask<IStore> OpenSetAsync(CancellationToken cancellation)
     {
         var name = _name ?? throw new StoreException(store.Name, TreePath.Root, StoreFault.NotFound, "it has received no set yet");
-        return SetDirectory.View(await services.Stores.OpenAsync(store.Name, null, writable: false, cancellation), name);
+        var opened = await services.Stores.OpenAsync(store.Name, null, writable: false, cancellation);
+        try { return await SetDirectory.OpenAsync(opened, name, ownsStore: true, cancellation); }
+        catch
+        {
+            await opened.DisposeAsync();
+            throw;
+        }
     }
 
     /// <summary>Runs until cancelled.</summary>
@@ -127,13 +129,12 @@ internal sealed class SetReceiver(StoreConfig store, SetServices services)
         var began = services.Time.GetTimestamp();
         await using var opened = await services.Stores.OpenAsync(store.Name, null, writable: false, cancellation);
         var name = await SetDirectory.CurrentAsync(opened, cancellation);
-        var listing = name is null ? null : await SetListing.ReadAsync(SetDirectory.View(opened, name, ownsStore: false), cancellation);
-        var id = name is null ? null : SetDirectory.IdOf(name);
-        // Where dates are less exact than at the origin, the set looks different from the start. What it looked like then is only known to this process.
-        var isWhole = listing is not null && (listing.Set.Id == id || listing.Set.Id == _seal || _seal is null && opened.Facts.Fidelity.MtimeGrain > 1);
-        if (_report.Set is { } lost && !isWhole) services.Log.Warn("cluster", "the files of a set were changed or removed; receiving it again", ("store", store.Name), ("set", lost.Id));
-        var set = isWhole ? listing!.Set with { Id = id! } : null;
-        (_name, _seal) = isWhole ? (name, listing!.Set.Id) : (null, null);
+        var set = name is null ? null : await SetDirectory.ExamineAsync(opened, name, cancellation);
+        if (_report.Set is { } lost && set is null) services.Log.Warn("cluster", "the files of a set were changed or removed; receiving it again", ("store", store.Name), ("set", lost.Id));
+        if (set is not null && name != _name && await SetRecord.ReadAsync(opened, name!, cancellation) is null) await services.Copier.AdoptAsync(store, name!, cancellation);
+        // Each report repeats the names, which only a job that combines files needs of a large set.
+        if (set is { Files: > FileSet.MaxNames } && !services.Deliveries().Any(one => one.Share == store.Receive && one.FileQuiet is not null)) set = set with { Names = [] };
+        _name = set is null ? null : name;
         (_examined, _untilExamined) = (services.Time.GetTimestamp(), services.Time.GetElapsedTime(began) * ExamineFactor is var longer && longer > ExamineEvery ? longer : ExamineEvery);
         if (set?.Id != _report.Set?.Id) Tell(_report with { Set = set });
     }
@@ -145,39 +146,24 @@ internal sealed class SetReceiver(StoreConfig store, SetServices services)
         Tell(_report with { Copying = set.Id, Problem = _report.Copying == set.Id ? _report.Problem : null });
         var began = services.Time.GetTimestamp();
         var (problem, isFirst) = ("no node has the set", true);
-        foreach (var node in SourcesOf(delivery))
+        foreach (var route in services.Finder.RoutesTo(delivery))
         {
+            var from = route.Node is { } node ? services.NameOf(node) : "the nodes that have its files";
             try
             {
-                var name = await services.Copier.ReceiveAsync(store, delivery, $"{delivery.Share}@{services.NameOf(delivery.Origin!)}", (basis, token) => services.Open(node, new TreeId(delivery.Origin!, new SetName(delivery.Share, set.Id).ToString()), basis, token), cancellation);
-                services.Log.Info("cluster", "received a set", ("share", delivery.Share), ("set", set.Id), ("store", store.Name), ("from", services.NameOf(node)), ("files", set.Files), ("seconds", Math.Round(services.Time.GetElapsedTime(began).TotalSeconds, 1)));
-                await SealAsync(name, cancellation);
+                await services.Copier.ReceiveAsync(store, delivery, $"{delivery.Share}@{services.NameOf(delivery.Origin!)}", route.Open, cancellation);
+                services.Log.Info("cluster", "received a set", ("share", delivery.Share), ("set", set.Id), ("store", store.Name), ("from", from), ("files", set.Files), ("seconds", Math.Round(services.Time.GetElapsedTime(began).TotalSeconds, 1)));
+                await ExamineAsync(cancellation);
+                Tell(_report with { Copying = null, Problem = null });
                 return;
             }
             // The next node may have it. The reason at the set's origin says most.
             catch (StoreException e) when (e.Store != store.Name)
             {
-                if (isFirst || node == delivery.Origin) problem = $"it could not be copied from {services.NameOf(node)}: {e.Cause}";
+                if (isFirst || (route.Node ?? delivery.Origin) == delivery.Origin) problem = $"it could not be copied from {from}: {e.Cause}";
                 isFirst = false;
             }
         }
         throw new StoreException(store.Name, TreePath.Root, StoreFault.Unavailable, problem);
-    }
-
-    /// <summary>Notes what the set looks like, to notice later changes.</summary>
-    private async Task SealAsync(string name, CancellationToken cancellation)
-    {
-        await using var opened = await services.Stores.OpenAsync(store.Name, null, writable: false, cancellation);
-        var listing = await SetListing.ReadAsync(SetDirectory.View(opened, name, ownsStore: false), cancellation);
-        (_name, _seal, _examined) = (name, listing.Set.Id, services.Time.GetTimestamp());
-        Tell(_report with { Set = listing.Set with { Id = SetDirectory.IdOf(name) }, Copying = null, Problem = null });
-    }
-
-    // Nodes that have received it share the work of sending it.
-    private IEnumerable<string> SourcesOf(SetDelivery delivery)
-    {
-        var nodes = delivery.From.Append(delivery.Origin!).Distinct(StringComparer.Ordinal).ToArray();
-        services.Random.Shuffle(nodes);
-        return nodes.OrderByDescending(node => node == delivery.Sender);
     }
 }

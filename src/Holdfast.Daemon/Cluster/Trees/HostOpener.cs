@@ -26,12 +26,22 @@ internal sealed class HostOpener(string store, Func<CancellationToken, ValueTask
     private int _attempts;
     private long? _silentSince;
     private string? _cause;
+    private volatile StoreException? _failure;
 
     /// <summary>Why an attempt is overdue; null if none is.</summary>
     public string? Problem
     {
         get { lock (_gate) return _attempts > 0 && _silentSince is { } since && time.GetElapsedTime(since) >= Overdue ? _cause ?? NoAnswer : null; }
     }
+
+    /// <summary>Whether an attempt has succeeded.</summary>
+    public bool WasOpened { get; private set; }
+
+    /// <summary>Whether the host has said that the directory does not exist.</summary>
+    public bool WasMissing { get; private set; }
+
+    /// <summary>Whether the host does not answer. One that refuses the login, or lacks the directory, is there.</summary>
+    public bool IsUnreachable => Problem is not null || _failure is { Fault: StoreFault.Unavailable, IsMissing: false, IsPermanent: false };
 
     /// <summary>Opens the store, however long that takes.</summary>
     /// <exception cref="StoreException">It is not there or cannot be opened.</exception>
@@ -40,10 +50,17 @@ internal sealed class HostOpener(string store, Func<CancellationToken, ValueTask
         var began = time.GetTimestamp();
         string? silence = null;
         lock (_gate) (_attempts, _silentSince) = (_attempts + 1, _silentSince ?? began);
-        try { return await open(cancellation); }
-        catch (StoreException failure) when (time.GetElapsedTime(began) > Glance)
+        try
         {
-            silence = failure.Cause;
+            var opened = await open(cancellation);
+            (_failure, WasOpened) = (null, true);
+            return opened;
+        }
+        catch (StoreException failure)
+        {
+            _failure = failure;
+            WasMissing |= failure.IsMissing;
+            if (time.GetElapsedTime(began) > Glance) silence = failure.Cause;
             throw;
         }
         finally

@@ -87,7 +87,8 @@ internal sealed class HostShares(HostShareServices services)
     {
         // Before that, this node would read itself, and others that run Holdfast.
         if (services.View() is not { } view) return;
-        var wanted = _hosts.Where(host => !view.Nodes.Any(node => host.Runs(node.Name, node.Addresses))).SelectMany(host => host.Stores).ToDictionary(KeyOf, StringComparer.Ordinal);
+        var hosts = _hosts.Where(host => !view.Nodes.Any(node => host.Runs(node.Name, node.Addresses))).ToArray();
+        var wanted = hosts.SelectMany(host => host.Stores).ToDictionary(KeyOf, StringComparer.Ordinal);
         var gone = _running.Where(one => !wanted.ContainsKey(one.Key)).ToArray();
         foreach (var (key, one) in gone)
         {
@@ -102,11 +103,16 @@ internal sealed class HostShares(HostShareServices services)
             // Each starts a process, and the node is not to wait for all of them before it reports.
             _running[key] = (watch, end, Task.Run(() => watch.RunAsync(end.Token), CancellationToken.None));
         }
-        if (gone.Length + added.Length == 0) return;
-        Shares = [.. _running.Values.Select(one => one.Watch)];
+        var shares = hosts.SelectMany(host => Existing([.. host.Stores.Select(store => _running[KeyOf(store)].Watch)], view)).ToArray();
+        if (shares.SequenceEqual(Shares)) return;
+        Shares = shares;
         services.Log.Info("cluster", "reading hosts over SSH", ("directories", Shares.Count), ("added", added.Length), ("removed", gone.Length));
         services.Changed();
     }
+
+    // A host need not have all directories of its role. If it has none, its path is probably wrong, and that is reported.
+    private static IEnumerable<ShareWatch> Existing(ShareWatch[] ofHost, ClusterState view) => ofHost.All(watch => watch.NeverExisted) ? ofHost
+        : ofHost.Where(watch => !watch.NeverExisted || view.Places.Any(place => place.Share == watch.Name));
 
     private static string KeyOf(StoreConfig store) => $"{store.Share} {store.Sftp!.Location} {store.Sftp.Identity} {store.Sftp.Bandwidth} {store.IsEphemeral}";
 

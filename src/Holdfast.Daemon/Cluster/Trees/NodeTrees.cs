@@ -10,9 +10,10 @@ namespace Holdfast.Daemon.Cluster.Trees;
 /// <param name="shares">Its shares.</param>
 /// <param name="copies">Its copies.</param>
 /// <param name="runs">Opens them.</param>
+/// <param name="baselines">What is recorded of their files.</param>
 /// <param name="time">The clock.</param>
 /// <param name="hosts">What it reads of other hosts; null for nothing.</param>
-internal sealed class NodeTrees(string node, IReadOnlyList<ShareWatch> shares, TreeCopies copies, CopyRuns runs, TimeProvider time, HostShares? hosts = null) : ISharedTrees
+internal sealed class NodeTrees(string node, IReadOnlyList<ShareWatch> shares, TreeCopies copies, CopyRuns runs, IBaselines baselines, TimeProvider time, HostShares? hosts = null) : ISharedTrees
 {
     private const string Incomplete = "-incomplete";
 
@@ -28,10 +29,23 @@ internal sealed class NodeTrees(string node, IReadOnlyList<ShareWatch> shares, T
     /// <inheritdoc/>
     public ISharedTree? Find(TreeId tree)
     {
+        if (InheritedTree.Parse(tree) is { } inherited) return FindLastState(inherited) is { } open ? new StaticTree(open) : null;
         // Of a host that it no longer reads, this node may have the only copy.
         if (tree.Node == node && Shared.FirstOrDefault(shared => shared.Name == tree.Share) is { } own) return own;
-        return copies.All.Where(copy => copy.Tree == tree && copy is { Position: not null, Drop: null }).MaxBy(copy => (copy.Missing.Count == 0, copy.Generation)) is { } held ? new HeldTree(held, copies, runs, time) : null;
+        return FindCopy(tree) is { } held ? new HeldTree(held, copies, runs, time) : null;
     }
+
+    /// <summary>Opens a tree as the best copy of this node last saw it; null without a copy.</summary>
+    public Func<CancellationToken, ValueTask<IStore>>? FindLastState(TreeId tree) => FindCopy(tree) is not { } copy ? null : async cancellation =>
+    {
+        var pairs = await baselines.PairsAsync(copy.Rule, cancellation);
+        var pair = pairs.LastOrDefault(one => one.Store == CopyRuns.NameOf(copy)).Pair
+            ?? throw new StoreException(CopyRuns.NameOf(copy), TreePath.Root, StoreFault.Unavailable, "nothing is recorded of this copy");
+        return new LastState(await runs.OpenAsync(copy, cancellation), baselines, pair);
+    };
+
+    private HeldCopy? FindCopy(TreeId tree) => copies.All.Where(copy => copy.Tree == tree && copy is { Position: not null, Drop: null })
+        .MaxBy(copy => (copy.Missing.Count == 0, copy.Generation, !copy.IsInOtherStore));
 
     /// <summary>A copy of another node's tree.</summary>
     private sealed class HeldTree(HeldCopy copy, TreeCopies copies, CopyRuns runs, TimeProvider time) : ISharedTree

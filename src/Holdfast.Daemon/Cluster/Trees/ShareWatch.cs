@@ -51,6 +51,9 @@ internal sealed class ShareWatch : IWatchSource
         Trees = [.. Enumerable.Range(1, store.Parts).Select(number => new SharedTree(this, store.Share!, new SharePart(number, store.Parts), session, time))];
     }
 
+    /// <summary>Raised with the names that changed.</summary>
+    public event Action<Scope>? Changed;
+
     /// <summary>Its parts, or the whole.</summary>
     public IReadOnlyList<SharedTree> Trees { get; }
 
@@ -74,6 +77,12 @@ internal sealed class ShareWatch : IWatchSource
 
     /// <summary>Why changes may be missed; null when none are.</summary>
     public string? Problem => _problem ?? _host.Problem;
+
+    /// <summary>Whether its host does not answer.</summary>
+    public bool IsUnreachable => IsRemote && _host.IsUnreachable;
+
+    /// <summary>Whether its directory has not existed at any time when it was looked for.</summary>
+    public bool NeverExisted => _host is { WasMissing: true, WasOpened: false };
 
     /// <summary>Ends when the files were counted, or could not be.</summary>
     public Task Counted => _counted.Task;
@@ -204,6 +213,7 @@ internal sealed class ShareWatch : IWatchSource
     private void Add(Scope scope)
     {
         Interlocked.Increment(ref _changes);
+        Changed?.Invoke(scope);
         foreach (var (tree, changed) in Trees.Zip(PathParts.Split(scope, Trees.Count))) tree.Add(changed);
     }
 

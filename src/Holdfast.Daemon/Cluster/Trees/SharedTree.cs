@@ -130,6 +130,7 @@ internal sealed class SharedTree(ShareWatch watch, string share, SharePart part,
         IsRemote = watch.IsRemote,
         Machine = watch.Machine,
         Problem = watch.Problem,
+        IsUnreachable = watch.IsUnreachable,
         Files = Size?.Files,
         Bytes = Size?.Bytes,
     };

@@ -20,9 +20,16 @@ internal sealed class ConfigBuilder(SettingsMap settings, string file, string st
     {
         var at = $"jobs.{job.Name}.";
         var store = config.FindStore(job.From ?? job.Store ?? "");
-        return filters(new JobFilters(at, settings.Items(at + "filters"), settings.Items(at + "filter-from"), settings.Items(at + "exclude"), store?.Path));
+        return filters(new JobFilters(at, settings.Items(at + "filters"), settings.Items(at + "filter-from"), settings.Items(at + "exclude"), store?.Path)
+        {
+            Included = settings.Items(at + "include"),
+        });
     }
 }
 
 /// <summary>The filters a job names: rules, files of rules, and names that stay out before all of them; and the path of the store they are for.</summary>
-internal sealed record JobFilters(string At, IReadOnlyList<SettingItem> Rules, IReadOnlyList<SettingItem> Files, IReadOnlyList<SettingItem> Excluded, string? Root);
+internal sealed record JobFilters(string At, IReadOnlyList<SettingItem> Rules, IReadOnlyList<SettingItem> Files, IReadOnlyList<SettingItem> Excluded, string? Root)
+{
+    /// <summary>Patterns of the only files that take part; none for all.</summary>
+    public IReadOnlyList<SettingItem> Included { get; init; } = [];
+}

@@ -19,6 +19,14 @@ internal sealed class FilterLoader(List<ConfigError> errors, List<ConfigError> w
         {
             if (read((string)item.Value, filters.At + "filter-from", item.Origin) is { } bytes) rules.AddRange(Lines((string)item.Value, bytes, filters.At + "filter-from", filters.Root));
         }
+        foreach (var item in filters.Included)
+        {
+            // A pattern that names a directory includes everything in it.
+            foreach (var pattern in new[] { (string)item.Value, $"{((string)item.Value).TrimEnd('/')}/**" })
+                rules.AddRange(Parse($"+ {pattern}", item.Origin, filters.At + "include", filters.Root));
+        }
+        if (filters.Included is [var first, ..])
+            rules.AddRange([FilterRule.Parse("+ */", $"{first.Origin}"), FilterRule.Parse("- *", $"{first.Origin}")]);
         var set = rules.Count == 0 ? FilterSet.Empty : new FilterSet(rules);
         CheckIncludes(set);
         return set;

@@ -170,7 +170,7 @@ internal sealed class ReferenceValidator(SettingsMap settings, HoldfastConfig co
     // A setting without effect would look as if less were sent.
     private void Whole(JobConfig job, string at)
     {
-        if (settings.Find(at + "whole-every") is not { } whole || settings.IsBroken(at + "to")) return;
+        if (settings.Find(at + "whole-every") is not { } whole || settings.IsBroken(at + "to") || job.Kind == JobKind.Replicate) return;
         StoreConfig[] stores = [.. job.To.Select(config.FindStore).OfType<StoreConfig>()];
         if (stores.Length == 0 || Array.Exists(stores, store => store.IsRemote)) return;
         errors.Add(new ConfigError(whole.Origin, at + "whole-every", "no destination on a server", "a destination of kind s3, sftp, google-drive or rclone", "remove it: directories of this machine always have the newest file"));

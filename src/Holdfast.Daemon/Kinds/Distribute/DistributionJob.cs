@@ -26,6 +26,7 @@ internal sealed class DistributionJob(string stateDirectory, IStateDb state, Fun
     private readonly SetExports _exports = new(time);
     private const string Stale = "set-stale";
     private const string Missing = "set-missing";
+    private const string Obstacle = "set-source";
     private static readonly TimeSpan Look = TimeSpan.FromSeconds(1);
 
     // A command waits until nodes have tried again, which they do every 30 seconds at least.
@@ -55,25 +56,25 @@ internal sealed class DistributionJob(string stateDirectory, IStateDb state, Fun
         if (identity.Role != NodeRole.Coordinator) return run with { State = RunState.Failed, Message = $"{identity.Name} is no coordinator; move the job to the configuration of one" };
         var registry = await open(cancellation);
         var (started, began) = (time.GetTimestamp(), time.GetTimestamp());
+        var isApproved = run.ApprovedDigest is not null;
         while (true)
         {
             var known = await registry.SetsAsync(cancellation);
             var delivery = SetRules.DeliveryOf(known, job.Name, job.From!);
-            var isNews = !delivery.To.SequenceEqual(job.To, StringComparer.Ordinal);
-            delivery = delivery with { To = job.To };
             var options = job.OptionsOf<DistributeOptions>();
+            var isNews = !options.IsTold(job, delivery) || delivery.Relay != identity.Id;
+            delivery = options.Tell(job, delivery) with { Relay = identity.Id };
             var (question, guard) = ((string?)null, RunReasons.None);
-            if (SetRules.FindNewer(known.Sets, delivery, options.Quiet, options.Marker) is { } newer)
+            if (SetRules.Propose(known, delivery, options.DemandsOf(job)) is { } newer)
             {
-                var before = delivery.Set ?? FindReceived(known.Receivers, delivery);
-                question = newer.Report.Damage ?? (before is null ? null : SetRules.FindLoss(before, newer.Report.Set!, job.Guards.MaxDelete));
-                guard = newer.Report.Damage is null ? RunReasons.MaxDelete : RunReasons.DamagedSet;
-                var plan = Describe(before, newer, question);
+                (question, guard) = (newer.Question, newer.Guard);
+                var plan = Describe(SetRules.Previous(known, delivery), newer);
                 if (run.Trigger == RunTrigger.Plan) return await PlanAsync(question is null ? run : run with { Reasons = guard }, plan, question, cancellation);
                 if (question is null || run.ApprovedDigest == Digest(plan))
                 {
-                    if (run.ApprovedDigest is not null) await state.Runs.CommitAsync(run.Id, null, [.. plan.Select(operation => new Outcome(operation, OutcomeKind.Done))], [], cancellation);
-                    (delivery, isNews, question, began) = (delivery with { Set = newer.Report.Set, Origin = newer.Node.Id, Age = newer.Report.Age, From = [] }, true, null, time.GetTimestamp());
+                    if (isApproved) await state.Runs.CommitAsync(run.Id, null, [.. plan.Select(operation => new Outcome(operation, OutcomeKind.Done))], [], cancellation);
+                    delivery = delivery with { Set = newer.Set, Origin = newer.Origin?.Id ?? identity.Id, Age = newer.Age, Replaced = newer.Replaced, From = [] };
+                    (isNews, question, began, isApproved) = (true, null, time.GetTimestamp(), false);
                 }
                 else if (run.ApprovedDigest is not null) return run with { State = RunState.Failed, Message = "the set has changed since this was planned; the next run asks again if necessary" };
                 else run = await AskAsync(run, plan, question, cancellation);
@@ -84,9 +85,12 @@ internal sealed class DistributionJob(string stateDirectory, IStateDb state, Fun
             if (isNews && delivery.Set is not null) continue;
 
             var lacking = Lacking(known, delivery, run.Trigger == RunTrigger.Command && time.GetElapsedTime(began) < Settling);
-            progress.TotalOperations = known.Receivers.Count(receiver => delivery.IsFor(receiver.Report, receiver.Node.Role));
+            progress.TotalOperations = ReceiversOf(known, delivery).Count();
             var passed = time.GetElapsedTime(started);
-            var isComing = passed < LongestMaking + options.Quiet && known.Sets.Any(set => SetRules.IsComing(set, delivery, options.Quiet) || set.Report.Share == delivery.Share && set.Silence + ReportDelay > passed && set.Silence < Patience.Present);
+            var isComing = passed < LongestMaking + options.Quiet && known.Sets.Any(set => set.Report.Share == delivery.Share && set.IsPresent && IsAwaited(set));
+            // A node reports the files of changed filters a moment after it has learned of them.
+            bool IsAwaited(KnownSet set) => delivery.OffersAmong(known.Sets).FirstOrDefault(offer => offer.Node.Id == set.Node.Id) is not { } offer
+                || SetRules.IsComing(offer, delivery, options.Quiet) || offer.Silence + ReportDelay > passed;
             if (run.Trigger == RunTrigger.Command && question is null && (isComing || lacking.Any(one => one.IsExpected)))
             {
                 await Task.Delay(Look, time, cancellation);
@@ -114,20 +118,41 @@ internal sealed class DistributionJob(string stateDirectory, IStateDb state, Fun
         var options = job.OptionsOf<DistributeOptions>();
         var findings = lacking.Where(one => !one.IsExpected)
             .Select(one => new Finding(Missing, Severity.Warning, TreePath.From($"{one.Receiver.Node.Name}/{one.Receiver.Report.Store}"), $"{one.Name} lacks the newest set of {delivery.Share}: {one.Reason}", "see: holdfast cluster nodes") { Store = run.Destination }).ToList();
-        var staleAge = SetRules.FindStaleAge(known.Sets, delivery, options.FreshWithin);
-        var isStale = staleAge is not null;
-        if (staleAge is { } age) findings.Add(new Finding(Stale, Severity.Warning, TreePath.From(delivery.Share), $"the newest set of {delivery.Share} is {HumanFormat.Time(age)} old{SetExports.Explain(delivery, known)}", null) { Store = run.Destination });
+        var ages = new SetAges(known, delivery, options.AgeFilters);
+        var others = FindObstacles(known, delivery).Concat(FindStale(known, delivery, ages, options.FreshWithin)).ToArray();
+        findings.AddRange(others.Select(finding => finding with { Store = run.Destination }));
         await state.Findings.ReplaceAsync(job.Name, run.Destination, Scope.All, findings, time.GetUtcNow(), cancellation);
-        var receivers = known.Receivers.Count(receiver => delivery.IsFor(receiver.Report, receiver.Node.Role));
+        var receivers = ReceiversOf(known, delivery).Count();
         var missing = lacking.Count(one => !one.IsExpected);
         var tally = new Tally { Entries = receivers, Checks = receivers, Done = receivers - lacking.Count, Failed = missing };
         if (question is not null) return run with { State = RunState.Refused, Tally = tally, Reasons = question.Reason, Message = question.Text };
         if (delivery.Set is not { } set) return run with { State = RunState.Partial, Tally = tally, Message = $"no complete set of {delivery.Share}: {WhyNone(known, delivery, options)}" };
-        var text = $"set {set.Id}, {HumanFormat.Time(delivery.Age)} old, is on {HumanFormat.Count(receivers - lacking.Count)} of {HumanFormat.Of(receivers, "store")}";
-        if (receivers == 0) return run with { State = RunState.Partial, Tally = tally, Message = $"no store accepts {delivery.Share} for {string.Join(", ", delivery.To)}; {Advise(known, delivery)}" };
+        var text = $"set {set.Id}, {HumanFormat.Time(ages.Newest!.Value)} old, is on {HumanFormat.Count(receivers - lacking.Count)} of {HumanFormat.Of(receivers, "store")}";
+        if (!known.Receivers.Any(receiver => delivery.IsFor(receiver.Report, receiver.Node.Role)))
+            return run with { State = RunState.Partial, Tally = tally, Message = $"no store accepts {delivery.Share} for {string.Join(", ", delivery.To)}; {Advise(known, delivery)}" };
         if (missing > 0) text += $"; missing on {string.Join(", ", lacking.Where(one => !one.IsExpected).Select(one => $"{one.Name} ({one.Reason})"))}";
-        if (isStale) text += $"; it is to be at most {HumanFormat.Time(options.FreshWithin!.Value)} old{SetExports.Explain(delivery, known)}";
-        return run with { State = missing > 0 || isStale ? RunState.Partial : RunState.Succeeded, Tally = tally, Message = text };
+        text += string.Concat(others.Select(finding => $"; {finding.Message}"));
+        return run with { State = missing + others.Length > 0 ? RunState.Partial : RunState.Succeeded, Tally = tally, Message = text };
+    }
+
+    // A rented machine that has vanished needs no set.
+    private static IEnumerable<KnownReceiver> ReceiversOf(SetOverview known, SetDelivery delivery) => known.Receivers
+        .Where(one => delivery.IsFor(one.Report, one.Node.Role) && (one.Node.IsDurable || one.Silence < Patience.Present));
+
+    private static IEnumerable<Finding> FindObstacles(SetOverview known, SetDelivery delivery) => delivery.OffersAmong(known.Sets)
+        .Where(offer => offer.IsPresent).Select(offer => (offer.Node.Name, Obstacle: SetRules.FindObstacle(offer.Report, delivery)))
+        .Where(one => one.Obstacle is not null).Select(one => new Finding(
+            Obstacle, Severity.Warning, TreePath.From($"{one.Name}/{delivery.Share}"), $"{delivery.Share} of {one.Name}: {one.Obstacle}", null));
+
+    private static IEnumerable<Finding> FindStale(SetOverview known, SetDelivery delivery, SetAges ages, TimeSpan? freshWithin)
+    {
+        if (freshWithin is not { } limit || ages.OlderThan(limit) is not { Count: > 0 } old) return [];
+        var (isAll, count) = (ages.Newest > limit, HumanFormat.Of(old.Count, "file"));
+        var text = isAll ? $"the newest set of {delivery.Share} is {HumanFormat.Time(ages.Newest!.Value)} old; it is to be at most {HumanFormat.Time(limit)} old"
+            : $"{(delivery.Set is { HasNames: false } ? "at least " : "")}{count} of {delivery.Share} {(old.Count == 1 ? "is" : "are")} older than {HumanFormat.Time(limit)}: "
+                + SetRules.Examples([.. old.Select(file => $"{file.Path} ({HumanFormat.Time(file.Age)})")]);
+        return [new Finding(Stale, Severity.Warning, TreePath.From(delivery.Share), text + SetExports.Explain(delivery, known),
+            isAll ? null : "export them again, or name files that may be old in 'any-age'")];
     }
 
     // A word alone is the name of a store.
@@ -137,13 +162,10 @@ internal sealed class DistributionJob(string stateDirectory, IStateDb state, Fun
         return known.Receivers.Any(receiver => labels.IsFor(receiver.Report, receiver.Node.Role)) ? $"to name a role or label, write 'to: {string.Join(", ", labels.To)}'" : $"set 'receive: {delivery.Share}' there";
     }
 
-    /// <summary>The set that most nodes have: a registry that was lost, or replaced, does not know what was distributed.</summary>
-    private static FileSet? FindReceived(IReadOnlyList<KnownReceiver> receivers, SetDelivery delivery) =>
-        receivers.Where(receiver => delivery.IsFor(receiver.Report, receiver.Node.Role)).Select(receiver => receiver.Report.Set).OfType<FileSet>().GroupBy(set => set.Id, StringComparer.Ordinal).MaxBy(same => same.Count())?.First();
-
     private static string WhyNone(SetOverview known, SetDelivery delivery, DistributeOptions options)
     {
-        var reasons = known.Sets.Where(set => set.Report.Share == delivery.Share).Select(set => $"on {set.Node.Name} {SetRules.Explain(set.Report, options.Quiet, options.Marker)}").ToArray();
+        var reasons = delivery.OffersAmong(known.Sets)
+            .Select(set => $"on {set.Node.Name} {SetRules.FindObstacle(set.Report, delivery) ?? SetRules.Explain(set.Report, options.Quiet, options.Marker) ?? "files are being checked"}").ToArray();
         return reasons.Length > 0 ? string.Join("; ", reasons) : "no node has reported it yet; it needs a store with this share";
     }
 
@@ -151,7 +173,7 @@ internal sealed class DistributionJob(string stateDirectory, IStateDb state, Fun
     {
         var lacking = new List<LackingStore>();
         if (delivery.Set is not { } set) return lacking;
-        foreach (var receiver in known.Receivers.Where(one => delivery.IsFor(one.Report, one.Node.Role) && one.Report.Set?.Id != set.Id))
+        foreach (var receiver in ReceiversOf(known, delivery).Where(one => one.Report.Set?.Id != set.Id))
         {
             var isAway = receiver.Silence >= Patience.Present;
             // What was wrong with an earlier set says nothing of this one.
@@ -163,15 +185,15 @@ internal sealed class DistributionJob(string stateDirectory, IStateDb state, Fun
     }
 
     /// <summary>What a new set changes, for people who are to approve it. The first line names the set: what is approved is this one.</summary>
-    private static List<Operation> Describe(FileSet? before, KnownSet newer, string? question)
+    private static List<Operation> Describe(FileSet? before, SetProposal newer)
     {
-        var set = newer.Report.Set!;
+        var set = newer.Set;
         var plan = new List<Operation>
         {
-            new() { Seq = 1, Kind = OperationKind.Check, Path = TreePath.From(set.Id), Reason = question ?? $"{HumanFormat.Of(set.Files, "file")}, {HumanFormat.Bytes(set.Bytes)}, from {newer.Node.Name}" },
+            new() { Seq = 1, Kind = OperationKind.Check, Path = TreePath.From(set.Id), Reason = newer.Question ?? $"{HumanFormat.Of(set.Files, "file")}, {HumanFormat.Bytes(set.Bytes)}, from {newer.Origin?.Name ?? "all nodes"}" },
         };
         var (old, files) = ((before?.Names ?? []).ToDictionary(file => file.Path, file => file.Size, StringComparer.Ordinal), set.Names.ToDictionary(file => file.Path, file => file.Size, StringComparer.Ordinal));
-        foreach (var (path, size) in old.Where(file => !files.ContainsKey(file.Key))) Add(path, $"not in the new set; it had {HumanFormat.Bytes(size)}");
+        foreach (var (path, size) in old.Where(file => set.HasNames && !files.ContainsKey(file.Key))) Add(path, $"not in the new set; it had {HumanFormat.Bytes(size)}");
         foreach (var (path, size) in files.Where(file => old.TryGetValue(file.Key, out var was) && was != file.Value)) Add(path, $"{HumanFormat.Bytes(size)} instead of {HumanFormat.Bytes(old[path])}");
         foreach (var (path, size) in files.Where(file => before is not null && !old.ContainsKey(file.Key))) Add(path, $"new, {HumanFormat.Bytes(size)}");
         return plan;

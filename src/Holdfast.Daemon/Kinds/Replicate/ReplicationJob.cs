@@ -20,6 +20,11 @@ namespace Holdfast.Daemon.Kinds.Replicate;
 /// <param name="time">The clock.</param>
 internal sealed class ReplicationJob(IStateDb state, ClusterReader reader, HoldfastConfig config, TimeProvider time) : IJobKind
 {
+    private const string Lost = "data-lost";
+
+    // Rented machines vanish every day, and the list would grow for ever.
+    private static readonly TimeSpan Remembered = TimeSpan.FromDays(1);
+
     /// <inheritdoc/>
     public async Task<RunRecord> RunAsync(JobRun run, CancellationToken cancellation)
     {
@@ -41,8 +46,13 @@ internal sealed class ReplicationJob(IStateDb state, ClusterReader reader, Holdf
         var (stores, deletions) = await reader.ReadChecksAsync(cancellation);
         var known = (await state.Findings.OpenAsync(job.Name, int.MaxValue, cancellation)).Where(one => one.Finding.Code == FullStores.Code).Select(one => one.Finding.Path).ToHashSet();
         var findings = endangered.Select(Describe).Concat(FullStores.Find([.. stores.Where(store => job.To.Contains(store.Store.Name, StringComparer.Ordinal))], known))
-            .Concat(deletions.Where(tree => tree.Rule == job.Name).Select(Describe)).Concat(FindHostProblems(job, cluster));
+            .Concat(deletions.Where(tree => tree.Rule == job.Name).Select(Describe)).Concat(FindHostProblems(job, cluster))
+            .Concat(trees.Where(tree => tree is { State: "safe" or "vanished", CopiedUntil: not null } && time.GetUtcNow() - tree.Vanished < Remembered).Select(DescribeVanished));
         await state.Findings.ReplaceAsync(job.Name, run.Destination, Scope.All, [.. findings.Select(finding => finding with { Store = run.Destination })], time.GetUtcNow(), cancellation);
+        // What is lost does not come back. Once somebody has taken note of it, the job has nothing left to do about it.
+        var noted = (await state.Findings.ListAsync(FindingFilter.Open with { Job = job.Name }, int.MaxValue, cancellation))
+            .Where(one => one.Finding.Code == Lost && !one.IsActive(time.GetUtcNow())).Select(one => one.Finding.Path).ToHashSet();
+        endangered = [.. endangered.Where(tree => tree.State != "lost" || !noted.Contains(PathOf(tree)))];
         var tally = new Tally { Entries = trees.Length, Checks = trees.Length, Done = trees.Length - endangered.Length, Failed = endangered.Length };
         if (endangered.Length == 0) return run with { State = RunState.Succeeded, Tally = tally };
         var (files, bytes) = (endangered.Sum(tree => tree.FilesAtRisk), endangered.Sum(tree => tree.BytesAtRisk));
@@ -95,6 +105,17 @@ internal sealed class ReplicationJob(IStateDb state, ClusterReader reader, Holdf
             "restore them from a copy (see: holdfast cluster nodes), or acknowledge this if it was intended");
     }
 
+    private static TreePath PathOf(ClusterTreeRow tree) => TreePath.From($"{tree.Node}/{tree.Share}");
+
+    private static Finding DescribeVanished(ClusterTreeRow tree)
+    {
+        var (copied, behind) = (tree.CopiedUntil!.Value, tree.Vanished!.Value - tree.CopiedUntil.Value);
+        string[] missing = [.. tree.Files.Where(file => file.Copies == 0).Select(file => file.Path)];
+        var text = string.Create(CultureInfo.InvariantCulture, $"the machine with {tree.Share} of {tree.Node} has vanished; its copies are from {copied.ToUniversalTime():yyyy-MM-dd HH:mm:ss} UTC")
+            + (missing.Length > 0 ? $", {HumanFormat.Time(behind)} before that, and lack the last changes of {SetRules.Examples(missing)}" : "");
+        return new Finding("machine-vanished", Severity.Info, PathOf(tree), text, null);
+    }
+
     private static Finding Describe(ClusterTreeRow tree)
     {
         var isLost = tree.State == "lost";
@@ -104,7 +125,7 @@ internal sealed class ReplicationJob(IStateDb state, ClusterReader reader, Holdf
         var message = isLost
             ? $"{tree.Node} has vanished; {files} of {tree.Share} have fewer than {HumanFormat.Of(tree.Copies, "copy", "copies")} of the last version{names}"
             : $"{files} of {tree.Share} on {tree.Node} have fewer than {HumanFormat.Of(tree.Copies, "copy", "copies")}{since}{names}{(tree.Reason is { } reason ? $"; {reason}" : "")}";
-        return new Finding(isLost ? "data-lost" : "data-at-risk", isLost ? Severity.Error : Severity.Warning, TreePath.From($"{tree.Node}/{tree.Share}"), message,
+        return new Finding(isLost ? Lost : "data-at-risk", isLost ? Severity.Error : Severity.Warning, PathOf(tree), message,
             isLost ? $"if the machine comes back, its files are copied then. If the remaining copies are no longer needed, remove them: holdfast cluster forget {tree.Node} {tree.Share}" : "see: holdfast cluster nodes");
     }
 }

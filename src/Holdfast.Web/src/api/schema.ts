@@ -1914,6 +1914,10 @@ export interface components {
             /** Format: date-time */
             since?: null | string;
             reason?: null | string;
+            /** Format: date-time */
+            vanished?: null | string;
+            /** Format: date-time */
+            copied_until?: null | string;
             files: components["schemas"]["ClusterFileRow"][];
             holders: components["schemas"]["ClusterCopyRow"][];
             next: components["schemas"]["ClusterPlaceRow"][];

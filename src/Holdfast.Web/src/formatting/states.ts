@@ -38,6 +38,7 @@ const stateLabels: Readonly<Record<string, StateLabel>> = {
   suspended: { tone: "bad", label: "Suspended" },
   safe: { tone: "good", label: "Safe" },
   copying: { tone: "busy", label: "Copying" },
+  vanished: { tone: "calm", label: "Vanished" },
   at_risk: { tone: "bad", label: "At risk" },
   lost: { tone: "bad", label: "Lost" },
   not_replicated: { tone: "calm", label: "Not replicated" },

@@ -236,6 +236,17 @@ public sealed class PlacementTests
         return placed;
     }
 
+    [Fact]
+    public void A_disk_with_room_gets_a_copy_before_a_bucket_does()
+    {
+        var bucket = On("hub", "cold", "s3");
+        bucket = bucket with { Store = bucket.Store with { Total = null, Free = null } };
+        var rule = new ReplicationRule("keep", ["games"], ["copies", "cold"], 1);
+
+        Assert.Equal("copies", Placement.Next(Tree("spot"), rule, [], [bucket, Store("store")]).Store!.Store.Name);
+        Assert.Equal("cold", Placement.Next(Tree("spot"), rule, [], [bucket, Store("store", free: 10)]).Store!.Store.Name);
+    }
+
     private static KnownTree Tree(string node) => new() { Id = new TreeId(node, "games"), Bytes = 50, Files = 5, IsShared = true, Silence = TimeSpan.Zero };
 
     private static KnownCopy Copy(ClusterStore store) => new() { Node = store.Node.Id, Store = store.Store.Name, Holder = store, Session = "s" };

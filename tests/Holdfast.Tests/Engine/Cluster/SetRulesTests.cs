@@ -59,7 +59,7 @@ public sealed class SetRulesTests
         var before = Set("old", 12, 500_000_000);
         Assert.Null(SetRules.FindLoss(before, Set("new", 12, 480_000_000), Tenth));
         Assert.Null(SetRules.FindLoss(before, Set("new", 14, 500_000_000), Tenth));
-        Assert.Contains("10 files", SetRules.FindLoss(before, Set("new", 10, 500_000_000), Tenth), StringComparison.Ordinal);
+        Assert.Contains("lacks 2 files of the one before: 10.npz, 11.npz", SetRules.FindLoss(before, Set("new", 10, 500_000_000), Tenth), StringComparison.Ordinal);
         Assert.Contains("limit 10 %", SetRules.FindLoss(before, Set("new", 12, 400_000_000), Tenth), StringComparison.Ordinal);
         Assert.Null(SetRules.FindLoss(before, Set("new", 3, 10), new MassLimit(null, null)));
     }

@@ -29,7 +29,10 @@ export function NodeTable({ nodes, self }: NodeTableProps): ReactNode {
           ),
         },
         { name: "Role", cell: ({ role }) => role },
-        { name: "State", cell: ({ state }) => <StateBadge state={state} /> },
+        {
+          name: "State",
+          cell: ({ role, state }) => <StateBadge state={role === "ephemeral" && state === "silent" ? "vanished" : state} />,
+        },
         { name: "Last report", cell: ({ seen }) => seen !== undefined && <RelativeTime at={seen} /> },
         { name: "Zone", cell: ({ zone }) => zone },
         {

@@ -1,6 +1,7 @@
 import type { ReactNode } from "react";
 import type { ClusterTree } from "../../api/model";
 import { StateBadge } from "../../components/Badge";
+import { RelativeTime } from "../../components/RelativeTime";
 import { Table } from "../../components/Table";
 import layout from "../../components/layout.module.css";
 
@@ -19,14 +20,19 @@ export function ShareTable({ shares }: { readonly shares: readonly ClusterTree[]
         {
           name: "Held by",
           kind: "wide",
-          cell: ({ state, reason, holders }) => (
+          cell: ({ state, reason, holders, copied_until }) => (
             <ul className={layout.plain}>
               {holders.map(({ node, store, current }) => (
                 <li key={`${node}/${store}`}>
-                  {node}:{store} {!current && state !== "removing" && <span className={layout.faint}>updating</span>}
+                  {node}:{store} {!current && state !== "removing" && copied_until === undefined && <span className={layout.faint}>updating</span>}
                 </li>
               ))}
               {state === "removing" && reason !== undefined && <li className={layout.faint}>{reason}</li>}
+              {copied_until !== undefined && (
+                <li className={layout.faint}>
+                  copies are from <RelativeTime at={copied_until} />
+                </li>
+              )}
             </ul>
           ),
         },

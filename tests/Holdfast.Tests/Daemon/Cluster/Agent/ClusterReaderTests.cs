@@ -192,6 +192,52 @@ public sealed class ClusterReaderTests : IAsyncDisposable
         Assert.Equal("its node no longer shares it, and its last changes were not copied", Assert.Single((await _reader.ReadAsync(Cancellation)).Trees).Reason);
     }
 
+    [Theory]
+    [InlineData(0, "vanished", "machine-vanished", Severity.Info)]
+    [InlineData(20, "lost", "data-lost", Severity.Error)]
+    public async Task A_machine_that_vanishes_is_an_event_unless_its_copies_were_late(int halfMinutes, string state, string code, Severity severity)
+    {
+        var spot = new FakeNode("spot", NodeRole.Ephemeral);
+        await JoinAsync(spot);
+        spot.Share("games", isEphemeral: true);
+        _hub.WithStore().Hold(new CopyReport { Tree = new TreeId(spot.Id, "games"), Store = "copies", Session = spot.Tree("games").Session, Files = 1 });
+        await PassAsync(1, spot, _hub);
+        spot.Change("games", "selfplay.db");
+        await PassAsync(1 + halfMinutes, spot, _hub);
+        await PassAsync(20, _hub);
+
+        var finding = Assert.Single(await CheckAsync());
+
+        var cluster = await _reader.ReadAsync(Cancellation);
+        Assert.Equal((state, code, severity), (Assert.Single(cluster.Trees).State, finding.Code, finding.Severity));
+        Assert.Equal(state == "lost", cluster.FilesAtRisk > 0);
+        Assert.Contains("selfplay.db", finding.Message, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(true, "vanished")]
+    [InlineData(false, "at_risk")]
+    public async Task A_rented_host_has_vanished_if_it_does_not_answer_and_not_if_it_refuses(bool isUnreachable, string state)
+    {
+        await JoinAsync(_other);
+        Read(_other, "games.vast-1", problem: "no connection");
+        _other.Set(_other.Tree("games.vast-1") with { IsUnreachable = isUnreachable });
+        _hub.WithStore().Hold(new CopyReport { Tree = new TreeId(_other.Id, "games.vast-1"), Store = "copies", Session = "s1", Files = 1 });
+
+        await PassAsync(20, _other, _hub);
+
+        Assert.Equal([("games.vast-1", state)], await StatesAsync());
+    }
+
+    private async Task PassAsync(int halfMinutes, params FakeNode[] nodes)
+    {
+        for (var i = 0; i < halfMinutes; i++)
+        {
+            foreach (var node in nodes) await node.ReportAsync(_registry, _time, Cancellation);
+            _time.Advance(TimeSpan.FromSeconds(30));
+        }
+    }
+
     private async Task<IReadOnlyList<Finding>> CheckAsync(string? hosts = null)
     {
         var job = new JobConfig { Name = "keep", Kind = JobKind.Replicate, To = ["copies"], Options = new ReplicateOptions { Shares = ["games", "models"] } };

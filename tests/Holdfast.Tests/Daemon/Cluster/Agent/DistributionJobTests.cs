@@ -74,6 +74,21 @@ public sealed class DistributionJobTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task A_rented_trainer_that_vanished_lacks_nothing()
+    {
+        await JoinAsync();
+        await ReceiveAsync(null);
+        for (var i = 0; i < 4; i++)
+        {
+            _time.Advance(TimeSpan.FromSeconds(20));
+            await ReportAsync(_first, Set("one"), hours: 1);
+        }
+
+        Assert.Equal(RunState.Succeeded, (await RunAsync()).State);
+        Assert.Empty(await _state.Findings.OpenAsync("sets", 10, Cancellation));
+    }
+
+    [Fact]
     public async Task A_label_without_its_prefix_is_explained()
     {
         await JoinAsync();
@@ -167,7 +182,7 @@ public sealed class DistributionJobTests : IAsyncDisposable
         await ReportAsync(_first, Set("old"), hours: 7 * 24, quiet: 2);
         await RunAsync();
         Assert.Null(await DeliveredAsync());
-        Assert.Equal("the newest set of training is 7 d old", Assert.Single(await _state.Findings.OpenAsync("sets", 10, Cancellation)).Finding.Message);
+        Assert.StartsWith("the newest set of training is 7 d old;", Assert.Single(await _state.Findings.OpenAsync("sets", 10, Cancellation)).Finding.Message, StringComparison.Ordinal);
 
         await ReportAsync(_second, Set("new"), hours: 0, quiet: 2);
         await RunAsync();

@@ -3,6 +3,7 @@ using Holdfast.Daemon.Configuration;
 using Holdfast.Daemon.Jobs.StoreAccess;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Cluster;
+using Holdfast.Engine.Model;
 using Holdfast.State;
 using Holdfast.TestKit;
 
@@ -89,6 +90,47 @@ public sealed class SetCopierTests : IAsyncDisposable
         Assert.Equal($"{name}-2", again);
         Assert.Equal(name, SetDirectory.IdOf(again));
         Assert.Equal("first", File.ReadAllText(In("sets", "current", "a")));
+    }
+
+    [Fact]
+    public async Task Files_that_a_program_adds_are_no_change_of_the_set_and_are_never_removed()
+    {
+        Write("a", "0");
+        var name = await ReceiveAsync();
+        var first = Resolve();
+        Directory.CreateDirectory(In("sets", "current", "cache"));
+        File.WriteAllText(In("sets", "current", "cache", "index"), "mine");
+
+        Assert.Equal(name, await ReceiveAsync());
+
+        foreach (var number in Enumerable.Range(1, 6))
+        {
+            Write("a", $"{number}");
+            File.SetLastWriteTimeUtc(In("training", "a"), File.GetLastWriteTimeUtc(In("training", "a")).AddDays(number));
+            await ReceiveAsync();
+        }
+        Assert.Equal([Path.Combine(first, "cache", "index")], Directory.GetFiles(first, "*", SearchOption.AllDirectories));
+        Assert.Equal(5, Directory.GetDirectories(In("sets", "sets")).Length);
+    }
+
+    [Fact]
+    public async Task A_combined_set_takes_each_file_from_where_its_version_is()
+    {
+        Write("hex/2p", "kept");
+        await ReceiveAsync();
+        var kept = Assert.Single((await DeliveryAsync()).Set!.Names);
+        Write("hex/2p", "half written");
+        Write("square", "new");
+        var added = (await DeliveryAsync()).Set!.Names[1];
+        using var builder = new FileSetBuilder(FileSet.MaxNames);
+        foreach (var entry in FileSetBuilder.TreeOf([kept, added])) builder.Add(entry);
+        var delivery = await DeliveryAsync() with { Set = builder.Build() with { IsCombined = true }, Places = [new("gone", "gone", "all"), new("a", "a", "all")] };
+        var finder = new SetFinder("me", (node, _, _, token) => _stores.OpenAsync(node == "a" ? "training" : throw new StoreException(node, TreePath.Root, StoreFault.Unavailable, "no route"), null, false, token), new Random(1));
+
+        await new SetCopier(_config, _state, _stores, () => $"run-{++_runs}", _time)
+            .ReceiveAsync(_config.FindStore("sets")!, delivery, "training", Assert.Single(finder.RoutesTo(delivery)).Open, Cancellation);
+
+        Assert.Equal(("kept", "new"), (File.ReadAllText(In("sets", "current", "hex", "2p")), File.ReadAllText(In("sets", "current", "square"))));
     }
 
     [Fact]

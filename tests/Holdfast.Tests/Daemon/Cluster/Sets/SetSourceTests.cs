@@ -29,7 +29,7 @@ public sealed class SetSourceTests : IDisposable
         var config = new HoldfastConfig { File = "/holdfast.yaml", StateDirectory = "/state", Stores = [store], Jobs = [] };
         var stores = new StoreOpener(config, _time) { Others = new Dictionary<string, Func<CancellationToken, ValueTask<IStore>>> { ["data"] = _ => ValueTask.FromResult<IStore>(new Closed(LocalStore.Open("data", _directory.Path, new LocalStoreOptions()), () => _isReadable)) } };
         var share = new ShareWatch(store, isEphemeral: false, stores, "s", _time, new Log(_time, LogLevel.Info, new RingSink()));
-        var source = new SetSource(share, () => true, _time);
+        var source = new SetSource(share, () => [new SetDelivery { Job = "sets", Share = "training" }], () => { }, _time);
         using var end = new CancellationTokenSource();
         var running = source.RunAsync(end.Token);
 
@@ -38,7 +38,7 @@ public sealed class SetSourceTests : IDisposable
         Assert.Contains("permission denied", report.Problem, StringComparison.Ordinal);
         _isReadable = true;
         report = await ReportAsync(one => one.Damage is not null);
-        Assert.Equal(("set.npz is damaged: it is no archive of NumPy", false, 1L), (report.Damage, report.IsBeingChecked, report.Set!.Files));
+        Assert.Equal(("set.npz is damaged: it is not a ZIP archive", false, 1L), (report.Damage, report.IsBeingChecked, report.Set!.Files));
         await end.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => running);
 
@@ -46,7 +46,7 @@ public sealed class SetSourceTests : IDisposable
             () =>
             {
                 _time.Advance(TimeSpan.FromSeconds(1));
-                return Task.FromResult(source.Report() ?? new SetReport { Share = "training" });
+                return Task.FromResult(source.Reports.FirstOrDefault() ?? new SetReport { Share = "training" });
             },
             isWanted,
             one => $"{one}");

@@ -18,6 +18,7 @@ public sealed class HostSharesTests
     private readonly TestTime _time = new();
     private readonly List<string> _log = [];
     private string _text = Two;
+    private string[] _missing = [];
     private ClusterNode[]? _nodes;
 
     [Fact]
@@ -65,12 +66,42 @@ public sealed class HostSharesTests
         }
     }
 
+    [Theory]
+    [InlineData("selfplay.a", false, "games.a")]
+    [InlineData("selfplay.a", true, "games.a selfplay.a")]
+    [InlineData("games.a selfplay.a", false, "games.a selfplay.a")]
+    public async Task A_directory_that_a_host_never_had_is_not_shared_unless_it_has_none(string missing, bool hasCopy, string shared)
+    {
+        var watches = new List<ShareWatch>();
+        _missing = missing.Split(' ');
+        var shares = new HostShares(new HostShareServices
+        {
+            Load = () => HostInventory.Parse("/srv/hosts.yaml", One.Replace("status:", "role: selfplay, status:", StringComparison.Ordinal)),
+            Watch = store =>
+            {
+                watches.Add(new ShareWatch(store, false, Opener(store), "session", _time, Log));
+                return watches[^1];
+            },
+            View = () => new ClusterState { Registry = new RegistryVersion(1, "a", 1), Places = hasCopy ? [new("selfplay.a", "hub", "copies")] : [] },
+            Changed = () => { },
+            Time = _time,
+            Log = Log,
+        });
+        await shares.LookAsync();
+        await Task.WhenAll(watches.Select(watch => Assert.ThrowsAsync<StoreException>(async () => await watch.OpenAsync(TestContext.Current.CancellationToken))));
+
+        await shares.LookAsync();
+
+        Assert.Equal(shared, string.Join(' ', shares.Shares.Select(share => share.Name)));
+        await shares.EndAsync();
+    }
+
     private Log Log => new(_time, LogLevel.Debug, new Lines(_log));
 
     private StoreOpener Opener(StoreConfig store) => new(
         new HoldfastConfig { File = "/holdfast.yaml", StateDirectory = "/nowhere", Stores = [store], Jobs = [], TimeZone = TimeZoneInfo.Utc, LogKeep = TimeSpan.FromDays(1), Reports = new ReportsConfig("/nowhere", TimeSpan.FromDays(7)) }, _time)
     {
-        Others = new Dictionary<string, Func<CancellationToken, ValueTask<IStore>>> { [store.Name] = _ => throw new StoreException(store.Name, default, StoreFault.Unavailable, "the host does not answer") },
+        Others = new Dictionary<string, Func<CancellationToken, ValueTask<IStore>>> { [store.Name] = _ => throw new StoreException(store.Name, default, StoreFault.Unavailable, "the host does not answer") { IsMissing = _missing.Contains(store.Name) } },
     };
 
     private sealed class Lines(List<string> log) : ILogSink

@@ -1,6 +1,6 @@
 using Holdfast.Engine.Abstractions;
 
-namespace Holdfast.Adapters.Stores;
+namespace Holdfast.Adapters.Formats;
 
 /// <summary>A file of a store as a stream, for formats that are not read from start to end.</summary>
 /// <param name="content">The file; not disposed.</param>
@@ -23,7 +23,14 @@ internal sealed class SeekableContent(IPartReader content, CancellationToken can
     public override long Position { get; set; }
 
     /// <inheritdoc/>
-    public override long Seek(long offset, SeekOrigin origin) => Position = offset + (origin == SeekOrigin.Begin ? 0 : origin == SeekOrigin.Current ? Position : Length);
+    public override long Seek(long offset, SeekOrigin origin) =>
+        Position =
+            offset
+            + (
+                origin == SeekOrigin.Begin ? 0
+                : origin == SeekOrigin.Current ? Position
+                : Length
+            );
 
     /// <inheritdoc/>
     public override int Read(Span<byte> buffer)
@@ -38,9 +45,7 @@ internal sealed class SeekableContent(IPartReader content, CancellationToken can
     public override int Read(byte[] buffer, int offset, int count) => Read(buffer.AsSpan(offset, count));
 
     /// <inheritdoc/>
-    public override void Flush()
-    {
-    }
+    public override void Flush() { }
 
     /// <inheritdoc/>
     public override void SetLength(long value) => throw new NotSupportedException();

@@ -1,0 +1,55 @@
+using Holdfast.Engine.Model;
+
+namespace Holdfast.Daemon.Cluster.Copying;
+
+/// <summary>
+/// Spaces the updates of a copy on a server while its files keep changing. Each update sends records besides the
+/// changed blocks, and small files whole, so frequent updates would cost many times what changed.
+/// </summary>
+internal sealed class ServerPace(TimeProvider time)
+{
+    // A copy that is five minutes behind is reported. The only copy of a tree waits less.
+    private static readonly Backoff OneOfSeveral = new(TimeSpan.FromSeconds(30), TimeSpan.FromMinutes(3));
+    private static readonly Backoff Only = new(TimeSpan.FromSeconds(30), TimeSpan.FromMinutes(1));
+    private static readonly TimeSpan Rest = TimeSpan.FromMinutes(10);
+    private static readonly TimeSpan Look = TimeSpan.FromSeconds(1);
+
+    private long _inARow;
+    private long _replaced;
+    private long _heard = time.GetTimestamp();
+    private bool _mayHaveDeltas = true;
+
+    /// <summary>Whether the origin has been gone for long enough to store the files whole.</summary>
+    public bool IsRewriteDue => _mayHaveDeltas && time.GetElapsedTime(_heard) >= Rest;
+
+    /// <summary>Waits until the next update is due.</summary>
+    /// <param name="hasOthers">Whether the tree has further copies.</param>
+    /// <param name="isUrgent">Whether the origin is about to vanish.</param>
+    /// <param name="cancellation">Ends the wait.</param>
+    public Task WaitAsync(bool hasOthers, Func<bool> isUrgent, CancellationToken cancellation) =>
+        PeriodicTask.PollAsync(
+            Look,
+            time,
+            () =>
+                Task.FromResult(
+                    _inARow == 0
+                        || isUrgent()
+                        || time.GetElapsedTime(_replaced) >= (hasOthers ? OneOfSeveral : Only).After(_inARow)
+                ),
+            cancellation
+        );
+
+    /// <summary>Notes an update. One that only added files delays no other.</summary>
+    public void Updated(bool hasReplaced)
+    {
+        OriginAnswered();
+        if (!hasReplaced)
+            return;
+        _inARow = time.GetElapsedTime(_replaced) < Rest ? _inARow + 1 : 1;
+        (_replaced, _mayHaveDeltas) = (time.GetTimestamp(), true);
+    }
+
+    public void OriginAnswered() => _heard = time.GetTimestamp();
+
+    public void Rewritten() => _mayHaveDeltas = false;
+}

@@ -1,0 +1,126 @@
+using Holdfast.Adapters;
+using Holdfast.Adapters.Files;
+using Holdfast.Adapters.Stores.Peer;
+using Holdfast.Daemon.Cluster.Identity;
+using Holdfast.Daemon.Cluster.Peers;
+using Holdfast.Daemon.Configuration;
+using Holdfast.Daemon.Jobs.Logging;
+using Holdfast.Daemon.Jobs.StoreAccess;
+using Holdfast.Engine;
+using Holdfast.Engine.Abstractions;
+using Holdfast.Engine.Cluster;
+using Holdfast.Engine.Model;
+using Holdfast.Engine.Planning;
+using Holdfast.Engine.Running;
+using Holdfast.State;
+
+namespace Holdfast.Daemon.Cluster.Sets;
+
+/// <summary>
+/// Copies the share of a lost machine from a holder into a share of this one. It only opens connections, so it works
+/// with and without a daemon.
+/// </summary>
+internal sealed class ShareFetcher(
+    ClusterIdentity identity,
+    HoldfastConfig config,
+    StoreOpener stores,
+    Func<string> newRun,
+    ILog log,
+    TimeProvider time
+) : IDisposable
+{
+    private const string Name = "fetch";
+
+    // Holders learn of a new node with their next report.
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
+
+    private readonly PeerConnections _connections = new(
+        new PeerDirectory(identity, time),
+        new PeerDialer(identity, time),
+        log,
+        time
+    );
+
+    /// <summary>Copies the files that the store lacks.</summary>
+    /// <returns>The run, and the files that the store has with another content.</returns>
+    /// <exception cref="StoreException">No holder serves the tree, or the store cannot be written.</exception>
+    public async Task<(RunRecord Run, IReadOnlyList<TreePath> Kept)> FetchAsync(
+        InheritedTree tree,
+        StoreConfig place,
+        CancellationToken cancellation
+    )
+    {
+        await using var source = await OpenAsync(tree, cancellation);
+        await using var store = await stores.OpenAsync(place.Name, null, writable: true, cancellation);
+        // With the records of an earlier attempt, files that this machine has deleted or changed since would be replaced.
+        var above = Path.Combine(config.StateDirectory, "cluster");
+        PrivateTree.RemoveIfThere(above, Name);
+        try
+        {
+            await using var scratch = SqliteStateDb.Open(Path.Combine(above, Name));
+            var run = await new SyncEngine(scratch, time).RunAsync(
+                new RunRequest
+                {
+                    Run = new RunRecord
+                    {
+                        Id = newRun(),
+                        Job = Name,
+                        Kind = "copy",
+                        Source = source.Facts.Name,
+                        Destination = place.Name,
+                        Started = time.GetUtcNow(),
+                        WasFull = true,
+                    },
+                    Source = source,
+                    Destination = store,
+                    Before = await StoresBefore.ReadAsync(scratch.Stores, cancellation),
+                    Planner = new MirrorPlanner(
+                        new MirrorRules { IsCopy = true, Conflict = ConflictRule.Keep },
+                        Fidelity.Common(source.Facts.Fidelity, store.Facts.Fidelity)
+                    ),
+                    Guards = new GuardRules { AllowsEmptySource = true, MinFreePercent = place.MinFree },
+                },
+                cancellation
+            );
+            cancellation.ThrowIfCancellationRequested();
+            var findings = await scratch.Findings.OpenAsync(Name, int.MaxValue, cancellation);
+            return (
+                run,
+                [.. findings.Where(one => one.Finding.Code == Finding.Conflict).Select(one => one.Finding.Path)]
+            );
+        }
+        finally
+        {
+            PrivateTree.RemoveIfThere(above, Name);
+        }
+    }
+
+    public void Dispose() => _connections.Dispose();
+
+    private async Task<IStore> OpenAsync(InheritedTree tree, CancellationToken cancellation)
+    {
+        var began = time.GetTimestamp();
+        for (var attempt = 0; ; attempt++)
+        {
+            var holder = tree.From[attempt % tree.From.Count];
+            try
+            {
+                return await StoreCatalog.OpenPeerAsync(
+                    new PeerStoreOptions
+                    {
+                        Name = $"the copy of {tree.Tree.Share}",
+                        Address = PeerNetwork.AddressOf(tree.Name),
+                        Send = (request, token) => _connections.SendAsync(holder, request, token),
+                        Time = time,
+                    },
+                    cancellation
+                );
+            }
+            catch (StoreException) when (attempt < tree.From.Count || time.GetElapsedTime(began) < Patience)
+            {
+                await Task.Delay(Pause, time, cancellation);
+            }
+        }
+    }
+}

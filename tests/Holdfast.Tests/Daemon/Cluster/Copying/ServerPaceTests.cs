@@ -1,0 +1,45 @@
+using Holdfast.Daemon.Cluster.Copying;
+using Holdfast.TestKit;
+
+namespace Holdfast.Tests.Daemon.Cluster.Copying;
+
+public sealed class ServerPaceTests
+{
+    private readonly TestTime _time = new();
+
+    [Theory]
+    [InlineData(0, true, 0)]
+    [InlineData(1, true, 30)]
+    [InlineData(9, true, 180)]
+    [InlineData(9, false, 60)]
+    public void Updates_that_replace_files_again_and_again_are_spaced_out(int updates, bool hasOthers, int seconds)
+    {
+        var pace = new ServerPace(_time);
+        pace.Updated(hasReplaced: false);
+        for (var i = 0; i < updates; i++)
+            pace.Updated(hasReplaced: true);
+
+        Assert.True(IsDue(pace, hasOthers, isUrgent: true));
+        _time.Advance(TimeSpan.FromSeconds(Math.Max(seconds - 1, 0)));
+        Assert.Equal(seconds == 0, IsDue(pace, hasOthers));
+        _time.Advance(TimeSpan.FromSeconds(1));
+        Assert.True(IsDue(pace, hasOthers));
+    }
+
+    [Fact]
+    public void Deltas_are_rewritten_once_when_the_origin_is_gone()
+    {
+        var pace = new ServerPace(_time);
+        _time.Advance(TimeSpan.FromHours(1));
+        pace.OriginAnswered();
+        Assert.False(pace.IsRewriteDue);
+
+        _time.Advance(TimeSpan.FromMinutes(10));
+        Assert.True(pace.IsRewriteDue);
+        pace.Rewritten();
+        Assert.False(pace.IsRewriteDue);
+    }
+
+    private static bool IsDue(ServerPace pace, bool hasOthers, bool isUrgent = false) =>
+        pace.WaitAsync(hasOthers, () => isUrgent, new CancellationToken(canceled: true)).IsCompletedSuccessfully;
+}

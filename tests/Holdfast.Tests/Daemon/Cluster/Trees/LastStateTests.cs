@@ -1,0 +1,44 @@
+using Holdfast.Daemon.Cluster.Sets;
+using Holdfast.Daemon.Cluster.Trees;
+using Holdfast.Daemon.Jobs.StoreAccess;
+using Holdfast.Engine.Abstractions;
+using Holdfast.Engine.Model;
+using Holdfast.Tests.Daemon.Cluster.Copying;
+
+namespace Holdfast.Tests.Daemon.Cluster.Trees;
+
+[Trait("row", "C6")]
+public sealed class LastStateTests : CopyFixture
+{
+    [Fact]
+    public async Task A_copy_shows_the_set_of_its_origin_without_what_was_deleted_and_refuses_a_changed_file()
+    {
+        var copy = await CopyAsync("training");
+        foreach (var name in new[] { "old/a", "new/b", "c" })
+        {
+            Directory.CreateDirectory(Path.GetDirectoryName(In($"training/{name}"))!);
+            await File.WriteAllTextAsync(In($"training/{name}"), name, Cancellation);
+        }
+        File.CreateSymbolicLink(In("training/link"), "c");
+        await UpdateAsync(copy);
+        Directory.Delete(In("training/old"), recursive: true);
+        await UpdateAsync(copy);
+        Copies.Save(copy with { Session = "s" });
+
+        await using var origin = await new StoreOpener(Config, Time).OpenDirectoryAsync(
+            In("training"),
+            writable: false,
+            Cancellation
+        );
+        await using var last = await new NodeTrees("hub", [], Copies, Runs, State.Baselines, Time).FindLastState(
+            copy.Tree
+        )!(Cancellation);
+
+        Assert.True(File.Exists(In("copies/n1/training/old/a")));
+        await SetListing.RequireAsync(last, (await SetListing.ReadAsync(origin, Cancellation)).Set, Cancellation);
+        var file = (await last.StatAsync(TreePath.From("c"), Cancellation))!;
+        await (await last.OpenReadAsync(file, Cancellation)).DisposeAsync();
+        await File.WriteAllTextAsync(In("copies/n1/training/c"), "changed", Cancellation);
+        await Assert.ThrowsAsync<StoreException>(async () => await last.OpenReadAsync(file, Cancellation));
+    }
+}
