@@ -85,7 +85,8 @@ internal sealed partial class DaemonFacade(CommandContext context, string? confi
     public (IReadOnlyList<string> Paused, IReadOnlyList<string> Unpaused) PauseJobs(HoldfastConfig next)
     {
         // Nodes replicate from 'cluster init' on. Pausing such a job would only end the check of their copies.
-        string[] jobs = [.. next.Jobs.Where(job => job.Kind != JobKind.Replicate).Select(job => job.Name)];
+        // Sets go only to directories that nodes have set aside for them.
+        string[] jobs = [.. next.Jobs.Where(job => job.Kind is not (JobKind.Replicate or JobKind.Distribute)).Select(job => job.Name)];
         HoldfastConfig? inUse = null;
         if (state is null && _locator.Files(null)[0] is var usual && usual != NewConfigFile && File.Exists(usual))
         {

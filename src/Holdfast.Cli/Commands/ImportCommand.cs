@@ -95,6 +95,7 @@ internal static class ImportCommand
         var code = Save(globals, parse, result.Yaml, result.Lines, result.Errors, isDryRun);
         if (code != ExitCode.Done || isDryRun) return code;
         foreach (var directory in result.NewDirectories) CreatePrivate(directory);
+        foreach (var directory in result.NewSetDirectories) Directory.CreateDirectory(directory);
         return code;
     }
 

@@ -14,7 +14,8 @@ internal sealed class OverlapValidator(HoldfastConfig config, IPathResolver path
     /// <summary>Reports overlaps: errors for those that are refused, warnings for those that may be intended.</summary>
     public void Check()
     {
-        foreach (var job in config.Jobs) Pairs(job);
+        // A job that distributes names a share and stores of other nodes.
+        foreach (var job in config.Jobs.Where(job => job.Kind != JobKind.Distribute)) Pairs(job);
         Writers();
         Mutual();
         Nested();

@@ -15,6 +15,12 @@ internal sealed record HostData(string Share, string Place, string Setting, stri
     public static IReadOnlyList<HostData> All { get; } =
         [new("games", "data/games", "games", "games"), new("training", "data/training", "training_data", "npz"), new("models", "models", "models", "models")];
 
+    /// <summary>The shares that players write games to.</summary>
+    public static IReadOnlyList<string> OfGames { get; } = ["games", "selfplay"];
+
+    /// <summary>The shares that are distributed.</summary>
+    public static IReadOnlyList<string> OfSets { get; } = ["training", "models"];
+
     /// <summary>The key that says whether a host takes it.</summary>
     public string Receive => "receive_" + Short;
 }
@@ -75,7 +81,7 @@ internal sealed partial class ClusterHost
     public string Status => Settings["status"].Text?.ToLowerInvariant() ?? "ready";
 
     /// <summary>What its status says.</summary>
-    public HostPresence StatedPresence => Status switch
+    public HostPresence Presence => Status switch
     {
         "retired" or "destroyed" or "terminated" => HostPresence.Gone,
         "offline" or "needs_setup" or "pending_setup" or "setup" or "disabled" or "maintenance" or "ssh_key_issue" => HostPresence.Away,
@@ -83,12 +89,10 @@ internal sealed partial class ClusterHost
     };
 
     /// <summary>Whether its status is a known one.</summary>
-    public bool HasKnownStatus => StatedPresence != HostPresence.Ready || Status is "ready" or "proxy_only";
+    public bool HasKnownStatus => Presence != HostPresence.Ready || Status is "ready" or "proxy_only";
 
-    /// <summary>The word of its note that says that it no longer exists; null if there is none.</summary>
+    /// <summary>A word of its note which suggests that it no longer exists; null if there is none.</summary>
     public string? GoneWord => Settings["note"].Text is { } note && !Doubt().IsMatch(note) && GoneNote().Match(note) is { Success: true } match ? match.Value.ToLowerInvariant() : null;
-
-    public HostPresence Presence => GoneWord is null ? StatedPresence : HostPresence.Gone;
 
     public bool IsCoordinator => Role == "coordinator";
 

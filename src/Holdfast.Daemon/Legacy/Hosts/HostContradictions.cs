@@ -123,11 +123,12 @@ internal sealed class HostContradictions(HostsFile file)
     private void Host(ClusterHost host)
     {
         var name = Shorten.Text(host.Name);
-        if (host is { GoneWord: { } word, StatedPresence: HostPresence.Ready })
+        if (host is { GoneWord: { } word, Presence: HostPresence.Ready })
         {
             var (status, note) = (host.Settings["status"], host.Settings["note"]);
             Report(status.Line > 0 ? status : new ForeignValue(null, host.Line), note, $"line {(status.Line > 0 ? status.Line : host.Line)} says that {name} is ready, line {note.Line} notes that it is {word}",
-                "it is left out, because nobody writes such a note about a machine that exists; correct the note if it does");
+                "it is included, because the status decides; correct the status if the machine no longer exists",
+                isHarmless: true);
         }
         if (host.InstanceId is { Line: > 0 } id && host.Settings["is_ephemeral"] is var ephemeral && ephemeral.Switch != true)
         {
@@ -154,9 +155,9 @@ internal sealed class HostContradictions(HostsFile file)
         }
     }
 
-    private static ForeignValue StateOf(ClusterHost host) => host.StatedPresence == HostPresence.Ready ? host.Settings["note"] : host.Settings["status"];
+    private static ForeignValue StateOf(ClusterHost host) => host.Settings["status"];
 
-    private static string StateWord(ClusterHost host) => host.StatedPresence == HostPresence.Ready ? host.GoneWord! : host.Status.Replace('_', ' ');
+    private static string StateWord(ClusterHost host) => host.Status.Replace('_', ' ');
 
     private static string Words(HostData data) => data.Share == "training" ? "training sets" : data.Share;
 

@@ -38,6 +38,9 @@ public sealed record HostsResult(string? Yaml, IReadOnlyList<ImportedLine> Lines
 {
     /// <summary>Directories of stores that do not exist yet.</summary>
     public IReadOnlyList<string> NewDirectories { get; init; } = [];
+
+    /// <summary>Directories for received sets, which other users read.</summary>
+    public IReadOnlyList<string> NewSetDirectories { get; init; } = [];
 }
 
 /// <summary>Turns the <c>distributed_hosts.yaml</c> of a training cluster into the configuration of one of its hosts, and reports settings that contradict each other.</summary>
@@ -85,7 +88,11 @@ public static class HostsImport
         foreach (var (path, table) in Tables(file))
             foreach (var (key, first, last) in table.Doubled) lines.Add(new ImportedLine(first, Shorten.Text(path + key), string.Create(CultureInfo.InvariantCulture, $"ignored: line {last} sets it again"), true));
         Unknown(file, lines);
-        return new HostsResult(HostsYaml.Write(plan, request), [.. lines.OrderBy(line => line.Line == 0).ThenBy(line => line.Line)], []) { NewDirectories = plan.NewDirectories };
+        return new HostsResult(HostsYaml.Write(plan, request), [.. lines.OrderBy(line => line.Line == 0).ThenBy(line => line.Line)], [])
+        {
+            NewDirectories = plan.NewDirectories,
+            NewSetDirectories = plan.NewSetDirectories,
+        };
     }
 
     private static ClusterHost? Choose(HostsRequest request, HostsFile file, List<ImportedLine> lines)

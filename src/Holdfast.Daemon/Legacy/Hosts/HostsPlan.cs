@@ -18,6 +18,12 @@ internal sealed record RemoteDrive(string Name, ClusterHost Host, string Path);
 /// <param name="Stores">Names of the stores that hold copies, on any hosts.</param>
 internal sealed record ReplicationPlan(string Name, IReadOnlyList<string> Shares, IReadOnlyList<string> Stores);
 
+/// <summary>The place of an archive: a bucket, a disk of this host, or one that is reached over SSH.</summary>
+/// <param name="Bucket">The bucket; null for a disk.</param>
+/// <param name="Host">The host with the disk; null for this one.</param>
+/// <param name="Path">The directory, or the prefix in the bucket.</param>
+internal sealed record ArchivePlan((string Name, string? Region)? Bucket, ClusterHost? Host, string Path);
+
 /// <summary>The configuration of one host, before it is written. Everything that is decided here is reported.</summary>
 internal sealed class HostsPlan
 {
@@ -38,7 +44,10 @@ internal sealed class HostsPlan
         Drives = [.. FindDrives()];
         Replications = Leads ? [.. Replicate()] : [];
         Bucket = FindBucket();
-        MergesGames = FindMerging();
+        Merged = [.. FindMerged()];
+        Archive = FindArchive();
+        Distributed = [.. FindDistributed()];
+        Received = [.. FindReceived()];
         Settings();
     }
 
@@ -74,8 +83,23 @@ internal sealed class HostsPlan
 
     public List<string> NewDirectories { get; } = [];
 
-    /// <summary>Whether it merges its databases of games.</summary>
-    public bool MergesGames { get; }
+    /// <summary>Directories for sets that do not exist yet. The programs that train and play read them.</summary>
+    public List<string> NewSetDirectories { get; } = [];
+
+    /// <summary>The shares whose games it merges.</summary>
+    public IReadOnlyList<string> Merged { get; }
+
+    /// <summary>Where old databases go once they are merged; null for nowhere.</summary>
+    public ArchivePlan? Archive { get; }
+
+    /// <summary>The shares that it distributes.</summary>
+    public IReadOnlyList<string> Distributed { get; }
+
+    /// <summary>The shares whose sets it receives, with their directories.</summary>
+    public IReadOnlyList<SharedDirectory> Received { get; }
+
+    /// <summary>Whether it accepts connections. A coordinator does so also if the file calls it <c>localhost</c>.</summary>
+    public bool Listens => Node.IsReachable || (Leads && Node.IsLoopback);
 
     /// <summary>Number of copies besides the original.</summary>
     public int CopyCount => _file.Routing["replication_target"].Number is { } number and >= 1 and <= 16 ? (int)number : 2;
@@ -120,7 +144,7 @@ internal sealed class HostsPlan
     {
         if (Node.Unsupported is { } reason)
             Report(Node.Line, $"hosts.{Shorten.Text(Node.Name)}", $"Holdfast runs on Linux only, and {reason}: choose another host with --node and --others ssh, which then reads this one", true);
-        if (Node.Presence != HostPresence.Ready) Report(Node.Line, $"hosts.{Shorten.Text(Node.Name)}", "it is not ready by its status or note; other hosts leave it out until that is corrected", true);
+        if (Node.Presence != HostPresence.Ready) Report(Node.Line, $"hosts.{Shorten.Text(Node.Name)}", "it is not ready by its status; other hosts leave it out until that is corrected", true);
         if (!_isHere && new[] { Node.Settings["ringrift_path"], Node.Settings["ssh_key"] }.Any(value => value.Text?.StartsWith('~') == true)) Report(0, "", $"~ is taken for {Home}; correct the paths if the user's home directory is elsewhere", true);
     }
 
@@ -210,15 +234,13 @@ internal sealed class HostsPlan
             Report(line, "auto_sync.enabled", "nothing is copied between hosts: no job 'replicate'", true);
             yield break;
         }
-        // Shares of hosts that join later have the same names as here.
-        var joined = _file.Hosts.Where(host => host.Presence == HostPresence.Ready).SelectMany(host => host.Directories(host.DefaultHome)).Select(directory => (directory.Share, directory.Data));
-        var shares = joined.Distinct().ToArray();
+        var shares = AllShares().ToArray();
         var holders = _file.Hosts.Where(host => StoreOf(host) is not null).ToArray();
         if (CopyCount > holders.Length)
             Report(_file.Routing["replication_target"].Line, "sync_routing.replication_target", $"{HumanFormat.Of(CopyCount, "copy", "copies")} wanted, but only {HumanFormat.Of(holders.Length, "host")} can hold any: {string.Join(", ", holders.Select(host => Shorten.Text(host.Name)).DefaultIfEmpty("none"))}", true);
         var groups = shares.GroupBy(share => string.Join(' ', holders.Where(host => _file.Holds(host).Contains(share.Data)).Select(host => StoreOf(host)!).Distinct().Order(StringComparer.Ordinal))).Where(group => group.Key.Length > 0).ToArray();
         foreach (var group in groups)
-            yield return new ReplicationPlan(groups.Length == 1 ? "replicate" : $"replicate-{string.Join('-', group.Select(share => share.Data.Share).Distinct())}", [.. group.Select(share => share.Item1)], group.Key.Split(' '));
+            yield return new ReplicationPlan(groups.Length == 1 ? "replicate" : $"replicate-{string.Join('-', group.Select(share => share.Data.Share).Distinct())}", [.. group.Select(share => share.Share)], group.Key.Split(' '));
     }
 
     /// <summary>The store in which a host holds copies; null if it holds none. Where Holdfast does not run, only a disk that is reached over SSH does.</summary>
@@ -243,15 +265,79 @@ internal sealed class HostsPlan
         else Report(line, "sync_routing.s3.bucket", $"not done: {name} backed up its data there, and cannot run Holdfast ({host.Unsupported}). To keep copies there, add a store such as 'cold: {{ kind: s3, bucket: {Shorten.Text(bucket)} }}', and its name to 'to' of the replicate job", true);
     }
 
-    private bool FindMerging()
+    // Shares of hosts that join later have the same names as here.
+    private IEnumerable<(string Share, HostData Data)> AllShares() => _file.Hosts
+        .Where(host => host.Presence == HostPresence.Ready).SelectMany(host => host.Directories(host.DefaultHome))
+        .Select(directory => (directory.Share, directory.Data)).Distinct();
+
+    // The host that leads has copies of all games, so it merges them unless the file forbids that.
+    private string[] FindMerged()
     {
         var (rule, role) = (_file.Top["consolidation"].Table, Node.Settings["role"].Text);
-        if (rule["enabled"].Switch != true || !Directories.Any(directory => directory.Share == "games")) return false;
-        if (rule["excluded_nodes"].Items.Any(host => Node.Name.Equals(host.Text, StringComparison.OrdinalIgnoreCase))) return false;
-        if (rule["eligible_roles"].Items.ToList() is { Count: > 0 } roles && !roles.Exists(one => one.Text == role)) return false;
-        Report(rule["enabled"].Line, "consolidation.enabled", "the job 'merge' merges finished games with 5 moves or more; stop the program that did so before");
-        return true;
+        var isExcluded = rule["enabled"].Switch == false
+            || rule["excluded_nodes"].Items.Any(host => Node.Name.Equals(host.Text, StringComparison.OrdinalIgnoreCase));
+        var isEligible = rule["enabled"].Switch == true
+            && (rule["eligible_roles"].Items.ToList() is not { Count: > 0 } roles || roles.Exists(one => one.Text == role));
+        var present = Directories.Select(directory => directory.Share).ToArray();
+        string[] shares = isExcluded || !(Leads || isEligible) || !present.Contains("games") ? []
+            : [.. HostData.OfGames.Intersect(present.Concat(Replications.SelectMany(job => job.Shares)))];
+        if (shares.Length > 0)
+        {
+            Report(rule["enabled"].Line, rule["enabled"].Line > 0 ? "consolidation.enabled" : "",
+                $"finished games with 5 moves or more are merged from {string.Join(" and ", shares)}; stop the program that did so before");
+        }
+        else if (Leads)
+        {
+            var reason = isExcluded ? "consolidation is switched off for this host" : "this host has no directory for games";
+            Report(0, "", $"the games of all hosts are not merged: {reason}", true);
+        }
+        return shares;
     }
+
+    private ArchivePlan? FindArchive()
+    {
+        const string Name = "holdfast-archive";
+        if (!Leads || Merged.Count == 0) return null;
+        var s3 = _file.Routing["s3"].Table;
+        var archive = s3["bucket"].Text is { } bucket && s3["enabled"].Switch != false ? new ArchivePlan((bucket, s3["region"].Text), null, Name)
+            : Drives is [var drive, ..] ? new ArchivePlan(null, drive.Host, $"{Path.GetDirectoryName(drive.Path)}/{Name}")
+            : Disks().Select(disk => $"{disk}/{Name}").FirstOrDefault(IsFree) is { } path ? new ArchivePlan(null, null, path)
+            : null;
+        if (archive is { Bucket: null, Host: null } && Exists(Path.GetDirectoryName(archive.Path)!)) NewDirectories.Add(archive.Path);
+        Report(0, "", archive is null ? "no job archives old games: the file names neither a bucket nor an external disk for them"
+            : $"databases that are merged and 30 days old are moved to {archive.Path} (store 'archive')"
+                + (archive.Host is { } host ? $": create this directory on {Shorten.Text(host.Name)}" : ""), true);
+        return archive;
+    }
+
+    private IEnumerable<string> FindDistributed()
+    {
+        if (Replications.Count == 0) yield break;
+        foreach (var share in HostData.OfSets.Intersect(AllShares().Select(one => one.Share)))
+        {
+            Report(0, "", $"the job '{share}' distributes the share of that name to hosts that run Holdfast and receive it");
+            yield return share;
+        }
+    }
+
+    private IEnumerable<SharedDirectory> FindReceived()
+    {
+        if (Node.Root(Home) is not { } root || Node.Settings["skip_sync_receive"].Switch == true) yield break;
+        var trains = Node.Settings["training_enabled"].Switch ?? (Node.Trains && !Node.IsCoordinator);
+        foreach (var data in HostData.All.Where(data => HostData.OfSets.Contains(data.Share)))
+        {
+            var path = $"{root}/holdfast-sets/{data.Share}";
+            var isExcluded = _file.Unsynced.ContainsKey(Node.Name)
+                || (_file.Excluded.TryGetValue(Node.Name, out var excluded) && !HostsFile.Receives(excluded, data));
+            if (isExcluded || !IsFree(path) || !(trains || (data.Share == "models" && Node.PlaysItself))) continue;
+            Report(0, "", $"the newest set of {data.Share} appears in {path}/current");
+            if (_isHere) NewSetDirectories.Add(path);
+            yield return new SharedDirectory(data.Share, path, IsReceiver: true);
+        }
+    }
+
+    private bool IsFree(string path) =>
+        !Directories.Any(directory => Overlap(directory.Path, path)) && !(Copies is { } copies && Overlap(copies.Path, path));
 
     private void Settings()
     {

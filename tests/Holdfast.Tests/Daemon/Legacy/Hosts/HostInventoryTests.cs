@@ -23,8 +23,8 @@ public sealed class HostInventoryTests
     {
         var problems = HostInventory.Parse("/srv/hosts.yaml", HostFiles.Read("full")).Problems;
         // Coordinators do not vote, and an instance that is offline has no data to copy first.
-        Assert.Equal([109, 117, 663, 684, 704, 726, 748], problems.Where(problem => problem.IsHarmless).Select(problem => problem.Place.Line).Order());
-        Assert.Equal([48, 61, 159, 431, 512, 655], problems.Where(problem => !problem.IsHarmless).Select(problem => problem.Place.Line).Order());
+        Assert.Equal([109, 117, 431, 512, 655, 663, 684, 704, 726, 748], problems.Where(problem => problem.IsHarmless).Select(problem => problem.Place.Line).Order());
+        Assert.Equal([48, 61, 159], problems.Where(problem => !problem.IsHarmless).Select(problem => problem.Place.Line).Order());
     }
 
     [Fact]

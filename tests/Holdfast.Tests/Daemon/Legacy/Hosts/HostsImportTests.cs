@@ -41,7 +41,7 @@ public sealed class HostsImportTests
         var config = Reading.Good(Import(HostFiles.Read("small")).Yaml!);
 
         Assert.Equal(("0.0.0.0:7443", "192.0.2.10:7443"), (config.Cluster.Listen.ToString(), Assert.Single(config.Cluster.Addresses)));
-        var own = config.Stores.Where(store => store.IsLocal).ToArray();
+        var own = config.Stores.Where(store => store.IsLocal && store.Name != "archive").ToArray();
         Assert.Equal([("games", "/Volumes/Lab-Data/selfplay_repository"), ("training", "/Volumes/Lab-Data/canonical_data"), ("models", "/Volumes/Lab-Data/canonical_models"), (null, "/Volumes/Lab-Data/cluster_games")], own.Select(store => (store.Share, store.Path!)));
         Assert.All(own, store => Assert.True(store.Removable));
         var copies = config.FindStore("copies")!;
@@ -55,7 +55,7 @@ public sealed class HostsImportTests
         Assert.Equal((true, null), (rented.IsEphemeral, hosts["games.trainer-1"].IsEphemeral));
         Assert.Equal(("192.0.2.11", "ubuntu"), (hosts["games.trainer-1"].Sftp!.Host, hosts["games.trainer-1"].Sftp!.User));
         Assert.DoesNotContain(hosts.Keys, name => name.Contains("aws-proxy", StringComparison.Ordinal));
-        var job = Assert.Single(config.Jobs);
+        var job = config.Jobs[0];
         Assert.Equal((JobKind.Replicate, "copies"), (job.Kind, Assert.Single(job.To)));
         Assert.Superset(config.Stores.Select(store => store.Share).OfType<string>().ToHashSet(), job.OptionsOf<ReplicateOptions>().Shares.ToHashSet());
         // The job asks for the data of all hosts.
@@ -77,6 +77,41 @@ public sealed class HostsImportTests
         Assert.DoesNotContain(Reading.Good(Import(Short + Rule, "store").Yaml!).Jobs, job => job.Kind == JobKind.Consolidate);
     }
 
+    [Theory]
+    [InlineData("small", "studio", "local")]
+    [InlineData("small", "trainer-1", "sftp")]
+    [InlineData("full", "studio", "s3")]
+    public void The_host_that_leads_copies_merges_archives_and_distributes(string sample, string host, string archive)
+    {
+        var config = Reading.Good(Import(HostFiles.Read(sample), host, readsOthers: true).Yaml!);
+
+        IEnumerable<string?> From(JobKind kind) => config.Jobs.Where(job => job.Kind == kind).Select(job => job.From);
+        Assert.NotEmpty(From(JobKind.Replicate));
+        Assert.Equal(["games", "selfplay"], From(JobKind.Consolidate));
+        Assert.Equal(["training", "models"], From(JobKind.Distribute));
+        Assert.Equal("merge", config.FindJob("archive")!.OptionsOf<ArchiveOptions>().OnlyIf);
+        Assert.Equal(archive, config.FindStore("archive")!.Kind);
+    }
+
+    [Fact]
+    public void A_trainer_receives_what_the_coordinator_distributes_and_a_missing_archive_is_named()
+    {
+        var hub = Import(Short, "hub");
+        var stores = Reading.Good(Import(Short, "store").Yaml!).Stores.Where(store => store.Receive is not null).ToArray();
+
+        Assert.Equal(["training", "models"], stores.Select(store => store.Receive));
+        Assert.All(stores, store => Assert.Contains(store.Name, Reading.Good(hub.Yaml!).FindJob(store.Receive!)!.To));
+        Assert.Contains(hub.Lines, line => line.NeedsALook && line.Became.StartsWith("no job archives", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public void The_status_of_a_host_decides_whatever_its_note_says()
+    {
+        var text = Short.Replace("role: gpu_training", "note: gone in December and restored, role: gpu_training", StringComparison.Ordinal);
+
+        Assert.Contains(HostInventory.Parse("/srv/hosts.yaml", text).Hosts!, host => host.Name == "store");
+    }
+
     [Fact]
     public void With_hosts_that_join_by_themselves_a_coordinator_has_only_its_own_stores()
     {
@@ -95,10 +130,10 @@ public sealed class HostsImportTests
         // The disk for everybody's data is there, and is reached over SSH.
         var drive = config.FindStore("drive-studio")!;
         Assert.Equal(("192.0.2.10", "ada", "/Volumes/Lab-Data/holdfast-copies", true, 70), (drive.Sftp!.Host, drive.Sftp.User, drive.Sftp.Path, drive.Removable, drive.MaxFull));
-        Assert.Equal(["copies", "drive-studio"], Assert.Single(config.Jobs).To);
+        Assert.Equal(["copies", "drive-studio"], config.Jobs[0].To);
         // It leads also when the others join, because the old coordinator cannot.
         var joined = Reading.Good(Import(HostFiles.Read("small"), "trainer-1", readsOthers: false).Yaml!);
-        Assert.Equal((null, "copies"), (joined.Cluster.HostsFile, Assert.Single(Assert.Single(joined.Jobs).To)));
+        Assert.Equal((null, "copies"), (joined.Cluster.HostsFile, Assert.Single(joined.Jobs[0].To)));
         Assert.Empty(joined.Cluster.Coordinators);
     }
 
@@ -107,8 +142,8 @@ public sealed class HostsImportTests
     {
         var config = Reading.Good(Import(HostFiles.Read("small"), "vast-20001111").Yaml!);
         Assert.Equal((ListenAddress.Off, "sigterm", "192.0.2.11:7443", "vast"), (config.Cluster.Listen, Assert.Single(config.Cluster.Leaving), Assert.Single(config.Cluster.Coordinators), config.Cluster.Zone));
-        Assert.Equal(["games", "selfplay"], config.Stores.Select(store => store.Share));
-        Assert.All(config.Stores, store => Assert.True(store.IsEphemeral));
+        Assert.Equal(["games", "selfplay", "models"], config.Stores.Select(store => store.Share ?? store.Receive));
+        Assert.All(config.Stores.SkipLast(1), store => Assert.True(store.IsEphemeral));
         Assert.Empty(config.Jobs);
     }
 
@@ -200,7 +235,7 @@ public sealed class HostsImportTests
         var request = Request(Short) with { Node = "store", Machine = machine };
         Assert.Equal("/srv/root/game/data/games", Reading.Good(HostsImport.Import(request with { Paths = new FakePaths().Absent("/root").Absent("/srv/root/holdfast-copies") }).Yaml!).FindStore("games")!.Path);
         var here = HostsImport.Import(request with { Paths = new FakePaths().Absent("/srv/root/game/models").Absent("/srv/root/holdfast-copies") });
-        Assert.Equal(["games", "training", "copies"], Reading.Good(here.Yaml!).Stores.Select(store => store.Name).Where(name => name[0] != 'h'));
+        Assert.Equal(["games", "training", "copies", "training-sets", "models-sets"], Reading.Good(here.Yaml!).Stores.Select(store => store.Name).Where(name => name[0] != 'h'));
         Assert.Equal(["/srv/root/holdfast-copies"], here.NewDirectories);
         Assert.Equal("/root/game/data/games", Reading.Good(HostsImport.Import(request with { Paths = new FakePaths().Absent("/srv").Absent("/root") }).Yaml!).FindStore("games")!.Path);
     }
@@ -210,7 +245,7 @@ public sealed class HostsImportTests
     {
         var text = Short.Replace("replication_target: 1", "replication_target: 1, excluded_hosts: [store]", StringComparison.Ordinal);
         var jobs = Reading.Good(Import(text, "hub", readsOthers: false).Yaml!).Jobs;
-        Assert.Equal(["replicate-games-training: copies", "replicate-models: copies copies-models"], jobs.Select(job => $"{job.Name}: {string.Join(' ', job.To)}"));
+        Assert.Equal(["replicate-games-training: copies", "replicate-models: copies copies-models"], jobs.Where(job => job.Kind == JobKind.Replicate).Select(job => $"{job.Name}: {string.Join(' ', job.To)}"));
         Assert.NotNull(Reading.Good(Import(text, "store").Yaml!).FindStore("copies-models"));
     }
 
