@@ -22,22 +22,71 @@ internal static class ConsolidateKind
     private static readonly RecordFields<ConsolidateOptions> Of = new(new ConsolidateOptions());
 
     /// <summary>What the program knows of the kind.</summary>
-    public static JobKindInfo Info { get; } = new(JobKind.Consolidate, "consolidate", JobEffect.MergesDatabases)
+    public static JobKindInfo Info { get; } =
+        new(JobKind.Consolidate, "consolidate", JobEffect.MergesDatabases)
+        {
+            Description = "merge SQLite databases",
+            Settings = ["from", "to", "trash"],
+            Required = ["from"],
+            DefaultInterval = TimeSpan.FromMinutes(5),
+            Options = new ConsolidateOptions(),
+            OptionFields =
+            [
+                Of.Value(
+                    "key",
+                    new TextShape("a table and a column, such as games.game_id")
+                    {
+                        IsValid = text => IsValid(() => MergeRule.ParseKey(text)),
+                    },
+                    "Table whose rows are merged, and the column by which they are the same in several databases, such as games.game_id.",
+                    (options, key) => options with { Key = key }
+                ) with
+                {
+                    RequiredBy = ["*"],
+                },
+                Of.Value(
+                    "into",
+                    new TextShape("a file name, with columns in braces that divide the rows")
+                    {
+                        IsValid = text => IsValid(() => MergedName.Parse(text)),
+                    },
+                    "File name of the merged databases; columns in braces divide the rows, as in merged_{board_type}.db.",
+                    (options, into) => options with { Into = into }
+                ) with
+                {
+                    RequiredBy = ["*"],
+                },
+                Of.Value(
+                    "where",
+                    new ConditionShape(),
+                    "SQL condition on rows of the table; other rows are rejected.",
+                    (options, where) => options with { Where = where }
+                ) with
+                {
+                    DefaultInWords = "all rows",
+                },
+            ],
+            Validate = Validate,
+        };
+
+    private static void Validate(JobConfig job, SectionCheck check)
     {
-        Description = "merge SQLite databases",
-        Settings = ["from", "to", "trash"],
-        Required = ["from"],
-        DefaultInterval = TimeSpan.FromMinutes(5),
-        Options = new ConsolidateOptions(),
-        OptionFields =
-        [
-            Of.Value("key", new TextShape("a table and a column, such as games.game_id") { IsValid = text => IsValid(() => MergeRule.ParseKey(text)) },
-                "Table whose rows are merged, and the column by which they are the same in several databases, such as games.game_id.", (options, key) => options with { Key = key }) with { RequiredBy = ["*"] },
-            Of.Value("into", new TextShape("a file name, with columns in braces that divide the rows") { IsValid = text => IsValid(() => MergedName.Parse(text)) },
-                "File name of the merged databases; columns in braces divide the rows, as in merged_{board_type}.db.", (options, into) => options with { Into = into }) with { RequiredBy = ["*"] },
-            Of.Value("where", new ConditionShape(), "SQL condition on rows of the table; other rows are rejected.", (options, where) => options with { Where = where }) with { DefaultInWords = "all rows" },
-        ],
-    };
+        const string Why = "SQLite works with files of this machine";
+        if (job.To.Count > 1)
+            check.Error(
+                "to",
+                $"{job.To.Count} stores",
+                "one store",
+                "to have the merged databases in others, copy them with another job"
+            );
+        foreach (var field in new[] { "to", "from" })
+        {
+            check.Local(field, Why);
+            foreach (var (name, _) in check.NamesOf(field))
+                if (check.Config.FindStore(name) is { IsRemote: false, Encrypt: not null } store)
+                    check.Error(field, $"'{name}', which is encrypted", $"a local store: {Why}", other: store.Place);
+        }
+    }
 
     private static bool IsValid<T>(Func<T> parse)
     {
@@ -46,7 +95,10 @@ internal static class ConsolidateKind
             _ = parse();
             return true;
         }
-        catch (FormatException) { return false; }
+        catch (FormatException)
+        {
+            return false;
+        }
     }
 }
 
@@ -60,7 +112,9 @@ internal sealed class ConditionShape : ScalarShape<string>
 
     /// <inheritdoc/>
     public override object? Parse(string text, ParseContext context) =>
-        text.Trim() is { Length: > 0 and <= MaxLength } condition && !condition.Contains('\0', StringComparison.Ordinal) ? condition : null;
+        text.Trim() is { Length: > 0 and <= MaxLength } condition && !condition.Contains('\0', StringComparison.Ordinal)
+            ? condition
+            : null;
 
     /// <inheritdoc/>
     public override void WriteSchema(Utf8JsonWriter json)

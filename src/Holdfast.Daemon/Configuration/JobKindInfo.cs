@@ -65,7 +65,10 @@ public sealed record JobKindInfo(JobKind Kind, string Name, JobEffect Effect)
     /// <summary>The field after which <see cref="OptionFields"/> are listed in forms and in the documentation; null for the end.</summary>
     internal string? OptionsFollow { get; init; }
 
-    /// <summary>Creates the planner of a run; null for kinds that do not compare trees and have a runner of their own.</summary>
+    /// <summary>Reports settings that cannot work for this kind; optional.</summary>
+    internal Action<JobConfig, SectionCheck>? Validate { get; init; }
+
+    /// <summary>Creates the planner of a run; null for kinds that do not compare trees.</summary>
     public Func<PlannerInput, IPlanner>? CreatePlanner { get; init; }
 
     /// <summary>Why such a job cannot be planned without being run; null when it can.</summary>

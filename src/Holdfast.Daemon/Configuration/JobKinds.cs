@@ -47,8 +47,8 @@ public enum JobKind : byte
 }
 
 /// <summary>
-/// The kinds of job, and all that differs between them. A new kind is a member of <see cref="JobKind"/> and an entry here. One with options of
-/// its own has them, and its entry, in a file like <c>ReplicateKind.cs</c>.
+/// The list of the kinds of job. A kind with options or validation of its own has them in a file such as
+/// <c>OrphansKind.cs</c>, and its work in a folder of <c>Daemon/Kinds</c>.
 /// </summary>
 public static class JobKinds
 {
@@ -87,13 +87,7 @@ public static class JobKinds
             Required = ["store"],
             CreatePlanner = input => new PermissionPlanner(JobRules.Permissions(input.Config, input.Job, input.Accounts), input.Destination),
         },
-        JobKind.Verify => new(kind, "verify", JobEffect.None)
-        {
-            Description = "compare copies with the record",
-            Settings = ["from", "to", "store"],
-            CreatePlanner = Verify,
-            ChecksAnotherJob = true,
-        },
+        JobKind.Verify => VerifyKind.Info,
         JobKind.Backup => new(kind, "backup", JobEffect.CopiesFiles)
         {
             Description = "copy with earlier versions",
@@ -117,10 +111,4 @@ public static class JobKinds
     /// <summary>The planner of jobs that copy files.</summary>
     internal static MirrorPlanner Mirror(PlannerInput input) =>
         new(JobRules.Mirror(input.Job, input.Now) with { Selects = input.Selects }, Fidelity.Common(input.Source!, input.Destination));
-
-    private static VerifyPlanner Verify(PlannerInput input)
-    {
-        var (parts, part) = JobRules.ReadShare(input.Config, input.Job, input.Now);
-        return new VerifyPlanner(parts, part, input.Doubtful, JobRules.Mirror(input.Writer ?? input.Job, input.Now));
-    }
 }

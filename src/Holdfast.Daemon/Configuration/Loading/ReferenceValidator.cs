@@ -23,23 +23,22 @@ internal sealed class ReferenceValidator(SettingsMap settings, HoldfastConfig co
             // Shares and stores of other nodes are not in this configuration.
             var isOfCluster = job.KindInfo.Effect == JobEffect.DistributesSets;
             var isShare = (job.KindInfo.Effect == JobEffect.MergesDatabases || job.KindInfo.RemovesSource) && SharedData.IsShare(config, job.From ?? "");
-            if (!isOfCluster && !isShare && settings.Find(at + "from") is { } from) Known("stores", at + "from", job.From!, from.Origin);
-            if (settings.Find(at + "store") is { } store) Known("stores", at + "store", job.Store!, store.Origin);
+            var check = new SectionCheck(at, job.Place, settings, config, errors, warnings) { From = job.From };
+            if (!isOfCluster && !isShare && job.From is not null) check.Known("stores", "from");
+            check.Known("stores", "store");
             // Stores that hold copies are on any nodes of the cluster.
-            if (job.KindInfo.Effect != JobEffect.ReplicatesShares && !isOfCluster)
-                foreach (var item in settings.Items(at + "to")) Known("stores", at + "to", (string)item.Value, item.Origin);
-            foreach (var item in settings.Items(at + "after")) Known("jobs", at + "after", (string)item.Value, item.Origin);
+            if (job.KindInfo.Effect != JobEffect.ReplicatesShares && !isOfCluster) check.Known("stores", "to");
+            check.Known("jobs", "after");
             Destinations(job, at);
             Schedule(job, at, sources);
-            Limits(job, at);
+            if (job.MinSize > job.MaxSize) check.Contradiction("min-size", "max-size");
+            if (job.MinAge > job.MaxAge) check.Contradiction("min-age", "max-age");
             Whole(job, at);
             if (job.Parts > 1) Divided(job, at);
-            if (job.KindInfo.Effect == JobEffect.WritesArchives) SelfBackup(job, at);
-            if (job.KindInfo.Effect == JobEffect.RemovesDirectories) Orphans(job, at);
-            if (job.KindInfo.Effect == JobEffect.MergesDatabases) Merging(job, at);
-            if (job.KindInfo.RemovesSource) Archiving(job, at);
+            job.KindInfo.Validate?.Invoke(job, check);
         }
-        if (settings.Find("datasets.store") is { } datasets) Known("stores", "datasets.store", (string)datasets.Value, datasets.Origin);
+        if (settings.Find("datasets.store") is { } datasets)
+            new SectionCheck("datasets.", datasets.Origin, settings, config, errors, warnings).Known("stores", "store");
         else if (config.Datasets.IsAnonymous && !settings.IsBroken("datasets.store"))
             errors.Add(new ConfigError(settings.Find("datasets.anonymous")!.Origin, "datasets.store", "nothing", "the store that holds the datasets"));
         Circles();
@@ -123,34 +122,12 @@ internal sealed class ReferenceValidator(SettingsMap settings, HoldfastConfig co
         }
     }
 
-    private void Known(string where, string path, string name, Origin place)
-    {
-        var names = settings.Names(where).Select(named => named.Name).ToArray();
-        if (names.Contains(name) || settings.IsBroken(where)) return;
-        var what = where.TrimEnd('s');
-        var expected = names.Length == 0 ? $"the name of a {what}, but there is none" : $"one of {string.Join(", ", names)}";
-        var advice = SpellingSuggestion.Of(name, names) is { } similar ? $"did you mean '{similar}'?" : $"add it under '{where}:'";
-        errors.Add(new ConfigError(place, path, $"unknown {what} '{name}'", expected, advice));
-    }
-
     private void Destinations(JobConfig job, string at)
     {
         if (settings.Find(at + "to") is { } to && job.To.Count == 0)
             errors.Add(new ConfigError(to.Origin, at + "to", "an empty list", "at least one store"));
         foreach (var twice in settings.Items(at + "to").GroupBy(item => (string)item.Value).Where(group => group.Count() > 1))
             errors.Add(new ConfigError(twice.Last().Origin, at + "to", $"duplicate '{twice.Key}'", "each store once", null, twice.First().Origin));
-        if (!job.KindInfo.ChecksAnotherJob || settings.IsBroken(at + "from") || settings.IsBroken(at + "to") || settings.IsBroken(at + "store")) return;
-        var pair = job.From is not null || job.To.Count > 0;
-        if (pair && job.Store is not null)
-        {
-            var other = settings.Find(at + "from")?.Origin ?? settings.Find(at + "to")!.Origin;
-            const string Expected = "either two stores to compare, or one";
-            errors.Add(new ConfigError(settings.Find(at + "store")!.Origin, at + "store", "'store' with 'from' and 'to'", Expected, "remove one of the two", other));
-        }
-        else if (!pair && job.Store is null)
-            errors.Add(new ConfigError(job.Place, at + "store", "nothing", "'from' and 'to' to compare stores, or 'store' for one"));
-        else if (pair && (job.From is null || job.To.Count == 0))
-            errors.Add(new ConfigError(job.Place, at + (job.From is null ? "from" : "to"), "nothing", "'from' and 'to' together"));
     }
 
     private void Schedule(JobConfig job, string at, ConfigSources sources)
@@ -159,12 +136,6 @@ internal sealed class ReferenceValidator(SettingsMap settings, HoldfastConfig co
             errors.Add(new ConfigError(cron.Origin, at + "cron", "'cron' with 'every'", "one of the two", "remove one", every.Origin));
         if (job.Cron is { } text && sources.CheckCron?.Invoke(text) is { } problem)
             errors.Add(new ConfigError(settings.Find(at + "cron")!.Origin, at + "cron", $"'{text}'", "a cron expression of five fields (minute hour day month weekday)", problem));
-    }
-
-    private void Limits(JobConfig job, string at)
-    {
-        if (job.MinSize > job.MaxSize) Contradiction(at, "min-size", "max-size");
-        if (job.MinAge > job.MaxAge) Contradiction(at, "min-age", "max-age");
     }
 
     // A setting without effect would look as if less were sent.
@@ -188,75 +159,6 @@ internal sealed class ReferenceValidator(SettingsMap settings, HoldfastConfig co
             errors.Add(new ConfigError(whole.Origin, at + "whole-every", "'whole-every' with 'parts'", "one of the two", "remove one", place));
         if (settings.Find(at + "watch") is { Value: true } watch)
             errors.Add(new ConfigError(watch.Origin, at + "watch", "'watch' with 'parts'", "a schedule such as 'every: 1h'", "changes that other machines make are not reported", place));
-    }
-
-    private void Contradiction(string at, string least, string most, string why = "no file matches both")
-    {
-        // A value that cannot be read is an error of its own, and says nothing about the other one.
-        if (settings.IsBroken(at + least) || settings.IsBroken(at + most) || settings.Find(at + least) is not { } lower || settings.Find(at + most) is not { } upper) return;
-        var shape = (ScalarShape)lower.Field.Shape;
-        var (low, high) = (shape.Format(lower.Value), shape.Format(upper.Value));
-        errors.Add((lower.Origin.Kind, upper.Origin.Kind) switch
-        {
-            (OriginKind.Default, _) => new ConfigError(upper.Origin, at + most, $"{high}, less than {least}, which is {low} by default", $"at least {low}, or a lower {least}", why),
-            (_, OriginKind.Default) => new ConfigError(lower.Origin, at + least, $"{low}, more than {most}, which is {high} by default", $"at most {high}, or a higher {most}", why),
-            _ => new ConfigError(lower.Origin, at + least, $"{low}, more than {most}, which is {high}", $"at most {most}", why, upper.Origin),
-        });
-    }
-
-    // The key would be lost together with this machine, which is when the archive is needed.
-    private void SelfBackup(JobConfig job, string at)
-    {
-        const string Expected = "a store that can be read without that key: archives are encrypted already";
-        const string Advice = "keep a copy of the key elsewhere, or the archives cannot be read when this machine is lost";
-        foreach (var item in settings.Items(at + "to").Where(item => config.FindStore((string)item.Value) is { Encrypt: not null }))
-            warnings.Add(new ConfigError(item.Origin, at + "to", $"'{item.Value}', which is encrypted with a key of this machine", Expected, Advice));
-    }
-
-    private void Merging(JobConfig job, string at)
-    {
-        if (job.To.Count > 1)
-            errors.Add(new ConfigError(settings.Find(at + "to")!.Origin, at + "to", $"{job.To.Count} stores", "one store", "to have the merged databases in others, copy them with another job"));
-        foreach (var (field, name) in job.To.Select(to => ("to", to)).Append(("from", job.From ?? "")))
-        {
-            if (config.FindStore(name) is not { } store || store is { IsRemote: false, Encrypt: null }) continue;
-            var found = !store.IsRemote ? $"'{name}', which is encrypted" : $"'{name}', a store of kind {store.Kind}";
-            errors.Add(new ConfigError(settings.Find(at + field)!.Origin, at + field, found, "a local store: SQLite works with files of this machine", null, store.Place));
-        }
-    }
-
-    private void Archiving(JobConfig job, string at)
-    {
-        if (config.FindStore(job.From ?? "") is { IsRemote: true } store)
-            errors.Add(new ConfigError(settings.Find(at + "from")!.Origin, at + "from", $"'{store.Name}', a store of kind {store.Kind}", "a local store: only there it is known whether a program still writes to a file", null, store.Place));
-        foreach (var writer in config.Jobs.Where(other => other.WritesDestinations && other != job && other.To.Contains(job.From ?? "")))
-        {
-            var found = $"'{job.From}', which job '{writer.Name}' copies '{writer.From}' to";
-            errors.Add(new ConfigError(settings.Find(at + "from")!.Origin, at + "from", found, "the store that the files come from", $"use 'from: {writer.From}': archived files would be copied again", writer.Place));
-        }
-        if (settings.Find(at + "only-if") is not { } condition) return;
-        Known("jobs", at + "only-if", (string)condition.Value, condition.Origin);
-        if (config.FindJob((string)condition.Value) is not { } merging) return;
-        if (merging.KindInfo.Effect != JobEffect.MergesDatabases)
-            errors.Add(new ConfigError(condition.Origin, at + "only-if", $"'{merging.Name}', a job of kind {merging.KindInfo.Name}", "a job of kind consolidate", null, merging.Place));
-        else if (merging.From != job.From)
-            errors.Add(new ConfigError(condition.Origin, at + "only-if", $"'{merging.Name}', which merges the databases of '{merging.From}'", $"a job that merges those of '{job.From}'", null, merging.Place));
-    }
-
-    private void Orphans(JobConfig job, string at)
-    {
-        var rules = job.OptionsOf<OrphansOptions>().Rules;
-        foreach (var item in settings.Items(at + "alive")) Known("environments", at + "alive", (string)item.Value, item.Origin);
-        if (config.FindStore(job.Store ?? "") is { IsRemote: true } store)
-            errors.Add(new ConfigError(settings.Find(at + "store")!.Origin, at + "store", $"'{store.Name}', a store of kind {store.Kind}", "a local store: environments mount directories of this machine", null, store.Place));
-        if (rules.IsAutomatic && job.To.Count == 0 && !settings.IsBroken(at + "to"))
-            errors.Add(new ConfigError(settings.Find(at + "auto-clean")!.Origin, at + "to", "nothing", "the stores that orphaned directories are backed up to before they are removed"));
-        if (rules.NotifyBefore > rules.Grace) Contradiction(at, "notify-before", "grace", "a directory cannot be announced before it is found");
-        foreach (var writer in config.Jobs.Where(other => other.WritesDestinations && other.To.Contains(job.Store ?? "")))
-        {
-            var found = $"'{job.Store}', which job '{writer.Name}' copies '{writer.From}' to";
-            errors.Add(new ConfigError(settings.Find(at + "store")!.Origin, at + "store", found, "the store that users work in", $"use 'store: {writer.From}': removed directories would be copied again", writer.Place));
-        }
     }
 
     // A job that waits for itself, straight or through others, would never run.

@@ -31,6 +31,14 @@ public sealed class SharedDataTests
     }
 
     [Fact]
+    public void The_store_of_a_share_is_validated_like_one_that_is_named()
+    {
+        const string Store = "data: { kind: local, path: /srv/games, share: games, encrypt: { key: env:KEY } }";
+        var error = Assert.Single(Reading.Load($"stores:\n  {Store}\njobs:\n  {Merge}\n").Errors);
+        Assert.Equal(("jobs.merge.from", "'data', which is encrypted"), (error.Field, error.Found));
+    }
+
+    [Fact]
     public void Where_no_store_has_the_share_merged_databases_go_to_the_copies()
     {
         var config = Reading.Good($"stores:\n  cold: {{ kind: s3, bucket: cold, region: eu-west-1 }}\n  copies: {{ kind: local, path: /srv/copies }}\njobs:\n  keep: {{ kind: replicate, shares: games, to: [cold, copies] }}\n  {Merge}\n");
