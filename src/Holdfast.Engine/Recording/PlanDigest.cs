@@ -21,6 +21,14 @@ public sealed class PlanDigest : IDisposable
     /// <summary>Number of operations so far.</summary>
     public long Count { get; private set; }
 
+    /// <summary>The digest of a whole plan.</summary>
+    public static string Of(IEnumerable<Operation> operations)
+    {
+        using var digest = new PlanDigest();
+        foreach (var operation in operations) digest.Add(operation);
+        return digest.Finish();
+    }
+
     /// <summary>Adds an operation.</summary>
     /// <returns>Its line, without the line feed; valid until the next call.</returns>
     public ReadOnlyMemory<byte> Add(Operation operation)

@@ -133,25 +133,22 @@ internal sealed class DividedRun(RunServices services, RunOrder order)
         }
         await using var held = new HeldPart(_job, lease, asked, leases, services.Time, Clock, cancellation);
         var own = services.ForPart(job, order.Destination, () => held.MayChange);
-        var part = new JobRun(
-            own,
-            order with
+        var part = order with
+        {
+            Job = job,
+            Source = null,
+            FindChanges = null,
+            Claim = job.IsReadOnly ? null : new PartClaim(job.Division!, lease.Number, leases.Cluster),
+            Begun = (run, progress) =>
             {
-                Job = job,
-                Source = null,
-                FindChanges = null,
-                Claim = job.IsReadOnly ? null : new PartClaim(job.Division!, lease.Number, leases.Cluster),
-                Begun = (run, progress) =>
-                {
-                    held.Progress = progress;
-                    order.Begun?.Invoke(run, progress);
-                },
-            }
-        );
+                held.Progress = progress;
+                order.Begun?.Invoke(run, progress);
+            },
+        };
         RunRecord? made = null;
         try
         {
-            made = await part.RunAsync(held.Cancellation);
+            made = await JobRun.RunAsync(own, part, held.Cancellation);
             if (held.IsLost)
             {
                 made = made with

@@ -39,36 +39,15 @@ internal sealed class JobRun(RunServices services, RunOrder order)
 
     /// <summary>Makes the run.</summary>
     /// <returns>How it ended. Errors of stores and of the configuration are recorded in it.</returns>
-    public async Task<RunRecord> RunAsync(CancellationToken cancellation)
+    public static async Task<RunRecord> RunAsync(RunServices services, RunOrder order, CancellationToken cancellation)
     {
-        if (order.IsPlanOnly)
-            return await RecordErrorsAsync(null, cancellation);
-        var (hooks, reporter) = (services.Options.Hooks, services.Options.Reporter);
-        // A hook before the run may mount the missing disk.
-        var mayWait = order.Trigger != RunTrigger.Command && hooks?.HasBefore(Job) != true;
-        if (order.Approved is { } approved)
-            reporter?.Approved(approved);
-        else if (mayWait && services.Failures.Unmade(Record) is { } waiting)
-            return waiting;
+        var run = await (services.Options.Turns?.RunAsync(order.Destination, NowAsync, cancellation) ?? NowAsync());
+        var hasSaved = order is { Job: { KindInfo.KeepsVersions: true, Parts: 1 }, IsPlanOnly: false, Approved: null };
+        if (services.Options.Records is { } records && hasSaved && run.State != RunState.Waiting)
+            await records.AfterAsync(order.Job, [run.Id], cancellation);
+        return run;
 
-        var report = reporter?.Begin(Record);
-        var result = Record;
-        try
-        {
-            return result = await RecordErrorsAsync(hooks, cancellation);
-        }
-        catch (Exception e)
-        {
-            result = Lifecycle.ResultOf(e, cancellation);
-            throw;
-        }
-        finally
-        {
-            if (hooks is not null && await hooks.AfterAsync(Job, result) is { } problem)
-                result = await AddHookErrorAsync(result, problem);
-            if (report is not null)
-                await report.EndAsync(result);
-        }
+        Task<RunRecord> NowAsync() => new JobRun(services, order).ReportAsync(cancellation);
     }
 
     /// <summary>Shows the progress of the run, and records that it is running.</summary>
@@ -159,6 +138,39 @@ internal sealed class JobRun(RunServices services, RunOrder order)
             Started = services.Time.GetUtcNow(),
             WasFull = order.Scope.IsAll,
         };
+
+    // Whatever becomes of the run, the hooks after it are called and its end is published.
+    private async Task<RunRecord> ReportAsync(CancellationToken cancellation)
+    {
+        if (order.IsPlanOnly)
+            return await RecordErrorsAsync(null, cancellation);
+        var (hooks, reporter) = (services.Options.Hooks, services.Options.Reporter);
+        // A hook before the run may mount the missing disk.
+        var mayWait = order.Trigger != RunTrigger.Command && hooks?.HasBefore(Job) != true;
+        if (order.Approved is { } approved)
+            reporter?.Approved(approved);
+        else if (mayWait && services.Failures.Unmade(Record) is { } waiting)
+            return waiting;
+
+        var report = reporter?.Begin(Record);
+        var result = Record;
+        try
+        {
+            return result = await RecordErrorsAsync(hooks, cancellation);
+        }
+        catch (Exception e)
+        {
+            result = Lifecycle.ResultOf(e, cancellation);
+            throw;
+        }
+        finally
+        {
+            if (hooks is not null && await hooks.AfterAsync(Job, result) is { } problem)
+                result = await AddHookErrorAsync(result, problem);
+            if (report is not null)
+                await report.EndAsync(result);
+        }
+    }
 
     private async Task<RunRecord> RecordErrorsAsync(HookRunner? hooks, CancellationToken cancellation)
     {

@@ -1,5 +1,4 @@
 using Holdfast.Daemon.Configuration;
-using Holdfast.Daemon.Jobs.Scheduling;
 using Holdfast.Daemon.Jobs.StoreAccess;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Cluster;
@@ -24,15 +23,16 @@ internal sealed class JobRunner(
     RunnerOptions? options = null
 )
 {
-    private readonly RunServices _services = new(config, state, stores, requests, ids, live, time, options ?? new());
     private readonly RetryPolicy _retryPolicy = new(time, options?.Random ?? new Random(0), options?.Retrying);
 
-    private HoldfastConfig Config => _services.Config;
+    public RunServices Services { get; } = new(config, state, stores, requests, ids, live, time, options ?? new());
 
-    private IStateDb State => _services.State;
+    private HoldfastConfig Config => Services.Config;
+
+    private IStateDb State => Services.State;
 
     /// <summary>Changes the records of stores outside of runs.</summary>
-    internal RecordEditor Editor => new(Config, State, _services.Stores, _services.PartLocks, _services.Time);
+    internal RecordEditor Editor => new(Config, State, Services.Stores, Services.PartLocks, Services.Time);
 
     /// <summary>Returns a job by its name.</summary>
     /// <exception cref="JobException">There is none.</exception>
@@ -110,22 +110,6 @@ internal sealed class JobRunner(
     public Task<RunRecord> HelpAsync(JobConfig job, string destination, CancellationToken cancellation) =>
         RunOnceAsync(new RunOrder(job, destination, RunTrigger.Schedule, Scope.All) { IsHelp = true }, cancellation);
 
-    /// <summary>Makes the run that the scheduler starts: for one destination, or for all stores of the job.</summary>
-    public async Task<IReadOnlyList<RunRecord>> RunAsync(JobStart start, CancellationToken cancellation)
-    {
-        var job = Find(start.Job);
-        if (start.Destination is null)
-            return await RunAsync(job, start.Trigger, start.Scope, planOnly: false, null, cancellation);
-        await using var source = start.Group?.Share(parties => Share(job, parties)).Take();
-        var order = new RunOrder(job, start.Destination, start.Trigger, start.Scope)
-        {
-            Source = source,
-            FindChanges = start.FindChanges,
-            IsBehind = start.IsBehind,
-        };
-        return [await RunOnceAsync(order, cancellation)];
-    }
-
     /// <summary>
     /// Finds a run that was refused or only planned, or that found file systems of its source missing.
     /// </summary>
@@ -197,8 +181,8 @@ internal sealed class JobRunner(
 
         Task<RunRecord> ApplyAsync(CancellationToken token) =>
             job.Part is { } part
-                ? new DividedRun(_services, order).ApproveAsync(part.Number, token)
-                : MakeAsync(order, token);
+                ? new DividedRun(Services, order).ApproveAsync(part.Number, token)
+                : RunOnceAsync(order, token);
     }
 
     private static bool HasPlan(RunRecord run) => run.State is RunState.Refused or RunState.Planned;
@@ -278,7 +262,7 @@ internal sealed class JobRunner(
                 var claim = whole.IsReadOnly ? null : new PartClaim(whole.Division!, long.MaxValue, "");
                 foreach (var part in Enumerable.Range(1, count))
                     ended.Add(
-                        await MakeAsync(
+                        await RunOnceAsync(
                             order with
                             {
                                 Job = whole.OfPart(part),
@@ -290,7 +274,7 @@ internal sealed class JobRunner(
                     );
             }
             else
-                ended.Add(await MakeAsync(order with { Destination = name }, cancellation));
+                ended.Add(await RunOnceAsync(order with { Destination = name }, cancellation));
         }
         return ended;
     }
@@ -307,7 +291,7 @@ internal sealed class JobRunner(
         if (!job.KindInfo.MayHaveParts && !job.KindInfo.ChecksAnotherJob)
             return 1;
         return await FindFactsAsync(job, destination, cancellation) is { } facts
-            ? _services.Requests.PartsOf(job, facts)
+            ? Services.Requests.PartsOf(job, facts)
             : job.Parts;
     }
 
@@ -319,7 +303,7 @@ internal sealed class JobRunner(
     {
         try
         {
-            await using var store = await _services.Stores.OpenAsync(destination, job, writable: false, cancellation);
+            await using var store = await Services.Stores.OpenAsync(destination, job, writable: false, cancellation);
             return store.Facts;
         }
         // The run tells why.
@@ -336,7 +320,7 @@ internal sealed class JobRunner(
         CancellationToken cancellation
     )
     {
-        var source = names.Count < 2 ? null : Share(order.Job, names.Count);
+        var source = names.Count < 2 ? null : new SharedSource(order.Job, names.Count, Services);
         return await Task.WhenAll(
             names.Select(name =>
                 Task.Run(
@@ -361,7 +345,7 @@ internal sealed class JobRunner(
         await using var first = order.Source;
         if (!order.Job.KindInfo.HasRetries)
             return await RunInTurnAsync(gate, order, cancellation);
-        var next = order = order with { Began = _services.Options.Clock.GetTimestamp() };
+        var next = order = order with { Began = Services.Options.Clock.GetTimestamp() };
         return await _retryPolicy.RunAsync(
             order.Job,
             order.Scope,
@@ -399,22 +383,6 @@ internal sealed class JobRunner(
             );
 
     /// <summary>Makes one run to one destination, without retries.</summary>
-    public async Task<RunRecord> RunOnceAsync(RunOrder order, CancellationToken cancellation)
-    {
-        var run = await MakeAsync(order, cancellation);
-        var isBackup = order.Job is { KindInfo.KeepsVersions: true, Parts: 1 };
-        if (_services.Options.Records is { } records && isBackup && run.State != RunState.Waiting)
-            await records.AfterAsync(order.Job, [run.Id], cancellation);
-        return run;
-    }
-
-    private Task<RunRecord> MakeAsync(RunOrder order, CancellationToken cancellation)
-    {
-        return _services.Options.Turns?.RunAsync(order.Destination, NowAsync, cancellation) ?? NowAsync();
-
-        Task<RunRecord> NowAsync() => new JobRun(_services, order).RunAsync(cancellation);
-    }
-
-    private SharedSource Share(JobConfig job, int parties) =>
-        new(job, parties, State, _services.Stores, _services.Time);
+    public Task<RunRecord> RunOnceAsync(RunOrder order, CancellationToken cancellation) =>
+        JobRun.RunAsync(Services, order, cancellation);
 }

@@ -11,16 +11,21 @@ internal sealed class ScheduledRunner(JobRunner runner, HoldfastConfig config, I
     /// <inheritdoc/>
     public async Task<JobEnd> RunAsync(JobStart start, CancellationToken cancellation)
     {
-        var windows = new TimeWindows([.. config.FindJob(start.Job)?.Windows.Select(WindowShape.Read).OfType<TimeWindow>() ?? []], config.TimeZone);
-        if (windows.Closes(time.GetUtcNow()) is not { } closes) return End(await runner.RunAsync(start, cancellation), start.Scope);
+        var windows = new TimeWindows(
+            [.. config.FindJob(start.Job)?.Windows.Select(WindowShape.Read).OfType<TimeWindow>() ?? []],
+            config.TimeZone
+        );
+        if (windows.Closes(time.GetUtcNow()) is not { } closes)
+            return End(await StartAsync(start, cancellation), start.Scope);
         using var window = new CancellationTokenSource(closes - time.GetUtcNow(), time);
         using var both = CancellationTokenSource.CreateLinkedTokenSource(window.Token, cancellation);
         try
         {
-            var end = End(await runner.RunAsync(start, both.Token), start.Scope);
+            var end = End(await StartAsync(start, both.Token), start.Scope);
             return end with { WasCancelled = end.WasCancelled || (!end.Succeeded && window.IsCancellationRequested) };
         }
-        catch (OperationCanceledException) when (window.IsCancellationRequested && !cancellation.IsCancellationRequested)
+        catch (OperationCanceledException)
+            when (window.IsCancellationRequested && !cancellation.IsCancellationRequested)
         {
             return new JobEnd(false, false, "its time window ended") { WasCancelled = true };
         }
@@ -29,7 +34,8 @@ internal sealed class ScheduledRunner(JobRunner runner, HoldfastConfig config, I
     /// <summary>Logs runs.</summary>
     public void Log(IReadOnlyList<RunRecord> runs)
     {
-        foreach (var run in runs) RunLog.Write(log, run);
+        foreach (var run in runs)
+            RunLog.Write(log, run);
     }
 
     /// <summary>Logs runs and returns the result of the job.</summary>
@@ -41,23 +47,53 @@ internal sealed class ScheduledRunner(JobRunner runner, HoldfastConfig config, I
         // Absent removable destinations do not keep the job from succeeding.
         var made = runs.Where(run => !run.Awaits).ToArray();
         var succeeded = made.Length > 0 && Array.TrueForAll(made, run => run.State == RunState.Succeeded);
-        return new JobEnd(succeeded, Array.Exists(made, run => run.State == RunState.Refused), string.Join("; ", runs.Select(RunLog.Summary)))
+        return new JobEnd(
+            succeeded,
+            Array.Exists(made, run => run.State == RunState.Refused),
+            string.Join("; ", runs.Select(RunLog.Summary))
+        )
         {
             WasCancelled = made.Length > 0 && Array.TrueForAll(made, run => run.State == RunState.Cancelled),
             Waits = made.Length == 0 && runs.Count > 0,
             // An error of some files does not delay others.
-            KeepsPace = made.Length > 0 && Array.TrueForAll(made, run => run.State is RunState.Succeeded or RunState.Partial || run is { State: RunState.Refused, PlanDigest: not null }),
+            KeepsPace =
+                made.Length > 0
+                && Array.TrueForAll(
+                    made,
+                    run =>
+                        run.State is RunState.Succeeded or RunState.Partial
+                        || run is { State: RunState.Refused, PlanDigest: not null }
+                ),
             Retry = scope is null ? null : RetryOf(made, scope),
         };
+    }
+
+    private async Task<IReadOnlyList<RunRecord>> StartAsync(JobStart start, CancellationToken cancellation)
+    {
+        var job = runner.Find(start.Job);
+        if (start.Destination is null)
+            return await runner.RunAsync(job, start.Trigger, start.Scope, planOnly: false, null, cancellation);
+        await using var source = start.Group?.Share(parties => new SharedSource(job, parties, runner.Services)).Take();
+        var order = new RunOrder(job, start.Destination, start.Trigger, start.Scope)
+        {
+            Source = source,
+            FindChanges = start.FindChanges,
+            IsBehind = start.IsBehind,
+        };
+        return [await JobRun.RunAsync(runner.Services, order, cancellation)];
     }
 
     private static Scope? RetryOf(RunRecord[] runs, Scope scope)
     {
         // A mass deletion that takes a while is seen in parts. A complete run asks one question about all of it.
-        if (Array.Exists(runs, run => run is { State: RunState.Refused, WasFull: false })) return Scope.All;
+        if (Array.Exists(runs, run => run is { State: RunState.Refused, WasFull: false }))
+            return Scope.All;
         var failed = runs.Where(run => run.MayPass || run.Failing is not null).ToArray();
-        if (failed.Length == 0) return null;
+        if (failed.Length == 0)
+            return null;
         // A run that did not start is repeated as a whole; otherwise only the failed paths are.
-        return Array.Exists(failed, run => run.Failing is null) ? scope : Scope.Of(failed.SelectMany(run => run.Failing!).Select(path => new ScopeItem(path, false)));
+        return Array.Exists(failed, run => run.Failing is null)
+            ? scope
+            : Scope.Of(failed.SelectMany(run => run.Failing!).Select(path => new ScopeItem(path, false)));
     }
 }

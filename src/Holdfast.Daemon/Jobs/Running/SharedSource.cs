@@ -1,18 +1,17 @@
 using Holdfast.Daemon.Configuration;
-using Holdfast.Daemon.Jobs.StoreAccess;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Running;
 
 namespace Holdfast.Daemon.Jobs.Running;
 
 /// <summary>The source of a job while several destinations read it together. It is opened once, and closed after the last of them.</summary>
-internal sealed class SharedSource(JobConfig job, int parties, IStateDb state, StoreOpener stores, TimeProvider time) : IAsyncDisposable
+internal sealed class SharedSource(JobConfig job, int parties, RunServices services) : IAsyncDisposable
 {
     private const long Room = 64 << 20;
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(1);
     // What was true of the source when it was opened may no longer be true for a run that starts later.
     private static readonly TimeSpan MaxAge = TimeSpan.FromSeconds(2);
-    private readonly SharedReads _reads = new(parties, Room, Patience, time);
+    private readonly SharedReads _reads = new(parties, Room, Patience, services.Time);
     private readonly SemaphoreSlim _opening = new(1, 1);
     private IStore? _store;
     private StoresBefore? _before;
@@ -32,11 +31,11 @@ internal sealed class SharedSource(JobConfig job, int parties, IStateDb state, S
         {
             if (_opened is null)
             {
-                _opened = time.GetTimestamp();
-                _before = await StoresBefore.ReadAsync(state.Stores, cancellation);
-                _store = await stores.OpenSourceAsync(job.From!, job, cancellation);
+                _opened = services.Time.GetTimestamp();
+                _before = await StoresBefore.ReadAsync(services.State.Stores, cancellation);
+                _store = await services.Stores.OpenSourceAsync(job.From!, job, cancellation);
             }
-            if (_store is null || time.GetElapsedTime(_opened.Value) > MaxAge) return null;
+            if (_store is null || services.Time.GetElapsedTime(_opened.Value) > MaxAge) return null;
             return (new SharedStore(_store, _reads, party), _before!);
         }
         catch (StoreException) { return null; }

@@ -502,20 +502,15 @@ internal sealed class SourceRemoval(JobRun archiving, Func<TreePath, bool>? sele
             ),
         ];
 
-    private static string DigestOf(Operation[] operations)
-    {
-        using var digest = new PlanDigest();
-        foreach (var operation in operations)
-            digest.Add(
-                new Operation
-                {
-                    Kind = operation.Kind,
-                    Path = operation.Path,
-                    Reason = "",
-                }
-            );
-        return digest.Finish();
-    }
+    private static string DigestOf(Operation[] operations) =>
+        PlanDigest.Of(
+            operations.Select(one => new Operation
+            {
+                Kind = one.Kind,
+                Path = one.Path,
+                Reason = "",
+            })
+        );
 
     private static Finding FindingOf(Outcome outcome) =>
         outcome.Kind == OutcomeKind.Failed

@@ -106,7 +106,7 @@ internal sealed class OrphansJob(
             return record with
             {
                 State = RunState.Refused,
-                PlanDigest = Digest(due),
+                PlanDigest = PlanDigest.Of(due),
                 Reasons = refusal.Reason,
                 Message = refusal.Text,
             };
@@ -162,7 +162,7 @@ internal sealed class OrphansJob(
         {
             State = RunState.Planned,
             Tally = new Tally { Entries = directories, Removes = due },
-            PlanDigest = Digest(operations),
+            PlanDigest = PlanDigest.Of(operations),
             Reasons = refusal?.Reason ?? RunReasons.None,
             Message = refusal?.Text,
         };
@@ -450,13 +450,5 @@ internal sealed class OrphansJob(
             return null;
         var share = $"{HumanFormat.Count(due)} of {HumanFormat.Of(directories, "directory", "directories")}";
         return new Refusal(RunReasons.ManyOrphans, $"would remove {share} (limit {HumanFormat.Count(limit)})", true);
-    }
-
-    private static string Digest(List<Operation> operations)
-    {
-        using var digest = new PlanDigest();
-        foreach (var operation in operations)
-            digest.Add(operation);
-        return digest.Finish();
     }
 }
