@@ -181,7 +181,7 @@ internal sealed partial class DaemonFacade(CommandContext context, string? confi
             using var file = isLooking ? null : LogFile(usable);
             await using var process = HoldfastProcess.Open(usable, !isLooking, null, file is null ? Log.Silent : new Log(context.Time, LogLevel.Info, file), context.Time, new Random(RandomNumberGenerator.GetInt32(int.MaxValue)));
             if (!isLooking && usable.Priority.Apply() is { } problem) process.Services.Log.Warn("priority", problem);
-            if (!isLooking) await process.BeginTellingAsync(cancellation);
+            if (!isLooking) await process.BeginCommandAsync(cancellation);
             var exitCode = await process.Handler().HandleAsync(request, new Sink(onEvent), cancellation);
             if (!isLooking) await process.NotifyAsync(cancellation);
             return exitCode;

@@ -148,11 +148,12 @@ internal sealed class HoldfastProcess : IAsyncDisposable
     /// <summary>The handler of all commands.</summary>
     public ICommandHandler Handler() => new CommandHandler(Services);
 
-    /// <summary>Notes, for a command that works without a daemon, from where on what happens is to be told.</summary>
-    public async Task BeginTellingAsync(CancellationToken cancellation)
+    /// <summary>Prepares a command that holds the state without a daemon, as the start of a daemon does.</summary>
+    public async Task BeginCommandAsync(CancellationToken cancellation)
     {
         if (Services.Config.Notifications.Channels.Count > 0) await Services.Alerts.BeginAsync(cancellation);
         await new EventHooks(Services.Hooks, Services.State, Services.Events, Services.Time).BeginAsync(cancellation);
+        await InterruptedRuns.EndAsync(Services.State, Services.Events, Services.Log, Services.Time, cancellation);
     }
 
     /// <summary>

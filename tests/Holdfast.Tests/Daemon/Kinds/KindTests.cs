@@ -47,6 +47,19 @@ public sealed class KindTests : IAsyncDisposable
         Assert.Empty(await _process!.Services.State.Findings.OpenAsync("job", 10, Cancellation));
     }
 
+    [Fact]
+    public async Task A_command_without_a_daemon_ends_the_runs_of_a_killed_one()
+    {
+        await OpenAsync("kind: verify, store: vault");
+        var state = _process!.Services.State;
+        var killed = await RunAsync("job") with { Id = "killed", State = RunState.Running, Ended = null };
+        await state.Runs.BeginAsync(killed, Cancellation);
+
+        await _process.BeginCommandAsync(Cancellation);
+
+        Assert.Equal(RunReasons.Interrupted, (await state.Runs.FindAsync("killed", Cancellation))!.Reasons);
+    }
+
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     private async Task OpenAsync(string job)
