@@ -13,14 +13,12 @@ public static class FileLock
     /// <exception cref="StateException">The file cannot be locked.</exception>
     public static bool TryAcquire(FileStream file)
     {
-        ArgumentNullException.ThrowIfNull(file);
         return Posix.TryLock(file.SafeFileHandle);
     }
 
     /// <summary>Releases the lock and closes the file. A child process that is starting may still share it.</summary>
     public static void Release(FileStream file)
     {
-        ArgumentNullException.ThrowIfNull(file);
         using (file)
             Posix.Unlock(file.SafeFileHandle);
     }

@@ -61,7 +61,6 @@ public sealed class StateLock : IDisposable
     /// <exception cref="StateException">The directory cannot be used.</exception>
     public static async Task<StateLock?> TryAcquireAsync(string stateDirectory, TimeSpan patience, TimeProvider time, CancellationToken cancellation)
     {
-        ArgumentNullException.ThrowIfNull(time);
         var began = time.GetTimestamp();
         StateLock? held = null;
         await PeriodicTask.PollAsync(Retry, time,

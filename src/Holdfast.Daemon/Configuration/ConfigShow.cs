@@ -11,7 +11,6 @@ public static class ConfigShow
     /// <summary>As YAML that can be read again; the origin of each value stands behind it as a comment.</summary>
     public static string Yaml(HoldfastConfig config)
     {
-        ArgumentNullException.ThrowIfNull(config);
         var text = new StringBuilder();
         text.Append("# file: ").AppendLine(Shorten.Line(config.File));
         text.Append("# state directory: ").AppendLine(Shorten.Line(config.StateDirectory));
@@ -24,7 +23,6 @@ public static class ConfigShow
     /// <param name="hidesAddresses">Whether of web addresses the host alone is shown: whoever knows the rest of some may use them.</param>
     public static string Json(HoldfastConfig config, bool hidesAddresses = false)
     {
-        ArgumentNullException.ThrowIfNull(config);
         using var buffer = new MemoryStream();
         using (var json = new Utf8JsonWriter(buffer, PlainJson.Options with { Indented = true }))
         {

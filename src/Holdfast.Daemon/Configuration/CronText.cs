@@ -15,7 +15,6 @@ public static class CronText
     /// <param name="cron">A valid expression.</param>
     public static string Describe(string cron)
     {
-        ArgumentNullException.ThrowIfNull(cron);
         return Common(cron switch { "@daily" or "@midnight" => "0 0 * * *", "@hourly" => "0 * * * *", _ => cron }) ?? $"at the times of the cron expression '{cron}'";
     }
 

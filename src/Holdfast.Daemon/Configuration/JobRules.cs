@@ -9,7 +9,6 @@ public static class JobRules
     /// <summary>Rules of a job that copies files, for a run that begins now: ages become times.</summary>
     public static MirrorRules Mirror(JobConfig job, DateTimeOffset now)
     {
-        ArgumentNullException.ThrowIfNull(job);
         return new MirrorRules
         {
             IsCopy = job.Kind == JobKind.Copy,
@@ -36,8 +35,6 @@ public static class JobRules
     /// <exception cref="ConfigException">A name is not known here; the error names field and line.</exception>
     public static PermissionRules Permissions(HoldfastConfig config, JobConfig job, IAccounts accounts)
     {
-        ArgumentNullException.ThrowIfNull(config);
-        ArgumentNullException.ThrowIfNull(job);
         var all = Resolve(config, job.Owner, $"jobs.{job.Name}.owner", job.Place, accounts);
         return new PermissionRules
         {
@@ -58,8 +55,6 @@ public static class JobRules
     /// <returns>Into how many parts the files are divided, 0 to read none, and the number of today's part.</returns>
     public static (int Parts, int Part) ReadShare(HoldfastConfig config, JobConfig job, DateTimeOffset now)
     {
-        ArgumentNullException.ThrowIfNull(config);
-        ArgumentNullException.ThrowIfNull(job);
         if (job.ReadPercent is not { } percent || percent <= 0) return (0, 0);
         var parts = (int)Math.Ceiling(100 / percent);
         var day = TimeZoneInfo.ConvertTime(now, config.TimeZone).Date.Subtract(DateTime.UnixEpoch).Days;

@@ -15,8 +15,6 @@ public static class OwnerResolver
     /// <summary>Looks names up; numbers stay as they are, also when no account has them.</summary>
     public static ResolvedOwner Resolve(OwnerSpec owner, IAccounts accounts)
     {
-        ArgumentNullException.ThrowIfNull(owner);
-        ArgumentNullException.ThrowIfNull(accounts);
         try
         {
             var uid = Number(owner.User) ?? (owner.User is { } user ? accounts.UserId(user) : null);

@@ -54,7 +54,6 @@ public sealed record ListenAddress(IPAddress? Address, int Port)
     /// <summary>The address of a text: <c>127.0.0.1:8080</c>, <c>[::1]:8080</c>, <c>localhost:8080</c>, <c>*:8080</c>, <c>8080</c> or <c>off</c>; null for any other.</summary>
     public static ListenAddress? Parse(string text)
     {
-        ArgumentNullException.ThrowIfNull(text);
         if (text.Equals("off", StringComparison.OrdinalIgnoreCase)) return Off;
         var colon = text.LastIndexOf(':');
         if (!ushort.TryParse(text.AsSpan(colon + 1), NumberStyles.None, CultureInfo.InvariantCulture, out var port)) return null;

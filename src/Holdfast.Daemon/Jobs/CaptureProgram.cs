@@ -17,8 +17,6 @@ public static class CaptureProgram
     /// <returns>The exit code: 0 when there is a copy, 1 when not, 2 when nothing was asked.</returns>
     public static int Run(TextReader input, TextWriter output, TimeProvider time)
     {
-        ArgumentNullException.ThrowIfNull(input);
-        ArgumentNullException.ThrowIfNull(output);
         if (input.ReadLine() is not { } asked) return 2;
         // Who asked may be gone at any time; then nobody wants the copy any more.
         using var order = new EndOrder();

@@ -55,7 +55,6 @@ internal sealed class ArchivedFiles(IStore present, IStore archived) : ReadOnlyW
     /// <inheritdoc/>
     public override async ValueTask<IContentReader> OpenReadAsync(Entry expected, CancellationToken cancellation)
     {
-        ArgumentNullException.ThrowIfNull(expected);
         // It may have been archived since it was listed.
         if (await Inner.StatAsync(expected.Path, cancellation) is null && await archived.StatAsync(expected.Path, cancellation) is { } found) return await archived.OpenReadAsync(found, cancellation);
         return await Inner.OpenReadAsync(expected, cancellation);

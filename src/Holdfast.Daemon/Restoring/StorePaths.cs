@@ -23,7 +23,6 @@ public sealed class StorePaths(HoldfastConfig config, IPathResolver paths)
     /// <exception cref="JobException">It lies in no store; the message says what would.</exception>
     public StorePath Find(string text, string? directory, string? job)
     {
-        ArgumentNullException.ThrowIfNull(text);
         if (text.StartsWith('/')) return FindAbsolute(System.IO.Path.GetFullPath(text));
         var colon = text.IndexOf(':', StringComparison.Ordinal);
         if (colon > 0 && config.FindStore(text[..colon]) is { } named) return Inside(named.Name, text[(colon + 1)..].TrimStart('/'));
@@ -38,7 +37,6 @@ public sealed class StorePaths(HoldfastConfig config, IPathResolver paths)
     /// <exception cref="JobException">There is no such store, or it can have no such name.</exception>
     public StorePath Find(string text, string store)
     {
-        ArgumentNullException.ThrowIfNull(text);
         var found = config.FindStore(store) ?? throw new JobException($"unknown store '{store}' (configuration: {config.File})");
         return new StorePath(found.Name, Parse(text.TrimStart('/')));
     }

@@ -54,7 +54,6 @@ public sealed record EventFilter
     /// <summary>Whether an event is selected.</summary>
     public bool Matches(StoredEvent happened)
     {
-        ArgumentNullException.ThrowIfNull(happened);
         return happened.Severity >= MinSeverity && (Job is null || Job == happened.Job) && (Store is null || Store == happened.Store) && (Run is null || Run == happened.Run)
             && (Names is null || Names.Contains(happened.Name));
     }

@@ -100,7 +100,6 @@ public interface IRunViews
     /// <summary>The same, however many there are. Only <see cref="RunQuery.Limit"/> of them are in memory at a time.</summary>
     async IAsyncEnumerable<RunRecord> AllRunsAsync(RunQuery query, [EnumeratorCancellation] CancellationToken cancellation)
     {
-        ArgumentNullException.ThrowIfNull(query);
         for (var page = await RunsAsync(query, cancellation); page.Count > 0; page = page.Count < query.Limit ? [] : await RunsAsync(query with { After = page[^1].Id }, cancellation))
             foreach (var run in page) yield return run;
     }

@@ -149,7 +149,6 @@ public sealed record Conflict(TreePath Path, string Seen)
     /// <summary>The conflict of an operation that compares two files; null if one of them is unknown.</summary>
     public static Conflict? Of(Operation operation)
     {
-        ArgumentNullException.ThrowIfNull(operation);
         return operation is { Source: { } source, Destination: { } destination } ? new Conflict(operation.Path, $"{Text(source)} {Text(destination)}") : null;
     }
 
@@ -497,7 +496,6 @@ public sealed record KnownStore(string Name, string Location, string Uuid, strin
     /// <summary>Creates the record of a store.</summary>
     public static KnownStore Of(StoreFacts facts, DateTimeOffset now)
     {
-        ArgumentNullException.ThrowIfNull(facts);
         return new KnownStore(facts.Name, facts.Location, facts.Uuid, facts.FileSystemId, now) { Label = facts.Label, Lineage = facts.Lineage };
     }
 }

@@ -42,7 +42,6 @@ public class StoreException : IOException
     /// <summary>The reasons of a run that ended with an error.</summary>
     public static RunReasons ReasonsOf(RunRecord run, Exception error)
     {
-        ArgumentNullException.ThrowIfNull(run);
         return error is StoreException failure && failure.Store == run.Source ? RunReasons.SourceError : RunReasons.None;
     }
 
@@ -61,7 +60,6 @@ public class StoreException : IOException
     /// <summary>The error for a store whose lock another process has.</summary>
     public static StoreException Locked(IStore store)
     {
-        ArgumentNullException.ThrowIfNull(store);
         var cause = "another run is changing this store";
         if (store.GetCapability<IRemoteStore>()?.ForeignLock is var (host, until))
         {

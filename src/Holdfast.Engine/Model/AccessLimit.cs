@@ -19,7 +19,6 @@ public static class AccessLimit
     /// <summary>The entry with the access that it may give if it belongs to any other group.</summary>
     public static Entry ForOtherGroup(Entry entry)
     {
-        ArgumentNullException.ThrowIfNull(entry);
         if (entry.Xattrs is { HasAcl: true })
         {
             return Within(entry with { Gid = -1 }, entry) with { Gid = entry.Gid };
@@ -33,14 +32,11 @@ public static class AccessLimit
     /// <summary>Whether a directory may let somebody enter whom another one keeps out.</summary>
     public static bool IsMoreOpen(Entry directory, Entry other)
     {
-        ArgumentNullException.ThrowIfNull(directory);
         return ((directory.Mode ^ Within(directory, other).Mode) & Modes.O111) != 0;
     }
 
     private static Entry Limit(Entry entry, Entry other, Func<int, int> allows)
     {
-        ArgumentNullException.ThrowIfNull(entry);
-        ArgumentNullException.ThrowIfNull(other);
         if (entry.Kind == EntryKind.Symlink)
         {
             return entry;

@@ -26,7 +26,6 @@ public static class Acl
     /// <param name="list">The access list.</param>
     public static int LimitMode(int mode, IReadOnlyList<AccessListEntry> list)
     {
-        ArgumentNullException.ThrowIfNull(list);
         var mask = (mode >> 3) & 7;
         var (group, others) = (mask, mode & 7);
         foreach (var entry in list)
@@ -45,7 +44,6 @@ public static class Acl
     /// <summary>The mode with the bits for group and others that an entry with this access list shows.</summary>
     public static int ModeWith(int mode, IReadOnlyList<AccessListEntry> list)
     {
-        ArgumentNullException.ThrowIfNull(list);
         // The kernel puts the mask after the owning group.
         var group = list.LastOrDefault(entry => entry.Subject is AccessSubject.OwningGroup or AccessSubject.Mask);
         var others = list.LastOrDefault(entry => entry.Subject == AccessSubject.Others);

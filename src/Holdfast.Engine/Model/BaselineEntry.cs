@@ -12,7 +12,6 @@ public readonly record struct Stamp(ulong Inode, long Mtime, long Ctime, int Mod
     /// <summary>The stamp of an entry as listed.</summary>
     public static Stamp Of(Entry entry)
     {
-        ArgumentNullException.ThrowIfNull(entry);
         return new Stamp(entry.Inode, entry.Mtime, entry.Ctime, entry.Mode, entry.Uid, entry.Gid);
     }
 }
@@ -115,7 +114,6 @@ public sealed record BaselineEntry
     /// </summary>
     public Stamp SourceFor(Entry listed)
     {
-        ArgumentNullException.ThrowIfNull(listed);
         if (!HasAcl || Source.Ctime != listed.Ctime) return Source;
         if (listed.Ctime != 0) return Source with { Mode = listed.Mode };
         // Without a status time, only the mode shows a change.
@@ -129,7 +127,6 @@ public sealed record BaselineEntry
     /// </summary>
     public Entry WithSafeMode(Entry copy)
     {
-        ArgumentNullException.ThrowIfNull(copy);
         if (!HasAcl || Kind != copy.Kind) return copy;
         var allowed = (IsAclChecked ? Source.Mode : 0) | ~Modes.O77;
         return copy with { Mode = copy.Mode & allowed, Uncopied = copy.Uncopied | UncopiedAttributes.AccessList };
@@ -167,7 +164,6 @@ public sealed record BaselineEntry
     /// </summary>
     public Entry WithUncopied(Entry copy)
     {
-        ArgumentNullException.ThrowIfNull(copy);
         // A directory that was there before the job can have an ACL of its own, which the source did not have.
         if (IsDirectory && IsAclChecked && !HasAcl && XattrDigest.IsEmpty && copy.Mode == Destination.Mode)
             copy = copy with { Xattrs = Xattrs.None };
@@ -190,7 +186,6 @@ public sealed record BaselineEntry
     /// <summary>Whether a file found under another name is this one, renamed, with the content it had: as far as the store tells, without reading it.</summary>
     public bool IsSurely(Entry found)
     {
-        ArgumentNullException.ThrowIfNull(found);
         if (Kind != found.Kind || Source.Inode == 0 || Source.Inode != found.Inode || (Size != found.Size && !found.IsSizeUnknown) || Source.Mtime != found.Mtime) return false;
         // Where there is no status time, the number stands for the content itself.
         return Source.Ctime == found.Ctime && (found.Ctime == 0 || (Btime != 0 && Btime == found.Btime));
@@ -199,14 +194,12 @@ public sealed record BaselineEntry
     /// <summary>Whether a file of the destination is the recorded copy: others can have replaced it, and an undone run brought an earlier content back.</summary>
     public bool IsCopy(Entry found)
     {
-        ArgumentNullException.ThrowIfNull(found);
         return Size == found.Size && Destination.Mtime == found.Mtime && (Destination.Inode == found.Inode || Destination.Inode == 0 || found.Inode == 0);
     }
 
     /// <summary>Whether a copy has lost its end. An edit would have set its time, and left some content.</summary>
     public bool IsCutShort(Entry copy)
     {
-        ArgumentNullException.ThrowIfNull(copy);
         return copy.IsFile && copy.Size < Size && (copy.Size == 0 || copy.Mtime == Destination.Mtime);
     }
 

@@ -23,8 +23,6 @@ public static class CanonicalOrder
     /// <summary>Compares two entries.</summary>
     public static int Compare(Entry left, Entry right)
     {
-        ArgumentNullException.ThrowIfNull(left);
-        ArgumentNullException.ThrowIfNull(right);
         return Compare(left.Path.Bytes, left.IsDirectory, right.Path.Bytes, right.IsDirectory);
     }
 

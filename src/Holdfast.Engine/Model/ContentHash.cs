@@ -71,7 +71,6 @@ public sealed record ContentHash(HashKind Kind, ReadOnlyMemory<byte> Value)
     /// <exception cref="FormatException">It is no such text.</exception>
     public static ContentHash Parse(string text)
     {
-        ArgumentNullException.ThrowIfNull(text);
         var colon = text.IndexOf(':', StringComparison.Ordinal);
         var kind = colon < 0 ? default : text[..colon] switch { "sha256" => HashKind.Sha256, "sha256-sparse" => HashKind.Sha256Sparse, _ => default };
         return kind == default || text.Length != colon + 65

@@ -41,7 +41,6 @@ public sealed class ContentHasher : IDisposable
     /// <summary>The kind that fits a file: <see cref="HashKind.Sha256Sparse"/> over 4 GiB with less than an eighth of it allocated.</summary>
     public static HashKind KindFor(Entry entry)
     {
-        ArgumentNullException.ThrowIfNull(entry);
         return entry.Size > 4L << 30 && entry.Allocated >= 0 && entry.Allocated < entry.Size / 8 ? HashKind.Sha256Sparse : HashKind.Sha256;
     }
 

@@ -35,14 +35,12 @@ public sealed class DirectoryNames
     /// <exception cref="FormatException">A rule is not known.</exception>
     public static DirectoryNames Parse(IReadOnlyList<string> rules)
     {
-        ArgumentNullException.ThrowIfNull(rules);
         return new DirectoryNames([.. rules.Select(Parse)]);
     }
 
     /// <summary>The names of the directories that can belong to a user; none for an id that no directory can be named after.</summary>
     public IReadOnlyList<string> Of(string user)
     {
-        ArgumentNullException.ThrowIfNull(user);
         return [.. _templates.SelectMany(template => template.Rule.Of(user).Where(name => name.Length > 0).Select(name => template.Before + name + template.After)).Where(IsName).Distinct(StringComparer.Ordinal)];
     }
 

@@ -145,7 +145,6 @@ public sealed record Entry
     /// <summary>What is written to a store as a new entry: with no more access than this one gives.</summary>
     public Entry ForStore(Fidelity store)
     {
-        ArgumentNullException.ThrowIfNull(store);
         // Directories get their ACLs when they are finished.
         return store.LimitForGroup(ForStore(store.KeepsAcls() && !IsDirectory));
     }

@@ -45,14 +45,12 @@ public sealed record Fidelity
     /// <summary>Whether an entry belongs to somebody else, who alone can give it a mode or a time.</summary>
     public bool IsForeign(Entry entry)
     {
-        ArgumentNullException.ThrowIfNull(entry);
         return MetadataOwner is { } uid && entry.Uid != uid;
     }
 
     /// <summary>Whether a copy needs the group of its original, and can be given it although it cannot get the owner.</summary>
     public bool SetsGroupOf(Entry original)
     {
-        ArgumentNullException.ThrowIfNull(original);
         return Groups?.Contains(original.Gid) == true && AccessLimit.ForOtherGroup(original).Mode != original.Mode;
     }
 
@@ -61,7 +59,6 @@ public sealed record Fidelity
     /// <param name="copy">Its copy; null for a new one.</param>
     public Entry LimitForGroup(Entry original, Entry? copy = null)
     {
-        ArgumentNullException.ThrowIfNull(original);
         var hasGroup = Groups is null || copy?.Gid == original.Gid || Groups.Contains(original.Gid);
         return hasGroup ? original : AccessLimit.ForOtherGroup(original);
     }
@@ -69,8 +66,6 @@ public sealed record Fidelity
     /// <summary>What both of two stores can keep, the second being the one that is changed.</summary>
     public static Fidelity Common(Fidelity left, Fidelity right)
     {
-        ArgumentNullException.ThrowIfNull(left);
-        ArgumentNullException.ThrowIfNull(right);
         return new Fidelity
         {
             Owner = left.Owner && right.Owner,

@@ -72,7 +72,6 @@ public sealed record FilePermissions(int Owner, int Group, int Mode)
     /// <summary>Whether the kernel lets a process open it in all of these ways.</summary>
     public bool Allows(ProcessIdentity who, AccessKinds wanted)
     {
-        ArgumentNullException.ThrowIfNull(who);
         if ((who.IgnoresModes || (who.ReadsEverything && !wanted.HasFlag(AccessKinds.Write))) && who.HasPowerOver(Owner, Group)) return true;
         if (who.User == Owner) return Has(Bits(6), wanted);
         if (AccessList.Count > 0) return ByList(who, wanted);

@@ -18,7 +18,6 @@ public static class FileTimes
     /// <summary>When an entry was last changed. Users set modification times; only the clock sets status times.</summary>
     public static long LastChange(Entry entry)
     {
-        ArgumentNullException.ThrowIfNull(entry);
         return entry.Ctime != 0 ? entry.Ctime : entry.Mtime;
     }
 

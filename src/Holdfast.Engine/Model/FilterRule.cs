@@ -60,7 +60,6 @@ public sealed class FilterRule
     /// <exception cref="FormatException">The rule cannot be read; the message says why.</exception>
     public static FilterRule Parse(string text, string origin)
     {
-        ArgumentNullException.ThrowIfNull(text);
         var body = text;
         var include = text.StartsWith("+ ", StringComparison.Ordinal);
         if (include || text.StartsWith("- ", StringComparison.Ordinal)) body = text[2..];

@@ -19,7 +19,6 @@ public static class FindingGroups
     /// <param name="kind">What else the members of a group have in common.</param>
     public static IReadOnlyList<FindingGroup<T>> Of<T>(IEnumerable<T> items, Func<T, Finding> finding, Func<T, object?> kind) where T : class
     {
-        ArgumentNullException.ThrowIfNull(items);
         var groups = new List<FindingGroup<T>>();
         var order = new Dictionary<T, int>(ReferenceEqualityComparer.Instance);
         foreach (var item in items) order.TryAdd(item, order.Count);

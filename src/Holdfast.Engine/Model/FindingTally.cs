@@ -33,7 +33,6 @@ public sealed class FindingTally
     /// <param name="count">How many there are.</param>
     public void Add(Finding finding, long count = 1)
     {
-        ArgumentNullException.ThrowIfNull(finding);
         if (count <= 0) return;
         _severities[(int)finding.Severity] += count;
         if (finding.LacksRoom) Lacking += count;

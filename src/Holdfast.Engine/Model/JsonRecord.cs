@@ -11,7 +11,6 @@ public static class JsonRecord
     /// <param name="indented">Whether it is written for people to read.</param>
     public static byte[] Write(int version, Action<Utf8JsonWriter> fields, bool indented = false)
     {
-        ArgumentNullException.ThrowIfNull(fields);
         using var text = new MemoryStream();
         using (var json = new Utf8JsonWriter(text, new JsonWriterOptions { Indented = indented }))
         {
@@ -28,7 +27,6 @@ public static class JsonRecord
     /// <param name="read">Reads the fields.</param>
     public static T? Read<T>(ReadOnlyMemory<byte> text, Func<JsonElement, T?> read) where T : class
     {
-        ArgumentNullException.ThrowIfNull(read);
         try
         {
             using var json = JsonDocument.Parse(text);

@@ -36,7 +36,6 @@ public sealed record KeepRules
     /// <summary>Whether these rules certainly keep all that other rules keep.</summary>
     public bool Covers(KeepRules other)
     {
-        ArgumentNullException.ThrowIfNull(other);
         if (Deleted is not null && !(Deleted >= other.Deleted)) return false;
         if (!HasRules || !other.HasRules) return !HasRules;
         return (other.MayThin || !MayThin) && (other.Last is null || Last >= other.Last)

@@ -13,7 +13,6 @@ public static class LostAndFound
     /// <summary>Whether a directory at the top of a file system is this one.</summary>
     public static bool Is(Entry directory)
     {
-        ArgumentNullException.ThrowIfNull(directory);
         return directory is { IsDirectory: true, Mode: RootOnly } && directory.Path.Name.SequenceEqual(Name);
     }
 
@@ -22,7 +21,6 @@ public static class LostAndFound
     /// <param name="isClosed">Whether it cannot be listed.</param>
     public static bool IsOfServer(Entry directory, bool isClosed)
     {
-        ArgumentNullException.ThrowIfNull(directory);
         return directory is { IsDirectory: true, Path.Depth: 1 } && (isClosed || directory.Mode == RootOnly) && directory.Path.Name.SequenceEqual(Name);
     }
 

@@ -53,7 +53,6 @@ public sealed record Metadata
     /// <summary>The metadata of an entry, as far as asked for.</summary>
     public static Metadata Of(Entry entry, MetadataParts parts)
     {
-        ArgumentNullException.ThrowIfNull(entry);
         return new Metadata { Parts = parts, Uid = entry.Uid, Gid = entry.Gid, Mode = entry.Mode, Mtime = entry.Mtime, Xattrs = entry.Xattrs };
     }
 }

@@ -43,7 +43,6 @@ public sealed class ModeRule
     /// <summary>Reads a mode; null when it is none, or one that would change a mode again each time it is applied.</summary>
     public static ModeRule? TryParse(string text)
     {
-        ArgumentNullException.ThrowIfNull(text);
         var steps = Octal(text) ?? Symbolic(text);
         if (steps is null) return null;
         var rule = new ModeRule(char.IsAsciiDigit(text[0]) ? text.Replace("o", "", StringComparison.Ordinal).TrimStart('0').PadLeft(3, '0') : text, steps);

@@ -20,7 +20,6 @@ public sealed class PathPattern
     /// <exception cref="FormatException">It is none; the message says why.</exception>
     public static PathPattern Parse(string text)
     {
-        ArgumentNullException.ThrowIfNull(text);
         var body = text.Trim('/');
         while (body.EndsWith("/**", StringComparison.Ordinal) || body.EndsWith("/***", StringComparison.Ordinal)) body = body[..body.LastIndexOf('/')].TrimEnd('/');
         if (body is "" or "." or "**" or "***") throw new FormatException("it names the whole store");
@@ -45,7 +44,6 @@ public sealed class PathPattern
     /// <summary>Whether every name of another part certainly belongs to this one too.</summary>
     public bool Contains(PathPattern other)
     {
-        ArgumentNullException.ThrowIfNull(other);
         if (_pattern.AsSpan().SequenceEqual(other._pattern)) return true;
         // Up to its first wildcard, a pattern names one directory.
         var wildcard = other._isLiteral ? -1 : other._pattern.AsSpan().IndexOfAny("*?["u8);

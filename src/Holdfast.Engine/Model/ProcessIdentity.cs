@@ -35,7 +35,6 @@ public sealed record ProcessIdentity(int User, int Group, IReadOnlyList<int> Gro
     /// <param name="groups">The text of <c>/proc/PID/gid_map</c>; null if it cannot be read.</param>
     public static ProcessIdentity? Parse(string status, string? users = null, string? groups = null)
     {
-        ArgumentNullException.ThrowIfNull(status);
         var lines = status.Split('\n').Select(line => line.Split(':', 2)).Where(parts => parts.Length == 2).ToLookup(parts => parts[0], parts => parts[1].Trim());
         // The fourth number is the one that file systems look at.
         if (Numbers("Uid") is not [_, _, _, var user] || Numbers("Gid") is not [_, _, _, var group] || !lines.Contains("Groups")) return null;

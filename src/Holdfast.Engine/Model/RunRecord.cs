@@ -174,7 +174,6 @@ public sealed record RunRecord
     /// <summary>Whether it was made to a store, which may have had another name then.</summary>
     public bool IsTo(StoreFacts store)
     {
-        ArgumentNullException.ThrowIfNull(store);
         return DestinationUuid is { } uuid ? uuid == store.Uuid : Destination == store.Name;
     }
 

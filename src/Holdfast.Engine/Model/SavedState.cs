@@ -12,8 +12,6 @@ public sealed record SavedState(BaselineEntry Row, long Since, long Until)
     /// <summary>Whether two rows of a path would be restored alike.</summary>
     public static bool IsSame(BaselineEntry left, BaselineEntry right)
     {
-        ArgumentNullException.ThrowIfNull(left);
-        ArgumentNullException.ThrowIfNull(right);
         var (ours, theirs) = (left.Source, right.Source);
         return HasSameContent(left, right)
             && (ours.Mtime, ours.Mode, ours.Uid, ours.Gid) == (theirs.Mtime, theirs.Mode, theirs.Uid, theirs.Gid)
@@ -27,8 +25,6 @@ public sealed record SavedState(BaselineEntry Row, long Since, long Until)
     /// <summary>Whether two rows have the same content. Where one has no hash, it must be the same copy with the same time.</summary>
     public static bool HasSameContent(BaselineEntry left, BaselineEntry right)
     {
-        ArgumentNullException.ThrowIfNull(left);
-        ArgumentNullException.ThrowIfNull(right);
         if (left.Kind != right.Kind || left.Size != right.Size)
             return false;
         if (left.Kind != EntryKind.File)

@@ -14,7 +14,6 @@ public sealed record Selection(FilterSet Filters, FileBounds Limits)
     /// <summary>Whether a run at some time would have saved an entry with some path.</summary>
     public bool Includes(TreePath path, Entry entry, DateTimeOffset at)
     {
-        ArgumentNullException.ThrowIfNull(entry);
         var age = at - DateTimeOffset.UnixEpoch.AddTicks(entry.Mtime / 100);
         var isLimited =
             entry.Size > Limits.MaxSize

@@ -16,7 +16,6 @@ public sealed record StoreFacts(string Name, string Kind, string Uuid, string Fi
     /// <summary>Whether an identity is that of a marker.</summary>
     public static bool IsMarker(string uuid)
     {
-        ArgumentNullException.ThrowIfNull(uuid);
         return !uuid.StartsWith(UnmarkedPrefix, StringComparison.Ordinal);
     }
 

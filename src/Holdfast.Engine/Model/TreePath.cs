@@ -67,7 +67,6 @@ public readonly struct TreePath : IEquatable<TreePath>
     /// <exception cref="ArgumentException">The bytes are not a relative path (see <see cref="IsValid"/>).</exception>
     public static TreePath FromBytes(byte[] bytes)
     {
-        ArgumentNullException.ThrowIfNull(bytes);
         return IsValid(bytes) ? new TreePath(bytes) : throw new ArgumentException($"not a relative path: {Show(bytes)}", nameof(bytes));
     }
 
@@ -78,7 +77,6 @@ public readonly struct TreePath : IEquatable<TreePath>
     /// <exception cref="ArgumentException">The text is absolute or has an empty, <c>.</c> or <c>..</c> component.</exception>
     public static TreePath From(string text)
     {
-        ArgumentNullException.ThrowIfNull(text);
         var trimmed = text.TrimEnd('/');
         return trimmed is "" or "." ? text.StartsWith('/') ? throw new ArgumentException("not a relative path: /", nameof(text)) : Root : FromBytes(Strict.GetBytes(trimmed));
     }

@@ -83,7 +83,6 @@ public sealed record Xattrs(ImmutableSortedDictionary<string, ImmutableArray<byt
     /// <summary>Whether another entry has the same ACLs.</summary>
     public bool HasSameAcl(Xattrs other)
     {
-        ArgumentNullException.ThrowIfNull(other);
         return HasSame(Acl.Access) && HasSame(Acl.Default);
 
         bool HasSame(string name) =>

@@ -16,8 +16,6 @@ public static class BaselineJson
     /// <param name="path">The path that need not be written, because the reader knows it.</param>
     public static void Write(Utf8JsonWriter writer, BaselineEntry row, TreePath path)
     {
-        ArgumentNullException.ThrowIfNull(writer);
-        ArgumentNullException.ThrowIfNull(row);
         Write(writer, new SavedState(row, 0, 0), path);
     }
 

@@ -14,8 +14,6 @@ public static class BaselineUpdates
     /// <summary>The row of an unchanged entry with the attributes that were read from it.</summary>
     public static BaselineEntry WithAttributes(BaselineEntry row, Entry source)
     {
-        ArgumentNullException.ThrowIfNull(row);
-        ArgumentNullException.ThrowIfNull(source);
         return row with
         {
             XattrDigest = source.Xattrs!.Digest(),
@@ -31,7 +29,6 @@ public static class BaselineUpdates
     /// <param name="began">When its run began, seconds since 1970-01-01 UTC: by that versions are told apart.</param>
     public static IEnumerable<BaselineChange> Of(Outcome outcome, long now, long began)
     {
-        ArgumentNullException.ThrowIfNull(outcome);
         var operation = outcome.Operation;
         if (outcome.Kind != OutcomeKind.Done)
         {

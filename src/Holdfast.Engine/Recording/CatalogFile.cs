@@ -24,7 +24,6 @@ public sealed record CatalogFile(string Catalog, long First, long Last, int Part
     /// <summary>Reads a name; null when it is no such file's.</summary>
     public static CatalogFile? Parse(string name)
     {
-        ArgumentNullException.ThrowIfNull(name);
         if (!name.EndsWith(End, StringComparison.Ordinal) || name[..^End.Length].Split('.') is not [var catalog, var segment, var part]) return null;
         var isLast = part.EndsWith(LastMark, StringComparison.Ordinal);
         return segment.Split('-') is [var first, var last] && Number(first) is { } from && Number(last) is { } to && Number(isLast ? part[..^LastMark.Length] : part) is { } number and <= int.MaxValue
@@ -34,7 +33,6 @@ public sealed record CatalogFile(string Catalog, long First, long Last, int Part
     /// <summary>How the files of a new catalog are named: after the job, and so that another source's job of that name has another.</summary>
     public static string NameOf(string job, string source)
     {
-        ArgumentNullException.ThrowIfNull(job);
         var digest = Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes($"{job}/{source}")))[..8];
         return $"{job.ToLowerInvariant().Replace('_', '-').Replace('.', '-')}-{digest}";
     }

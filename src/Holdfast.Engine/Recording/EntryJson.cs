@@ -18,8 +18,6 @@ public static class EntryJson
     /// <param name="like">The entry it is written against, or null.</param>
     public static void Write(Utf8JsonWriter writer, Entry entry, TreePath path, Entry? like = null)
     {
-        ArgumentNullException.ThrowIfNull(writer);
-        ArgumentNullException.ThrowIfNull(entry);
         like ??= Plain;
         writer.WriteStartObject();
         if (entry.Path != path) WriteBytes(writer, JsonNames.Path, JsonNames.PathBase64, entry.Path.Bytes);

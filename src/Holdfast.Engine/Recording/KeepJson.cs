@@ -12,7 +12,6 @@ public static class KeepJson
     /// <summary>The object as text.</summary>
     public static string Encode(KeepRules rules)
     {
-        ArgumentNullException.ThrowIfNull(rules);
         var text = new ArrayBufferWriter<byte>();
         using var writer = new Utf8JsonWriter(text);
         writer.WriteStartObject();

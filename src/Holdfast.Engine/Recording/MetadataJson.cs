@@ -16,8 +16,6 @@ public static class MetadataJson
     /// <summary>Writes metadata; a property name may have been written already.</summary>
     public static void Write(Utf8JsonWriter writer, Metadata metadata)
     {
-        ArgumentNullException.ThrowIfNull(writer);
-        ArgumentNullException.ThrowIfNull(metadata);
         writer.WriteStartObject();
         writer.WriteString(JsonNames.Parts, string.Join(',', Names.Where(name => metadata.Parts.HasFlag(name.Part)).Select(name => name.Name)));
         if (metadata.Uid != -1) writer.WriteNumber(JsonNames.Uid, metadata.Uid);

@@ -27,8 +27,6 @@ public static class OperationJson
     /// <summary>Writes an operation as one JSON object.</summary>
     public static void Write(Utf8JsonWriter writer, Operation operation)
     {
-        ArgumentNullException.ThrowIfNull(writer);
-        ArgumentNullException.ThrowIfNull(operation);
         writer.WriteStartObject();
         if (operation.Seq != 0) writer.WriteNumber(JsonNames.Seq, operation.Seq);
         writer.WriteString(JsonNames.Kind, JsonNames.Of(operation.Kind));

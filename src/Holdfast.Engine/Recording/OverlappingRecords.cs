@@ -24,7 +24,6 @@ public sealed record OverlappingRecords(SyncPair Pair, bool IsSource, TreePath I
     /// <summary>Status changes without any other change, with the paths of the other store.</summary>
     public IReadOnlyList<StatusChange> Of(IReadOnlyList<Outcome> outcomes)
     {
-        ArgumentNullException.ThrowIfNull(outcomes);
         var changes = new List<StatusChange>();
         foreach (var outcome in outcomes)
         {

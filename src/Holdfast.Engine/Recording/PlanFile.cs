@@ -19,8 +19,6 @@ public static class PlanFile
     /// <exception cref="InvalidOperationException">The operations are not those of the digest: the plan has changed since.</exception>
     public static async Task WriteAsync(Stream stream, PlanHeader header, IAsyncEnumerable<Operation> operations, CancellationToken cancellation)
     {
-        ArgumentNullException.ThrowIfNull(header);
-        ArgumentNullException.ThrowIfNull(operations);
         using var digest = new PlanDigest();
         var pipe = PipeWriter.Create(stream, new StreamPipeWriterOptions(leaveOpen: true));
         AppendLine(pipe, header.ToLine());

@@ -83,7 +83,6 @@ public sealed class RunRecorder(IStateDb state, RunRecord run, SyncPair? pair, b
     /// <param name="cancellation">Gives up before anything is recorded.</param>
     public async ValueTask RecordAsync(IReadOnlyList<Outcome> outcomes, long recordedThrough, long batch, IEnumerable<Outcome> announced, CancellationToken cancellation)
     {
-        ArgumentNullException.ThrowIfNull(outcomes);
         var now = (time.GetUtcNow() - DateTimeOffset.UnixEpoch).Ticks * 100;
         var changes = new List<BaselineChange>(outcomes.Count);
         foreach (var outcome in outcomes.Select(Settled))

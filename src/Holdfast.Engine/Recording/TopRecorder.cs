@@ -54,7 +54,6 @@ public sealed class TopRecorder
         CancellationToken cancellation
     )
     {
-        ArgumentNullException.ThrowIfNull(changes);
         foreach (var row in changes.Select(change => change.Entry).OfType<BaselineEntry>().Concat(announced))
             See(row);
         var at = changes.FindLastIndex(change => change is { Path.IsRoot: true, Entry: not null, IsGoneOnly: false });

@@ -15,7 +15,6 @@ public static class EmptySource
     /// <param name="isApproved">Whether somebody approved a run with an empty source, and so knows of it.</param>
     public static Finding Finding(string source, FilterSet filters, bool isApproved)
     {
-        ArgumentNullException.ThrowIfNull(filters);
         return new Finding(
             Code, isApproved ? Severity.Info : Severity.Warning, TreePath.Root, $"nothing is copied: source {source} has no files{(filters.Rules.Count > 0 ? " that its filters include" : "")}",
             "check its path, and what its account may read; acknowledge this if it is meant to be empty");

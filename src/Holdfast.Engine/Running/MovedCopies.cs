@@ -19,7 +19,6 @@ public sealed class MovedCopies
     /// <param name="unknown">Its files that no record knows.</param>
     public MovedCopies(IStore store, IEnumerable<Entry> unknown)
     {
-        ArgumentNullException.ThrowIfNull(unknown);
         _store = store;
         foreach (var file in unknown.Reverse())
         {
@@ -35,7 +34,6 @@ public sealed class MovedCopies
     /// <summary>The file that a recorded copy has become; null if there is none. No file is returned twice.</summary>
     public async ValueTask<Entry?> TakeAsync(BaselineEntry row, CancellationToken cancellation)
     {
-        ArgumentNullException.ThrowIfNull(row);
         var copy = row.AsSeen(row.Destination);
         // On a disk, the files of a renamed directory are known without reading them.
         var file =
@@ -48,7 +46,6 @@ public sealed class MovedCopies
     /// <summary>A file with the hash of a row; null if there is none. Calls must not overlap.</summary>
     public async ValueTask<Entry?> FindAsync(BaselineEntry row, CancellationToken cancellation)
     {
-        ArgumentNullException.ThrowIfNull(row);
         if (row.Hash is not { } hash)
             return null;
         foreach (var likeness in Likenesses(row.AsSeen(row.Destination)))

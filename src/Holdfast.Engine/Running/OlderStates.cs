@@ -18,8 +18,6 @@ public static class OlderStates
         CancellationToken cancellation
     )
     {
-        ArgumentNullException.ThrowIfNull(state);
-        ArgumentNullException.ThrowIfNull(pairs);
         var differing = files
             .Where(one => !IsAsSaved(one.File, one.Saved, common))
             .ToLookup(one => HasEarlierTime(one.File, one.Saved, common));

@@ -22,15 +22,12 @@ public static class Questions
     /// <summary>The open questions about a job's copy, the latest first.</summary>
     public static async ValueTask<IReadOnlyList<Question>> OpenAsync(IStateDb state, string job, string destination, CancellationToken cancellation)
     {
-        ArgumentNullException.ThrowIfNull(state);
         return [.. (await state.Runs.QuestionsAsync(job, destination, QuestionFilter.All, cancellation)).GroupBy(run => run.PlanDigest, StringComparer.Ordinal).Select(same => new Question(same.Last(), same.First()))];
     }
 
     /// <summary>The latest open question about a job's copy in a store; null if there is none.</summary>
     public static async ValueTask<Question?> FindLatestAsync(IStateDb state, string job, StoreFacts store, CancellationToken cancellation)
     {
-        ArgumentNullException.ThrowIfNull(state);
-        ArgumentNullException.ThrowIfNull(store);
         var latest = await state.Runs.QuestionsAsync(job, store.Name, new QuestionFilter { StoreUuid = store.Uuid, Limit = 1 }, cancellation);
         return latest.Count == 0 ? null : new Question((await SameAsync(state, latest[0], 1, cancellation, oldestFirst: true))[0], latest[0]);
     }
@@ -42,8 +39,6 @@ public static class Questions
     /// <param name="cancellation">Cancels the call.</param>
     public static async ValueTask<bool> AreOpenAsync(IStateDb state, RunRecord run, bool isOther, CancellationToken cancellation)
     {
-        ArgumentNullException.ThrowIfNull(state);
-        ArgumentNullException.ThrowIfNull(run);
         return (await state.Runs.QuestionsAsync(run.Job, run.Destination, new QuestionFilter { OtherThan = isOther ? run.PlanDigest : null, Limit = 1 }, cancellation)).Count > 0;
     }
 
@@ -87,8 +82,6 @@ public static class Questions
     /// <summary>What a run of a job in parts asks: the runs of its parts that need approval, in the order of the parts. Empty for other runs.</summary>
     public static async ValueTask<IReadOnlyList<RunRecord>> OfPartsAsync(IStateDb state, RunRecord run, CancellationToken cancellation)
     {
-        ArgumentNullException.ThrowIfNull(state);
-        ArgumentNullException.ThrowIfNull(run);
         if (run.State != RunState.Refused) return [];
         var open = await state.Runs.QuestionsAsync(run.Job, run.Destination, new QuestionFilter { IsOfParts = true }, cancellation);
         return [.. open.Where(part => SharePart.ShareOf(part.Job) == run.Job && part.Started >= run.Started && !(part.Started > run.Ended)).DistinctBy(part => part.Job).OrderBy(part => part.Job, StringComparer.Ordinal)];
@@ -97,7 +90,6 @@ public static class Questions
     /// <summary>Called after a part of a job was approved: a run of the job asks nothing any more when all its parts are.</summary>
     public static async Task AnswerPartsAsync(IStateDb state, string job, string destination, CancellationToken cancellation)
     {
-        ArgumentNullException.ThrowIfNull(state);
         foreach (var run in await state.Runs.QuestionsAsync(job, destination, QuestionFilter.All, cancellation))
         {
             if ((await OfPartsAsync(state, run, cancellation)).Count == 0)
@@ -111,8 +103,6 @@ public static class Questions
     // The latest first.
     private static async ValueTask<IReadOnlyList<RunRecord>> SameAsync(IStateDb state, RunRecord run, int limit, CancellationToken cancellation, bool oldestFirst = false)
     {
-        ArgumentNullException.ThrowIfNull(state);
-        ArgumentNullException.ThrowIfNull(run);
         if (run.PlanDigest is not { } digest) return [];
         return await state.Runs.QuestionsAsync(run.Job, run.Destination, new QuestionFilter { Digest = digest, Limit = limit, OldestFirst = oldestFirst }, cancellation);
     }

@@ -33,8 +33,6 @@ public sealed record Reclaimable(string Run, Room Frees, Reclaim Delete)
     /// <returns>Nothing if all of them together free too little.</returns>
     public static IReadOnlyList<Reclaimable> Choose(IReadOnlyList<Reclaimable> offered, Room lack)
     {
-        ArgumentNullException.ThrowIfNull(offered);
-        ArgumentNullException.ThrowIfNull(lack);
         var (bytes, files, count) = (lack.Bytes, lack.Files, 0);
         for (; bytes > 0 || files > 0; count++)
         {

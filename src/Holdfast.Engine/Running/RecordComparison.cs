@@ -16,8 +16,6 @@ public static class RecordComparison
     /// <exception cref="StoreException">The store cannot be read as a whole, or nothing is recorded of it.</exception>
     public static async Task<IReadOnlyList<TreePath>> FindMissingAsync(IBaselines baselines, string job, IStore store, CancellationToken cancellation)
     {
-        ArgumentNullException.ThrowIfNull(baselines);
-        ArgumentNullException.ThrowIfNull(store);
         if (await baselines.FindPairAsync(job, store.Facts.Uuid, cancellation) is not { } pair) throw new StoreException(store.Facts.Name, TreePath.Root, StoreFault.Refused, "nothing is recorded of this copy");
         var (missing, counts) = (new List<TreePath>(), new ScanCounts());
         await using var scan = new PairScan(baselines, pair, null, store, new ListRequest(Scope.All, FilterSet.Empty), counts, cancellation);

@@ -42,7 +42,6 @@ public sealed record RestoreMark(TreePath Path, string Command, DateTimeOffset S
     /// <summary>The marks in a store.</summary>
     public static async ValueTask<List<RestoreMark>> ReadAsync(IStore store, CancellationToken cancellation)
     {
-        ArgumentNullException.ThrowIfNull(store);
         var marks = new List<RestoreMark>();
         if (store.GetCapability<ISystemFileStore>() is not { } files)
             return marks;
@@ -60,14 +59,12 @@ public sealed record RestoreMark(TreePath Path, string Command, DateTimeOffset S
     /// <summary>Whether this restore does all that another one does.</summary>
     public bool Covers(RestoreMark other)
     {
-        ArgumentNullException.ThrowIfNull(other);
         return other.Name == Name || (!IsSelection && (Path.IsRoot || other.Path == Path || other.Path.IsBelow(Path)));
     }
 
     /// <summary>Writes it to a store.</summary>
     public async ValueTask WriteAsync(IStore store, CancellationToken cancellation)
     {
-        ArgumentNullException.ThrowIfNull(store);
         var text = JsonRecord.Write(
             Version,
             json =>
@@ -87,7 +84,6 @@ public sealed record RestoreMark(TreePath Path, string Command, DateTimeOffset S
     /// <summary>Deletes it from a store.</summary>
     public async ValueTask DeleteAsync(IStore store, CancellationToken cancellation)
     {
-        ArgumentNullException.ThrowIfNull(store);
         if (store.GetCapability<ISystemFileStore>() is { } files)
             await files.DeleteSystemFileAsync(Folder, Name, cancellation);
     }

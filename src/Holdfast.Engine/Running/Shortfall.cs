@@ -11,7 +11,6 @@ public static class Shortfall
     /// <param name="unlisted">Directories that could not be listed.</param>
     public static string? Of(Tally tally, long unlisted = 0)
     {
-        ArgumentNullException.ThrowIfNull(tally);
         var parts = new List<string>(3);
         if (tally.Failed > 0) parts.Add($"{HumanFormat.Count(tally.Failed)} failed");
         if (tally.Changed > 0) parts.Add($"{HumanFormat.Of(tally.Changed, "file")} skipped: changed since the plan");
@@ -22,7 +21,6 @@ public static class Shortfall
     /// <summary>The reasons that belong to <see cref="Of"/>. Failed operations are only counted.</summary>
     public static RunReasons ReasonsOf(Tally tally, long unlisted = 0)
     {
-        ArgumentNullException.ThrowIfNull(tally);
         return (tally.Changed > 0 ? RunReasons.ChangedFiles : RunReasons.None)
             | (unlisted > 0 ? RunReasons.UnlistedDirectories : RunReasons.None);
     }

@@ -67,7 +67,6 @@ public sealed class StoreWriter(IStateDb state, RunRequest request, TimeProvider
 
     private static async ValueTask<(bool IsThere, WriterRecord? Record)> ReadAsync(IStore store, string file, CancellationToken cancellation)
     {
-        ArgumentNullException.ThrowIfNull(store);
         if (store.GetCapability<ISystemFileStore>() is not { } files) return (false, null);
         return await ReadTextAsync(files, file, cancellation) is { } text ? (true, WriterRecord.Read(text)) : (false, null);
     }
@@ -82,7 +81,6 @@ public sealed class StoreWriter(IStateDb state, RunRequest request, TimeProvider
     /// <summary>Whether another installation writes to a store.</summary>
     public static async ValueTask<bool> IsOthersAsync(IStateDb state, IStore store, CancellationToken cancellation)
     {
-        ArgumentNullException.ThrowIfNull(state);
         var (isThere, last) = await ReadAsync(store, cancellation);
         return isThere && await state.Stores.FindWriterAsync(store.Facts, last?.Run, cancellation) is { Run: false, TakesOver: false, IsResumed: false };
     }

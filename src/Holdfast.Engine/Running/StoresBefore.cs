@@ -17,7 +17,6 @@ public sealed class StoresBefore
     /// <summary>Reads the records; must be called before the stores are opened.</summary>
     public static async ValueTask<StoresBefore> ReadAsync(IKnownStores stores, CancellationToken cancellation)
     {
-        ArgumentNullException.ThrowIfNull(stores);
         return new StoresBefore(await stores.ListAsync(cancellation));
     }
 
@@ -39,7 +38,6 @@ public sealed class StoresBefore
 
     private IEnumerable<KnownStore> Seen(StoreFacts facts)
     {
-        ArgumentNullException.ThrowIfNull(facts);
         return _known[(facts.Name, facts.Location)];
     }
 }

@@ -40,8 +40,6 @@ public sealed class SettledEntries(SettledFiles files, Func<SettledFiles, Cancel
     /// <summary>Whether source and destination list the same files, and as they did when these were found settled.</summary>
     public bool AreStillSettled(PackedFiles source, PackedFiles destination)
     {
-        ArgumentNullException.ThrowIfNull(source);
-        ArgumentNullException.ThrowIfNull(destination);
         return source.Count == Count && destination.Count == Count && source.First == files.First && destination.First == files.First
             && source.ComputeDigest().AsSpan().SequenceEqual(files.SourceDigest.Span) && destination.ComputeDigest().AsSpan().SequenceEqual(files.DestinationDigest.Span);
     }

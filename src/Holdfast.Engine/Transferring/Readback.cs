@@ -15,7 +15,6 @@ public sealed class Readback(IStore destination)
     /// <returns>Whether names were changed.</returns>
     public async ValueTask<bool> CheckAsync(IList<Outcome> outcomes, string run)
     {
-        ArgumentNullException.ThrowIfNull(outcomes);
         var changed = false;
         for (var i = 0; i < outcomes.Count; i++)
         {
@@ -33,7 +32,6 @@ public sealed class Readback(IStore destination)
     /// <summary>Hashes a file as stored on the medium; null if it changed meanwhile.</summary>
     public async ValueTask<ContentHash?> HashAsync(Entry written, HashKind kind)
     {
-        ArgumentNullException.ThrowIfNull(written);
         await using var reader = destination.GetCapability<IReadbackStore>() is { } store
             ? await store.OpenReadbackAsync(written, CancellationToken.None)
             : await destination.OpenReadAsync(written, CancellationToken.None);

@@ -74,7 +74,6 @@ public sealed record RootHash
     public static async ValueTask<RootHash> OfAsync(
         IAsyncEnumerable<BaselineEntry> baseline, TreeSide side, Fidelity common, Action<DirectoryHash>? directory, CancellationToken cancellation)
     {
-        ArgumentNullException.ThrowIfNull(baseline);
         using var hasher = new RootHasher(side, common, directory);
         await foreach (var row in baseline.WithCancellation(cancellation)) hasher.Add(row);
         return hasher.Finish();

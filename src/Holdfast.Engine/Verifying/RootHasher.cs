@@ -40,7 +40,6 @@ public sealed class RootHasher : IDisposable
     /// <param name="directory">Called for every directory after all directories below it; null for none.</param>
     public RootHasher(TreeSide side, Fidelity common, Action<DirectoryHash>? directory = null)
     {
-        ArgumentNullException.ThrowIfNull(common);
         (_side, _common, _onDirectory) = (side, common, directory);
     }
 
@@ -48,7 +47,6 @@ public sealed class RootHasher : IDisposable
     /// <exception cref="InvalidDataException">It is out of order.</exception>
     public void Add(BaselineEntry row)
     {
-        ArgumentNullException.ThrowIfNull(row);
         var key = CanonicalOrder.Key(row.Path, row.IsDirectory);
         if (_lastKey is { } last && last.AsSpan().SequenceCompareTo(key) >= 0)
             throw new InvalidDataException($"the baseline came out of order: {row.Path} after {CanonicalOrder.FromKey(last).Path}");

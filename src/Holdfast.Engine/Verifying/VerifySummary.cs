@@ -31,9 +31,6 @@ public sealed record VerifySummary
     /// <param name="findings">Findings the run left open, with how often each was seen.</param>
     public static VerifySummary Of(string source, string destination, RootHash sourceHash, RootHash destinationHash, RunRecord run, IEnumerable<Finding> findings)
     {
-        ArgumentNullException.ThrowIfNull(sourceHash);
-        ArgumentNullException.ThrowIfNull(destinationHash);
-        ArgumentNullException.ThrowIfNull(run);
         var differences = new SortedDictionary<string, long>(StringComparer.Ordinal);
         foreach (var finding in findings.Where(finding => finding.Severity > Severity.Info))
             differences[finding.Code] = differences.GetValueOrDefault(finding.Code) + 1;

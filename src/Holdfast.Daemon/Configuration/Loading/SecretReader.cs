@@ -29,7 +29,6 @@ public sealed class SecretReader(IPathResolver paths, Func<string, string?> vari
     /// <inheritdoc/>
     public async ValueTask<string> ReadAllAsync(Secret secret, CancellationToken cancellation)
     {
-        ArgumentNullException.ThrowIfNull(secret);
         return secret.Place switch
         {
             SecretPlace.File => await FromFileAsync(secret.Value, cancellation),

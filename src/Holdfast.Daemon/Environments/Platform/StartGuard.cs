@@ -21,7 +21,6 @@ public static class StartGuard
     /// <returns>The exit code.</returns>
     public static async Task<int> RunAsync(TextReader input, TimeProvider time)
     {
-        ArgumentNullException.ThrowIfNull(input);
         // What ends the other process from a terminal, or with its service, is sent to this one too.
         var signals = Signals.Select(signal => PosixSignalRegistration.Create(signal, context => context.Cancel = true)).ToArray();
         try

@@ -14,7 +14,6 @@ internal static partial class LogLines
     /// <summary>The record of a line; null for what is no line of a log, such as one that was cut short.</summary>
     public static LogRecord? Read(string line)
     {
-        ArgumentNullException.ThrowIfNull(line);
         return line.StartsWith('{') ? OfJson(line) : OfText(line);
     }
 

@@ -17,7 +17,6 @@ internal sealed class RunLines(RingSink? ring, string? logFile)
     /// <exception cref="IOException">A file of the log cannot be read.</exception>
     public IEnumerable<LogRecord> Of(RunRecord run)
     {
-        ArgumentNullException.ThrowIfNull(run);
         return All(run).Where(record => IsOf(record, run));
     }
 

@@ -29,8 +29,6 @@ public static class MergeProgram
     /// <returns>The exit code: 0 when it has done all it could, 1 when nothing could be merged, 2 when nothing was asked.</returns>
     public static int Run(IReadOnlyList<string> directories, TextReader input, TextWriter output, TimeProvider time)
     {
-        ArgumentNullException.ThrowIfNull(input);
-        ArgumentNullException.ThrowIfNull(output);
         try
         {
             if (directories is [var from, var to, var notes]) MergeSite.Confine([.. CurrentProgram.Words(), Word, Confined], from, to, notes);

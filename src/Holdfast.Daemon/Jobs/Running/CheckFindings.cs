@@ -26,7 +26,6 @@ public sealed class CheckFindings(IStateDb state)
     /// <summary>The job that was checked, for such a name; null for any other name.</summary>
     public static string? WriterOf(string key)
     {
-        ArgumentNullException.ThrowIfNull(key);
         return key.StartsWith(Prefix, StringComparison.Ordinal) ? key[Prefix.Length..] : null;
     }
 
@@ -59,7 +58,6 @@ public sealed class CheckFindings(IStateDb state)
     /// </summary>
     public async ValueTask SettleAsync(RunRecord ended, Scope scope, CancellationToken cancellation)
     {
-        ArgumentNullException.ThrowIfNull(ended);
         var open = await OpenAsync(ended.Job, ended.Destination, cancellation);
         if (open.Count == 0) return;
         var left = open.Select(one => one.Finding)

@@ -22,7 +22,6 @@ public sealed class LiveRuns
     /// <summary>Adds a run, until the returned object is disposed.</summary>
     public IDisposable Begin(RunRecord run, RunProgress progress)
     {
-        ArgumentNullException.ThrowIfNull(run);
         _runs[run.Id] = (run, progress);
         // Null without a listener.
         var trace = Traces.StartActivity($"run {run.Job}")?.SetTag("holdfast.run", run.Id).SetTag("holdfast.job", run.Job).SetTag("holdfast.destination", run.Destination);

@@ -6,7 +6,6 @@ internal static class AfterChains
     /// <summary>Why the chains cannot work, or null when they can.</summary>
     public static string? Problem(IReadOnlyCollection<ScheduledJob> jobs)
     {
-        ArgumentNullException.ThrowIfNull(jobs);
         var byName = new Dictionary<string, ScheduledJob>(StringComparer.Ordinal);
         foreach (var job in jobs)
         {

@@ -35,7 +35,6 @@ internal sealed class CronExpression
     /// <exception cref="CronException">It cannot be read, or names a date that never comes.</exception>
     public static CronExpression Parse(string text)
     {
-        ArgumentNullException.ThrowIfNull(text);
         var expression = new CronExpression(text, ParseFields(text, Expand(text)));
         return expression.Next(DateTimeOffset.UnixEpoch, TimeZoneInfo.Utc) is null
             ? throw new CronException(text, 1, "this date never occurs")
@@ -45,7 +44,6 @@ internal sealed class CronExpression
     /// <summary>The first moment after <paramref name="after"/> at which it is due; null when there is none before the calendar ends.</summary>
     public DateTimeOffset? Next(DateTimeOffset after, TimeZoneInfo zone)
     {
-        ArgumentNullException.ThrowIfNull(zone);
         // The day before is looked at too: where clocks go back over midnight, yesterday's last hour comes after today's first.
         var day = TimeZoneInfo.ConvertTime(after, zone).Date;
         day = day == DateTime.MinValue.Date ? day : day.AddDays(-1);

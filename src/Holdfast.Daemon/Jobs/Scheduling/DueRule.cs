@@ -80,7 +80,6 @@ internal static class DueRule
     /// <summary>The next time a job starts by itself; null when nothing will start it.</summary>
     public static Due? Next(ScheduledJob job, in JobSituation now)
     {
-        ArgumentNullException.ThrowIfNull(job);
         var reasons = new List<Due>();
         if (now.Pending is { } pending) reasons.Add(new Due(now.Since, pending, true));
         if (Full(job, now) is { } full) reasons.Add(new Due(full, RunTrigger.Schedule, true));
@@ -98,7 +97,6 @@ internal static class DueRule
     /// <summary>The time of the next full run; null when none is scheduled.</summary>
     public static DateTimeOffset? Full(ScheduledJob job, in JobSituation now)
     {
-        ArgumentNullException.ThrowIfNull(job);
         var last = now.LastFull ?? now.Since;
         // While changes are reported, full scans are only needed to find what was missed.
         var isRescan = job.Watches.Count > 0 && (now.IsWatched || job.Every is null);

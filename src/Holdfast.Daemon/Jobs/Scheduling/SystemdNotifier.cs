@@ -27,7 +27,6 @@ internal sealed class SystemdNotifier : IDisposable
     /// <param name="processId">Number of this process.</param>
     public static SystemdNotifier From(IReadOnlyDictionary<string, string> environment, int processId)
     {
-        ArgumentNullException.ThrowIfNull(environment);
         if (environment.GetValueOrDefault("NOTIFY_SOCKET") is not { Length: > 1 } path || path[0] is not ('/' or '@')) return new SystemdNotifier(null, null);
         // '@' stands for the NUL with which names outside the file system begin.
         var supervisor = new UnixDomainSocketEndPoint(path[0] == '@' ? "\0" + path[1..] : path);
@@ -52,7 +51,6 @@ internal sealed class SystemdNotifier : IDisposable
     /// <param name="cancellation">Ends it.</param>
     public async Task KeepTellingAsync(Func<bool> isAlive, TimeProvider time, CancellationToken cancellation)
     {
-        ArgumentNullException.ThrowIfNull(isAlive);
         if (WatchdogInterval is not { } interval) return;
         using var timer = new PeriodicTimer(interval, time);
         try

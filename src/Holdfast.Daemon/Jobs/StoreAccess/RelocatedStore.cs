@@ -30,7 +30,6 @@ internal sealed class RelocatedStore(IStore inner, TreePath inside, TreePath pat
 
     public override async ValueTask<IContentReader> OpenReadAsync(Entry expected, CancellationToken cancellation)
     {
-        ArgumentNullException.ThrowIfNull(expected);
         return new RelocatedReader(await Inner.OpenReadAsync(expected with { Path = Inside(expected.Path) }, cancellation), this);
     }
 

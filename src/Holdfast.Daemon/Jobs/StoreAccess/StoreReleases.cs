@@ -35,7 +35,6 @@ public sealed class StoreReleases(TimeProvider time)
     /// <exception cref="StoreException">It was released.</exception>
     public void Check(string store)
     {
-        ArgumentNullException.ThrowIfNull(store);
         lock (_lock)
         {
             if (_released.ContainsKey(StoreOf(store))) throw new StoreException(store, TreePath.Root, StoreFault.Unavailable, Reason);

@@ -38,7 +38,6 @@ public sealed class UnavailableStores(TimeProvider time, bool isLasting)
     /// <summary>Recalls, once, since when the stores are away that were when a process last looked.</summary>
     public async ValueTask LoadAsync(IEvents events, CancellationToken cancellation)
     {
-        ArgumentNullException.ThrowIfNull(events);
         if (_isLoaded) return;
         foreach (var problem in (await events.ReportedAsync(cancellation)).Where(one => one.Code == ProblemCodes.StoreUnavailable))
             _recalled.TryAdd(problem.Subject!, NotAfter(time.GetUtcNow(), problem.Since!.Value));

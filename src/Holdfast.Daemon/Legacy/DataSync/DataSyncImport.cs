@@ -71,7 +71,6 @@ public static class DataSyncImport
     /// <summary>Reads the old file, finds the trees, and writes the new configuration as text.</summary>
     public static DataSyncResult Import(DataSyncRequest request)
     {
-        ArgumentNullException.ThrowIfNull(request);
         var lines = new List<ImportedLine>();
         var errors = new List<ConfigError>();
         var here = Path.GetDirectoryName(Path.GetFullPath(request.File)) ?? "/";
@@ -119,7 +118,6 @@ public static class DataSyncImport
     /// <returns>What became of each, with the command that enables it again.</returns>
     public static async Task<IReadOnlyList<ImportedLine>> DisableAsync(DataSyncRequest request, CancellationToken cancellation)
     {
-        ArgumentNullException.ThrowIfNull(request);
         var results = await new LegacySyncSwitch(request.LegacySync, TimeProvider.System).DisableAsync(request.Destinations, cancellation);
         return [.. results.Select(result => result.Problem is { } problem
             ? new ImportedLine(0, "", $"not disabled: {result.Sync.State}: {problem}. Disable it with: {result.Sync.Disable}", true)

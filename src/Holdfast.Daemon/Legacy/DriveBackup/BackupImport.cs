@@ -56,7 +56,6 @@ public static class BackupImport
     /// <summary>Reads the old files, and writes the new configuration as text.</summary>
     public static BackupResult Import(BackupRequest request)
     {
-        ArgumentNullException.ThrowIfNull(request);
         var errors = new List<ConfigError>();
         var file = new Origin(OriginKind.File, request.File);
         var root = YamlReader.Read(request.Text, request.File, errors);

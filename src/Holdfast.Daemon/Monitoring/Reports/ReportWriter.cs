@@ -56,7 +56,6 @@ internal sealed class ReportWriter(HoldfastConfig config, StatusReader status, F
     /// <summary>One report as it was written; null when there is none of that name.</summary>
     public byte[]? Read(string name)
     {
-        ArgumentNullException.ThrowIfNull(name);
         return _directory.Read(name);
     }
 

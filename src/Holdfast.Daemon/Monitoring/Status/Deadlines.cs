@@ -19,8 +19,6 @@ public static class Deadlines
     /// <summary>Until when it promises to succeed; null when it promises nothing. A job that follows others has the time of the latest of them.</summary>
     public static DateTimeOffset? Due(HoldfastConfig config, JobConfig job, DateTimeOffset? last)
     {
-        ArgumentNullException.ThrowIfNull(config);
-        ArgumentNullException.ThrowIfNull(job);
         if (last is not { } begun) return null;
         if (job.LateAfter is { } promised) return begun + promised;
         DateTimeOffset? due = null;
@@ -32,16 +30,12 @@ public static class Deadlines
     /// <summary>How long it may go without success; null when the calendar says so, or nothing.</summary>
     public static TimeSpan? Promise(HoldfastConfig config, JobConfig job)
     {
-        ArgumentNullException.ThrowIfNull(config);
-        ArgumentNullException.ThrowIfNull(job);
         return job.LateAfter ?? Interval(config, job) * 2 ?? (job.Cron is not null ? null : job.After.Select(config.FindJob).OfType<JobConfig>().Select(before => Promise(config, before)).Max());
     }
 
     /// <summary>The longest time from one run to the next that is in order; null when nothing says one. A job that watches makes a full pass at its rescan alone.</summary>
     public static TimeSpan? Interval(HoldfastConfig config, JobConfig job)
     {
-        ArgumentNullException.ThrowIfNull(config);
-        ArgumentNullException.ThrowIfNull(job);
         if (!config.Watches(job)) return job.Every;
         return job.Every is { } every && every > job.Rescan ? every : job.Rescan;
     }

@@ -26,7 +26,6 @@ internal static class ArchiveSource
     /// <exception cref="EncryptionException">None can be opened.</exception>
     public static async Task<T> ReadAsync<T>(string from, string? store, string? machine, DateTimeOffset? at, ConfigSources sources, string passphrase, Func<Func<Stream, Task>, Task<T>> take, Action<string> note, TimeProvider time, CancellationToken cancellation)
     {
-        ArgumentNullException.ThrowIfNull(from);
         if (File.Exists(from) && !IsYaml(from))
         {
             if (at is not null) throw new JobException($"{from} is one archive; --at needs a bucket with versioning");
