@@ -1,5 +1,4 @@
 using System.Text;
-using Holdfast.Daemon.Cluster;
 using Holdfast.Daemon.Cluster.Agent;
 using Holdfast.Daemon.Cluster.Identity;
 using Holdfast.Daemon.Configuration;
@@ -9,7 +8,6 @@ using Holdfast.Engine.Cluster;
 using Holdfast.Engine.Guarding;
 using Holdfast.Engine.Model;
 using Holdfast.Engine.Recording;
-using Holdfast.Engine.Running;
 using Holdfast.Formatting;
 
 namespace Holdfast.Daemon.Kinds.Distribute;

@@ -1,5 +1,4 @@
 using Holdfast.Daemon.Configuration;
-using Holdfast.Daemon.Environments;
 using Holdfast.Daemon.Jobs.StoreAccess;
 using Holdfast.Daemon.Restoring;
 using Holdfast.Engine;

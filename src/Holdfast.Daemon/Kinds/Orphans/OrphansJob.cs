@@ -9,7 +9,6 @@ using Holdfast.Engine.Guarding;
 using Holdfast.Engine.Model;
 using Holdfast.Engine.Planning;
 using Holdfast.Engine.Recording;
-using Holdfast.Engine.Running;
 using Holdfast.Formatting;
 
 namespace Holdfast.Daemon.Kinds.Orphans;

@@ -1,7 +1,6 @@
 using System.Globalization;
 using Holdfast.Adapters.Files;
 using Holdfast.Contracts.Commands;
-using Holdfast.Daemon.Cluster;
 using Holdfast.Daemon.Cluster.Agent;
 using Holdfast.Daemon.Configuration;
 using Holdfast.Daemon.Jobs.Running;

@@ -1,5 +1,3 @@
-using Holdfast.Daemon.Restoring;
-using Holdfast.Daemon.Restoring.SelfBackup;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
 

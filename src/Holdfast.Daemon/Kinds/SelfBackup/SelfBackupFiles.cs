@@ -2,7 +2,6 @@ using Holdfast.Adapters.Files;
 using Holdfast.Adapters.Secrets;
 using Holdfast.Daemon.Configuration;
 using Holdfast.Daemon.Jobs.StoreAccess;
-using Holdfast.Daemon.Restoring;
 using Holdfast.Daemon.Restoring.SelfBackup;
 using Holdfast.State;
 using Holdfast.State.Registry;

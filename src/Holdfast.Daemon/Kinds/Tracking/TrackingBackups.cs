@@ -1,7 +1,5 @@
 using System.Globalization;
 using Holdfast.Adapters.Files;
-using Holdfast.Daemon.Environments;
-using Holdfast.Daemon.Environments.Platform;
 
 namespace Holdfast.Daemon.Kinds.Tracking;
 

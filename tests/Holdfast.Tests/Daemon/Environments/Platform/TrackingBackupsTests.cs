@@ -1,5 +1,4 @@
 using Holdfast.Adapters.Files;
-using Holdfast.Daemon.Environments.Platform;
 using Holdfast.Daemon.Kinds.Tracking;
 using Holdfast.TestKit;
 

@@ -1,6 +1,5 @@
 using Holdfast.Daemon.Configuration;
 using Holdfast.Daemon.Environments;
-using Holdfast.Daemon.Environments.Platform;
 using Holdfast.Daemon.Kinds.Tracking;
 using Holdfast.Engine.Model;
 using Holdfast.State;

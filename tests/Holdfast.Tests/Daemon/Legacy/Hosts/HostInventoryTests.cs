@@ -1,4 +1,3 @@
-using Holdfast.Daemon.Cluster.Agent;
 using Holdfast.Daemon.Kinds.Replicate;
 using Holdfast.Daemon.Legacy.Hosts;
 using Holdfast.Engine.Model;

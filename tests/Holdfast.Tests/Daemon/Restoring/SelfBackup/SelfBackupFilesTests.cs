@@ -1,7 +1,6 @@
 using Holdfast.Adapters.Files;
 using Holdfast.Daemon.Configuration.Loading;
 using Holdfast.Daemon.Kinds.SelfBackup;
-using Holdfast.Daemon.Restoring.SelfBackup;
 using Holdfast.TestKit;
 
 namespace Holdfast.Tests.Daemon.Restoring.SelfBackup;
