@@ -1,6 +1,5 @@
 using Holdfast.Daemon.Api.Accounts;
 using Microsoft.AspNetCore.Builder;
-using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
 
 namespace Holdfast.Daemon.Api;

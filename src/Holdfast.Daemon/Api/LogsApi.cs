@@ -5,7 +5,6 @@ using Holdfast.Contracts.Commands;
 using Holdfast.Daemon.Api.Accounts;
 using Holdfast.Daemon.Jobs.Logging;
 using Microsoft.AspNetCore.Builder;
-using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
 
 namespace Holdfast.Daemon.Api;

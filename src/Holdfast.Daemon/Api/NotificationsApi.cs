@@ -3,7 +3,6 @@ using Holdfast.Daemon.Api.Accounts;
 using Holdfast.Daemon.Api.Commands;
 using Holdfast.Engine.Abstractions;
 using Microsoft.AspNetCore.Builder;
-using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
 
 namespace Holdfast.Daemon.Api;

@@ -4,7 +4,6 @@ using Holdfast.Daemon.Api.Accounts;
 using Holdfast.Daemon.Api.Commands;
 using Holdfast.Daemon.Restoring;
 using Microsoft.AspNetCore.Builder;
-using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
 
 namespace Holdfast.Daemon.Api;

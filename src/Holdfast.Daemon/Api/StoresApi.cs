@@ -6,7 +6,6 @@ using Holdfast.Daemon.Jobs.Running;
 using Holdfast.Daemon.Jobs.StoreAccess;
 using Holdfast.Daemon.Monitoring.Health;
 using Microsoft.AspNetCore.Builder;
-using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
 
 namespace Holdfast.Daemon.Api;

@@ -3,7 +3,6 @@ using Holdfast.Daemon.Api.Accounts;
 using Holdfast.Daemon.Configuration;
 using Holdfast.Engine.Model;
 using Microsoft.AspNetCore.Builder;
-using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
 
 namespace Holdfast.Daemon.Api;

@@ -1,6 +1,5 @@
 using Holdfast.Daemon.Configuration;
 using Holdfast.Daemon.Jobs.Running;
-using Holdfast.Daemon.Jobs.Scheduling;
 using Holdfast.Daemon.Jobs.StoreAccess;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Cluster;
