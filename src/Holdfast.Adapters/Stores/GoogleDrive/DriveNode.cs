@@ -95,7 +95,7 @@ internal sealed class DriveNode
             Size = kind == DriveKind.File ? file.Size ?? 0 : 0,
             Mtime = DriveProperties.TimeOf(file),
             Mode = mode == 0 ? kind == DriveKind.Folder ? Modes.O755 : kind is DriveKind.Shortcut or DriveKind.Unexportable
-                ? Modes.O777 : Modes.O644 : DriveProperties.Masked(kind == DriveKind.Folder ? EntryKind.Directory : EntryKind.File, mode & Modes.O7777),
+                ? Modes.O777 : Modes.O644 : RecordedMetadata.KeptMode(kind == DriveKind.Folder ? EntryKind.Directory : EntryKind.File, mode & Modes.O7777),
             Uid = DriveProperties.NumberOf(file, DriveProperties.Uid),
             Gid = DriveProperties.NumberOf(file, DriveProperties.Gid),
             Inode = kind switch

@@ -28,7 +28,6 @@ internal static class DriveProperties
     private const string Target = "hf-to";
     private const string Name = "hf-name";
     private const int PieceBytes = 84;
-    private const int SetIdBits = Modes.O6000;
     private const long Millisecond = 1_000_000;
 
     /// <summary>Whether a property is one of Holdfast.</summary>
@@ -53,14 +52,11 @@ internal static class DriveProperties
     {
         var words = new JsonObject { [Uid] = Text(entry.Uid), [Gid] = Text(entry.Gid), [Mtime] = Text(entry.Mtime), [Was] = null };
         var type = entry.Kind switch { EntryKind.Directory => FileType.Directory, EntryKind.Symlink => FileType.Symlink, _ => FileType.Regular };
-        words[Mode] = Convert.ToString(type | Masked(entry.Kind, entry.Mode), 8);
+        words[Mode] = Convert.ToString(type | RecordedMetadata.KeptMode(entry.Kind, entry.Mode), 8);
         if (entry.Kind == EntryKind.Symlink) Put(words, Target, entry.Target.Span);
         if (DriveNames.Shown(name) != name) Put(words, Name, DriveNames.Bytes(name));
         return words;
     }
-
-    /// <summary>The part of a mode that is stored.</summary>
-    public static int Masked(EntryKind kind, int mode) => kind == EntryKind.Directory ? mode & Modes.O7777 : mode & Modes.O7777 & ~SetIdBits;
 
     /// <summary>Whether a file represents a symbolic link.</summary>
     public static bool IsLink(DriveFile file) => file.Size is null or 0 && (ModeOf(file) & FileType.Mask) == FileType.Symlink;

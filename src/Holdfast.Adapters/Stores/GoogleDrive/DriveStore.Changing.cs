@@ -6,164 +6,190 @@ namespace Holdfast.Adapters.Stores.GoogleDrive;
 /// <content>Directories, metadata, names, trash, and deleting.</content>
 internal sealed partial class DriveStore
 {
-    /// <inheritdoc/>
     public async ValueTask<Entry> MakeDirectoryAsync(Entry wanted, CancellationToken cancellation)
     {
         var path = wanted.Path;
-        CheckWritable(path);
-        CheckName(path);
+        CheckChange(path);
         var tree = await TreeAsync(cancellation);
         var folder = ParentOf(tree, path);
-        using var held = await HoldAsync(path, cancellation);
+        using var held = await _names.LockAsync(path, cancellation);
         await CheckFreeAsync(tree, path, cancellation);
         var words = WordsOf(wanted with { Kind = EntryKind.Directory });
-        (words["mimeType"], words["id"], words["parents"]) = (DriveFile.FolderMime, await NewIdAsync(cancellation), new JsonArray(folder.Id));
+        (words["mimeType"], words["id"], words["parents"]) = (
+            DriveFile.FolderMime,
+            await NewIdAsync(cancellation),
+            new JsonArray(folder.Id)
+        );
         return EntryOf(tree, path, View.Put(await Service.MakeAsync(words, path, cancellation)));
     }
 
-    /// <inheritdoc/>
-    public async ValueTask<Entry> SetMetadataAsync(Entry expected, Metadata metadata, AclRule acl, CancellationToken cancellation)
+    public async ValueTask<Entry> SetMetadataAsync(
+        Entry expected,
+        Metadata metadata,
+        AclRule acl,
+        CancellationToken cancellation
+    )
     {
         var path = expected.Path;
-        CheckWritable(path);
-        if (!path.IsRoot) CheckName(path);
-        if (expected.Kind == EntryKind.Special) throw StoreErrors.SpecialFile(_name, path);
+        CheckMetadataChange(expected);
         var tree = await TreeAsync(cancellation);
-        var wanted = Dressed(expected, metadata);
+        var wanted = RecordedMetadata.Apply(expected, metadata);
         if (path.IsRoot)
         {
-            if (wanted != expected) await _own.NoteRootAsync(wanted, cancellation);
+            if (wanted != expected)
+                await _own.NoteRootAsync(wanted, cancellation);
             return wanted;
         }
         string id;
-        if (expected.IsDirectory) id = DriveListing.Find(tree, path) is { Node.IsFolder: true } there ? there.Node.Id : throw StoreErrors.Gone(_name, path);
-        else id = (await ExpectedAsync(tree, expected, cancellation)).Id;
-        if (wanted == expected) return expected;
+        if (expected.IsDirectory)
+            id = DriveListing.Find(tree, path) is { Node.IsFolder: true } there
+                ? there.Node.Id
+                : throw StoreErrors.Gone(Name, path);
+        else
+            id = (await ExpectedAsync(tree, expected, cancellation)).Id;
+        if (wanted == expected)
+            return expected;
         var words = WordsOf(wanted);
         words.Remove("name");
         return EntryOf(tree, path, View.Put(await Service.PatchAsync(id, words, null, path, cancellation)));
     }
 
-    /// <inheritdoc/>
-    public ValueTask<Entry> ReadXattrsAsync(Entry entry, CancellationToken cancellation) => ValueTask.FromResult(entry with { Xattrs = Xattrs.None });
+    public ValueTask<Entry> ReadXattrsAsync(Entry entry, CancellationToken cancellation) =>
+        ValueTask.FromResult(entry with { Xattrs = Xattrs.None });
 
-    /// <inheritdoc/>
     public async ValueTask<Entry> MoveAsync(Entry expected, TreePath to, CancellationToken cancellation)
     {
         var path = expected.Path;
-        CheckWritable(path);
-        CheckName(path);
+        CheckChange(path);
         CheckName(to);
         var tree = await TreeAsync(cancellation);
         var folder = ParentOf(tree, to);
-        using var held = await HoldAsync(to, cancellation);
+        using var held = await _names.LockAsync(to, cancellation);
         var (id, parent) = await StandingAsync(tree, expected, cancellation);
         await CheckFreeAsync(tree, to, cancellation);
         var name = DriveNames.Text(to.Name);
-        var words = new JsonObject { ["name"] = DriveNames.Shown(name), ["modifiedTime"] = DriveProperties.Stamp(expected.Mtime) }.With(DriveProperties.Of(expected with { Path = to }, name));
-        var file = await Service.PatchAsync(id, words, parent == folder.Id ? null : (folder.Id, parent), path, cancellation);
+        var words = new JsonObject
+        {
+            ["name"] = DriveNames.Shown(name),
+            ["modifiedTime"] = DriveProperties.Stamp(expected.Mtime),
+        }.With(DriveProperties.Of(expected with { Path = to }, name));
+        var file = await Service.PatchAsync(
+            id,
+            words,
+            parent == folder.Id ? null : (folder.Id, parent),
+            path,
+            cancellation
+        );
         return EntryOf(tree, to, View.Put(file));
     }
 
-    /// <inheritdoc/>
     public async ValueTask DeleteAsync(Entry expected, CancellationToken cancellation)
     {
         var path = expected.Path;
-        CheckWritable(path);
-        CheckName(path);
+        CheckChange(path);
         var tree = await TreeAsync(cancellation);
         var (id, _) = await StandingAsync(tree, expected, cancellation);
-        if (expected.IsDirectory) await CheckEmptyAsync(tree, id, path, cancellation);
+        if (expected.IsDirectory)
+            await CheckEmptyAsync(tree, id, path, cancellation);
         await Service.PatchAsync(id, new JsonObject { ["trashed"] = true }, null, path, cancellation);
         View.Remove(id);
     }
 
-    /// <inheritdoc/>
     public async ValueTask DeleteWholeAsync(TreePath path, CancellationToken cancellation)
     {
-        CheckWritable(path);
-        CheckName(path);
-        if (DriveListing.Find(await TreeAsync(cancellation), path) is not { Node: { IsFolder: true, Id: var id } }) return;
+        CheckChange(path);
+        if (DriveListing.Find(await TreeAsync(cancellation), path) is not { Node: { IsFolder: true, Id: var id } })
+            return;
         await Service.RemoveAsync(id, path, cancellation);
         View.Remove(id);
     }
 
-    /// <inheritdoc/>
     public async ValueTask<TreePath> DiscardAsync(Entry expected, string run, CancellationToken cancellation)
     {
         var path = expected.Path;
-        CheckWritable(path);
-        CheckName(path);
+        CheckChange(path);
         var tree = await TreeAsync(cancellation);
         var (id, parent) = await StandingAsync(tree, expected, cancellation);
-        if (expected.IsDirectory) await CheckEmptyAsync(tree, id, path, cancellation);
+        if (expected.IsDirectory)
+            await CheckEmptyAsync(tree, id, path, cancellation);
         var place = await _trash.MoveAsync(id, parent, expected, run, cancellation);
         View.Remove(id);
         return place;
     }
 
-    /// <inheritdoc/>
-    public ValueTask<TreePath?> FindAsync(string run, Entry was, CancellationToken cancellation) => _trash.FindAsync(run, was, _formats, cancellation);
+    public ValueTask<TreePath?> FindAsync(string run, Entry was, CancellationToken cancellation) =>
+        _trash.FindAsync(run, was, _formats, cancellation);
 
-    /// <inheritdoc/>
     public async ValueTask<Entry> RecoverAsync(TreePath trashPath, TreePath to, CancellationToken cancellation)
     {
-        CheckWritable(to);
-        CheckName(to);
+        CheckChange(to);
         var tree = await TreeAsync(cancellation);
-        var (kept, run) = await _trash.LookAsync(trashPath, cancellation) ?? throw StoreErrors.NotInTrash(_name, to, trashPath);
+        var (kept, run) =
+            await _trash.LookAsync(trashPath, cancellation) ?? throw StoreErrors.NotInTrash(Name, to, trashPath);
         var folder = ParentOf(tree, to);
-        using var held = await HoldAsync(to, cancellation);
+        using var held = await _names.LockAsync(to, cancellation);
         await CheckFreeAsync(tree, to, cancellation);
         var entry = EntryOf(tree, to, DriveNode.Of(kept, _formats));
         var name = DriveNames.Text(to.Name);
-        var words = new JsonObject { ["name"] = DriveNames.Shown(name), ["modifiedTime"] = DriveProperties.Stamp(entry.Mtime) }.With(DriveProperties.Of(entry, name));
-        return EntryOf(tree, to, View.Put(await Service.PatchAsync(kept.Id, words, (folder.Id, run), to, cancellation)));
+        var words = new JsonObject
+        {
+            ["name"] = DriveNames.Shown(name),
+            ["modifiedTime"] = DriveProperties.Stamp(entry.Mtime),
+        }.With(DriveProperties.Of(entry, name));
+        return EntryOf(
+            tree,
+            to,
+            View.Put(await Service.PatchAsync(kept.Id, words, (folder.Id, run), to, cancellation))
+        );
     }
 
-    /// <inheritdoc/>
-    public ValueTask<long> MeasureAsync(string run, CancellationToken cancellation) => _trash.MeasureAsync(run, cancellation);
+    public ValueTask<long> MeasureAsync(string run, CancellationToken cancellation) =>
+        _trash.MeasureAsync(run, cancellation);
 
-    /// <inheritdoc/>
-    public ValueTask<IReadOnlyList<TrashedRun>> ListTrashAsync(CancellationToken cancellation) => _trash.ListAsync(cancellation);
+    public ValueTask<IReadOnlyList<TrashedRun>> ListTrashAsync(CancellationToken cancellation) =>
+        _trash.ListAsync(cancellation);
 
-    /// <inheritdoc/>
-    public ValueTask EmptyTrashAsync(string run, CancellationToken cancellation) => _trash.EmptyAsync(run, cancellation);
+    public ValueTask EmptyTrashAsync(string run, CancellationToken cancellation) =>
+        _trash.EmptyAsync(run, cancellation);
 
-    /// <inheritdoc/>
     public ValueTask DropKeptAsync(TreePath trashPath, CancellationToken cancellation)
     {
         CheckWritable(trashPath);
         return _trash.DropAsync(trashPath, cancellation);
     }
 
-    /// <inheritdoc/>
-    public IAsyncEnumerable<Finding> ProbeAsync(CancellationToken cancellation) => new DriveProbe(View, _own, _options, NewIdAsync).LookAsync(cancellation);
+    public IAsyncEnumerable<Finding> ProbeAsync(CancellationToken cancellation) =>
+        new DriveProbe(View, _own, Options, NewIdAsync).LookAsync(cancellation);
 
     /// <summary>Returns id and folder of an entry, if it is still the expected one. The folder is null if it is in none, and only shown at the top.</summary>
-    private async ValueTask<(string Id, string? Parent)> StandingAsync(DriveTree tree, Entry expected, CancellationToken cancellation)
+    private async ValueTask<(string Id, string? Parent)> StandingAsync(
+        DriveTree tree,
+        Entry expected,
+        CancellationToken cancellation
+    )
     {
         if (!expected.IsDirectory)
         {
             var file = await ExpectedAsync(tree, expected, cancellation);
             return (file.Id, file.Parent ?? (View.Place.IsRootHidden ? View.Place.RootNode.Id : null));
         }
-        var there = DriveListing.Find(tree, expected.Path) is { Node.IsFolder: true } found ? found.Node : throw StoreErrors.Gone(_name, expected.Path);
+        var there = DriveListing.Find(tree, expected.Path) is { Node.IsFolder: true } found
+            ? found.Node
+            : throw StoreErrors.Gone(Name, expected.Path);
         return (there.Id, there.HasNoFolder ? null : there.ParentId);
     }
 
     private async ValueTask CheckEmptyAsync(DriveTree tree, string id, TreePath path, CancellationToken cancellation)
     {
         var drive = tree.Find(id)?.Drive;
-        var page = await Service.ListAsync($"{DriveService.Quoted(id)} in parents and trashed = false", drive, null, path, cancellation);
-        if (page.Files.Count > 0 || page.Next is not null) throw StoreErrors.NotEmpty(_name, path);
+        var page = await Service.ListAsync(
+            $"{DriveService.Quoted(id)} in parents and trashed = false",
+            drive,
+            null,
+            path,
+            cancellation
+        );
+        if (page.Files.Count > 0 || page.Next is not null)
+            throw StoreErrors.NotEmpty(Name, path);
     }
-
-    private static Entry Dressed(Entry entry, Metadata metadata) => entry with
-    {
-        Uid = metadata.Parts.HasFlag(MetadataParts.Owner) && metadata.Uid >= 0 ? metadata.Uid : entry.Uid,
-        Gid = metadata.Parts.HasFlag(MetadataParts.Owner) && metadata.Gid >= 0 ? metadata.Gid : entry.Gid,
-        Mode = metadata.Parts.HasFlag(MetadataParts.Mode) && entry.Kind != EntryKind.Symlink ? DriveProperties.Masked(entry.Kind, metadata.Mode) : entry.Mode,
-        Mtime = metadata.Parts.HasFlag(MetadataParts.Mtime) ? metadata.Mtime : entry.Mtime,
-    };
 }

@@ -1,6 +1,6 @@
+using System.Collections.Concurrent;
 using Holdfast.Adapters.Networking;
 using Holdfast.Adapters.SigningIn;
-using System.Collections.Concurrent;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
 
@@ -12,34 +12,33 @@ namespace Holdfast.Adapters.Stores.GoogleDrive;
 /// only when they are complete, so no staging is needed.
 /// </summary>
 internal sealed partial class DriveStore
-    : IStore, IDirectoryStore, IMetadataStore, IMovingStore, ITrashStore, IDirectoryDeletingStore, ILockingStore, IRemoteStore, ICapacityStore, IWatchingStore, IProbingStore, IVersionStore
+    : NetworkStore<DriveStoreOptions>,
+        IStore,
+        IDirectoryStore,
+        IMetadataStore,
+        IMovingStore,
+        ITrashStore,
+        IDirectoryDeletingStore,
+        ICapacityStore,
+        IWatchingStore,
+        IProbingStore,
+        IVersionStore
 {
-    private const int Stripes = 64;
-    private readonly string _name;
-    private readonly DriveStoreOptions _options;
     private readonly DriveViews.Held _held;
     private readonly DriveFormats _formats;
     private readonly DriveSystemFolder _own;
     private readonly DriveTrash _trash;
     private readonly ConcurrentQueue<string> _ids = new();
-    private readonly SemaphoreSlim[] _stripes = [.. Enumerable.Range(0, Stripes).Select(_ => new SemaphoreSlim(1, 1))];
-    private RemoteLease? _lock;
+    private readonly PathLocks _names = new();
 
     private DriveStore(string name, DriveStoreOptions options, DriveViews.Held held, DriveSystemFolder own)
+        : base(name, options)
     {
-        (_name, _options, _held, _own) = (name, options, held, own);
+        (_held, _own) = (held, own);
         _formats = new DriveFormats(options.Exports);
         _trash = new DriveTrash(name, View, own, NewIdAsync);
-        Facts = null!;
     }
 
-    /// <inheritdoc/>
-    public StoreFacts Facts { get; private set; }
-
-    /// <inheritdoc/>
-    public int Parallel => _options.Parallel;
-
-    /// <inheritdoc/>
     public bool AreIndependent => true;
 
     /// <summary>The shared listing, with the connection to the server.</summary>
@@ -49,13 +48,29 @@ internal sealed partial class DriveStore
 
     /// <summary>Opens a store. Writes nothing: a missing marker is written when the store is locked for the first time.</summary>
     /// <exception cref="StoreException"><see cref="StoreFault.Denied"/> if a user must sign in first.</exception>
-    public static async ValueTask<DriveStore> OpenAsync(string name, DriveStoreOptions options, CancellationToken cancellation)
+    public static async ValueTask<DriveStore> OpenAsync(
+        string name,
+        DriveStoreOptions options,
+        CancellationToken cancellation
+    )
     {
-        if (options is { Writable: true, IsSharedWithMe: true }) throw new StoreException(name, TreePath.Root, StoreFault.Denied, "what others have shared is read, never written");
+        if (options is { Writable: true, IsSharedWithMe: true })
+            throw new StoreException(
+                name,
+                TreePath.Root,
+                StoreFault.Denied,
+                "what others have shared is read, never written"
+            );
         if (options.Endpoint is { } endpoint)
         {
-            try { options = options with { Endpoints = GoogleEndpoints.Of(endpoint) }; }
-            catch (ArgumentException e) { throw new StoreException(name, TreePath.Root, StoreFault.Unavailable, e.Message, e); }
+            try
+            {
+                options = options with { Endpoints = GoogleEndpoints.Of(endpoint) };
+            }
+            catch (ArgumentException e)
+            {
+                throw new StoreException(name, TreePath.Root, StoreFault.Unavailable, e.Message, e);
+            }
         }
         var held = await DriveViews.TakeAsync(name, options, cancellation);
         try
@@ -64,13 +79,20 @@ internal sealed partial class DriveStore
             var account = await CheckAsync(name, held.View, options, cancellation);
             var own = new DriveSystemFolder(name, held.View, options.ClientEncryption);
             var marker = place.IsSharedWithMe ? null : await own.ReadMarkerAsync(cancellation);
-            var id = $"google-drive-{place.RootNode.Id}";
-            var uuid = marker?.ToString() ?? (options.Writable ? options.NewId().ToString("D") : StoreFacts.UnmarkedPrefix + id);
             // Mode and owner are only known for files that Holdfast wrote, so they are only compared in stores with a marker.
             var isOurs = options.Writable || marker is not null;
-            var fidelity = Fidelity.Full with { HardLinks = false, Xattrs = false, Owner = isOurs, Mode = isOurs, MtimeGrain = isOurs ? 1 : 1_000_000 };
-            return new DriveStore(name, options, held,
-                own) { Facts = new StoreFacts(name, "google-drive", uuid, id, fidelity, options.Writable && marker is null, options.Location) { Account = account, HasChanges = marker?.HasChanges == true, HasCompressed = marker?.HasCompressed == true } };
+            var fidelity = Fidelity.Full with
+            {
+                HardLinks = false,
+                Xattrs = false,
+                Owner = isOurs,
+                Mode = isOurs,
+                MtimeGrain = isOurs ? 1 : 1_000_000,
+            };
+            var store = new DriveStore(name, options, held, own);
+            store.Identify("google-drive", $"google-drive-{place.RootNode.Id}", "", options.Location, fidelity, marker);
+            store.Facts = store.Facts with { Account = account };
+            return store;
         }
         catch
         {
@@ -79,11 +101,6 @@ internal sealed partial class DriveStore
         }
     }
 
-    /// <inheritdoc/>
-    public T? GetCapability<T>() where T : class =>
-        _options.Writable || !StoreChecks.IsChanging(typeof(T)) ? this as T : null;
-
-    /// <inheritdoc/>
     public async ValueTask<Capacity> CapacityAsync(CancellationToken cancellation)
     {
         var (_, limit, used) = await Service.AboutAsync(cancellation);
@@ -92,98 +109,81 @@ internal sealed partial class DriveStore
         return new Capacity(total, Math.Max(0, total - used), 0, 0);
     }
 
-    /// <inheritdoc/>
     public async ValueTask<IStoreWatcher> WatchAsync(FilterSet filters, CancellationToken cancellation)
     {
         await View.TakeAsync(null, cancellation);
-        var watcher = new DriveWatcher(View, filters, _options);
+        var watcher = new DriveWatcher(View, filters, Options);
         View.Add(watcher);
         return watcher;
     }
 
-    /// <inheritdoc/>
-    public async ValueTask MarkAsync(int version, CancellationToken cancellation)
+    protected override ValueTask RaiseMarkerAsync(int version, CancellationToken cancellation) =>
+        _own.RaiseMarkerAsync(version, cancellation);
+
+    protected override ValueTask<RemoteLease?> TryLeaseAsync(CancellationToken cancellation) =>
+        DriveLock.TryTakeAsync(Name, View, _own, Options, cancellation);
+
+    protected override async ValueTask PrepareAsync(CancellationToken cancellation)
     {
-        CheckWritable(MarkerText.Shown);
-        await _own.RaiseMarkerAsync(version, cancellation);
-        Facts = MarkerText.Marked(Facts, version);
+        if (Facts.MarkerIsNew)
+        {
+            var uuid = await _own.WriteMarkerAsync(Guid.Parse(Facts.Uuid), Options.Time.GetUtcNow(), cancellation);
+            Facts = Facts with { Uuid = uuid.ToString("D") };
+        }
     }
 
-    /// <inheritdoc/>
-    public async ValueTask<IAsyncDisposable?> TryLockAsync(CancellationToken cancellation)
-    {
-        var held = await DriveLock.TryTakeAsync(_name, View, _own, _options, cancellation);
-        if (held is null) return null;
-        try
-        {
-            if (Facts.MarkerIsNew)
-            {
-                var uuid = await _own.WriteMarkerAsync(Guid.Parse(Facts.Uuid), _options.Time.GetUtcNow(), cancellation);
-                Facts = Facts with { Uuid = uuid.ToString("D") };
-            }
-        }
-        catch
-        {
-            await held.DisposeAsync();
-            throw;
-        }
-        return _lock = held;
-    }
-
-    /// <inheritdoc/>
     public ValueTask DisposeAsync()
     {
         _held.Dispose();
-        foreach (var stripe in _stripes) stripe.Dispose();
         return ValueTask.CompletedTask;
     }
 
     /// <summary>Checks that the root exists and the account is the expected one, and returns the account.</summary>
-    private static async Task<string> CheckAsync(string name, DriveView view, DriveStoreOptions options, CancellationToken cancellation)
+    private static async Task<string> CheckAsync(
+        string name,
+        DriveView view,
+        DriveStoreOptions options,
+        CancellationToken cancellation
+    )
     {
         if (!view.Place.IsSharedWithMe && !view.Place.IsRootHidden)
         {
-            try { await view.Service.GetAsync(view.Place.RootNode.Id, TreePath.Root, cancellation); }
+            try
+            {
+                await view.Service.GetAsync(view.Place.RootNode.Id, TreePath.Root, cancellation);
+            }
             catch (StoreException e) when (e.Fault == StoreFault.NotFound)
             {
-                throw new StoreException(name, TreePath.Root, StoreFault.Unavailable, "its root folder was deleted, or the account has lost access to it", e);
+                throw new StoreException(
+                    name,
+                    TreePath.Root,
+                    StoreFault.Unavailable,
+                    "its root folder was deleted, or the account has lost access to it",
+                    e
+                );
             }
         }
         var account = view.Account ??= (await view.Service.AboutAsync(cancellation)).Account;
-        if (options.Account is { } wanted && account.Length > 0 && !string.Equals(account, wanted, StringComparison.OrdinalIgnoreCase))
-            throw new StoreException(name, TreePath.Root, StoreFault.Denied, $"signed in is {account} and not {wanted}; sign in with: holdfast login google {name}");
+        if (
+            options.Account is { } wanted
+            && account.Length > 0
+            && !string.Equals(account, wanted, StringComparison.OrdinalIgnoreCase)
+        )
+            throw new StoreException(
+                name,
+                TreePath.Root,
+                StoreFault.Denied,
+                $"signed in is {account} and not {wanted}; sign in with: holdfast login google {name}"
+            );
         return account;
-    }
-
-    private StoreException Fail(TreePath path, StoreFault fault, string cause) => new(_name, path, fault, cause);
-
-    private PreconditionFailedException Changed(TreePath path, string cause) => new(_name, path, cause);
-
-    private void CheckWritable(TreePath path)
-    {
-        StoreChecks.CheckWritable(_name, path, _options.Writable);
-        _lock?.Check(path);
-    }
-
-    private void CheckName(TreePath path) => StoreChecks.CheckName(_name, path);
-
-    /// <summary>Locks a path. Otherwise two calls could create the same name at the same time.</summary>
-    private async ValueTask<IDisposable> HoldAsync(TreePath path, CancellationToken cancellation)
-    {
-        var stripe = _stripes[(uint)path.GetHashCode() % Stripes];
-        await stripe.WaitAsync(cancellation);
-        return new Stripe(stripe);
     }
 
     private async ValueTask<string> NewIdAsync(CancellationToken cancellation)
     {
         string? id;
-        while (!_ids.TryDequeue(out id)) foreach (var fresh in await Service.IdsAsync(100, cancellation)) _ids.Enqueue(fresh);
+        while (!_ids.TryDequeue(out id))
+            foreach (var fresh in await Service.IdsAsync(100, cancellation))
+                _ids.Enqueue(fresh);
         return id;
-    }
-
-    private sealed class Stripe(SemaphoreSlim held) : IDisposable
-    {
-        public void Dispose() => held.Release();
     }
 }

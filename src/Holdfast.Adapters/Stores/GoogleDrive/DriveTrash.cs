@@ -55,7 +55,7 @@ internal sealed class DriveTrash(string store, DriveView view, DriveSystemFolder
         if (await RunAsync(run, false, cancellation) is not { } folder) return null;
         for (var n = 1; ; n++)
         {
-            var place = Place(run, was.Path, was.IsDirectory, n);
+            var place = TrashPlaces.Flat(run, was.Path, was.IsDirectory, n);
             var found = await view.Service.NamedAsync(folder, NameOf(place), view.Place.Drive, place, cancellation);
             if (found.Count == 0) return null;
             if (found.Any(file => was.IsDirectory || DriveNode.Of(file, formats).Inode == was.Inode || file.Properties.GetValueOrDefault(DriveProperties.Was) == Text(was.Inode)))
@@ -97,7 +97,7 @@ internal sealed class DriveTrash(string store, DriveView view, DriveSystemFolder
     {
         for (var n = 1; ; n++)
         {
-            var place = Place(run, path, isDirectory, n);
+            var place = TrashPlaces.Flat(run, path, isDirectory, n);
             if ((await view.Service.NamedAsync(folder, NameOf(place), view.Place.Drive, path, cancellation)).Count == 0) return (place, NameOf(place));
         }
     }
@@ -115,13 +115,6 @@ internal sealed class DriveTrash(string store, DriveView view, DriveSystemFolder
 
     // The path without the run, as a single name: names on Drive can contain slashes.
     private static string NameOf(TreePath place) => DriveNames.Shown(DriveNames.Text(place.Bytes[(place.Top.Length + 1)..]));
-
-    private static TreePath Place(string run, TreePath path, bool isDirectory, int n)
-    {
-        var name = TreePath.From(run).Child(path.Bytes).Bytes;
-        return TreePath.Trusted([.. name,
-            .. System.Text.Encoding.UTF8.GetBytes((isDirectory ? "~dir" : "") + (n > 1 ? string.Create(CultureInfo.InvariantCulture, $"~{n}") : ""))]);
-    }
 
     private static string Text(ulong number) => number.ToString(CultureInfo.InvariantCulture);
 }

@@ -17,13 +17,7 @@ internal sealed partial class IncrementalStore : IMetadataStore, IMovingStore, I
             return await Inside<IMetadataStore>().SetMetadataAsync(expected, metadata, acl, cancellation);
         await CheckWholeAsync(chain, cancellation);
         var old = chain.Current.Entry;
-        var wanted = old with
-        {
-            Uid = metadata.Parts.HasFlag(MetadataParts.Owner) && metadata.Uid >= 0 ? metadata.Uid : old.Uid,
-            Gid = metadata.Parts.HasFlag(MetadataParts.Owner) && metadata.Gid >= 0 ? metadata.Gid : old.Gid,
-            Mode = metadata.Parts.HasFlag(MetadataParts.Mode) ? metadata.Mode : old.Mode,
-            Mtime = metadata.Parts.HasFlag(MetadataParts.Mtime) ? metadata.Mtime : old.Mtime,
-        };
+        var wanted = RecordedMetadata.Apply(old, metadata);
         var made = Made(wanted, old, old.Size, old.Inode);
         await _chains.ChangeAsync(
             chain,

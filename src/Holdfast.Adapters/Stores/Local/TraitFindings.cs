@@ -1,5 +1,6 @@
 using Holdfast.Adapters.Files.Portable;
 using Holdfast.Engine.Model;
+using static Holdfast.Adapters.Stores.ProbeResults;
 
 namespace Holdfast.Adapters.Stores.Local;
 
@@ -30,8 +31,4 @@ internal static class TraitFindings
     }
 
     private static string Steps(long grain) => grain >= Second ? $"{grain / Second} s" : grain >= Second / 1000 ? $"{grain * 1000 / Second} ms" : $"{grain} ns";
-
-    private static Finding Fine(string code, string message) => new(code, Severity.Info, TreePath.Root, message);
-
-    private static Finding Lacks(string code, string message, string? advice) => new(code, Severity.Warning, TreePath.Root, message, advice);
 }

@@ -1,7 +1,7 @@
 using System.Runtime.CompilerServices;
 using System.Text;
-using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
+using static Holdfast.Adapters.Stores.ProbeResults;
 
 namespace Holdfast.Adapters.Stores.Rclone;
 
@@ -44,14 +44,6 @@ internal sealed class RcloneProbe(RcloneService service, RcloneOwnFiles files, R
         yield return await TryAsync("remove", "may remove", async () => await service.RemoveAsync(_name, Shown, cancellation));
     }
 
-    private static async Task<Finding> TryAsync(string code, string fine, Func<Task> call)
-    {
-        try { await call(); }
-        catch (StoreException e) { return new Finding(code, Severity.Error, Shown, e.Cause); }
-        catch (IOException e) { return new Finding(code, Severity.Error, Shown, e.Message); }
-        return Fine(code, fine);
-    }
-
-
-    private static Finding Fine(string code, string message) => new(code, Severity.Info, TreePath.Root, message);
+    private static async Task<Finding> TryAsync(string code, string message, Func<Task> test) =>
+        await TestAsync(code, message, test) is var result && result.Severity == Severity.Error ? result with { Path = Shown } : result;
 }

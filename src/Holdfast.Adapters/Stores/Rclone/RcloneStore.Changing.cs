@@ -6,40 +6,45 @@ namespace Holdfast.Adapters.Stores.Rclone;
 /// <content>Directories, names, trash, and deleting.</content>
 internal sealed partial class RcloneStore
 {
-    /// <inheritdoc/>
     public async ValueTask<Entry> MakeDirectoryAsync(Entry wanted, CancellationToken cancellation)
     {
         var path = wanted.Path;
-        CheckWritable(path);
-        CheckName(path);
+        CheckChange(path);
         await EnsureParentAsync(path, cancellation);
-        using var name = await HoldAsync(path, cancellation);
+        using var name = await _names.LockAsync(path, cancellation);
         await CheckFreeAsync(path, cancellation);
         await _directories.MakeAsync(RclonePaths.Of(path), path, cancellation);
         return RcloneItem.Directory(path);
     }
 
-    /// <inheritdoc/>
     public async ValueTask<Entry> MoveAsync(Entry expected, TreePath to, CancellationToken cancellation)
     {
-        CheckWritable(expected.Path);
-        CheckName(expected.Path);
+        CheckChange(expected.Path);
         CheckName(to);
-        if (expected.IsDirectory) throw Fail(expected.Path, StoreFault.Refused, "directories cannot be renamed in this store, only the files in them");
+        if (expected.IsDirectory)
+            throw Fail(
+                expected.Path,
+                StoreFault.Refused,
+                "directories cannot be renamed in this store, only the files in them"
+            );
         await EnsureParentAsync(to, cancellation);
-        using var name = await HoldAsync(to, cancellation);
+        using var name = await _names.LockAsync(to, cancellation);
         var file = await ExpectFileAsync(expected, cancellation);
         await CheckFreeAsync(to, cancellation);
-        await _service.MoveAsync(RclonePaths.Of(expected.Path), RclonePaths.Of(to), file.Size, expected.Path, cancellation);
-        return (await FileAsync(to, cancellation) ?? throw StoreErrors.Disappeared(_name, to)).ToEntry(to);
+        await _service.MoveAsync(
+            RclonePaths.Of(expected.Path),
+            RclonePaths.Of(to),
+            file.Size,
+            expected.Path,
+            cancellation
+        );
+        return (await FileAsync(to, cancellation) ?? throw StoreErrors.Disappeared(Name, to)).ToEntry(to);
     }
 
-    /// <inheritdoc/>
     public async ValueTask DeleteAsync(Entry expected, CancellationToken cancellation)
     {
         var path = expected.Path;
-        CheckWritable(path);
-        CheckName(path);
+        CheckChange(path);
         if (expected.IsDirectory)
         {
             await CheckEmptyAsync(path, cancellation);
@@ -50,38 +55,34 @@ internal sealed partial class RcloneStore
         await _service.RemoveAsync(RclonePaths.Of(path), path, cancellation);
     }
 
-    /// <inheritdoc/>
     public async ValueTask DeleteWholeAsync(TreePath path, CancellationToken cancellation)
     {
-        CheckWritable(path);
-        CheckName(path);
+        CheckChange(path);
         await _service.PurgeAsync(RclonePaths.Of(path), path, cancellation);
     }
 
-    /// <inheritdoc/>
     public async ValueTask<TreePath> DiscardAsync(Entry expected, string run, CancellationToken cancellation)
     {
         var path = expected.Path;
-        CheckWritable(path);
-        CheckName(path);
-        if (!expected.IsDirectory) return await _trash.TakeAsync(await ExpectFileAsync(expected, cancellation), run, cancellation);
+        CheckChange(path);
+        if (!expected.IsDirectory)
+            return await _trash.TakeAsync(await ExpectFileAsync(expected, cancellation), run, cancellation);
         await CheckEmptyAsync(path, cancellation);
         var place = await _trash.KeepDirectoryAsync(path, run, cancellation);
         await _directories.RemoveAsync(RclonePaths.Of(path), path, cancellation);
         return place;
     }
 
-    /// <inheritdoc/>
-    public ValueTask<TreePath?> FindAsync(string run, Entry was, CancellationToken cancellation) => _trash.FindAsync(run, was, cancellation);
+    public ValueTask<TreePath?> FindAsync(string run, Entry was, CancellationToken cancellation) =>
+        _trash.FindAsync(run, was, cancellation);
 
-    /// <inheritdoc/>
     public async ValueTask<Entry> RecoverAsync(TreePath trashPath, TreePath to, CancellationToken cancellation)
     {
-        CheckWritable(to);
-        CheckName(to);
-        var kept = await _trash.LookAsync(trashPath, to, cancellation) ?? throw StoreErrors.NotInTrash(_name, to, trashPath);
+        CheckChange(to);
+        var kept =
+            await _trash.LookAsync(trashPath, to, cancellation) ?? throw StoreErrors.NotInTrash(Name, to, trashPath);
         await EnsureParentAsync(to, cancellation);
-        using var name = await HoldAsync(to, cancellation);
+        using var name = await _names.LockAsync(to, cancellation);
         await CheckFreeAsync(to, cancellation);
         if (kept.IsDirectory)
         {
@@ -90,28 +91,30 @@ internal sealed partial class RcloneStore
             return RcloneItem.Directory(to);
         }
         await _service.MoveAsync(RclonePaths.InTrash(trashPath), RclonePaths.Of(to), kept.Size, to, cancellation);
-        return (await FileAsync(to, cancellation) ?? throw StoreErrors.Disappeared(_name, to)).ToEntry(to);
+        return (await FileAsync(to, cancellation) ?? throw StoreErrors.Disappeared(Name, to)).ToEntry(to);
     }
 
-    /// <inheritdoc/>
     public async ValueTask DropKeptAsync(TreePath trashPath, CancellationToken cancellation)
     {
         CheckWritable(trashPath);
         await _trash.DropAsync(trashPath, cancellation);
     }
 
-    /// <inheritdoc/>
-    public async ValueTask<long> MeasureAsync(string run, CancellationToken cancellation) => await _trash.MeasureAsync(run, cancellation);
+    public async ValueTask<long> MeasureAsync(string run, CancellationToken cancellation) =>
+        await _trash.MeasureAsync(run, cancellation);
 
-    /// <inheritdoc/>
-    public ValueTask<IReadOnlyList<TrashedRun>> ListTrashAsync(CancellationToken cancellation) => _trash.ListAsync(cancellation);
+    public ValueTask<IReadOnlyList<TrashedRun>> ListTrashAsync(CancellationToken cancellation) =>
+        _trash.ListAsync(cancellation);
 
-    /// <inheritdoc/>
-    public ValueTask EmptyTrashAsync(string run, CancellationToken cancellation) => _trash.EmptyAsync(run, cancellation);
+    public ValueTask EmptyTrashAsync(string run, CancellationToken cancellation) =>
+        _trash.EmptyAsync(run, cancellation);
 
     private async ValueTask CheckEmptyAsync(TreePath path, CancellationToken cancellation)
     {
-        var found = await _directories.ListAsync(RclonePaths.Of(path), path, cancellation) ?? throw StoreErrors.Gone(_name, path);
-        if (found.Count > 0) throw StoreErrors.NotEmpty(_name, path);
+        var found =
+            await _directories.ListAsync(RclonePaths.Of(path), path, cancellation)
+            ?? throw StoreErrors.Gone(Name, path);
+        if (found.Count > 0)
+            throw StoreErrors.NotEmpty(Name, path);
     }
 }

@@ -4,29 +4,32 @@ using Holdfast.Engine.Model;
 
 namespace Holdfast.Adapters.Stores.Rclone;
 
-/// Writing.
+/// <content>Writing.</content>
 internal sealed partial class RcloneStore
 {
-    /// <inheritdoc/>
     public async ValueTask<Written> WriteAsync(WriteRequest request, CancellationToken cancellation)
     {
         var wanted = request.Wanted;
         var path = wanted.Path;
-        CheckWritable(path);
-        CheckName(path);
-        if (wanted.Kind != EntryKind.File) throw Fail(path, StoreFault.Refused, "only files can be written");
+        CheckChange(path);
+        if (wanted.Kind != EntryKind.File)
+            throw Fail(path, StoreFault.Refused, "only files can be written");
         await EnsureParentAsync(path, cancellation);
         // Objects become visible only when they are complete. Content of unknown size could end early without being noticed.
         return _features.HasObjects && request.Content is not { Entry.IsSizeUnknown: true }
-            ? await WriteAtOnceAsync(request, cancellation) : await WriteAsideAsync(request, cancellation);
+            ? await WriteAtOnceAsync(request, cancellation)
+            : await WriteAsideAsync(request, cancellation);
     }
 
     private async ValueTask<Written> WriteAtOnceAsync(WriteRequest request, CancellationToken cancellation)
     {
         var path = request.Wanted.Path;
-        using var name = await HoldAsync(path, cancellation);
+        using var name = await _names.LockAsync(path, cancellation);
         var old = await ExpectAsync(request, cancellation);
-        var trash = old is not null && request.TrashRun is { } run ? await _trash.CopyAsync(old, run, cancellation) : (TreePath?)null;
+        var trash =
+            old is not null && request.TrashRun is { } run
+                ? await _trash.CopyAsync(old, run, cancellation)
+                : (TreePath?)null;
         try
         {
             CheckWritable(path);
@@ -47,11 +50,18 @@ internal sealed partial class RcloneStore
         try
         {
             var (sent, hash) = await SendAsync(request, temporary, cancellation);
-            using var name = await HoldAsync(path, cancellation);
+            using var name = await _names.LockAsync(path, cancellation);
             CheckWritable(path);
             var old = await ExpectAsync(request, cancellation);
-            var trash = await PublishAsync(temporary, Math.Max(0, sent.Size), path, old, request.TrashRun, cancellation);
-            var made = await FileAsync(path, cancellation) ?? throw StoreErrors.Disappeared(_name, path);
+            var trash = await PublishAsync(
+                temporary,
+                Math.Max(0, sent.Size),
+                path,
+                old,
+                request.TrashRun,
+                cancellation
+            );
+            var made = await FileAsync(path, cancellation) ?? throw StoreErrors.Disappeared(Name, path);
             return new Written(made.ToEntry(path), hash, trash);
         }
         catch
@@ -62,7 +72,14 @@ internal sealed partial class RcloneStore
     }
 
     /// <summary>Renames the uploaded file. Remotes of this kind cannot replace a file atomically: the existing one is moved away first, and moved back if renaming fails.</summary>
-    private async ValueTask<TreePath?> PublishAsync(string temporary, long size, TreePath path, Entry? old, string? run, CancellationToken cancellation)
+    private async ValueTask<TreePath?> PublishAsync(
+        string temporary,
+        long size,
+        TreePath path,
+        Entry? old,
+        string? run,
+        CancellationToken cancellation
+    )
     {
         if (old is null || run is null)
         {
@@ -70,23 +87,43 @@ internal sealed partial class RcloneStore
             return null;
         }
         var trash = await _trash.TakeAsync(old, run, cancellation);
-        try { await _service.MoveAsync(temporary, RclonePaths.Of(path), size, path, CancellationToken.None); }
+        try
+        {
+            await _service.MoveAsync(temporary, RclonePaths.Of(path), size, path, CancellationToken.None);
+        }
         catch (StoreException)
         {
             if (await FileAsync(path, CancellationToken.None) is null)
-                await _service.MoveAsync(RclonePaths.InTrash(trash), RclonePaths.Of(path), old.Size, path, CancellationToken.None);
+                await _service.MoveAsync(
+                    RclonePaths.InTrash(trash),
+                    RclonePaths.Of(path),
+                    old.Size,
+                    path,
+                    CancellationToken.None
+                );
             throw;
         }
         return trash;
     }
 
     private string NewTemporary() =>
-        RclonePaths.Below(RclonePaths.Temporary, string.Create(CultureInfo.InvariantCulture, $"{_instance}-{Interlocked.Increment(ref _temporaries):x}"));
+        RclonePaths.Below(
+            RclonePaths.Temporary,
+            string.Create(CultureInfo.InvariantCulture, $"{_instance}-{Interlocked.Increment(ref _temporaries):x}")
+        );
 
-    private async ValueTask<(RcloneItem Made, ContentHash Hash)> SendAsync(WriteRequest request, string name, CancellationToken cancellation)
+    private async ValueTask<(RcloneItem Made, ContentHash Hash)> SendAsync(
+        WriteRequest request,
+        string name,
+        CancellationToken cancellation
+    )
     {
-        using var upload = new RcloneUpload(_service, _server, _bandwidth, _name, request.Wanted.Path, name);
-        var size = request.Content is { } content ? content.Entry.IsSizeUnknown ? (long?)null : content.Entry.Size : 0;
+        using var upload = new RcloneUpload(_service, _server, _bandwidth, Name, request.Wanted.Path, name);
+        var size = request.Content is { } content
+            ? content.Entry.IsSizeUnknown
+                ? (long?)null
+                : content.Entry.Size
+            : 0;
         return await upload.RunAsync(request.Content, size, request.Wanted.Mtime, cancellation);
     }
 
@@ -104,22 +141,30 @@ internal sealed partial class RcloneStore
 
     private async ValueTask<Entry> ExpectFileAsync(Entry expected, CancellationToken cancellation)
     {
-        if (!expected.IsFile) throw Changed(expected.Path, "it is not a file and cannot be replaced");
-        var there = await FileAsync(expected.Path, cancellation) ?? throw StoreErrors.Gone(_name, expected.Path);
+        if (!expected.IsFile)
+            throw Changed(expected.Path, "it is not a file and cannot be replaced");
+        var there = await FileAsync(expected.Path, cancellation) ?? throw StoreErrors.Gone(Name, expected.Path);
         var entry = there.ToEntry(expected.Path);
-        return RcloneItem.IsStill(expected, entry, _features.Grain) ? entry : throw StoreErrors.Changed(_name, expected.Path);
+        return RcloneItem.IsStill(expected, entry, _features.Grain)
+            ? entry
+            : throw StoreErrors.Changed(Name, expected.Path);
     }
 
     // Remotes cannot refuse an existing name themselves, so this check is the only protection.
     private async ValueTask CheckFreeAsync(TreePath path, CancellationToken cancellation)
     {
-        if (await FileAsync(path, cancellation) is not null || await _directories.IsThereAsync(RclonePaths.Of(path), path, cancellation)) throw StoreErrors.Exists(_name, path);
+        if (
+            await FileAsync(path, cancellation) is not null
+            || await _directories.IsThereAsync(RclonePaths.Of(path), path, cancellation)
+        )
+            throw StoreErrors.Exists(Name, path);
     }
 
     /// <summary>Refuses names without a parent directory. Rclone would create it.</summary>
     private async ValueTask EnsureParentAsync(TreePath path, CancellationToken cancellation)
     {
-        if (!await _directories.IsThereAsync(RclonePaths.Of(path.Parent), path.Parent, cancellation)) throw StoreErrors.NoParent(_name, path);
+        if (!await _directories.IsThereAsync(RclonePaths.Of(path.Parent), path.Parent, cancellation))
+            throw StoreErrors.NoParent(Name, path);
     }
 
     // If the file was not replaced, its copy in the trash is deleted. In case of doubt it stays.
@@ -127,15 +172,27 @@ internal sealed partial class RcloneStore
     {
         try
         {
-            if (await FileAsync(old.Path, CancellationToken.None) is { } there && RcloneItem.IsStill(old, there.ToEntry(old.Path), _features.Grain))
+            if (
+                await FileAsync(old.Path, CancellationToken.None) is { } there
+                && RcloneItem.IsStill(old, there.ToEntry(old.Path), _features.Grain)
+            )
                 await _trash.DropAsync(trash, CancellationToken.None);
         }
-        catch (StoreException e) { _options.Note?.Invoke($"a copy in the trash stays: {e.Cause}"); }
+        catch (StoreException e)
+        {
+            Options.Note?.Invoke($"a copy in the trash stays: {e.Cause}");
+        }
     }
 
     private async ValueTask AbandonAsync(string temporary, TreePath path)
     {
-        try { await _service.RemoveAsync(temporary, path, CancellationToken.None); }
-        catch (StoreException e) { _options.Note?.Invoke($"a temporary file stays until the next run: {e.Cause}"); }
+        try
+        {
+            await _service.RemoveAsync(temporary, path, CancellationToken.None);
+        }
+        catch (StoreException e)
+        {
+            Options.Note?.Invoke($"a temporary file stays until the next run: {e.Cause}");
+        }
     }
 }

@@ -8,8 +8,6 @@ namespace Holdfast.Adapters.Stores.Rclone;
 /// <summary>The trash: <c>.holdfast/trash/RUN/ORIGINAL/PATH</c>, as in local stores. If a path is taken, the file is below <c>RUN/.again-N/</c>.</summary>
 internal sealed class RcloneTrash(string store, RcloneService service, RcloneFeatures features, RcloneDirectories directories, long grain)
 {
-    private const int MaxSameNames = 1000;
-
     /// <summary>Moves a file to the trash.</summary>
     /// <returns>Its path in the trash.</returns>
     public async ValueTask<TreePath> TakeAsync(Entry file, string run, CancellationToken cancellation)
@@ -30,7 +28,7 @@ internal sealed class RcloneTrash(string store, RcloneService service, RcloneFea
     /// <summary>Creates an empty directory in the trash for a deleted one.</summary>
     public async ValueTask<TreePath> KeepDirectoryAsync(TreePath path, string run, CancellationToken cancellation)
     {
-        foreach (var place in PlacesOf(path, run))
+        foreach (var place in TrashPlaces.InTree(path, run))
         {
             if (!await MakeAsync(place.Parent, cancellation) || await service.LookAsync(RclonePaths.InTrash(place), place, cancellation) is not null) continue;
             await directories.MakeAsync(RclonePaths.InTrash(place), path, cancellation);
@@ -49,7 +47,7 @@ internal sealed class RcloneTrash(string store, RcloneService service, RcloneFea
     /// <summary>Path of an entry in the trash of a run; null if it is not there.</summary>
     public async ValueTask<TreePath?> FindAsync(string run, Entry was, CancellationToken cancellation)
     {
-        foreach (var place in PlacesOf(was.Path, run))
+        foreach (var place in TrashPlaces.InTree(was.Path, run))
         {
             if (was.IsDirectory)
             {
@@ -105,7 +103,7 @@ internal sealed class RcloneTrash(string store, RcloneService service, RcloneFea
 
     private async ValueTask<TreePath> FreeAsync(TreePath path, string run, CancellationToken cancellation)
     {
-        foreach (var place in PlacesOf(path, run))
+        foreach (var place in TrashPlaces.InTree(path, run))
         {
             if (await MakeAsync(place.Parent, cancellation) && await LookAsync(place, path, cancellation) is null) return place;
         }
@@ -125,14 +123,6 @@ internal sealed class RcloneTrash(string store, RcloneService service, RcloneFea
     }
 
     private StoreException Crowded(TreePath path) => new(store, path, StoreFault.Other, "the trash already has too many files with this name");
-
-    private static IEnumerable<TreePath> PlacesOf(TreePath path, string run) => Enumerable.Range(0, MaxSameNames).Select(again => Place(path, run, again));
-
-    private static TreePath Place(TreePath path, string run, int again)
-    {
-        var top = again == 0 ? TreePath.From(run) : TreePath.From(run).Child(Encoding.ASCII.GetBytes(string.Create(CultureInfo.InvariantCulture, $".again-{again}")));
-        return top.Child(path.Bytes);
-    }
 
     // A name without a time does not belong to a run. It is deleted last.
     private static DateTimeOffset Begun(string run) =>

@@ -28,7 +28,6 @@ internal static class ObjectMetadata
     /// <summary>Whether Holdfast sets this user metadata, and not the owner of the object.</summary>
     public static bool IsOwn(string word) => word is "mtime" or "mode" or "uid" or "gid" or Sha256 || word.StartsWith("holdfast-", StringComparison.Ordinal);
 
-    private const int SetIdBits = Modes.O6000;
     private const long Second = 1_000_000_000;
 
     /// <summary>The user metadata of an entry, without set-id bits of files.</summary>
@@ -38,7 +37,7 @@ internal static class ObjectMetadata
         return new Dictionary<string, string>(ObjectHeaders.Read(entry.Headers), StringComparer.Ordinal)
         {
             ["mtime"] = Time(entry.Mtime),
-            ["mode"] = Mode(type | MaskedMode(entry.Kind, entry.Mode)),
+            ["mode"] = Mode(type | RecordedMetadata.KeptMode(entry.Kind, entry.Mode)),
             ["uid"] = entry.Uid.ToString(CultureInfo.InvariantCulture),
             ["gid"] = entry.Gid.ToString(CultureInfo.InvariantCulture),
         };
@@ -69,7 +68,7 @@ internal static class ObjectMetadata
             Kind = kind,
             Size = kind == EntryKind.File ? size : 0,
             Mtime = words.TryGetValue("mtime", out var time) && Time(time) is { } mtime ? mtime : (modified - DateTimeOffset.UnixEpoch).Ticks * 100,
-            Mode = mode == 0 ? (isDirectory ? Modes.O755 : Modes.O644) : MaskedMode(kind, mode & Modes.O7777),
+            Mode = mode == 0 ? (isDirectory ? Modes.O755 : Modes.O644) : RecordedMetadata.KeptMode(kind, mode & Modes.O7777),
             Uid = Number(words, "uid"),
             Gid = Number(words, "gid"),
             Headers = kind == EntryKind.File ? ObjectHeaders.Write(words) : "",
@@ -103,9 +102,6 @@ internal static class ObjectMetadata
         return $"{Convert.ToHexStringLower(MD5.HashData([.. bare.SelectMany(Convert.FromHexString)]))}-{bare.Length.ToString(CultureInfo.InvariantCulture)}";
 #pragma warning restore CA5351
     }
-
-    /// <summary>A mode without the bits that are not stored.</summary>
-    public static int MaskedMode(EntryKind kind, int mode) => kind == EntryKind.Directory ? mode & Modes.O7777 : mode & Modes.O7777 & ~SetIdBits;
 
     /// <summary>A mode as text. Without the leading zero, s3fs would read it as a decimal number; in decimal, rclone would read it as octal.</summary>
     public static string Mode(int mode) => "0" + Convert.ToString(mode, 8);

@@ -3,6 +3,7 @@ using System.Runtime.CompilerServices;
 using System.Text;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
+using static Holdfast.Adapters.Stores.ProbeResults;
 
 namespace Holdfast.Adapters.Stores.S3;
 
@@ -19,7 +20,7 @@ internal sealed class S3Probe(S3Service service, ObjectKeys keys, S3StoreOptions
     public async IAsyncEnumerable<Finding> LookAsync([EnumeratorCancellation] CancellationToken cancellation)
     {
         if (options.Server.Url is { Scheme: "http", IsLoopback: false })
-            yield return new Finding("encryption", Severity.Warning, TreePath.Root, "requests are sent unencrypted", "use https:// in the endpoint");
+            yield return Lacks("encryption", "requests are sent unencrypted", "use https:// in the endpoint");
         yield return await CheckAsync("list", token => service.ListAsync(keys.Prefix, "", 1, token), cancellation);
         var written = await CheckAsync("write", token => PutAsync(WriteCondition.Absent, token), cancellation);
         yield return written;
@@ -130,7 +131,7 @@ internal sealed class S3Probe(S3Service service, ObjectKeys keys, S3StoreOptions
         if (cause is null) return null;
         cause += ": they must be retrieved before they can be read, which takes hours and is charged";
         return hasVersions == true ? Fine("archive", cause)
-            : new Finding("archive", Severity.Warning, TreePath.Root, $"{cause}. Without versioning they cannot be replaced or deleted, because the trash cannot keep them", "enable versioning of the bucket");
+            : Lacks("archive", $"{cause}. Without versioning they cannot be replaced or deleted, because the trash cannot keep them", "enable versioning of the bucket");
     }
 
     private static Finding Versions(bool? isOn) => isOn switch
@@ -140,16 +141,8 @@ internal sealed class S3Probe(S3Service service, ObjectKeys keys, S3StoreOptions
         null => Fine("versions", "it is unknown whether versioning is on: the account lacks s3:GetBucketVersioning"),
     };
 
-    private static async Task<Finding> CheckAsync<T>(string code, Func<CancellationToken, Task<T>> call, CancellationToken cancellation)
-    {
-        try
-        {
-            await call(cancellation);
-            return Fine(code, $"may {code switch { "parts" => "send files in parts", "copy" => "copy files on the server", "storage-class" => "write with the configured storage class", _ => code }}");
-        }
-        catch (StoreException e) { return new Finding(code, Severity.Error, TreePath.Root, e.Cause, e.Advice); }
-        catch (IOException e) { return new Finding(code, Severity.Error, TreePath.Root, e.Message); }
-    }
+    private static Task<Finding> CheckAsync<T>(string code, Func<CancellationToken, Task<T>> call, CancellationToken cancellation) =>
+        TestAsync(code, $"may {code switch { "parts" => "send files in parts", "copy" => "copy files on the server", "storage-class" => "write with the configured storage class", _ => code }}", () => call(cancellation));
 
     /// <summary>Sends a request whose condition is not met.</summary>
     private async Task<Finding> RefusedAsync<T>(string code, Func<CancellationToken, Task<T>> call, string refuses, string lets, CancellationToken cancellation)
@@ -159,9 +152,7 @@ internal sealed class S3Probe(S3Service service, ObjectKeys keys, S3StoreOptions
         catch (PreconditionFailedException) when (service.HonoursConditions) { return Fine(code, refuses); }
         catch (PreconditionFailedException) { /* as if it had been ignored */ }
         catch (StoreException e) when (e.InnerException is S3RefusedException { StatusCode: HttpStatusCode.BadRequest or HttpStatusCode.PreconditionFailed }) { return Fine(code, refuses); }
-        catch (StoreException e) { return new Finding(code, Severity.Warning, TreePath.Root, e.Cause); }
-        return new Finding(code, Severity.Warning, TreePath.Root, lets);
+        catch (StoreException e) { return Lacks(code, e.Cause); }
+        return Lacks(code, lets);
     }
-
-    private static Finding Fine(string code, string message) => new(code, Severity.Info, TreePath.Root, message);
 }

@@ -16,83 +16,92 @@ namespace Holdfast.Adapters.Stores.S3;
 /// <param name="entry">Its entry in the store.</param>
 /// <param name="content">Its content from the start.</param>
 /// <param name="time">The clock.</param>
-internal sealed class S3Reader(S3Service service, ObjectHashRecord? side, string store, ObjectHead head, Entry entry, Stream content, TimeProvider time) : IContentReader
+internal sealed class S3Reader(
+    S3Service service,
+    ObjectHashRecord? side,
+    string store,
+    ObjectHead head,
+    Entry entry,
+    Stream content,
+    TimeProvider time
+) : ResumingReader(store, entry, head.Size, service.Bandwidth, service.Calls.Rules, time, content)
 {
-    private const int Attempts = 8;
-    private readonly IncrementalHash? _written = side is not null
-        && (head.Metadata.ContainsKey(ObjectMetadata.Sha256) || head.IsOfParts) ? IncrementalHash.CreateHash(HashAlgorithmName.SHA256) : null;
+    private readonly IncrementalHash? _written =
+        side is not null && (head.Metadata.ContainsKey(ObjectMetadata.Sha256) || head.IsOfParts)
+            ? IncrementalHash.CreateHash(HashAlgorithmName.SHA256)
+            : null;
     private readonly IncrementalHash? _kept = head.HasMd5 ? IncrementalHash.CreateHash(HashAlgorithmName.MD5) : null;
-    private Stream _content = content;
-    private long _offset;
-    private int _attempts;
 
-    public Entry Entry => entry;
-
-    public async ValueTask<ContentBlock> ReadAsync(Memory<byte> buffer, CancellationToken cancellation)
-    {
-        if (buffer.IsEmpty || _offset == head.Size) return default;
-        while (true)
-        {
-            int read;
-            try { read = await ReadOnceAsync(buffer, cancellation); }
-            catch (Exception e) when (S3Errors.Classify(e).Kind != FailureKind.Permanent)
-            {
-                if (++_attempts > Attempts) throw S3Errors.Translate(store, entry.Path, e);
-                await ReopenAsync(cancellation);
-                continue;
-            }
-            if (read == 0)
-            {
-                // A body that ends early without an error is a lost connection as well.
-                if (++_attempts > Attempts) throw StoreErrors.EndsEarly(store, entry.Path, _offset, head.Size);
-                await ReopenAsync(cancellation);
-                continue;
-            }
-            _offset += read;
-            _attempts = 0;
-            _written?.AppendData(buffer.Span[..read]);
-            _kept?.AppendData(buffer.Span[..read]);
-            if (_offset == head.Size) await CheckAsync(cancellation);
-            await service.Bandwidth.TakeAsync(read, cancellation);
-            return new ContentBlock(read, 0);
-        }
-    }
-
-    // An object never changes while it is read: a new object replaces it.
-    public ValueTask<Entry> StatAsync(CancellationToken cancellation) => ValueTask.FromResult(entry);
-
-    public async ValueTask DisposeAsync()
+    public override ValueTask DisposeAsync()
     {
         _written?.Dispose();
         _kept?.Dispose();
-        await _content.DisposeAsync();
+        return base.DisposeAsync();
     }
 
-    private ValueTask<int> ReadOnceAsync(Memory<byte> buffer, CancellationToken cancellation) =>
-        _content.ReadAsync(buffer[..(int)Math.Min(buffer.Length, head.Size - _offset)], service.Calls.Rules.TryLimit, time, cancellation);
+    protected override bool IsTransient(Exception error) => S3Errors.Classify(error).Kind != FailureKind.Permanent;
 
-    private async ValueTask ReopenAsync(CancellationToken cancellation)
+    protected override Exception Translate(Exception error) => S3Errors.Translate(Store, Entry.Path, error);
+
+    protected override void Hash(ReadOnlySpan<byte> bytes)
     {
-        await _content.DisposeAsync();
-        var again = await service.OpenAsync(head.Key, entry.Path, _offset, head.ETag, cancellation, head.IsPinned ? head.Version : null) ?? throw StoreErrors.ChangedWhileRead(store, entry.Path);
-        if (again.Head.ETag != head.ETag || again.Head.Size != head.Size) throw StoreErrors.ChangedWhileRead(store, entry.Path);
-        _content = again.Content;
+        _written?.AppendData(bytes);
+        _kept?.AppendData(bytes);
     }
 
-    private async ValueTask CheckAsync(CancellationToken cancellation)
+    protected override async ValueTask<Stream> OpenAsync(long offset, CancellationToken cancellation)
+    {
+        var again =
+            await service.OpenAsync(
+                head.Key,
+                Entry.Path,
+                offset,
+                head.ETag,
+                cancellation,
+                head.IsPinned ? head.Version : null
+            ) ?? throw StoreErrors.ChangedWhileRead(Store, Entry.Path);
+        if (again.Head.ETag != head.ETag || again.Head.Size != head.Size)
+            throw StoreErrors.ChangedWhileRead(Store, Entry.Path);
+        return again.Content;
+    }
+
+    protected override async ValueTask VerifyAsync(CancellationToken cancellation)
     {
         // The damaged part may have been returned already, so the whole file must be read again.
         if (IsOther(_kept, head.ETag))
-            throw new StoreException(store, entry.Path, StoreFault.Transient, "the content was damaged in transit: its hash differs from the one on the server");
-        if (_written is null || side is null) return;
-        var recorded = head.Metadata.GetValueOrDefault(ObjectMetadata.Sha256) ?? await side.ReadAsync(head, entry.Path, cancellation);
-        if (recorded is null || !IsOther(_written, recorded)) return;
+            throw new StoreException(
+                Store,
+                Entry.Path,
+                StoreFault.Transient,
+                "the content was damaged in transit: its hash differs from the one on the server"
+            );
+        if (_written is null || side is null)
+            return;
+        var recorded =
+            head.Metadata.GetValueOrDefault(ObjectMetadata.Sha256)
+            ?? await side.ReadAsync(head, Entry.Path, cancellation);
+        if (recorded is null || !IsOther(_written, recorded))
+            return;
         // The recorded hash may belong to an object that replaced this one in the meantime.
-        if (!head.Metadata.ContainsKey(ObjectMetadata.Sha256) && (await service.HeadAsync(head.Key, entry.Path, cancellation, head.IsPinned ? head.Version : null))?.ETag != head.ETag)
-            throw StoreErrors.ChangedWhileRead(store, entry.Path);
-        throw new StoreException(store, entry.Path, StoreFault.Other, "the content is damaged on the server: its hash differs from the one recorded when it was written");
+        if (
+            !head.Metadata.ContainsKey(ObjectMetadata.Sha256)
+            && (await service.HeadAsync(head.Key, Entry.Path, cancellation, head.IsPinned ? head.Version : null))?.ETag
+                != head.ETag
+        )
+            throw StoreErrors.ChangedWhileRead(Store, Entry.Path);
+        throw new StoreException(
+            Store,
+            Entry.Path,
+            StoreFault.Other,
+            "the content is damaged on the server: its hash differs from the one recorded when it was written"
+        );
     }
 
     private static bool IsOther(IncrementalHash? read, string? recorded) =>
-        read is not null && !string.Equals(Convert.ToHexStringLower(read.GetHashAndReset()), recorded, StringComparison.OrdinalIgnoreCase);
+        read is not null
+        && !string.Equals(
+            Convert.ToHexStringLower(read.GetHashAndReset()),
+            recorded,
+            StringComparison.OrdinalIgnoreCase
+        );
 }

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Net;
+using System.Runtime.CompilerServices;
 using System.Xml;
 using System.Xml.Linq;
 using Holdfast.Adapters.Networking;
@@ -129,6 +130,22 @@ internal sealed class S3Service : IDisposable
             token = page.Token;
         }
     }
+
+    /// <summary>All pages of the keys with a prefix.</summary>
+    public async IAsyncEnumerable<IReadOnlyList<ListedObject>> PagesAsync(string prefix, [EnumeratorCancellation] CancellationToken cancellation)
+    {
+        for (var (after, more) = ("", true); more;)
+        {
+            (var page, more) = await ListAsync(prefix, after, 1000, cancellation);
+            if (page.Count == 0) break;
+            yield return page;
+            after = page[^1].Key;
+        }
+    }
+
+    /// <summary>All keys with a prefix.</summary>
+    public IAsyncEnumerable<ListedObject> ListAllAsync(string prefix, CancellationToken cancellation) =>
+        PagesAsync(prefix, cancellation).SelectMany(page => page);
 
     /// <summary>A page of the versions that the bucket keeps.</summary>
     public Task<VersionPage> VersionsAsync(VersionRequest wanted, CancellationToken cancellation) => CallAsync("list versions", TreePath.Root, 0, async (_, token) =>

@@ -14,52 +14,74 @@ internal sealed partial class S3Store
 
     private const int PagesAtOnce = 8;
 
-    /// <inheritdoc/>
-    public async IAsyncEnumerable<Entry> ListAsync(ListRequest request, [EnumeratorCancellation] CancellationToken cancellation)
+    public async IAsyncEnumerable<Entry> ListAsync(
+        ListRequest request,
+        [EnumeratorCancellation] CancellationToken cancellation
+    )
     {
-        var completer = new EntryCompleter(request.OmitsMetadata ? NameAsync : LookAsync, _options.Parallel);
+        var completer = new EntryCompleter(request.OmitsMetadata ? NameAsync : LookAsync, Options.Parallel);
         var known = request.Known?.Invoke(cancellation);
         if (request.Scope.IsAll)
         {
             yield return await RootAsync(cancellation);
-            await foreach (var entry in completer.CompleteAsync(Names(request, TreePath.Root, cancellation), known, cancellation)) yield return Checked(entry, cancellation);
+            await foreach (
+                var entry in completer.CompleteAsync(Names(request, TreePath.Root, cancellation), known, cancellation)
+            )
+                yield return Checked(entry, cancellation);
             yield break;
         }
         foreach (var (entry, deep) in await TopsAsync(request, cancellation))
         {
             yield return entry;
-            if (!deep || !entry.IsDirectory) continue;
+            if (!deep || !entry.IsDirectory)
+                continue;
             // The known entries are read from the start for each name; a scope has few names.
-            await foreach (var below in completer.CompleteAsync(Names(request, entry.Path, cancellation), request.Known?.Invoke(cancellation), cancellation))
+            await foreach (
+                var below in completer.CompleteAsync(
+                    Names(request, entry.Path, cancellation),
+                    request.Known?.Invoke(cancellation),
+                    cancellation
+                )
+            )
                 yield return Checked(below, cancellation);
         }
     }
 
-    /// <inheritdoc/>
     public async ValueTask<Entry?> StatAsync(TreePath path, CancellationToken cancellation)
     {
-        if (path.IsRoot) return await RootAsync(cancellation);
-        if (StoreChecks.IsReserved(path)) return null;
-        if (_directories.Find(path) == true && await StatDirectoryAsync(path, cancellation) is { } directory) return directory;
+        if (path.IsRoot)
+            return await RootAsync(cancellation);
+        if (StoreChecks.IsReserved(path))
+            return null;
+        if (_directories.Find(path) == true && await StatDirectoryAsync(path, cancellation) is { } directory)
+            return directory;
         return await StatFileAsync(path, cancellation) ?? await StatDirectoryAsync(path, cancellation);
     }
 
-    /// <inheritdoc/>
-    public ValueTask<IContentReader> OpenReadAsync(Entry expected, CancellationToken cancellation) => OpenAsync(expected, new ObjectHashRecord(_service, _keys), cancellation);
+    public ValueTask<IContentReader> OpenReadAsync(Entry expected, CancellationToken cancellation) =>
+        OpenAsync(expected, new ObjectHashRecord(_service, _keys), cancellation);
 
-    /// <inheritdoc/>
     // A damaged object is read completely: only the caller can tell where the damage is.
-    public ValueTask<IContentReader> OpenReadbackAsync(Entry expected, CancellationToken cancellation) => OpenAsync(expected, null, cancellation);
+    public ValueTask<IContentReader> OpenReadbackAsync(Entry expected, CancellationToken cancellation) =>
+        OpenAsync(expected, null, cancellation);
 
-    private async ValueTask<IContentReader> OpenAsync(Entry expected, ObjectHashRecord? side, CancellationToken cancellation)
+    private async ValueTask<IContentReader> OpenAsync(
+        Entry expected,
+        ObjectHashRecord? side,
+        CancellationToken cancellation
+    )
     {
         var path = expected.Path;
-        if (path.IsRoot || StoreChecks.IsReserved(path)) throw StoreErrors.NotReadable(_name, path);
-        var (head, content) = await _service.OpenAsync(_keys.Of(path), path, 0, null, cancellation) ?? throw StoreErrors.NotFound(_name, path);
+        if (path.IsRoot || StoreChecks.IsReserved(path))
+            throw StoreErrors.NotReadable(Name, path);
+        var (head, content) =
+            await _service.OpenAsync(_keys.Of(path), path, 0, null, cancellation)
+            ?? throw StoreErrors.NotFound(Name, path);
         var entry = ObjectMetadata.ToEntry(path, false, head.Size, head.ETag, head.Modified, head.Metadata);
-        if (entry.IsFile) return new S3Reader(_service, side, _name, head, entry, content, _options.Time);
+        if (entry.IsFile)
+            return new S3Reader(_service, side, Name, head, entry, content, Options.Time);
         await content.DisposeAsync();
-        throw StoreErrors.NotReadable(_name, path);
+        throw StoreErrors.NotReadable(Name, path);
     }
 
     private async ValueTask<Entry> RootAsync(CancellationToken cancellation) =>
@@ -72,7 +94,11 @@ internal sealed partial class S3Store
 
     /// <summary>The object of a file or link; null if there is none. An empty object whose key ends in a slash is a directory.</summary>
     private async ValueTask<ObjectHead?> HeadFileAsync(TreePath path, CancellationToken cancellation) =>
-        _keys.CanBeFile(path) && await _service.HeadAsync(_keys.Of(path), path, cancellation) is { } head && (head.Size > 0 || !head.Key.EndsWith('/')) ? head : null;
+        _keys.CanBeFile(path)
+        && await _service.HeadAsync(_keys.Of(path), path, cancellation) is { } head
+        && (head.Size > 0 || !head.Key.EndsWith('/'))
+            ? head
+            : null;
 
     /// <summary>A directory, by its object or by its content; null when there is neither.</summary>
     private async ValueTask<Entry?> StatDirectoryAsync(TreePath path, CancellationToken cancellation)
@@ -82,7 +108,8 @@ internal sealed partial class S3Store
             _directories.Add(path);
             return DirectoryAs(path, head);
         }
-        if ((await _service.ListAsync(_keys.Below(path), "", 1, cancellation)).Objects.Count == 0) return null;
+        if ((await _service.ListAsync(_keys.Below(path), "", 1, cancellation)).Objects.Count == 0)
+            return null;
         _directories.Add(path);
         return ObjectMetadata.Implied(path);
     }
@@ -90,8 +117,11 @@ internal sealed partial class S3Store
     private async ValueTask<Entry> FileAsync(TreePath path, ObjectHead head, CancellationToken cancellation)
     {
         var entry = ObjectMetadata.ToEntry(path, false, head.Size, head.ETag, head.Modified, head.Metadata);
-        if (entry.Kind != EntryKind.Symlink) return entry;
-        var opened = await _service.OpenAsync(head.Key, path, 0, head.ETag, cancellation) ?? throw Changed(path, "changed while it was checked");
+        if (entry.Kind != EntryKind.Symlink)
+            return entry;
+        var opened =
+            await _service.OpenAsync(head.Key, path, 0, head.ETag, cancellation)
+            ?? throw Changed(path, "changed while it was checked");
         await using var content = opened.Content;
         using var target = new MemoryStream();
         await content.CopyToAsync(target, cancellation);
@@ -103,7 +133,20 @@ internal sealed partial class S3Store
     {
         var found = name.Object!.Value;
         var inode = ObjectMetadata.NumberOf(found.ETag);
-        return Task.FromResult<Entry?>(name.IsDirectory ? ObjectMetadata.Implied(name.Path) with { Inode = inode } : new Entry { Path = name.Path, Kind = EntryKind.File, Size = found.Size, Inode = inode });
+        return Task.FromResult<Entry?>(
+            name.IsDirectory
+                ? ObjectMetadata.Implied(name.Path) with
+                {
+                    Inode = inode,
+                }
+                : new Entry
+                {
+                    Path = name.Path,
+                    Kind = EntryKind.File,
+                    Size = found.Size,
+                    Inode = inode,
+                }
+        );
     }
 
     // Null when it no longer exists. An object that may be listed but not read is returned with what the listing says.
@@ -116,42 +159,69 @@ internal sealed partial class S3Store
             return entry;
         }
         // A server may have lost one object and still have the others. When it answers nothing, the listing ends.
-        catch (StoreException e) when (e.Fault == StoreFault.Transient && Interlocked.Increment(ref _failedLooks) <= MaxFailedLooks)
+        catch (StoreException e)
+            when (e.Fault == StoreFault.Transient && Interlocked.Increment(ref _failedLooks) <= MaxFailedLooks)
         {
             return Entry.Unexamined(name.Path, e.Cause).First(entry => entry.IsDirectory == name.IsDirectory);
         }
         catch (StoreException e) when (e.Fault is StoreFault.Denied or StoreFault.Other && name.Object is { } found)
         {
-            return name.IsDirectory ? ObjectMetadata.Implied(name.Path)
-                : ObjectMetadata.ToEntry(name.Path, false, found.Size, found.ETag, found.Modified, new Dictionary<string, string>());
+            return name.IsDirectory
+                ? ObjectMetadata.Implied(name.Path)
+                : ObjectMetadata.ToEntry(
+                    name.Path,
+                    false,
+                    found.Size,
+                    found.ETag,
+                    found.Modified,
+                    new Dictionary<string, string>()
+                );
         }
     }
 
     private async Task<Entry?> LookCloserAsync(S3Entry name, CancellationToken cancellation)
     {
-        if (!name.IsDirectory) return await StatFileAsync(name.Path, cancellation);
-        return await _service.HeadAsync(_keys.OfDirectory(name.Path), name.Path, cancellation) is { } head ? DirectoryAs(name.Path, head) : ObjectMetadata.Implied(name.Path);
+        if (!name.IsDirectory)
+            return await StatFileAsync(name.Path, cancellation);
+        return await _service.HeadAsync(_keys.OfDirectory(name.Path), name.Path, cancellation) is { } head
+            ? DirectoryAs(name.Path, head)
+            : ObjectMetadata.Implied(name.Path);
     }
 
     // An object with content was written by another program and has no metadata of the directory.
     private static Entry DirectoryAs(TreePath path, ObjectHead head) =>
-        head.Size > 0 ? ObjectMetadata.Implied(path) : ObjectMetadata.ToEntry(path, true, 0, head.ETag, head.Modified, head.Metadata);
+        head.Size > 0
+            ? ObjectMetadata.Implied(path)
+            : ObjectMetadata.ToEntry(path, true, 0, head.ETag, head.Modified, head.Metadata);
 
     /// <summary>The entries a scope names, in canonical order.</summary>
     private ValueTask<List<(Entry Entry, bool Deep)>> TopsAsync(ListRequest request, CancellationToken cancellation) =>
-        ScopeEntries.ExamineAsync(request, _options.Parallel, async (path, token) =>
-        {
-            if (path.IsRoot) return await RootAsync(token);
-            if (StoreChecks.IsReserved(path)) return null;
-            // A file next to a directory with the same key has a different name.
-            return await StatDirectoryAsync(path, token) ?? await StatFileAsync(path, token);
-        }, cancellation);
+        ScopeEntries.ExamineAsync(
+            request,
+            Options.Parallel,
+            async (path, token) =>
+            {
+                if (path.IsRoot)
+                    return await RootAsync(token);
+                if (StoreChecks.IsReserved(path))
+                    return null;
+                // A file next to a directory with the same key has a different name.
+                return await StatDirectoryAsync(path, token) ?? await StatFileAsync(path, token);
+            },
+            cancellation
+        );
 
     private IAsyncEnumerable<S3Entry> Names(ListRequest request, TreePath top, CancellationToken cancellation)
     {
         // Many small subtrees do not fill a page each, and the known entries would be read for each of them.
         var isOne = request.Scope.IsAll || request.Scope.Items!.Count == 1;
-        var listing = new S3Listing(_service, _keys, request.Filters, _directories, Math.Clamp(_options.Parallel / 4, 1, PagesAtOnce));
+        var listing = new S3Listing(
+            _service,
+            _keys,
+            request.Filters,
+            _directories,
+            Math.Clamp(Options.Parallel / 4, 1, PagesAtOnce)
+        );
         return listing.WalkAsync(top, isOne ? request.Known?.Invoke(cancellation) : null, cancellation);
     }
 

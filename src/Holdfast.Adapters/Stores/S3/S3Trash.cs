@@ -1,4 +1,3 @@
-using System.Globalization;
 using System.Text;
 using Holdfast.Adapters.Files;
 using Holdfast.Engine.Abstractions;
@@ -14,8 +13,6 @@ internal sealed class S3Trash(S3Service service, ObjectKeys keys)
 {
     /// <summary>Its directory in <c>.holdfast</c>.</summary>
     public const string Folder = "trash";
-
-    private const int PageSize = 1000;
 
     // The version of objects that were written before the bucket had versioning.
     private const string Unversioned = "null";
@@ -37,7 +34,7 @@ internal sealed class S3Trash(S3Service service, ObjectKeys keys)
     {
         for (var n = 1; ; n++)
         {
-            var place = Place(run, path, isDirectory, n);
+            var place = TrashPlaces.Flat(run, path, isDirectory, n);
             var key = keys.InOwn(Folder, place);
             if (Encoding.UTF8.GetByteCount(key) > ObjectKeys.Longest) throw new PreconditionFailedException(service.Store, path, "the name is too long for the trash");
             if (await service.HeadAsync(key, path, cancellation) is not null) continue;
@@ -80,7 +77,7 @@ internal sealed class S3Trash(S3Service service, ObjectKeys keys)
     {
         for (var n = 1; ; n++)
         {
-            var place = Place(run, was.Path, was.IsDirectory, n);
+            var place = TrashPlaces.Flat(run, was.Path, was.IsDirectory, n);
             if (await HeadAsync(place, cancellation) is not { } kept) return null;
             if (was.IsDirectory || (kept.Metadata.GetValueOrDefault(ObjectMetadata.Was) is { } etag && ObjectMetadata.NumberOf(etag) == was.Inode)) return place;
         }
@@ -90,7 +87,7 @@ internal sealed class S3Trash(S3Service service, ObjectKeys keys)
     public async ValueTask<long> MeasureAsync(string run, CancellationToken cancellation)
     {
         var sum = 0L;
-        await foreach (var found in ListAsync(keys.InOwn($"{Folder}/{run}/"), cancellation)) sum += found.Size;
+        await foreach (var found in service.ListAllAsync(keys.InOwn($"{Folder}/{run}/"), cancellation)) sum += found.Size;
         return sum;
     }
 
@@ -99,7 +96,7 @@ internal sealed class S3Trash(S3Service service, ObjectKeys keys)
     {
         var above = keys.InOwn($"{Folder}/");
         var runs = new Dictionary<string, TrashedRun>(StringComparer.Ordinal);
-        await foreach (var found in ListAsync(above, cancellation))
+        await foreach (var found in service.ListAllAsync(above, cancellation))
         {
             var run = found.Key[above.Length..].Split('/')[0];
             var known = runs.GetValueOrDefault(run) ?? new TrashedRun(run, found.Modified, 0);
@@ -118,13 +115,8 @@ internal sealed class S3Trash(S3Service service, ObjectKeys keys)
     /// <summary>Deletes all objects whose keys begin in the same way.</summary>
     public async ValueTask RemoveAsync(string prefix, CancellationToken cancellation)
     {
-        for (var after = ""; ;)
-        {
-            var (found, more) = await service.ListAsync(prefix, after, PageSize, cancellation);
-            if (found.Count > 0) await service.DeleteAsync([.. found.Select(one => one.Key)], cancellation);
-            if (!more) return;
-            after = found[^1].Key;
-        }
+        await foreach (var page in service.PagesAsync(prefix, cancellation))
+            await service.DeleteAsync([.. page.Select(one => one.Key)], cancellation);
     }
 
     private async ValueTask KeepVersionAsync(ObjectHead head, string key, TreePath path, Dictionary<string, string> words, CancellationToken cancellation)
@@ -144,22 +136,4 @@ internal sealed class S3Trash(S3Service service, ObjectKeys keys)
 
     private static Dictionary<string, string> Plain(IReadOnlyDictionary<string, string> words) =>
         words.Where(word => word.Key is not (ObjectMetadata.Was or ObjectMetadata.Version)).ToDictionary(StringComparer.Ordinal);
-
-    private async IAsyncEnumerable<ListedObject> ListAsync(string prefix, [System.Runtime.CompilerServices.EnumeratorCancellation] CancellationToken cancellation)
-    {
-        for (var after = ""; ;)
-        {
-            var (found, more) = await service.ListAsync(prefix, after, PageSize, cancellation);
-            foreach (var one in found) yield return one;
-            if (!more) yield break;
-            after = found[^1].Key;
-        }
-    }
-
-    // A directory and a file can have the same name.
-    private static TreePath Place(string run, TreePath path, bool isDirectory, int n)
-    {
-        var name = TreePath.From(run).Child(path.Bytes).Bytes;
-        return TreePath.Trusted([.. name, .. Encoding.UTF8.GetBytes((isDirectory ? "~dir" : "") + (n > 1 ? string.Create(CultureInfo.InvariantCulture, $"~{n}") : ""))]);
-    }
 }

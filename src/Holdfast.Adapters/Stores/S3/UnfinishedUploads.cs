@@ -14,7 +14,6 @@ internal sealed class UnfinishedUploads(S3Service service, ObjectKeys keys) : ID
 {
     private const string Folder = "uploads";
     private const int Version = 1;
-    private const int PageSize = 1000;
     private readonly SemaphoreSlim _loading = new(1);
     private readonly Lock _gate = new();
     private List<Recorded>? _all;
@@ -87,16 +86,8 @@ internal sealed class UnfinishedUploads(S3Service service, ObjectKeys keys) : ID
     private async ValueTask<List<Recorded>> ReadAllAsync(CancellationToken cancellation)
     {
         var all = new List<Recorded>();
-        for (var after = ""; ;)
-        {
-            var (found, more) = await service.ListAsync(keys.InOwn($"{Folder}/"), after, PageSize, cancellation);
-            foreach (var one in found)
-            {
-                if (await ReadAsync(one.Key, cancellation) is { } recorded) all.Add(recorded);
-            }
-            if (!more) break;
-            after = found[^1].Key;
-        }
+        await foreach (var one in service.ListAllAsync(keys.InOwn($"{Folder}/"), cancellation))
+            if (await ReadAsync(one.Key, cancellation) is { } recorded) all.Add(recorded);
         all.Sort(static (left, right) => left.Begun.CompareTo(right.Begun));
         return all;
     }

@@ -1,7 +1,7 @@
 using System.Runtime.CompilerServices;
 using System.Text;
-using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
+using static Holdfast.Adapters.Stores.ProbeResults;
 
 namespace Holdfast.Adapters.Stores.Sftp;
 
@@ -36,17 +36,6 @@ internal sealed class SftpProbe(SftpService service, SftpPaths places, SftpStore
             yield return Lacks("flush", $"does not support {Extensions.FSync}: files of the last minutes can be lost if the server loses power");
     }
 
-    private async Task<Finding> CheckAsync(string code, string good, Func<SftpSession, CancellationToken, Task> call, CancellationToken cancellation)
-    {
-        try
-        {
-            await service.CallAsync(code, TreePath.Root, (session, _, token) => call(session, token), cancellation);
-            return Fine(code, good);
-        }
-        catch (StoreException e) { return new Finding(code, Severity.Error, TreePath.Root, e.Cause, e.Advice); }
-    }
-
-    private static Finding Fine(string code, string message) => new(code, Severity.Info, TreePath.Root, message);
-
-    private static Finding Lacks(string code, string message) => new(code, Severity.Warning, TreePath.Root, message);
+    private Task<Finding> CheckAsync(string code, string message, Func<SftpSession, CancellationToken, Task> call, CancellationToken cancellation) =>
+        TestAsync(code, message, () => service.CallAsync(code, TreePath.Root, (session, _, token) => call(session, token), cancellation));
 }

@@ -7,11 +7,13 @@ namespace Holdfast.Adapters.Stores.Sftp;
 /// <content>Lists and reads files.</content>
 internal sealed partial class SftpStore
 {
-    /// <inheritdoc/>
-    public async IAsyncEnumerable<Entry> ListAsync(ListRequest request, [EnumeratorCancellation] CancellationToken cancellation)
+    public async IAsyncEnumerable<Entry> ListAsync(
+        ListRequest request,
+        [EnumeratorCancellation] CancellationToken cancellation
+    )
     {
         _acls?.Forget();
-        var listing = new SftpListing(_service, _places, request.Filters, _options.Parallel, _databases);
+        var listing = new SftpListing(_service, _places, request.Filters, Options.Parallel, _databases);
         await using var known = new KnownEntries(request.Known, cancellation);
         foreach (var (top, deep) in await TopsAsync(request, cancellation))
         {
@@ -20,35 +22,56 @@ internal sealed partial class SftpStore
                 yield return await known.CompleteAsync(top);
                 continue;
             }
-            await foreach (var entry in listing.WalkAsync(top, cancellation)) yield return await known.CompleteAsync(entry);
+            await foreach (var entry in listing.WalkAsync(top, cancellation))
+                yield return await known.CompleteAsync(entry);
         }
     }
 
-    /// <inheritdoc/>
     public async ValueTask<Entry?> StatAsync(TreePath path, CancellationToken cancellation) =>
-        StoreChecks.IsReserved(path) ? null : await _service.CallAsync("look at", path, 0, async (session, _, token) =>
-        {
-            var entry = await LookAsync(session, path, token);
-            return _databases is null ? entry : await _databases.PairAsync(session, entry, token);
-        }, cancellation);
+        StoreChecks.IsReserved(path)
+            ? null
+            : await _service.CallAsync(
+                "look at",
+                path,
+                0,
+                async (session, _, token) =>
+                {
+                    var entry = await LookAsync(session, path, token);
+                    return _databases is null ? entry : await _databases.PairAsync(session, entry, token);
+                },
+                cancellation
+            );
 
-    /// <inheritdoc/>
     public async ValueTask<IContentReader> OpenReadAsync(Entry expected, CancellationToken cancellation)
     {
         var path = expected.Path;
-        if (path.IsRoot || StoreChecks.IsReserved(path)) throw StoreErrors.NotReadable(_name, path);
+        if (path.IsRoot || StoreChecks.IsReserved(path))
+            throw StoreErrors.NotReadable(Name, path);
         var attributes = _acls is null ? null : await _acls.ReadAsync(path, cancellation);
         var reader = new SftpReader(_service, _places.Of(path), path, _bandwidth) { Xattrs = attributes };
-        if (!await _service.CallAsync("look at", path, 0, (session, _, token) => IsInsideAsync(session, path, token), cancellation)) throw StoreErrors.NotFound(_name, path);
+        if (
+            !await _service.CallAsync(
+                "look at",
+                path,
+                0,
+                (session, _, token) => IsInsideAsync(session, path, token),
+                cancellation
+            )
+        )
+            throw StoreErrors.NotFound(Name, path);
         await reader.OpenAsync(cancellation);
         return _databases is null ? reader : await _databases.OpenAsync(reader, cancellation);
     }
 
     /// <summary>The entries a scope names, in canonical order.</summary>
-    private async ValueTask<List<(Entry Entry, bool Deep)>> TopsAsync(ListRequest request, CancellationToken cancellation)
+    private async ValueTask<List<(Entry Entry, bool Deep)>> TopsAsync(
+        ListRequest request,
+        CancellationToken cancellation
+    )
     {
-        var tops = await ScopeEntries.ExamineAsync(request, _options.Parallel, ListedAsync, cancellation);
-        if (request.Scope.IsAll && tops.Count == 0) throw Fail(TreePath.Root, StoreFault.Unavailable, "the root directory of the store no longer exists");
+        var tops = await ScopeEntries.ExamineAsync(request, Options.Parallel, ListedAsync, cancellation);
+        if (request.Scope.IsAll && tops.Count == 0)
+            throw Fail(TreePath.Root, StoreFault.Unavailable, "the root directory of the store no longer exists");
         return tops;
     }
 
@@ -56,45 +79,84 @@ internal sealed partial class SftpStore
     private async ValueTask<Entry?> ListedAsync(TreePath path, CancellationToken cancellation)
     {
         var entry = await StatAsync(path, cancellation);
-        if (_databases is null || entry is not { IsFile: true }) return entry;
-        var isPart = await _service.CallAsync("look at", path, 0, (session, _, token) => _databases.IsPartAsync(session, path, token), cancellation);
+        if (_databases is null || entry is not { IsFile: true })
+            return entry;
+        var isPart = await _service.CallAsync(
+            "look at",
+            path,
+            0,
+            (session, _, token) => _databases.IsPartAsync(session, path, token),
+            cancellation
+        );
         return isPart ? null : entry;
     }
 
-    private async Task<Entry?> LookAsync(SftpSession session, TreePath path, CancellationToken cancellation) => (await SeeAsync(session, path, cancellation)).Entry;
+    private async Task<Entry?> LookAsync(SftpSession session, TreePath path, CancellationToken cancellation) =>
+        (await SeeAsync(session, path, cancellation)).Entry;
 
     /// <summary>
     /// The entry of a path, and whether all its parents are directories of the store: the server follows links in a path, and their targets are not part of
     /// the store. Both are requested in one round trip.
     /// </summary>
-    private async Task<(Entry? Entry, bool IsInside)> SeeAsync(SftpSession session, TreePath path, CancellationToken cancellation)
+    private async Task<(Entry? Entry, bool IsInside)> SeeAsync(
+        SftpSession session,
+        TreePath path,
+        CancellationToken cancellation
+    )
     {
         var (way, place) = (IsInsideAsync(session, path, cancellation), _places.Of(path));
         SftpAttributes? attributes = null;
         SftpStatusException? failure = null;
-        try { attributes = await session.LStatAsync(place, cancellation); }
-        catch (SftpStatusException e) { failure = e; }
-        if (!await way) return (null, false);
-        if (failure is not null) throw failure;
-        if (attributes is not { } known) return (null, true);
-        return (SftpEntries.Of(path, known, known.Kind == EntryKind.Symlink ? await session.ReadLinkAsync(place, cancellation) : null), true);
+        try
+        {
+            attributes = await session.LStatAsync(place, cancellation);
+        }
+        catch (SftpStatusException e)
+        {
+            failure = e;
+        }
+        if (!await way)
+            return (null, false);
+        if (failure is not null)
+            throw failure;
+        if (attributes is not { } known)
+            return (null, true);
+        return (
+            SftpEntries.Of(
+                path,
+                known,
+                known.Kind == EntryKind.Symlink ? await session.ReadLinkAsync(place, cancellation) : null
+            ),
+            true
+        );
     }
 
     private async Task<bool> IsInsideAsync(SftpSession session, TreePath path, CancellationToken cancellation)
     {
-        if (path.IsRoot || path.Parent.IsRoot) return true;
+        if (path.IsRoot || path.Parent.IsRoot)
+            return true;
         var above = _places.Of(path.Parent);
         // Servers resolve links, and return no path for anything but an existing directory.
-        var (way, there) = (session.RealPathAsync(above, cancellation).AsTask(), session.LStatAsync(above, cancellation).AsTask());
-        try { return (await way).AsSpan().SequenceEqual(above) && await there is { Kind: EntryKind.Directory }; }
-        catch (SftpStatusException e) when (e.Code == StatusCode.NoSuchFile) { return false; }
+        var (way, there) = (
+            session.RealPathAsync(above, cancellation).AsTask(),
+            session.LStatAsync(above, cancellation).AsTask()
+        );
+        try
+        {
+            return (await way).AsSpan().SequenceEqual(above) && await there is { Kind: EntryKind.Directory };
+        }
+        catch (SftpStatusException e) when (e.Code == StatusCode.NoSuchFile)
+        {
+            return false;
+        }
         // Some servers return this status for anything but a directory, but a failing disk returns it too.
         catch (SftpStatusException e) when (e.Code == StatusCode.Failure)
         {
-            if (await there is { Kind: EntryKind.Directory }) throw;
+            if (await there is { Kind: EntryKind.Directory })
+                throw;
             return false;
         }
     }
 
-    private StoreException NoParent(TreePath path) => StoreErrors.NoParent(_name, path);
+    private StoreException NoParent(TreePath path) => StoreErrors.NoParent(Name, path);
 }

@@ -9,7 +9,6 @@ internal sealed partial class SftpStore
 {
     private RemoteChains? _chains;
 
-    /// <inheritdoc/>
     public async ValueTask<IContentReader> OpenKeptAsync(TreePath trashPath, CancellationToken cancellation)
     {
         try
@@ -18,7 +17,7 @@ internal sealed partial class SftpStore
         }
         catch (StoreException e) when (e.Fault == StoreFault.NotFound)
         {
-            _chains ??= new RemoteChains(_name, ListChainAsync, OpenChainFileAsync, _options.SpillDirectory);
+            _chains ??= new RemoteChains(Name, ListChainAsync, OpenChainFileAsync, Options.SpillDirectory);
             return await _chains.OpenAsync(trashPath, cancellation);
         }
     }

@@ -8,7 +8,6 @@ namespace Holdfast.Adapters.Stores.Sftp;
 /// <content>Uploads files: to a temporary name first (<see cref="SftpUpload"/>, small ones <see cref="SftpUploadQueue"/>), then to the final name.</content>
 internal sealed partial class SftpStore
 {
-    /// <inheritdoc/>
     public async ValueTask<Written> WriteAsync(WriteRequest request, CancellationToken cancellation)
     {
         Check(request.Wanted);
@@ -16,26 +15,34 @@ internal sealed partial class SftpStore
         return await staged.PublishAsync(cancellation);
     }
 
-    /// <inheritdoc/>
-    public async ValueTask<IStagedWrite> StageAsync(WriteRequest request, CancellationToken cancellation) => await StageAsync(request, null, cancellation);
+    public async ValueTask<IStagedWrite> StageAsync(WriteRequest request, CancellationToken cancellation) =>
+        await StageAsync(request, null, cancellation);
 
-    /// <inheritdoc/>
     public long SizeGathered => _setsOpenFiles ? SftpUploadQueue.LargestFile : -1;
 
-    /// <inheritdoc/>
     public ValueTask FlushAsync(CancellationToken cancellation) => _unsynced.FlushAsync(cancellation);
 
     /// <summary>Uploads a file, to be published later.</summary>
     /// <param name="request">The request.</param>
     /// <param name="directory">The new directory of the file, in which it gets its final name if it is small; null if its directory has its name.</param>
     /// <param name="cancellation">Cancels the upload.</param>
-    internal async ValueTask<SftpStage> StageAsync(WriteRequest request, SftpStagedDirectory? directory, CancellationToken cancellation)
+    internal async ValueTask<SftpStage> StageAsync(
+        WriteRequest request,
+        SftpStagedDirectory? directory,
+        CancellationToken cancellation
+    )
     {
         var wanted = request.Wanted;
         Check(wanted);
-        var isSmall = wanted.Kind == EntryKind.File && request.Content?.Entry is not ({ IsSizeUnknown: true } or { Size: > SftpUploadQueue.LargestFile });
-        var staged = isSmall && _setsOpenFiles ? await _uploads.AddAsync(request, directory, _bandwidth, cancellation) : await UploadAsync(request, mayWait: true, cancellation);
-        if (staged.Made is null) _unsynced.Add(staged);
+        var isSmall =
+            wanted.Kind == EntryKind.File
+            && request.Content?.Entry is not ({ IsSizeUnknown: true } or { Size: > SftpUploadQueue.LargestFile });
+        var staged =
+            isSmall && _setsOpenFiles
+                ? await _uploads.AddAsync(request, directory, _bandwidth, cancellation)
+                : await UploadAsync(request, mayWait: true, cancellation);
+        if (staged.Made is null)
+            _unsynced.Add(staged);
         return staged;
     }
 
@@ -47,9 +54,8 @@ internal sealed partial class SftpStore
 
     private void Check(Entry wanted)
     {
-        CheckWritable(wanted.Path);
-        CheckName(wanted.Path);
-        StoreChecks.CheckKind(_name, wanted);
+        CheckChange(wanted.Path);
+        StoreChecks.CheckKind(Name, wanted);
     }
 
     private async ValueTask<SftpStage> UploadAsync(WriteRequest request, bool mayWait, CancellationToken cancellation)
@@ -58,8 +64,10 @@ internal sealed partial class SftpStore
         var temporary = NewTemporary();
         try
         {
-            var (sent, hash) = wanted.Kind == EntryKind.File ? await SendAsync(request, temporary, mayWait, cancellation)
-                : (new SftpWriteResult(await LinkAsync(wanted, temporary, cancellation), null), null);
+            var (sent, hash) =
+                wanted.Kind == EntryKind.File
+                    ? await SendAsync(request, temporary, mayWait, cancellation)
+                    : (new SftpWriteResult(await LinkAsync(wanted, temporary, cancellation), null), null);
             return new SftpStage(this, request, temporary, Task.FromResult(sent), hash);
         }
         catch (Exception e) when (e is not StoreException { Fault: StoreFault.Unavailable })
@@ -73,24 +81,46 @@ internal sealed partial class SftpStore
 
     /// <summary>A temporary path that was never used.</summary>
     internal byte[] NewTemporary() =>
-        SftpPaths.Below(_places.Temporary, Encoding.ASCII.GetBytes(string.Create(CultureInfo.InvariantCulture, $"{_instance}-{Interlocked.Increment(ref _temporaries):x}")));
+        SftpPaths.Below(
+            _places.Temporary,
+            Encoding.ASCII.GetBytes(
+                string.Create(CultureInfo.InvariantCulture, $"{_instance}-{Interlocked.Increment(ref _temporaries):x}")
+            )
+        );
 
-    /// <inheritdoc/>
     public async ValueTask DeleteAsync(Entry expected, CancellationToken cancellation)
     {
-        CheckWritable(expected.Path);
-        CheckName(expected.Path);
-        await _service.CallAsync("delete", expected.Path, async (session, number, token) =>
-        {
-            if (number.MayHaveBeenDone && await LookAsync(session, expected.Path, token) is null) return;
-            await ExpectAsync(session, expected, token);
-            await RemoveAsync(session, expected, token);
-        }, cancellation);
+        CheckChange(expected.Path);
+        await _service.CallAsync(
+            "delete",
+            expected.Path,
+            async (session, number, token) =>
+            {
+                if (number.MayHaveBeenDone && await LookAsync(session, expected.Path, token) is null)
+                    return;
+                await ExpectAsync(session, expected, token);
+                await RemoveAsync(session, expected, token);
+            },
+            cancellation
+        );
     }
 
-    private async ValueTask<(SftpWriteResult Sent, ContentHash? Hash)> SendAsync(WriteRequest request, byte[] temporary, bool mayWait, CancellationToken cancellation)
+    private async ValueTask<(SftpWriteResult Sent, ContentHash? Hash)> SendAsync(
+        WriteRequest request,
+        byte[] temporary,
+        bool mayWait,
+        CancellationToken cancellation
+    )
     {
-        using var upload = new SftpUpload(_service, temporary, request, Facts.Fidelity.Owner, _options, mayWait, _bandwidth);
+        using var upload = new SftpUpload(
+            _service,
+            temporary,
+            request,
+            Facts.Fidelity.Owner,
+            Options,
+            mayWait,
+            _bandwidth
+        );
         return await upload.RunAsync(cancellation);
     }
 
@@ -104,15 +134,36 @@ internal sealed partial class SftpStore
         StoreException? unavailable = null;
         try
         {
-            var refused = await _service.CallOnAsync(() => session, "make durable", files[0].Path, files.Count * _service.Calls.Rules.SlowestLine,
-                async (there, number, token) => there == session && !number.MayHaveBeenDone ? await SftpOpenFile.EndAsync(files, token) : [], CancellationToken.None);
-            foreach (var (file, error) in refused) file.Fail(await ExplainAsync(file.Path, 0, error));
+            var refused = await _service.CallOnAsync(
+                () => session,
+                "make durable",
+                files[0].Path,
+                files.Count * _service.Calls.Rules.SlowestLine,
+                async (there, number, token) =>
+                    there == session && !number.MayHaveBeenDone ? await SftpOpenFile.EndAsync(files, token) : [],
+                CancellationToken.None
+            );
+            foreach (var (file, error) in refused)
+                file.Fail(await ExplainAsync(file.Path, 0, error));
         }
-        catch (StoreException e) when (e.Fault == StoreFault.Unavailable) { unavailable = e; }
-        catch (StoreException) { /* as after a lost connection */ }
+        catch (StoreException e) when (e.Fault == StoreFault.Unavailable)
+        {
+            unavailable = e;
+        }
+        catch (StoreException)
+        { /* as after a lost connection */
+        }
         foreach (var file in files)
         {
-            if (!file.Ended.IsCompleted) file.Fail(unavailable ?? Fail(file.Path, StoreFault.Transient, "the connection was lost before the server confirmed that the file is on disk"));
+            if (!file.Ended.IsCompleted)
+                file.Fail(
+                    unavailable
+                        ?? Fail(
+                            file.Path,
+                            StoreFault.Transient,
+                            "the connection was lost before the server confirmed that the file is on disk"
+                        )
+                );
         }
     }
 
@@ -120,49 +171,89 @@ internal sealed partial class SftpStore
     internal async ValueTask<Exception> ExplainAsync(TreePath path, long size, Exception error)
     {
         var explained = _service.Translate(path, error);
-        return explained is StoreException { Fault: StoreFault.Other } and not PreconditionFailedException && await IsFullAsync(size)
-            ? Fail(path, StoreFault.Full, "no space left on the server") : explained;
+        return
+            explained is StoreException { Fault: StoreFault.Other } and not PreconditionFailedException
+            && await IsFullAsync(size)
+            ? Fail(path, StoreFault.Full, "no space left on the server")
+            : explained;
     }
 
     /// <summary>The result of a call that needs room on the server.</summary>
     private async Task<T> ExplainAsync<T>(TreePath path, Task<T> call)
     {
-        try { return await call; }
-        catch (StoreException e) when (e.Fault == StoreFault.Other) { throw await ExplainAsync(path, 0, e); }
+        try
+        {
+            return await call;
+        }
+        catch (StoreException e) when (e.Fault == StoreFault.Other)
+        {
+            throw await ExplainAsync(path, 0, e);
+        }
     }
 
     private async ValueTask<Entry> LinkAsync(Entry wanted, byte[] temporary, CancellationToken cancellation) =>
-        await _service.CallAsync("write", wanted.Path, 0, async (session, number, token) =>
-    {
-        if (!number.MayHaveBeenDone || await session.LStatAsync(temporary, token) is null) await session.LinkSymbolicallyAsync(wanted.Target, temporary, token);
-        await session.SetLinkAsync(temporary, SftpEntries.Wanted(wanted, Facts.Fidelity.Owner), token);
-        return SftpEntries.Of(wanted.Path, await session.LStatAsync(temporary, token) ?? throw new SftpStatusException(StatusCode.NoSuchFile, ""), wanted.Target.ToArray());
-    }, cancellation);
+        await _service.CallAsync(
+            "write",
+            wanted.Path,
+            0,
+            async (session, number, token) =>
+            {
+                if (!number.MayHaveBeenDone || await session.LStatAsync(temporary, token) is null)
+                    await session.LinkSymbolicallyAsync(wanted.Target, temporary, token);
+                await session.SetLinkAsync(temporary, SftpEntries.Wanted(wanted, Facts.Fidelity.Owner), token);
+                return SftpEntries.Of(
+                    wanted.Path,
+                    await session.LStatAsync(temporary, token)
+                        ?? throw new SftpStatusException(StatusCode.NoSuchFile, ""),
+                    wanted.Target.ToArray()
+                );
+            },
+            cancellation
+        );
 
     /// <summary>Gives a complete file its final name.</summary>
     internal Task<Written> PublishAsync(SftpStage staged, CancellationToken cancellation) =>
-        _service.CallAsync("publish", staged.Request.Wanted.Path, 0, async (session, number, token) =>
-    {
-        var path = staged.Request.Wanted.Path;
-        CheckWritable(path);
-        var (there, isInside) = await SeeAsync(session, path, token);
-        if (!isInside) throw NoParent(path);
-        if (number.MayHaveBeenDone && there is not null && SftpEntries.IsStill(staged.Made!, there) && await session.LStatAsync(staged.Temporary, token) is null)
-            return staged.Written(there);
-        if (staged.Request.Replaces is not { } replaces)
-        {
-            if (there is not null) throw StoreErrors.Exists(_name, path);
-            await RenameAsync(session, staged.Temporary, path, token);
-        }
-        else if (number.MayHaveBeenDone && there is null && await MadeWayAsync(session, staged, replaces, token)) await RenameAsync(session, staged.Temporary, path, token);
-        else
-        {
-            CheckStill(replaces, there);
-            if (there!.Kind is not (EntryKind.File or EntryKind.Symlink)) throw StoreErrors.NotReplaceable(_name, path);
-            await ReplaceAsync(session, staged, token);
-        }
-        return staged.Written(staged.Made!);
-    }, cancellation);
+        _service.CallAsync(
+            "publish",
+            staged.Request.Wanted.Path,
+            0,
+            async (session, number, token) =>
+            {
+                var path = staged.Request.Wanted.Path;
+                CheckWritable(path);
+                var (there, isInside) = await SeeAsync(session, path, token);
+                if (!isInside)
+                    throw NoParent(path);
+                if (
+                    number.MayHaveBeenDone
+                    && there is not null
+                    && SftpEntries.IsStill(staged.Made!, there)
+                    && await session.LStatAsync(staged.Temporary, token) is null
+                )
+                    return staged.Written(there);
+                if (staged.Request.Replaces is not { } replaces)
+                {
+                    if (there is not null)
+                        throw StoreErrors.Exists(Name, path);
+                    await RenameAsync(session, staged.Temporary, path, token);
+                }
+                else if (
+                    number.MayHaveBeenDone
+                    && there is null
+                    && await MadeWayAsync(session, staged, replaces, token)
+                )
+                    await RenameAsync(session, staged.Temporary, path, token);
+                else
+                {
+                    CheckStill(replaces, there);
+                    if (there!.Kind is not (EntryKind.File or EntryKind.Symlink))
+                        throw StoreErrors.NotReplaceable(Name, path);
+                    await ReplaceAsync(session, staged, token);
+                }
+                return staged.Written(staged.Made!);
+            },
+            cancellation
+        );
 
     /// <summary>Replaces a file, in one step where the server supports it. The old file gets a hard link in the trash first.</summary>
     private async ValueTask ReplaceAsync(SftpSession session, SftpStage staged, CancellationToken cancellation)
@@ -171,17 +262,31 @@ internal sealed partial class SftpStore
         var isOneStep = session.Knows(Extensions.PosixRename);
         if (staged.Request.TrashRun is { } run)
         {
-            if (isOneStep && (await TryShelveAsync(session, staged, run, cancellation) || await TryCopyAsync(session, staged, run, cancellation)))
+            if (
+                isOneStep
+                && (
+                    await TryShelveAsync(session, staged, run, cancellation)
+                    || await TryCopyAsync(session, staged, run, cancellation)
+                )
+            )
             {
                 await session.ReplaceAsync(staged.Temporary, _places.Of(path), cancellation);
                 return;
             }
             staged.Trash = await _trash.TakeAsync(session, path, run, cancellation);
-            try { await session.RenameAsync(staged.Temporary, _places.Of(path), cancellation); }
+            try
+            {
+                await session.RenameAsync(staged.Temporary, _places.Of(path), cancellation);
+            }
             catch (SftpStatusException)
             {
-                if (await session.LStatAsync(staged.Temporary, cancellation) is null) return;
-                await session.RenameAsync(_places.InTrash(staged.Trash.Value), _places.Of(path), CancellationToken.None);
+                if (await session.LStatAsync(staged.Temporary, cancellation) is null)
+                    return;
+                await session.RenameAsync(
+                    _places.InTrash(staged.Trash.Value),
+                    _places.Of(path),
+                    CancellationToken.None
+                );
                 staged.Trash = null;
                 throw;
             }
@@ -191,40 +296,81 @@ internal sealed partial class SftpStore
     }
 
     /// <summary>Whether an earlier attempt moved the old file to the trash and was interrupted before it renamed the new one.</summary>
-    private async ValueTask<bool> MadeWayAsync(SftpSession session, SftpStage staged, Entry replaces, CancellationToken cancellation)
+    private async ValueTask<bool> MadeWayAsync(
+        SftpSession session,
+        SftpStage staged,
+        Entry replaces,
+        CancellationToken cancellation
+    )
     {
-        if (staged.Request.TrashRun is not { } run) return !session.Knows(Extensions.PosixRename);
+        if (staged.Request.TrashRun is not { } run)
+            return !session.Knows(Extensions.PosixRename);
         return (staged.Trash ??= await FindAsync(session, run, replaces, cancellation)) is not null;
     }
 
-    private async ValueTask<bool> TryShelveAsync(SftpSession session, SftpStage staged, string run, CancellationToken cancellation)
+    private async ValueTask<bool> TryShelveAsync(
+        SftpSession session,
+        SftpStage staged,
+        string run,
+        CancellationToken cancellation
+    )
     {
         // An earlier attempt may have succeeded although its response was lost.
-        if (staged.Trash is not null) return true;
-        if (!session.Knows(Extensions.HardLink)) return false;
+        if (staged.Trash is not null)
+            return true;
+        if (!session.Knows(Extensions.HardLink))
+            return false;
         try
         {
             staged.Trash = await _trash.LinkAsync(session, staged.Request.Wanted.Path, run, cancellation);
             return true;
         }
         // Some file systems have no hard links.
-        catch (SftpStatusException e) when (e.Code is StatusCode.Failure or StatusCode.Unsupported) { return false; }
+        catch (SftpStatusException e) when (e.Code is StatusCode.Failure or StatusCode.Unsupported)
+        {
+            return false;
+        }
     }
 
     /// <summary>Without hard links the old file is copied to the trash, so that the name always exists.</summary>
-    private async ValueTask<bool> TryCopyAsync(SftpSession session, SftpStage staged, string run, CancellationToken cancellation)
+    private async ValueTask<bool> TryCopyAsync(
+        SftpSession session,
+        SftpStage staged,
+        string run,
+        CancellationToken cancellation
+    )
     {
         var path = staged.Request.Wanted.Path;
-        if (!session.Knows(Extensions.CopyData) || await session.LStatAsync(_places.Of(path), cancellation) is not { Kind: EntryKind.File, Size: <= SftpCopy.Largest } was)
+        if (
+            !session.Knows(Extensions.CopyData)
+            || await session.LStatAsync(_places.Of(path), cancellation)
+                is not { Kind: EntryKind.File, Size: <= SftpCopy.Largest } was
+        )
             return false;
         byte[] temporary = [.. staged.Temporary, .. ".old"u8];
-        try { await SftpCopy.MakeAsync(session, _places.Of(path), was, temporary, Facts.Fidelity.Owner, _options.Syncs, cancellation); }
-        catch (SftpStatusException e) when (e.Code is StatusCode.Failure or StatusCode.Unsupported or StatusCode.PermissionDenied)
+        try
+        {
+            await SftpCopy.MakeAsync(
+                session,
+                _places.Of(path),
+                was,
+                temporary,
+                Facts.Fidelity.Owner,
+                Options.Syncs,
+                cancellation
+            );
+        }
+        catch (SftpStatusException e)
+            when (e.Code is StatusCode.Failure or StatusCode.Unsupported or StatusCode.PermissionDenied)
         {
             await AbandonAsync(temporary, path);
             return false;
         }
-        if (await session.LStatAsync(_places.Of(path), cancellation) is not { } now || now.Size != was.Size || now.Times?.Modification != was.Times?.Modification)
+        if (
+            await session.LStatAsync(_places.Of(path), cancellation) is not { } now
+            || now.Size != was.Size
+            || now.Times?.Modification != was.Times?.Modification
+        )
         {
             await AbandonAsync(temporary, path);
             throw Changed(path, "changed while it was copied to the trash");
@@ -236,12 +382,18 @@ internal sealed partial class SftpStore
     /// <summary>Renames to a name that must not exist. The protocol has no status code for an existing name.</summary>
     private async ValueTask RenameAsync(SftpSession session, byte[] from, TreePath to, CancellationToken cancellation)
     {
-        try { await session.RenameAsync(from, _places.Of(to), cancellation); }
-        catch (SftpStatusException e) when (e.Code is StatusCode.Failure or StatusCode.NoSuchFile or StatusCode.PermissionDenied)
+        try
         {
-            if (await LookAsync(session, to, cancellation) is null) throw;
+            await session.RenameAsync(from, _places.Of(to), cancellation);
+        }
+        catch (SftpStatusException e)
+            when (e.Code is StatusCode.Failure or StatusCode.NoSuchFile or StatusCode.PermissionDenied)
+        {
+            if (await LookAsync(session, to, cancellation) is null)
+                throw;
             // Servers on a network file system sometimes report an error although they succeeded.
-            if (await session.LStatAsync(from, cancellation) is not null) throw StoreErrors.Exists(_name, to);
+            if (await session.LStatAsync(from, cancellation) is not null)
+                throw StoreErrors.Exists(Name, to);
         }
     }
 
@@ -251,22 +403,35 @@ internal sealed partial class SftpStore
     {
         try
         {
-            await _service.CallAsync("clear away", path, async (session, _, token) =>
-            {
-                if (await session.LStatAsync(temporary, token) is not null) await session.RemoveAsync(temporary, token);
-            }, CancellationToken.None);
+            await _service.CallAsync(
+                "clear away",
+                path,
+                async (session, _, token) =>
+                {
+                    if (await session.LStatAsync(temporary, token) is not null)
+                        await session.RemoveAsync(temporary, token);
+                },
+                CancellationToken.None
+            );
             return true;
         }
         catch (StoreException e)
         {
-            _options.Note?.Invoke($"{_name}: a temporary file stays until the next run: {e.Cause}");
+            Options.Note?.Invoke($"{Name}: a temporary file stays until the next run: {e.Cause}");
             return false;
         }
     }
 
     private async ValueTask<bool> IsFullAsync(long size)
     {
-        try { return await CapacityAsync(CancellationToken.None) is { TotalBytes: > 0 } room && room.FreeBytes < Math.Max(1 << 20, size); }
-        catch (StoreException) { return false; }
+        try
+        {
+            return await CapacityAsync(CancellationToken.None) is { TotalBytes: > 0 } room
+                && room.FreeBytes < Math.Max(1 << 20, size);
+        }
+        catch (StoreException)
+        {
+            return false;
+        }
     }
 }

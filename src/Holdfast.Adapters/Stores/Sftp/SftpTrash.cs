@@ -1,4 +1,3 @@
-using System.Globalization;
 using System.Text;
 using Holdfast.Engine.Model;
 
@@ -8,7 +7,6 @@ namespace Holdfast.Adapters.Stores.Sftp;
 internal sealed class SftpTrash(SftpPaths places)
 {
     private const uint Private = Modes.O700;
-    private const int MaxSameNames = 1000;
 
     /// <summary>Moves a file or directory to the trash.</summary>
     /// <returns>Its path in the trash.</returns>
@@ -26,9 +24,8 @@ internal sealed class SftpTrash(SftpPaths places)
     /// <summary>Creates an empty directory in the trash with the mode and time of a deleted one.</summary>
     public async ValueTask<TreePath> KeepDirectoryAsync(SftpSession session, Entry directory, string run, CancellationToken cancellation)
     {
-        for (var again = 0; again <= MaxSameNames; again++)
+        foreach (var place in TrashPlaces.InTree(directory.Path, run))
         {
-            var place = Place(directory.Path, run, again);
             await MakeAsync(session, place.Parent, cancellation);
             // The directory may exist already as the parent of another deleted file.
             var there = await session.LStatAsync(places.InTrash(place), cancellation);
@@ -41,9 +38,6 @@ internal sealed class SftpTrash(SftpPaths places)
         }
         throw new SftpStatusException(StatusCode.Failure, "the trash already has too many files with this name");
     }
-
-    /// <summary>The paths a deleted file can have in the trash, in the order they are tried.</summary>
-    public static IEnumerable<TreePath> PlacesOf(TreePath path, string run) => Enumerable.Range(0, MaxSameNames).Select(again => Place(path, run, again));
 
     /// <summary>The size of a directory in the trash.</summary>
     public static async ValueTask<long> MeasureAsync(SftpSession session, byte[] directory, CancellationToken cancellation)
@@ -102,9 +96,8 @@ internal sealed class SftpTrash(SftpPaths places)
 
     private async ValueTask<TreePath> ShelveAsync(SftpSession session, TreePath path, string run, Func<byte[], ValueTask> shelve, CancellationToken cancellation)
     {
-        for (var again = 0; again <= MaxSameNames; again++)
+        foreach (var place in TrashPlaces.InTree(path, run))
         {
-            var place = Place(path, run, again);
             if (!await MakeAsync(session, place.Parent, cancellation)) continue;
             if (await session.LStatAsync(places.InTrash(place), cancellation) is not null) continue;
             try { await shelve(places.InTrash(place)); }
@@ -134,12 +127,6 @@ internal sealed class SftpTrash(SftpPaths places)
     {
         try { return await session.ListAsync(directory, cancellation); }
         catch (SftpStatusException e) when (e.Code == StatusCode.NoSuchFile) { return []; }
-    }
-
-    private static TreePath Place(TreePath path, string run, int again)
-    {
-        var top = again == 0 ? TreePath.From(run) : TreePath.From(run).Child(Encoding.ASCII.GetBytes(string.Create(CultureInfo.InvariantCulture, $".again-{again}")));
-        return top.Child(path.Bytes);
     }
 }
 

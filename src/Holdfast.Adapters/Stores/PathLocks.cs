@@ -1,0 +1,22 @@
+using Holdfast.Engine.Model;
+
+namespace Holdfast.Adapters.Stores;
+
+/// <summary>Keeps two calls from creating the same name at the same time, where the server would allow it.</summary>
+internal sealed class PathLocks
+{
+    private readonly SemaphoreSlim[] _stripes = [.. Enumerable.Range(0, 64).Select(_ => new SemaphoreSlim(1, 1))];
+
+    /// <summary>Locks a path until the result is disposed.</summary>
+    public async ValueTask<IDisposable> LockAsync(TreePath path, CancellationToken cancellation)
+    {
+        var stripe = _stripes[(uint)path.GetHashCode() % _stripes.Length];
+        await stripe.WaitAsync(cancellation);
+        return new Held(stripe);
+    }
+
+    private sealed class Held(SemaphoreSlim stripe) : IDisposable
+    {
+        public void Dispose() => stripe.Release();
+    }
+}

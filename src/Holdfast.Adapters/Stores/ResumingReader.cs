@@ -1,0 +1,98 @@
+using Holdfast.Adapters.Networking;
+using Holdfast.Engine.Abstractions;
+using Holdfast.Engine.Model;
+
+namespace Holdfast.Adapters.Stores;
+
+/// <summary>Downloads a file, and continues at the same position after a broken connection.</summary>
+/// <param name="store">Name of the store.</param>
+/// <param name="entry">The file.</param>
+/// <param name="size">Bytes of its content; null if that is not known.</param>
+/// <param name="bandwidth">The limit of the store.</param>
+/// <param name="rules">Has the timeout of one read.</param>
+/// <param name="time">The clock.</param>
+/// <param name="content">The content from the start, if it is open already.</param>
+internal abstract class ResumingReader(
+    string store,
+    Entry entry,
+    long? size,
+    Bandwidth bandwidth,
+    NetworkRules rules,
+    TimeProvider time,
+    Stream? content = null
+) : ContentReader(entry)
+{
+    private const int Attempts = 8;
+    private long _offset;
+    private int _attempts;
+
+    protected string Store => store;
+
+    /// <summary>The response that the open content belongs to; disposed with it.</summary>
+    protected HttpResponseMessage? Response { get; set; }
+
+    public sealed override async ValueTask<ContentBlock> ReadAsync(Memory<byte> buffer, CancellationToken cancellation)
+    {
+        while (!buffer.IsEmpty && _offset != size)
+        {
+            content ??= await OpenAsync(_offset, cancellation);
+            int read;
+            try
+            {
+                read = await content.ReadAsync(
+                    buffer[..(int)Math.Min(buffer.Length, size - _offset ?? int.MaxValue)],
+                    rules.TryLimit,
+                    time,
+                    cancellation
+                );
+            }
+            catch (Exception e) when (IsTransient(e))
+            {
+                // Without a size, it is not known whether the file is still the same.
+                if (++_attempts > Attempts || size is null)
+                    throw Translate(e);
+                await CloseAsync();
+                continue;
+            }
+            if (read > 0)
+            {
+                (_offset, _attempts) = (_offset + read, 0);
+                Hash(buffer.Span[..read]);
+                if (_offset == size)
+                    await VerifyAsync(cancellation);
+                await bandwidth.TakeAsync(read, cancellation);
+                return new ContentBlock(read, 0);
+            }
+            if (size is null)
+                size = _offset;
+            // Content that ends early without an error is a broken connection too.
+            else if (++_attempts > Attempts)
+                throw StoreErrors.EndsEarly(store, Entry.Path, _offset, size.Value);
+            else
+                await CloseAsync();
+        }
+        return default;
+    }
+
+    public override ValueTask DisposeAsync() => CloseAsync();
+
+    /// <summary>Opens the content at an offset, or throws if it is no longer the same.</summary>
+    protected abstract ValueTask<Stream> OpenAsync(long offset, CancellationToken cancellation);
+
+    protected abstract bool IsTransient(Exception error);
+
+    protected abstract Exception Translate(Exception error);
+
+    protected abstract void Hash(ReadOnlySpan<byte> bytes);
+
+    /// <summary>Compares the hash of the complete content with that of the server.</summary>
+    protected abstract ValueTask VerifyAsync(CancellationToken cancellation);
+
+    private async ValueTask CloseAsync()
+    {
+        if (content is not null)
+            await content.DisposeAsync();
+        Response?.Dispose();
+        (content, Response) = (null, null);
+    }
+}
