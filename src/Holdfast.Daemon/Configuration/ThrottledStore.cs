@@ -9,19 +9,14 @@ internal sealed class ThrottledStore(IStore inner, BandwidthLimiter limiter) : S
     /// <inheritdoc/>
     public override async ValueTask<IContentReader> OpenReadAsync(Entry expected, CancellationToken cancellation) => new ThrottledReader(await Inner.OpenReadAsync(expected, cancellation), limiter);
 
-    private sealed class ThrottledReader(IContentReader reader, BandwidthLimiter limiter) : IContentReader
+    private sealed class ThrottledReader(IContentReader reader, BandwidthLimiter limiter)
+        : ReaderWrapper(reader, ownsInner: true)
     {
-        public Entry Entry => reader.Entry;
-
-        public async ValueTask<ContentBlock> ReadAsync(Memory<byte> buffer, CancellationToken cancellation)
+        public override async ValueTask<ContentBlock> ReadAsync(Memory<byte> buffer, CancellationToken cancellation)
         {
-            var block = await reader.ReadAsync(buffer, cancellation);
+            var block = await Inner.ReadAsync(buffer, cancellation);
             if (block.Length > 0) await limiter.TakeAsync(block.Length, cancellation);
             return block;
         }
-
-        public ValueTask<Entry> StatAsync(CancellationToken cancellation) => reader.StatAsync(cancellation);
-
-        public ValueTask DisposeAsync() => reader.DisposeAsync();
     }
 }

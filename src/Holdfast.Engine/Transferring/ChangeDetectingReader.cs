@@ -7,18 +7,17 @@ namespace Holdfast.Engine.Transferring;
 /// Ends with an error if the file changed while it was read: a store without staging would otherwise publish a mixture of old and new
 /// content. A file that only grew ends at its length when it was opened. The caller disposes the inner reader.
 /// </summary>
-internal sealed class ChangeDetectingReader(IStore source, IContentReader inner, RunProgress progress) : IContentReader
+internal sealed class ChangeDetectingReader(IStore source, IContentReader inner, RunProgress progress)
+    : ReaderWrapper(inner, ownsInner: false)
 {
     private readonly ContentHasher _hasher = new(ContentHasher.KindFor(inner.Entry));
     private readonly PrefixReader _content = new(inner);
     private bool _hasEnded;
 
-    public Entry Entry => inner.Entry;
-
     /// <summary>How the file changed while it was read; known at the end.</summary>
     public ReadingChange Change { get; private set; }
 
-    public async ValueTask<ContentBlock> ReadAsync(Memory<byte> buffer, CancellationToken cancellation)
+    public override async ValueTask<ContentBlock> ReadAsync(Memory<byte> buffer, CancellationToken cancellation)
     {
         if (_hasEnded) return default;
         var block = await _content.ReadAsync(buffer, cancellation);
@@ -26,13 +25,11 @@ internal sealed class ChangeDetectingReader(IStore source, IContentReader inner,
         else _hasher.Append(buffer.Span[..block.Length]);
         if (!block.IsEnd) return block;
         _hasEnded = true;
-        Change = await ContentComparer.ChangeAsync(source, inner, _hasher.Finish(), progress, cancellation);
-        return Change == ReadingChange.Other ? throw new IOException($"{inner.Entry.Path} changed while it was read") : block;
+        Change = await ContentComparer.ChangeAsync(source, Inner, _hasher.Finish(), progress, cancellation);
+        return Change == ReadingChange.Other ? throw new IOException($"{Entry.Path} changed while it was read") : block;
     }
 
-    public ValueTask<Entry> StatAsync(CancellationToken cancellation) => inner.StatAsync(cancellation);
-
-    public ValueTask DisposeAsync()
+    public override ValueTask DisposeAsync()
     {
         _hasher.Dispose();
         return ValueTask.CompletedTask;

@@ -158,7 +158,7 @@ internal sealed class FileTransfer(TransferJob job)
     private async ValueTask<Outcome?> CompareAsync(Operation operation, IContentReader reader, IContentFingerprint? fingerprint, CancellationToken cancellation)
     {
         var kind = operation.Baseline?.Hash?.Kind ?? ContentHasher.KindFor(operation.Source!);
-        var (hash, read) = await ContentComparer.HashAsync(fingerprint is null ? reader : new FingerprintingReader(reader, fingerprint), kind, job.Progress, cancellation);
+        var (hash, read) = await ContentComparer.HashAsync(fingerprint is null ? reader : new ObservedReader(reader, fingerprint.Append), kind, job.Progress, cancellation);
         if (hash is null) return null;
         if (operation.Baseline?.Hash is { } recorded && operation.Destination is not null && !IsForeign(operation))
         {
@@ -183,27 +183,6 @@ internal sealed class FileTransfer(TransferJob job)
     {
         var written = await DirectOperations.SetMetadataAsync(job, operation, operation.Destination!, Metadata.Of(read, operation.Metadata!.Parts), cancellation);
         return new Outcome(operation, OutcomeKind.Done, null, written, hash) { SourceRead = read, Before = operation.Destination, HadContent = true };
-    }
-
-    /// <summary>Computes the fingerprint of a content while it is read.</summary>
-    private sealed class FingerprintingReader(IContentReader inner, IContentFingerprint fingerprint) : IContentReader
-    {
-        private static readonly byte[] Zeros = new byte[64 << 10];
-
-        public Entry Entry => inner.Entry;
-
-        public async ValueTask<ContentBlock> ReadAsync(Memory<byte> buffer, CancellationToken cancellation)
-        {
-            var block = await inner.ReadAsync(buffer, cancellation);
-            fingerprint.Append(buffer.Span[..block.Length]);
-            for (var left = block.Hole; left > 0; left -= Zeros.Length) fingerprint.Append(Zeros.AsSpan(0, (int)Math.Min(left, Zeros.Length)));
-            return block;
-        }
-
-        public ValueTask<Entry> StatAsync(CancellationToken cancellation) => inner.StatAsync(cancellation);
-
-        // Whoever opened the inner reader closes it.
-        public ValueTask DisposeAsync() => ValueTask.CompletedTask;
     }
 
     private static bool IsForeign(Operation operation) =>

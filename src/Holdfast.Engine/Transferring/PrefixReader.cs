@@ -1,12 +1,12 @@
 using Holdfast.Engine.Abstractions;
-using Holdfast.Engine.Model;
 
 namespace Holdfast.Engine.Transferring;
 
 /// <summary>Reads the first bytes of a file, even if data is appended meanwhile. The caller disposes the inner reader.</summary>
 /// <param name="inner">Reads the file.</param>
 /// <param name="length">How many bytes.</param>
-internal sealed class PrefixReader(IContentReader inner, long length) : IContentReader
+internal sealed class PrefixReader(IContentReader inner, long length)
+    : ReaderWrapper(inner, ownsInner: false)
 {
     private readonly long _length = length;
     private long _left = length;
@@ -17,30 +17,24 @@ internal sealed class PrefixReader(IContentReader inner, long length) : IContent
     {
     }
 
-    public Entry Entry => inner.Entry;
-
-    public IContentReader Origin => _length == inner.Entry.Size ? inner.Origin : this;
+    public override IContentReader Origin => _length == Entry.Size ? Inner.Origin : this;
 
     /// <summary>Whether all the bytes were there.</summary>
     public bool IsComplete => _left == 0;
 
-    public ValueTask<ContentBlock> ReadAsync(Memory<byte> buffer, CancellationToken cancellation)
+    public override ValueTask<ContentBlock> ReadAsync(Memory<byte> buffer, CancellationToken cancellation)
     {
         if (_left == 0) return EndAsync(buffer, cancellation);
-        var read = inner.ReadAsync(buffer.Length > _left ? buffer[..(int)_left] : buffer, cancellation);
+        var read = Inner.ReadAsync(buffer.Length > _left ? buffer[..(int)_left] : buffer, cancellation);
         return read.IsCompletedSuccessfully ? new ValueTask<ContentBlock>(Count(read.Result)) : CountAsync(read);
     }
-
-    public ValueTask<Entry> StatAsync(CancellationToken cancellation) => inner.StatAsync(cancellation);
-
-    public ValueTask DisposeAsync() => ValueTask.CompletedTask;
 
     // A reader shared by several destinations keeps only content that was read to the end: the rest is read too, and dropped.
     private ValueTask<ContentBlock> EndAsync(Memory<byte> buffer, CancellationToken cancellation)
     {
         if (_hasEnded) return default;
         _hasEnded = true;
-        var rest = inner.ReadAsync(buffer, cancellation);
+        var rest = Inner.ReadAsync(buffer, cancellation);
         if (!rest.IsCompletedSuccessfully) return DropAsync(rest);
         _ = rest.Result;
         return default;

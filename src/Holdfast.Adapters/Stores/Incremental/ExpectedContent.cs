@@ -7,17 +7,16 @@ namespace Holdfast.Adapters.Stores.Incremental;
 /// <param name="store">Name of the store, for errors.</param>
 /// <param name="content">The content.</param>
 /// <param name="expected">The version that it should be.</param>
-internal sealed class ExpectedContent(string store, IContentReader content, ChainState expected) : IContentReader
+internal sealed class ExpectedContent(string store, IContentReader content, ChainState expected)
+    : ReaderWrapper(content, ownsInner: false)
 {
     private readonly ContentHasher _hasher = new(expected.Hash.Kind);
     private long _offset;
     private bool _isProven;
 
-    public Entry Entry => content.Entry;
-
-    public async ValueTask<ContentBlock> ReadAsync(Memory<byte> buffer, CancellationToken cancellation)
+    public override async ValueTask<ContentBlock> ReadAsync(Memory<byte> buffer, CancellationToken cancellation)
     {
-        var block = await content.ReadAsync(buffer, cancellation);
+        var block = await Inner.ReadAsync(buffer, cancellation);
         _hasher.Append(buffer.Span[..block.Length]);
         _hasher.AppendHole(block.Hole);
         _offset += block.Length + block.Hole;
@@ -26,9 +25,7 @@ internal sealed class ExpectedContent(string store, IContentReader content, Chai
         return _isProven ? block : throw new PreconditionFailedException(store, expected.Entry.Path, "what was read is not its newest content");
     }
 
-    public ValueTask<Entry> StatAsync(CancellationToken cancellation) => content.StatAsync(cancellation);
-
-    public ValueTask DisposeAsync()
+    public override ValueTask DisposeAsync()
     {
         _hasher.Dispose();
         return ValueTask.CompletedTask;

@@ -61,7 +61,7 @@ internal sealed partial class IncrementalStore : IStagingStore, IIncrementalStor
             new WriteRequest
             {
                 Wanted = current.Entry with { Path = expected.Path },
-                Content = new BlockListingReader(new ExpectedContent(Name, content ?? own!, current), list),
+                Content = new ObservedReader(new ExpectedContent(Name, content ?? own!, current), list.Append),
                 Replaces = chain.Whole,
                 TrashRun = chain.IsKept ? chain.TrashRun : null,
             },
@@ -178,13 +178,15 @@ internal sealed partial class IncrementalStore : IStagingStore, IIncrementalStor
     private async ValueTask<WholeWrite> PrepareWholeAsync(WriteRequest request, CancellationToken cancellation)
     {
         var chain = await FindExpectedAsync(request.Replaces, cancellation);
-        var listing = IsListed(request)
-            ? new BlockListingReader(
-                request.Content!,
-                new BlockList(BlockList.SizeFor(request.Content!.Entry.Size, _options.SmallestBlock))
-            )
+        var list = IsListed(request)
+            ? new BlockList(BlockList.SizeFor(request.Content!.Entry.Size, _options.SmallestBlock))
             : null;
-        var inside = request with { Content = listing ?? request.Content };
+        var inside = list is null
+            ? request
+            : request with
+            {
+                Content = new ObservedReader(request.Content!, list.Append),
+            };
         // Versions that are kept build on the whole file, so it has a place in the trash that does not depend on a run.
         if (chain is not null)
             inside = inside with
@@ -192,7 +194,7 @@ internal sealed partial class IncrementalStore : IStagingStore, IIncrementalStor
                 Replaces = chain.Whole,
                 TrashRun = request.TrashRun is not null || chain.IsKept ? chain.TrashRun : null,
             };
-        return new WholeWrite(request, inside, chain, listing?.List);
+        return new WholeWrite(request, inside, chain, list);
     }
 
     // Recorded first: if the process ends during the write, the next one knows which run keeps the replaced version.

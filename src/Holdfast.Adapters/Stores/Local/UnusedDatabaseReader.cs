@@ -7,23 +7,15 @@ namespace Holdfast.Adapters.Stores.Local;
 /// <param name="inner">Reads the file.</param>
 /// <param name="isQuiet">Whether still no program uses it.</param>
 /// <param name="changed">Called when it counts as changed.</param>
-internal sealed class UnusedDatabaseReader(IContentReader inner, Func<bool> isQuiet, Action changed) : IContentReader
+internal sealed class UnusedDatabaseReader(IContentReader inner, Func<bool> isQuiet, Action changed)
+    : ReaderWrapper(inner, ownsInner: true)
 {
     /// <inheritdoc/>
-    public Entry Entry => inner.Entry;
-
-    /// <inheritdoc/>
-    public ValueTask<ContentBlock> ReadAsync(Memory<byte> buffer, CancellationToken cancellation) => inner.ReadAsync(buffer, cancellation);
-
-    /// <inheritdoc/>
-    public async ValueTask<Entry> StatAsync(CancellationToken cancellation)
+    public override async ValueTask<Entry> StatAsync(CancellationToken cancellation)
     {
-        var now = await inner.StatAsync(cancellation);
+        var now = await Inner.StatAsync(cancellation);
         if (isQuiet() && now.Mtime == Entry.Mtime) return now;
         changed();
         return now with { Mtime = long.MinValue };
     }
-
-    /// <inheritdoc/>
-    public ValueTask DisposeAsync() => inner.DisposeAsync();
 }

@@ -165,49 +165,39 @@ internal sealed class SftpDatabases(string store, SftpService service, SftpPaths
     }
 
     /// <summary>Reads a file whose beginning was read already.</summary>
-    private sealed class BegunReader(SftpReader inner) : IContentReader
+    private sealed class BegunReader(SftpReader inner)
+        : ReaderWrapper(inner, ownsInner: true)
     {
         private int _given;
 
         /// <summary>The beginning of the file.</summary>
         public ReadOnlyMemory<byte> First { get; private set; }
 
-        public Entry Entry => inner.Entry;
-
         public async ValueTask BeginAsync(int length, CancellationToken cancellation)
         {
             var (first, read) = (new byte[length], 0);
-            while (read < length && await inner.ReadAsync(first.AsMemory(read), cancellation) is { Length: > 0 } block) read += block.Length;
+            while (read < length && await Inner.ReadAsync(first.AsMemory(read), cancellation) is { Length: > 0 } block) read += block.Length;
             First = first.AsMemory(0, read);
         }
 
-        public ValueTask<ContentBlock> ReadAsync(Memory<byte> buffer, CancellationToken cancellation)
+        public override ValueTask<ContentBlock> ReadAsync(Memory<byte> buffer, CancellationToken cancellation)
         {
-            if (_given == First.Length) return inner.ReadAsync(buffer, cancellation);
+            if (_given == First.Length) return Inner.ReadAsync(buffer, cancellation);
             var length = Math.Min(buffer.Length, First.Length - _given);
             First.Slice(_given, length).CopyTo(buffer);
             _given += length;
             return ValueTask.FromResult(new ContentBlock(length, 0));
         }
-
-        public ValueTask<Entry> StatAsync(CancellationToken cancellation) => inner.StatAsync(cancellation);
-
-        public ValueTask DisposeAsync() => inner.DisposeAsync();
     }
 
     /// <summary>Reads a database that is probably not in use. If it is written to meanwhile, it counts as changed.</summary>
-    private sealed class UnchangedReader(IContentReader inner, Func<CancellationToken, Task<bool>> isUnchanged) : IContentReader
+    private sealed class UnchangedReader(IContentReader inner, Func<CancellationToken, Task<bool>> isUnchanged)
+        : ReaderWrapper(inner, ownsInner: true)
     {
-        public Entry Entry => inner.Entry;
-
-        public ValueTask<ContentBlock> ReadAsync(Memory<byte> buffer, CancellationToken cancellation) => inner.ReadAsync(buffer, cancellation);
-
-        public async ValueTask<Entry> StatAsync(CancellationToken cancellation)
+        public override async ValueTask<Entry> StatAsync(CancellationToken cancellation)
         {
-            var now = await inner.StatAsync(cancellation);
+            var now = await Inner.StatAsync(cancellation);
             return await isUnchanged(cancellation) ? now : now with { Mtime = long.MinValue };
         }
-
-        public ValueTask DisposeAsync() => inner.DisposeAsync();
     }
 }
