@@ -21,14 +21,9 @@ internal sealed class Alerts(Gate writer, Gate reader) : IAlerts
             cancellation);
 
     public ValueTask<IReadOnlyList<StandingAlert>> StandingAsync(CancellationToken cancellation) =>
-        reader.RunAsync<IReadOnlyList<StandingAlert>>(
-            connection =>
-            {
-                var row = connection.Prepare("SELECT channel, key, since, told, quiet FROM alerts ORDER BY channel, key");
-                var alerts = new List<StandingAlert>();
-                while (row.Step()) alerts.Add(new StandingAlert(row.Text(0), row.Text(1), Values.Moment(row.Text(2)), Values.Moment(row.Text(3)), row.Int64(4)));
-                return alerts;
-            },
+        reader.ListAsync(
+            connection => connection.Prepare("SELECT channel, key, since, told, quiet FROM alerts ORDER BY channel, key"),
+            row => new StandingAlert(row.Text(0), row.Text(1), row.Moment(2), row.Moment(3), row.Int64(4)),
             cancellation);
 
     public ValueTask RecordAsync(string name, long through, IReadOnlyList<NewMessage> messages, IReadOnlyList<StandingAlert> alerts, CancellationToken cancellation) =>
@@ -37,20 +32,15 @@ internal sealed class Alerts(Gate writer, Gate reader) : IAlerts
             {
                 connection.Prepare("INSERT INTO cursors (name, number) VALUES (?1, ?2) ON CONFLICT DO UPDATE SET number = excluded.number").Bind(1, name).Bind(2, through).Run();
                 foreach (var message in messages)
-                    connection.Prepare("INSERT INTO outbox (channel, item, due) VALUES (?1, ?2, ?3)").Bind(1, message.Channel).Bind(2, message.Item).Bind(3, Values.Text(message.Due)).Run();
+                    connection.Prepare("INSERT INTO outbox (channel, item, due) VALUES (?1, ?2, ?3)").Bind(1, message.Channel).Bind(2, message.Item).Bind(3, message.Due).Run();
                 foreach (var alert in alerts) Put(connection, alert);
             },
             cancellation);
 
     public ValueTask<IReadOnlyList<WaitingMessage>> WaitingAsync(CancellationToken cancellation) =>
-        reader.RunAsync<IReadOnlyList<WaitingMessage>>(
-            connection =>
-            {
-                var row = connection.Prepare("SELECT number, channel, item, due, attempts, error FROM outbox ORDER BY number LIMIT ?1").Bind(1, Maximum);
-                var waiting = new List<WaitingMessage>();
-                while (row.Step()) waiting.Add(new WaitingMessage(row.Int64(0), row.Text(1), row.Text(2), Values.Moment(row.Text(3)), row.Int64(4), row.TextOrNull(5)));
-                return waiting;
-            },
+        reader.ListAsync(
+            connection => connection.Prepare("SELECT number, channel, item, due, attempts, error FROM outbox ORDER BY number LIMIT ?1").Bind(1, Maximum),
+            row => new WaitingMessage(row.Int64(0), row.Text(1), row.Text(2), row.Moment(3), row.Int64(4), row.TextOrNull(5)),
             cancellation);
 
     public ValueTask RemoveAsync(IReadOnlyList<long> numbers, CancellationToken cancellation) =>
@@ -66,7 +56,7 @@ internal sealed class Alerts(Gate writer, Gate reader) : IAlerts
             connection =>
             {
                 foreach (var number in numbers)
-                    connection.Prepare("UPDATE outbox SET attempts = attempts + 1, due = ?2, error = ?3 WHERE number = ?1").Bind(1, number).Bind(2, Values.Text(due)).Bind(3, error).Run();
+                    connection.Prepare("UPDATE outbox SET attempts = attempts + 1, due = ?2, error = ?3 WHERE number = ?1").Bind(1, number).Bind(2, due).Bind(3, error).Run();
             },
             cancellation);
 
@@ -76,7 +66,7 @@ internal sealed class Alerts(Gate writer, Gate reader) : IAlerts
         else
         {
             connection.Prepare("INSERT INTO alerts (channel, key, since, told, quiet) VALUES (?1, ?2, ?3, ?4, ?5) ON CONFLICT DO UPDATE SET told = excluded.told, quiet = excluded.quiet")
-                .Bind(1, alert.Channel).Bind(2, alert.Key).Bind(3, Values.Text(alert.Since)).Bind(4, Values.Text(sentAt)).Bind(5, alert.Quiet).Run();
+                .Bind(1, alert.Channel).Bind(2, alert.Key).Bind(3, alert.Since).Bind(4, sentAt).Bind(5, alert.Quiet).Run();
         }
     }
 }

@@ -38,14 +38,7 @@ internal sealed class Baselines(Gate writer, Gate reader) : IBaselines
 
     public ValueTask<long> BytesAsync(SyncPair pair, CancellationToken cancellation) =>
         reader.RunAsync(
-            connection =>
-            {
-                var row = connection.Prepare("SELECT coalesce(sum(coalesce(u.size, b.size)), 0) FROM baseline b LEFT JOIN baseline_updates u USING (leg, key) WHERE b.leg = ?1 AND b.kind = 1").Bind(1, pair.Id);
-                row.Step();
-                var bytes = row.Int64(0);
-                row.Reset();
-                return bytes;
-            },
+            connection => connection.Prepare("SELECT coalesce(sum(coalesce(u.size, b.size)), 0) FROM baseline b LEFT JOIN baseline_updates u USING (leg, key) WHERE b.leg = ?1 AND b.kind = 1").Bind(1, pair.Id).First(),
             cancellation);
 
     public ValueTask<GoneFiles?> GoneAsync(SyncPair pair, DateTimeOffset since, CancellationToken cancellation) =>
@@ -68,15 +61,10 @@ internal sealed class Baselines(Gate writer, Gate reader) : IBaselines
             cancellation);
 
     public ValueTask<IReadOnlyList<(SyncPair Pair, string Store)>> PairsAsync(string job, CancellationToken cancellation) =>
-        reader.RunAsync<IReadOnlyList<(SyncPair Pair, string Store)>>(
-            connection =>
-            {
-                var found = new List<(SyncPair Pair, string Store)>();
-                var row = connection.Prepare(
-                    "SELECT l.id, l.destination_uuid, l.source_file_system, l.destination_file_system, l.entries, s.name FROM legs l JOIN stores s ON s.uuid = l.destination_uuid WHERE l.job = ?1 ORDER BY s.seen, l.id").Bind(1, job);
-                while (row.Step()) found.Add((new SyncPair(row.Int64(0), job, row.Text(1), row.Text(2), row.Text(3), row.Int64(4)), row.Text(5)));
-                return found;
-            },
+        reader.ListAsync(
+            connection => connection.Prepare(
+                "SELECT l.id, l.destination_uuid, l.source_file_system, l.destination_file_system, l.entries, s.name FROM legs l JOIN stores s ON s.uuid = l.destination_uuid WHERE l.job = ?1 ORDER BY s.seen, l.id").Bind(1, job),
+            row => (new SyncPair(row.Int64(0), job, row.Text(1), row.Text(2), row.Text(3), row.Int64(4)), row.Text(5)),
             cancellation);
 
     public ValueTask SetFileSystemsAsync(SyncPair pair, string source, string destination, CancellationToken cancellation) =>
@@ -109,13 +97,7 @@ internal sealed class Baselines(Gate writer, Gate reader) : IBaselines
 
     public ValueTask<bool> IsKnownConflictAsync(SyncPair pair, Conflict conflict, CancellationToken cancellation) =>
         reader.RunAsync(
-            connection =>
-            {
-                var row = connection.Prepare("SELECT 1 FROM conflicts WHERE leg = ?1 AND path = ?2 AND seen = ?3").Bind(1, pair.Id).Bind(2, conflict.Path.Bytes).Bind(3, conflict.Seen);
-                var known = row.Step();
-                row.Reset();
-                return known;
-            },
+            connection => connection.Prepare("SELECT 1 FROM conflicts WHERE leg = ?1 AND path = ?2 AND seen = ?3").Bind(1, pair.Id).Bind(2, conflict.Path.Bytes).Bind(3, conflict.Seen).Any(),
             cancellation);
 
     public ValueTask AddConflictsAsync(SyncPair pair, IReadOnlyList<Conflict> conflicts, CancellationToken cancellation) =>
@@ -128,14 +110,9 @@ internal sealed class Baselines(Gate writer, Gate reader) : IBaselines
             cancellation);
 
     public ValueTask<IReadOnlyList<KnownMount>> MountsAsync(SyncPair pair, CancellationToken cancellation) =>
-        reader.RunAsync<IReadOnlyList<KnownMount>>(
-            connection =>
-            {
-                var found = new List<KnownMount>();
-                var row = connection.Prepare("SELECT path, file_system FROM mounts WHERE leg = ?1 ORDER BY path").Bind(1, pair.Id);
-                while (row.Step()) found.Add(new KnownMount(TreePath.Trusted(row.Bytes(0).ToArray()), row.Text(1)));
-                return found;
-            },
+        reader.ListAsync(
+            connection => connection.Prepare("SELECT path, file_system FROM mounts WHERE leg = ?1 ORDER BY path").Bind(1, pair.Id),
+            row => new KnownMount(row.Path(0), row.Text(1)),
             cancellation);
 
     public ValueTask AddMountAsync(SyncPair pair, KnownMount mount, CancellationToken cancellation) =>
@@ -200,14 +177,9 @@ internal sealed class Baselines(Gate writer, Gate reader) : IBaselines
             cancellation);
 
     public ValueTask<IReadOnlyList<BaselineEntry>> NamesAsync(SyncPair pair, ulong sourceInode, CancellationToken cancellation) =>
-        reader.RunAsync<IReadOnlyList<BaselineEntry>>(
-            connection =>
-            {
-                var names = new List<BaselineEntry>();
-                var row = connection.Prepare(BaselineRows.Select + WithLinks + "ORDER BY key").Bind(1, pair.Id).Bind(2, unchecked((long)sourceInode));
-                while (row.Step()) names.Add(BaselineRows.Read(row));
-                return names;
-            },
+        reader.ListAsync(
+            connection => connection.Prepare(BaselineRows.Select + WithLinks + "ORDER BY key").Bind(1, pair.Id).Bind(2, unchecked((long)sourceInode)),
+            BaselineRows.Read,
             cancellation);
 
     // An index of all inodes would slow down every run, and few runs meet a new hard link.
@@ -233,22 +205,11 @@ internal sealed class Baselines(Gate writer, Gate reader) : IBaselines
 
     public ValueTask<PartHashes?> PartsAsync(ContentHash hash, CancellationToken cancellation) =>
         reader.RunAsync(
-            connection =>
-            {
-                var row = connection.Prepare("SELECT size, hashes FROM parts WHERE hash = ?1 LIMIT 1").Bind(1, hash.Value.Span);
-                if (!row.Step()) return null;
-                var found = new PartHashes(row.Int64(0), row.Memory(1));
-                row.Reset();
-                return found;
-            },
+            connection => connection.Prepare("SELECT size, hashes FROM parts WHERE hash = ?1 LIMIT 1").Bind(1, hash.Value.Span)
+                .FirstOrDefault(row => new PartHashes(row.Int64(0), row.Memory(1))),
             cancellation);
 
-    private static SyncPair? Find(Connection connection, string job, string destinationUuid)
-    {
-        var row = connection.Prepare("SELECT id, source_file_system, destination_file_system, entries FROM legs WHERE job = ?1 AND destination_uuid = ?2").Bind(1, job).Bind(2, destinationUuid);
-        if (!row.Step()) return null;
-        var pair = new SyncPair(row.Int64(0), job, destinationUuid, row.Text(1), row.Text(2), row.Int64(3));
-        row.Reset();
-        return pair;
-    }
+    private static SyncPair? Find(Connection connection, string job, string destinationUuid) =>
+        connection.Prepare("SELECT id, source_file_system, destination_file_system, entries FROM legs WHERE job = ?1 AND destination_uuid = ?2").Bind(1, job).Bind(2, destinationUuid)
+            .FirstOrDefault(row => new SyncPair(row.Int64(0), job, destinationUuid, row.Text(1), row.Text(2), row.Int64(3)));
 }

@@ -118,7 +118,7 @@ internal sealed class Catalogs(Gate writer, Gate reader) : ICatalogs, IDisposabl
             {
                 _written.Remove(pair.Id);
                 if (CatalogImport.Begin(connection, pair.Id, written.ToUnixTimeSeconds())) _written[pair.Id] = written.ToUnixTimeSeconds();
-                connection.Prepare("UPDATE operations SET trash = NULL WHERE trash IS NOT NULL AND run IN (SELECT number FROM runs r WHERE destination_uuid = ?1 AND (job = ?2 OR kind IN ('restore', 'retention')) AND r.started <= ?3)").Bind(1, pair.DestinationUuid).Bind(2, pair.Job).Bind(3, Values.Text(written)).Run();
+                connection.Prepare("UPDATE operations SET trash = NULL WHERE trash IS NOT NULL AND run IN (SELECT number FROM runs r WHERE destination_uuid = ?1 AND (job = ?2 OR kind IN ('restore', 'retention')) AND r.started <= ?3)").Bind(1, pair.DestinationUuid).Bind(2, pair.Job).Bind(3, written).Run();
             },
             cancellation);
 
@@ -217,14 +217,9 @@ internal sealed class Catalogs(Gate writer, Gate reader) : ICatalogs, IDisposabl
     }
 
     public ValueTask<IReadOnlyList<CatalogSegment>> ObsoleteAsync(SyncPair pair, CancellationToken cancellation) =>
-        reader.RunAsync<IReadOnlyList<CatalogSegment>>(
-            connection =>
-            {
-                var found = new List<CatalogSegment>();
-                var row = connection.Prepare("SELECT first, last, parts FROM catalog_segments WHERE leg = ?1 AND state <> ?2 ORDER BY last").Bind(1, pair.Id).Bind(2, Complete);
-                while (row.Step()) found.Add(new CatalogSegment(row.Int64(0), row.Int64(1), row.Int32(2)));
-                return found;
-            },
+        reader.ListAsync(
+            connection => connection.Prepare("SELECT first, last, parts FROM catalog_segments WHERE leg = ?1 AND state <> ?2 ORDER BY last").Bind(1, pair.Id).Bind(2, Complete),
+            row => new CatalogSegment(row.Int64(0), row.Int64(1), row.Int32(2)),
             cancellation);
 
     public ValueTask ForgetAsync(SyncPair pair, IReadOnlyList<CatalogSegment> segments, CancellationToken cancellation) =>
@@ -307,13 +302,9 @@ internal sealed class Catalogs(Gate writer, Gate reader) : ICatalogs, IDisposabl
         bool CanMerge((long First, long Last, long SinceRun, long SinceDrop, long Lines, long SinceSnapshot) segment) => segment.SinceRun >= pruned;
     }
 
-    private static List<(long First, long Last, long SinceRun, long SinceDrop, long Lines, long SinceSnapshot)> Segments(Connection connection, SyncPair pair)
-    {
-        var found = new List<(long, long, long, long, long, long)>();
-        var row = connection.Prepare("SELECT first, last, since_run, since_drop, lines, since_snapshot FROM catalog_segments WHERE leg = ?1 AND state = ?2 ORDER BY last").Bind(1, pair.Id).Bind(2, Complete);
-        while (row.Step()) found.Add((row.Int64(0), row.Int64(1), row.Int64(2), row.Int64(3), row.Int64(4), row.Int64(5)));
-        return found;
-    }
+    private static List<(long First, long Last, long SinceRun, long SinceDrop, long Lines, long SinceSnapshot)> Segments(Connection connection, SyncPair pair) =>
+        connection.Prepare("SELECT first, last, since_run, since_drop, lines, since_snapshot FROM catalog_segments WHERE leg = ?1 AND state = ?2 ORDER BY last").Bind(1, pair.Id).Bind(2, Complete)
+            .All(row => (row.Int64(0), row.Int64(1), row.Int64(2), row.Int64(3), row.Int64(4), row.Int64(5)));
 
     private static void Take(Connection connection, CatalogRun run)
     {

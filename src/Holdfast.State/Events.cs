@@ -37,58 +37,37 @@ internal sealed class Events(Gate writer, Gate reader) : IEvents
             connection =>
             {
                 // What was dropped has used its numbers too.
-                var row = connection.Prepare("SELECT seq FROM sqlite_sequence WHERE name = 'events'");
-                if (!row.Step()) return 0;
-                var newest = row.Int64(0);
-                row.Reset();
-                return newest;
+                return connection.Prepare("SELECT seq FROM sqlite_sequence WHERE name = 'events'").First();
             },
             cancellation);
 
     public ValueTask<IReadOnlyList<HealthProblem>> ReportedAsync(CancellationToken cancellation) =>
-        reader.RunAsync<IReadOnlyList<HealthProblem>>(
-            connection =>
-            {
-                var row = connection.Prepare("SELECT kind, subject, level, since FROM conditions ORDER BY kind, subject");
-                var problems = new List<HealthProblem>();
-                while (row.Step())
-                    problems.Add(new(row.Text(0), row.Text(1), SeverityOf(row.Text(2)), "", "") { Since = Values.Moment(row.Text(3)) });
-                return problems;
-            },
+        reader.ListAsync(
+            connection => connection.Prepare("SELECT kind, subject, level, since FROM conditions ORDER BY kind, subject"),
+            row => new HealthProblem(row.Text(0), row.Text(1), SeverityOf(row.Text(2)), "", "") { Since = row.Moment(3) },
             cancellation);
 
     public ValueTask<int> PruneAsync(DateTimeOffset before, CancellationToken cancellation) =>
-        writer.WriteAsync(connection => connection.Prepare("DELETE FROM events WHERE time < ?1").Bind(1, Values.Text(before)).Run(), cancellation);
+        writer.WriteAsync(connection => connection.Prepare("DELETE FROM events WHERE time < ?1").Bind(1, before).Run(), cancellation);
 
     private ValueTask<IReadOnlyList<StoredEvent>> ReadAsync(string sql, long number, EventFilter filter, int limit, CancellationToken cancellation) =>
-        reader.RunAsync<IReadOnlyList<StoredEvent>>(
-            connection =>
-            {
-                var row = connection.Prepare(sql).Bind(1, number).Bind(2, limit).Bind(3, (long)filter.MinSeverity).Bind(4, filter.Job).Bind(5, filter.Store).Bind(6, filter.Run)
-                    .Bind(7, filter.Names is { } names ? $" {string.Join(' ', names)} " : null);
-                var found = new List<StoredEvent>();
-                while (row.Step()) found.Add(Read(row));
-                return found;
-            },
+        reader.ListAsync(
+            connection => connection.Prepare(sql).Bind(1, number).Bind(2, limit).Bind(3, (long)filter.MinSeverity).Bind(4, filter.Job).Bind(5, filter.Store).Bind(6, filter.Run)
+                .Bind(7, filter.Names is { } names ? $" {string.Join(' ', names)} " : null),
+            Read,
             cancellation);
 
-    private static long Insert(Connection connection, StoredEvent happened)
-    {
-        var row = connection.Prepare("INSERT INTO events (version, name, time, severity, job, run, store, message, data) VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9) RETURNING number")
-            .Bind(1, happened.Version).Bind(2, happened.Name).Bind(3, Values.Text(happened.Time)).Bind(4, (long)happened.Severity)
-            .Bind(5, happened.Job).Bind(6, happened.Run).Bind(7, happened.Store).Bind(8, happened.Message).Bind(9, happened.Data);
-        row.Step();
-        var number = row.Int64(0);
-        row.Reset();
-        return number;
-    }
+    private static long Insert(Connection connection, StoredEvent happened) =>
+        connection.Prepare("INSERT INTO events (version, name, time, severity, job, run, store, message, data) VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9) RETURNING number")
+            .Bind(1, happened.Version).Bind(2, happened.Name).Bind(3, happened.Time).Bind(4, (long)happened.Severity)
+            .Bind(5, happened.Job).Bind(6, happened.Run).Bind(7, happened.Store).Bind(8, happened.Message).Bind(9, happened.Data).First();
 
     private static void Set(Connection connection, HealthProblem problem, DateTimeOffset time)
     {
         var statement = problem.Ended is not null
             ? connection.Prepare("DELETE FROM conditions WHERE kind = ?1 AND subject = ?2")
             : connection.Prepare("INSERT OR REPLACE INTO conditions (kind, subject, level, since) VALUES (?1, ?2, ?3, ?4)")
-                .Bind(3, problem.Severity.ToString().ToLowerInvariant()).Bind(4, Values.Text(problem.Since ?? time));
+                .Bind(3, problem.Severity.ToString().ToLowerInvariant()).Bind(4, problem.Since ?? time);
         statement.Bind(1, problem.Code).Bind(2, problem.Subject).Run();
     }
 
@@ -105,7 +84,7 @@ internal sealed class Events(Gate writer, Gate reader) : IEvents
         Number = row.Int64(0),
         Version = row.Int32(1),
         Name = row.Text(2),
-        Time = Values.Moment(row.Text(3)),
+        Time = row.Moment(3),
         Severity = (Severity)row.Int32(4),
         Job = row.TextOrNull(5),
         Run = row.TextOrNull(6),

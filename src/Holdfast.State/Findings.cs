@@ -23,14 +23,14 @@ internal sealed class Findings(Gate writer, Gate reader) : IFindings
                 var found = new List<(string, Finding, DateTimeOffset)>();
                 while (row.Step())
                 {
-                    var path = TreePath.Trusted(row.Bytes(3).ToArray());
+                    var path = row.Path(3);
                     var finding = new Finding(row.Text(1), (Severity)row.Int32(2), path, row.Text(4), row.TextOrNull(5))
                     {
                         Store = row.TextOrNull(6),
                         Subject = row.TextOrNull(8),
                         Cause = row.TextOrNull(9),
                     };
-                    found.Add((row.Text(0), finding, Values.Moment(row.Text(7))));
+                    found.Add((row.Text(0), finding, row.Moment(7)));
                 }
                 return found;
             },
@@ -56,27 +56,22 @@ internal sealed class Findings(Gate writer, Gate reader) : IFindings
                     connection.Prepare("DELETE FROM marks WHERE finding = ?1").Bind(1, id).Run();
                     if (mark is null) continue;
                     connection.Prepare("INSERT INTO marks (finding, mark, until, note, by, made) VALUES (?1, ?2, ?3, ?4, ?5, ?6)")
-                        .Bind(1, id).Bind(2, mark.Until is null ? "acknowledged" : "snoozed").Bind(3, mark.Until is { } until ? Values.Text(until) : null)
-                        .Bind(4, mark.Note).Bind(5, mark.By).Bind(6, Values.Text(mark.Made)).Run();
+                        .Bind(1, id).Bind(2, mark.Until is null ? "acknowledged" : "snoozed").Bind(3, mark.Until)
+                        .Bind(4, mark.Note).Bind(5, mark.By).Bind(6, mark.Made).Run();
                 }
                 return true;
             },
             cancellation);
 
-    private static bool IsOpen(Connection connection, long id)
-    {
-        var row = connection.Prepare("SELECT 1 FROM findings WHERE id = ?1 AND closed IS NULL").Bind(1, id);
-        var isOpen = row.Step();
-        row.Reset();
-        return isOpen;
-    }
+    private static bool IsOpen(Connection connection, long id) =>
+        connection.Prepare("SELECT 1 FROM findings WHERE id = ?1 AND closed IS NULL").Bind(1, id).Any();
 
     private static List<KnownFinding> Read(Statement row)
     {
         var found = new List<KnownFinding>();
         while (row.Step())
         {
-            var path = TreePath.Trusted(row.Bytes(4).ToArray());
+            var path = row.Path(4);
             found.Add(new KnownFinding
             {
                 Id = row.Int64(0),
@@ -88,10 +83,10 @@ internal sealed class Findings(Gate writer, Gate reader) : IFindings
                     Subject = row.TextOrNull(15),
                     Cause = row.TextOrNull(16),
                 },
-                Since = Values.Moment(row.Text(8)),
-                Closed = row.TextOrNull(9) is { } closed ? Values.Moment(closed) : null,
+                Since = row.Moment(8),
+                Closed = row.MomentOrNull(9),
                 Mark = row.TextOrNull(10) is { } made
-                    ? new FindingMark(row.TextOrNull(11) is { } until ? Values.Moment(until) : null, row.TextOrNull(12), row.TextOrNull(13), Values.Moment(made)) : null,
+                    ? new FindingMark(row.MomentOrNull(11), row.TextOrNull(12), row.TextOrNull(13), Values.Moment(made)) : null,
             });
         }
         return found;

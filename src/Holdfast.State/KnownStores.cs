@@ -31,7 +31,7 @@ internal sealed class KnownStores(Gate writer, Gate reader) : IKnownStores
                 var stores = new List<KnownStore>();
                 while (row.Step())
                 {
-                    stores.Add(new KnownStore(row.Text(0), row.Text(1), row.Text(2), row.Text(3), Values.Moment(row.Text(4)))
+                    stores.Add(new KnownStore(row.Text(0), row.Text(1), row.Text(2), row.Text(3), row.Moment(4))
                     {
                         Label = row.Text(5),
                         Lineage = row.Text(6),
@@ -59,7 +59,7 @@ internal sealed class KnownStores(Gate writer, Gate reader) : IKnownStores
             "SELECT started FROM runs WHERE destination = ?1 AND destination_uuid = ?2 AND state = 'succeeded' AND was_full = 1 AND trigger <> 'plan' AND kind IN ('mirror', 'copy', 'backup', 'archive') ORDER BY number DESC LIMIT 1")
             .Bind(1, store.Name).Bind(2, store.Uuid);
         if (!row.Step()) return null;
-        var copied = Values.Moment(row.Text(0));
+        var copied = row.Moment(0);
         row.Reset();
         return copied;
     }
@@ -75,7 +75,7 @@ internal sealed class KnownStores(Gate writer, Gate reader) : IKnownStores
                 connection.Prepare(
                     "INSERT INTO stores (name, location, uuid, file_system_id, seen, label, lineage) VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7) "
                     + "ON CONFLICT DO UPDATE SET file_system_id = excluded.file_system_id, seen = excluded.seen, label = excluded.label, lineage = excluded.lineage")
-                    .Bind(1, store.Name).Bind(2, store.Location).Bind(3, store.Uuid).Bind(4, store.FileSystemId).Bind(5, Values.Text(store.SeenAt)).Bind(6, store.Label).Bind(7, store.Lineage).Run();
+                    .Bind(1, store.Name).Bind(2, store.Location).Bind(3, store.Uuid).Bind(4, store.FileSystemId).Bind(5, store.SeenAt).Bind(6, store.Label).Bind(7, store.Lineage).Run();
                 // No other store came after all: it is the one that is expected again.
                 connection.Prepare($"UPDATE stores SET forgotten = 0 WHERE {InPlace} AND uuid = ?3 AND NOT EXISTS (SELECT 1 FROM stores WHERE {InPlace} AND forgotten = 0)")
                     .Bind(1, store.Name).Bind(2, store.Location).Bind(3, store.Uuid).Run();
@@ -131,20 +131,14 @@ internal sealed class KnownStores(Gate writer, Gate reader) : IKnownStores
 
     public ValueTask<KnownTrash?> FindTrashAsync(string storeUuid, string job, CancellationToken cancellation) =>
         reader.RunAsync(
-            connection =>
-            {
-                var row = connection.Prepare("SELECT swept, bytes FROM trash WHERE store_uuid = ?1 AND job = ?2").Bind(1, storeUuid).Bind(2, job);
-                if (!row.Step()) return null;
-                var trash = new KnownTrash(Values.Moment(row.Text(0)), row.Int64(1));
-                row.Reset();
-                return trash;
-            },
+            connection => connection.Prepare("SELECT swept, bytes FROM trash WHERE store_uuid = ?1 AND job = ?2").Bind(1, storeUuid).Bind(2, job)
+                .FirstOrDefault(row => new KnownTrash(row.Moment(0), row.Int64(1))),
             cancellation);
 
     public ValueTask SaveTrashAsync(string storeUuid, string job, KnownTrash trash, CancellationToken cancellation) =>
         writer.ChangeAsync(
             connection => connection.Prepare("INSERT INTO trash (store_uuid, job, swept, bytes) VALUES (?1, ?2, ?3, ?4) ON CONFLICT DO UPDATE SET swept = excluded.swept, bytes = excluded.bytes")
-                .Bind(1, storeUuid).Bind(2, job).Bind(3, Values.Text(trash.SweptAt)).Bind(4, trash.Bytes).Run(),
+                .Bind(1, storeUuid).Bind(2, job).Bind(3, trash.SweptAt).Bind(4, trash.Bytes).Run(),
             cancellation);
 
     public ValueTask<bool> ForgetAsync(string name, CancellationToken cancellation) =>

@@ -61,10 +61,8 @@ public sealed record OldSelection(IReadOnlyList<SelectedItem>? Selected, IReadOn
     private static List<T>? Rows<T>(Connection connection, string table, string columns, Func<Statement, T> read)
     {
         if (!connection.Column($"SELECT name FROM pragma_table_info('{table}')").ToHashSet().IsSupersetOf(columns.Split(", "))) return null;
-        var rows = new List<T>();
-        var row = connection.Prepare($"SELECT {columns} FROM {table}");
-        while (row.Step()) rows.Add(read(row));
-        return rows;
+        return connection.Prepare($"SELECT {columns} FROM {table}")
+            .All(read);
     }
 
     private static IReadOnlyList<string> Names(string file, string folder, string? text)

@@ -215,5 +215,5 @@ internal sealed class OperationRows : IDisposable
         else statement.BindNull(index);
     }
 
-    private static TreePath? PathOrNull(Statement row, int column) => row.IsNull(column) ? null : TreePath.Trusted(row.Bytes(column).ToArray());
+    private static TreePath? PathOrNull(Statement row, int column) => row.IsNull(column) ? null : row.Path(column);
 }

@@ -15,12 +15,12 @@ internal sealed class Orphans(Gate writer, Gate reader) : IOrphans
                 var countdowns = new Dictionary<TreePath, OrphanCountdown>();
                 while (row.Step())
                 {
-                    var directory = TreePath.Trusted(row.Bytes(0).ToArray());
+                    var directory = row.Path(0);
                     countdowns[directory] = new OrphanCountdown
                     {
                         Directory = directory,
                         Inode = unchecked((ulong)row.Int64(1)),
-                        Since = new SteadyMoment(Values.Moment(row.Text(2)), row.Int64(3)),
+                        Since = new SteadyMoment(row.Moment(2), row.Int64(3)),
                         Days = row.Int32(4),
                         Counted = row.Int64(5),
                         Announced = row.IsNull(6) ? null : row.Int32(6),
@@ -38,7 +38,7 @@ internal sealed class Orphans(Gate writer, Gate reader) : IOrphans
                 foreach (var one in countdowns)
                 {
                     connection.Prepare("INSERT INTO orphans (job, directory, inode, since, since_unix, days, counted_unix, announced) VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8)")
-                        .Bind(1, job).Bind(2, one.Directory.Bytes).Bind(3, unchecked((long)one.Inode)).Bind(4, Values.Text(one.Since.Clock)).Bind(5, one.Since.Steady)
+                        .Bind(1, job).Bind(2, one.Directory.Bytes).Bind(3, unchecked((long)one.Inode)).Bind(4, one.Since.Clock).Bind(5, one.Since.Steady)
                         .Bind(6, one.Days).Bind(7, one.Counted).Bind(8, one.Announced).Run();
                 }
             },
@@ -50,7 +50,7 @@ internal sealed class Orphans(Gate writer, Gate reader) : IOrphans
             {
                 var row = connection.Prepare("SELECT name, entries, seen FROM environment_sources");
                 var answers = new Dictionary<string, KnownAnswer>(StringComparer.Ordinal);
-                while (row.Step()) answers[row.Text(0)] = new KnownAnswer(row.Int64(1), Values.Moment(row.Text(2)));
+                while (row.Step()) answers[row.Text(0)] = new KnownAnswer(row.Int64(1), row.Moment(2));
                 return answers;
             },
             cancellation);
@@ -62,7 +62,7 @@ internal sealed class Orphans(Gate writer, Gate reader) : IOrphans
                 foreach (var (name, answer) in answers.Where(answer => answer.Value.Entries > 0))
                 {
                     connection.Prepare("INSERT INTO environment_sources (name, entries, seen) VALUES (?1, ?2, ?3) ON CONFLICT DO UPDATE SET entries = excluded.entries, seen = excluded.seen")
-                        .Bind(1, name).Bind(2, answer.Entries).Bind(3, Values.Text(answer.Seen)).Run();
+                        .Bind(1, name).Bind(2, answer.Entries).Bind(3, answer.Seen).Run();
                 }
             },
             cancellation);

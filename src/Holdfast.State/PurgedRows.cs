@@ -110,7 +110,7 @@ internal static class PurgedRows
             var row = connection.Prepare(Renames).Bind(1, storeUuid).Bind(2, names.First).Bind(3, names.End!);
             for (row.Bind(4, first).Bind(5, end); row.Step(); )
             {
-                var name = TreePath.Trusted(row.Bytes(0).ToArray());
+                var name = row.Path(0);
                 if (name != path && !name.IsBelow(path))
                     uses.Add(new NameUse(name, row.Int64(1), row.Int64(2)));
             }

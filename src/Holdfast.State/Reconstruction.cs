@@ -87,7 +87,7 @@ internal sealed class Reconstruction
     private void ReadRuns()
     {
         for (var row = _connection.Prepare(SelectRuns).Bind(1, _store).Bind(2, _job); row.Step(); )
-            Add(row.Int64(0), row.Text(1), Values.Moment(row.Text(2)), row.Int64(3) != 0);
+            Add(row.Int64(0), row.Text(1), row.Moment(2), row.Int64(3) != 0);
         var placed = _connection.Prepare("SELECT max(placed_unix) + 1 FROM baseline WHERE leg = ?1").Bind(1, _leg);
         if (_snapshots.Count == 0 && placed.First() is > 0 and var behind)
             Add(long.MaxValue, "", DateTimeOffset.FromUnixTimeSeconds(behind - 1), false);

@@ -38,8 +38,8 @@ internal static class RunRows
     public static Statement Bind(Statement statement, RunRecord run)
     {
         statement.Bind(1, run.Id).Bind(2, run.Job).Bind(3, run.Kind).Bind(4, run.Source).Bind(5, run.Destination)
-            .Bind(6, RunNames.Of(run.Trigger)).Bind(7, RunNames.Of(run.State)).Bind(8, Values.Text(run.Started))
-            .Bind(9, run.Ended is { } ended ? Values.Text(ended) : null).Bind(10, run.PlanDigest).Bind(11, run.ApprovedDigest).Bind(12, run.Message)
+            .Bind(6, RunNames.Of(run.Trigger)).Bind(7, RunNames.Of(run.State)).Bind(8, run.Started)
+            .Bind(9, run.Ended).Bind(10, run.PlanDigest).Bind(11, run.ApprovedDigest).Bind(12, run.Message)
             .Bind(13, run.WasFull ? 1 : 0).Bind(30, run.DestinationUuid).Bind(33, (long)run.Reasons);
         return Bind(statement, run.Tally);
     }
@@ -53,8 +53,8 @@ internal static class RunRows
         Destination = row.Text(4),
         Trigger = RunNames.FindTrigger(row.Text(5)) ?? throw UnknownWord(row.Text(5)),
         State = RunNames.FindState(row.Text(6)) ?? throw UnknownWord(row.Text(6)),
-        Started = Values.Moment(row.Text(7)),
-        Ended = row.TextOrNull(8) is { } ended ? Values.Moment(ended) : null,
+        Started = row.Moment(7),
+        Ended = row.MomentOrNull(8),
         PlanDigest = row.TextOrNull(9),
         ApprovedDigest = row.TextOrNull(10),
         Reasons = (RunReasons)row.Int32(30),

@@ -57,25 +57,15 @@ internal sealed class RunViews(Gate reader) : IRunViews
             cancellation);
 
     public ValueTask<IReadOnlyList<Outcome>> OperationsAsync(OperationQuery query, CancellationToken cancellation) =>
-        reader.RunAsync<IReadOnlyList<Outcome>>(
-            connection =>
-            {
-                var rows = new List<Outcome>();
-                var row = connection.Prepare(Operations).Bind(1, query.Run).Bind(2, query.After).Bind(3, (long?)query.Outcome).Bind(4, (long?)query.Kind).Bind(5, query.Limit).Bind(6, query.Text);
-                while (row.Step()) rows.Add(OperationRows.Read(row));
-                return rows;
-            },
+        reader.ListAsync(
+            connection => connection.Prepare(Operations).Bind(1, query.Run).Bind(2, query.After).Bind(3, (long?)query.Outcome).Bind(4, (long?)query.Kind).Bind(5, query.Limit).Bind(6, query.Text),
+            OperationRows.Read,
             cancellation);
 
     public ValueTask<IReadOnlyList<PlanShare>> SharesAsync(string run, long pieceSize, CancellationToken cancellation) =>
-        reader.RunAsync<IReadOnlyList<PlanShare>>(
-            connection =>
-            {
-                var shares = new List<PlanShare>();
-                var row = connection.Prepare(Shares).Bind(1, run).Bind(2, pieceSize);
-                while (row.Step()) shares.Add(new PlanShare((OperationKind)row.Int32(0), row.Int64(1) != 0, row.Int64(2) != 0, row.Int64(3), row.Int64(4), row.Int64(5)));
-                return shares;
-            },
+        reader.ListAsync(
+            connection => connection.Prepare(Shares).Bind(1, run).Bind(2, pieceSize),
+            row => new PlanShare((OperationKind)row.Int32(0), row.Int64(1) != 0, row.Int64(2) != 0, row.Int64(3), row.Int64(4), row.Int64(5)),
             cancellation);
 
     public ValueTask<IReadOnlyList<FoundFile>> FilesAsync(FileQuery query, CancellationToken cancellation) => new FileSearch(reader).FindAsync(query, cancellation);
@@ -96,9 +86,9 @@ internal sealed class RunViews(Gate reader) : IRunViews
             connection =>
             {
                 var hours = new SortedDictionary<string, RunSums>(StringComparer.Ordinal);
-                var row = connection.Prepare($"SELECT substr(started, 1, 13), {Sums} FROM runs WHERE started >= ?1 GROUP BY 1").Bind(1, Values.Text(since));
+                var row = connection.Prepare($"SELECT substr(started, 1, 13), {Sums} FROM runs WHERE started >= ?1 GROUP BY 1").Bind(1, since);
                 while (row.Step()) hours[row.Text(0)] = Read(row);
-                var lag = connection.Prepare(Lags).Bind(1, Values.Text(since)).Bind(2, Values.Text(since - Before));
+                var lag = connection.Prepare(Lags).Bind(1, since).Bind(2, since - Before);
                 while (lag.Step()) hours[lag.Text(0)] = hours.GetValueOrDefault(lag.Text(0), RunSums.None) with { WorstLag = lag.Real(1) };
                 return [.. hours.Select(hour => (Moment(hour.Key), hour.Value))];
             },

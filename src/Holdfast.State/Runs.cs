@@ -57,13 +57,9 @@ internal sealed class Runs(Gate writer, Gate reader) : IRuns, IDisposable
 
     public ValueTask<IReadOnlyList<long>> StartsAsync(CancellationToken cancellation) => reader.RunAsync(Starts, cancellation);
 
-    public static IReadOnlyList<long> Starts(Connection connection)
-    {
-        var starts = new List<long>();
-        var row = connection.Prepare("SELECT CAST(strftime('%s', substr(started, 1, 19)) AS INTEGER) FROM runs ORDER BY number");
-        while (row.Step()) starts.Add(row.Int64(0));
-        return starts;
-    }
+    public static IReadOnlyList<long> Starts(Connection connection) =>
+        connection.Prepare("SELECT CAST(strftime('%s', substr(started, 1, 19)) AS INTEGER) FROM runs ORDER BY number")
+            .All(row => row.Int64(0));
 
     public ValueTask AddOperationsAsync(string run, IReadOnlyList<Operation> operations, CancellationToken cancellation) =>
         writer.ChangeAsync(connection => Add(connection, run, operations, cancellation), cancellation);
@@ -153,14 +149,8 @@ internal sealed class Runs(Gate writer, Gate reader) : IRuns, IDisposable
 
     public ValueTask<bool> IsPendingAsync(string run, Operation operation, CancellationToken cancellation) =>
         reader.RunAsync(
-            connection =>
-            {
-                var row = connection.Prepare("SELECT 1 FROM operations WHERE run = (SELECT number FROM runs WHERE id = ?1) AND kind = ?2 AND key = ?3 AND outcome = 0")
-                    .Bind(1, run).Bind(2, (long)operation.Kind).Bind(3, Values.Key(operation.Path, operation.IsOfDirectory));
-                var isPending = row.Step();
-                row.Reset();
-                return isPending;
-            },
+            connection => connection.Prepare("SELECT 1 FROM operations WHERE run = (SELECT number FROM runs WHERE id = ?1) AND kind = ?2 AND key = ?3 AND outcome = 0")
+                .Bind(1, run).Bind(2, (long)operation.Kind).Bind(3, Values.Key(operation.Path, operation.IsOfDirectory)).Any(),
             cancellation);
 
     public ValueTask<bool> HasOperationAsync(string run, TreePath path, CancellationToken cancellation) =>
@@ -182,14 +172,10 @@ internal sealed class Runs(Gate writer, Gate reader) : IRuns, IDisposable
             connection =>
             {
                 // A backup keeps what was deleted, and counts that as skipped.
-                var row = connection.Prepare(
+                return connection.Prepare(
                     "SELECT max(0, coalesce(sum(removes + iif(kind = 'backup', skipped, 0) - creates), 0)) "
                     + "FROM runs INDEXED BY runs_started WHERE started >= ?3 AND job = ?1 AND destination = ?2 "
-                    + "AND was_full = 0 AND state IN ('succeeded', 'partial') AND approved_digest IS NULL").Bind(1, job).Bind(2, destination).Bind(3, Values.Text(since));
-                row.Step();
-                var removed = row.Int64(0);
-                row.Reset();
-                return removed;
+                    + "AND was_full = 0 AND state IN ('succeeded', 'partial') AND approved_digest IS NULL").Bind(1, job).Bind(2, destination).Bind(3, since).First();
             },
             cancellation);
 

@@ -7,14 +7,10 @@ namespace Holdfast.State;
 internal static class SettledRows
 {
     /// <summary>Rows from a key on, in order. They do not overlap.</summary>
-    public static List<SettledFiles> Read(Connection connection, long leg, ReadOnlySpan<byte> from, int limit)
-    {
-        var found = new List<SettledFiles>();
-        var row = connection.Prepare("SELECT first, last, files, source_digest, destination_digest FROM settled_files WHERE leg = ?1 AND first >= ?2 ORDER BY first LIMIT ?3")
-            .Bind(1, leg).Bind(2, from).Bind(3, limit);
-        while (row.Step()) found.Add(new SettledFiles(Values.Path(row.Bytes(0)), Values.Path(row.Bytes(1)), row.Int32(2), row.Memory(3), row.Memory(4)));
-        return found;
-    }
+    public static List<SettledFiles> Read(Connection connection, long leg, ReadOnlySpan<byte> from, int limit) =>
+        connection.Prepare("SELECT first, last, files, source_digest, destination_digest FROM settled_files WHERE leg = ?1 AND first >= ?2 ORDER BY first LIMIT ?3")
+            .Bind(1, leg).Bind(2, from).Bind(3, limit)
+            .All(row => new SettledFiles(Values.Path(row.Bytes(0)), Values.Path(row.Bytes(1)), row.Int32(2), row.Memory(3), row.Memory(4)));
 
     /// <summary>Adds rows in place of those that they overlap.</summary>
     public static void Add(Connection connection, long leg, IReadOnlyList<SettledFiles> files)

@@ -137,7 +137,7 @@ internal sealed class StateTracker
         if (!row.Step())
             return null;
         // A plan that waited for approval is applied after runs that began later.
-        var time = Values.Moment(row.Text(0));
+        var time = row.Moment(0);
         if (row.Int64(1) != 0 && last!.Time > time)
             time = last.Time;
         row.Reset();

@@ -35,7 +35,7 @@ internal static class SteadyClock
         if (Reading(connection.Prepare("SELECT started, steady_unix FROM runs WHERE id = ?1").Bind(1, run)) is { } known)
             return known.Steady + Read(connection, now).UnsureOf(known.Steady - known.Clock.ToUnixTimeSeconds());
         if (Reading(connection.Prepare("SELECT started, steady_unix FROM runs ORDER BY number LIMIT 1")) is not { } first) return now.ToUnixTimeSeconds();
-        var before = since > now ? null : Reading(connection.Prepare("SELECT started, steady_unix FROM runs INDEXED BY runs_started WHERE started <= ?1 ORDER BY started DESC LIMIT 1").Bind(1, Values.Text(since)));
+        var before = since > now ? null : Reading(connection.Prepare("SELECT started, steady_unix FROM runs INDEXED BY runs_started WHERE started <= ?1 ORDER BY started DESC LIMIT 1").Bind(1, since));
         return before is { } last ? Math.Max(first.Steady, last.Steady + Math.Min((long)(since - last.Clock).TotalSeconds, Longest)) : first.Steady;
     }
 
@@ -47,7 +47,7 @@ internal static class SteadyClock
     {
         if (moment >= now) return TimeSpan.Zero;
         var passed = Read(connection, now).Seconds;
-        if (Reading(connection.Prepare("SELECT started, steady_unix FROM runs INDEXED BY runs_started WHERE started <= ?1 ORDER BY started DESC LIMIT 1").Bind(1, Values.Text(moment))) is { } before)
+        if (Reading(connection.Prepare("SELECT started, steady_unix FROM runs INDEXED BY runs_started WHERE started <= ?1 ORDER BY started DESC LIMIT 1").Bind(1, moment)) is { } before)
             return TimeSpan.FromSeconds(Math.Max(0, passed - before.Steady - Math.Min((long)(moment - before.Clock).TotalSeconds, Longest)));
         if (Reading(connection.Prepare("SELECT started, steady_unix FROM runs ORDER BY number LIMIT 1")) is not { } first) return now - moment;
         return TimeSpan.FromSeconds(Math.Max(0, passed - first.Steady + Math.Max(0, (long)(first.Clock - moment).TotalSeconds)));
@@ -57,12 +57,12 @@ internal static class SteadyClock
     public static SteadyMoment? Reading(Statement row)
     {
         if (!row.Step()) return null;
-        var reading = new SteadyMoment(Values.Moment(row.Text(0)), row.Int64(1));
+        var reading = new SteadyMoment(row.Moment(0), row.Int64(1));
         row.Reset();
         return reading;
     }
 
     private static SteadyMoment? Nearest(Connection connection, DateTimeOffset now) =>
         Reading(connection.Prepare("SELECT started, steady_unix FROM runs INDEXED BY runs_started WHERE started BETWEEN ?1 AND ?2 ORDER BY number DESC LIMIT 1")
-            .Bind(1, Values.Text(now - SteadyTime.Longest)).Bind(2, Values.Text(now + SteadyTime.Longest)));
+            .Bind(1, now - SteadyTime.Longest).Bind(2, now + SteadyTime.Longest));
 }

@@ -47,7 +47,7 @@ internal sealed class Versions(Gate writer, Gate reader) : IVersions
                 while (row.Step())
                 {
                     var pair = new SyncPair(row.Int64(0), row.Text(1), row.Text(2), row.Text(3), row.Text(4), row.Int64(5));
-                    found.Add(new RecordedCopy(pair, row.Text(6), row.Text(7), Values.Moment(row.Text(9)), Values.Moment(row.Text(8))) { Kind = row.Text(10) });
+                    found.Add(new RecordedCopy(pair, row.Text(6), row.Text(7), row.Moment(9), row.Moment(8)) { Kind = row.Text(10) });
                 }
                 return found;
             },
@@ -124,43 +124,28 @@ internal sealed class Versions(Gate writer, Gate reader) : IVersions
     }
 
     public ValueTask<IReadOnlyList<Renamed>> RenamedAsync(string storeUuid, long after, CancellationToken cancellation) =>
-        reader.RunAsync<IReadOnlyList<Renamed>>(
-            connection =>
-            {
-                var found = new List<Renamed>();
-                var row = connection.Prepare(
-                    "SELECT o.from_path, o.key, r.started FROM operations o INDEXED BY operations_moved JOIN runs r ON r.number = o.run "
-                    + "WHERE o.kind = 3 AND o.outcome = 1 AND o.outcome <> 0 AND r.destination_uuid = ?1 AND r.started >= ?2 ORDER BY r.number DESC, o.seq DESC")
-                    // All other records of versions have whole seconds.
-                    .Bind(1, storeUuid).Bind(2, Values.Text(DateTimeOffset.FromUnixTimeSeconds(after + 1)));
-                while (row.Step()) found.Add(new Renamed(TreePath.Trusted(row.Bytes(0).ToArray()), Values.Path(row.Bytes(1)), Values.Moment(row.Text(2)).ToUnixTimeSeconds()));
-                return found;
-            },
+        reader.ListAsync(
+            connection => connection.Prepare(
+                "SELECT o.from_path, o.key, r.started FROM operations o INDEXED BY operations_moved JOIN runs r ON r.number = o.run "
+                + "WHERE o.kind = 3 AND o.outcome = 1 AND o.outcome <> 0 AND r.destination_uuid = ?1 AND r.started >= ?2 ORDER BY r.number DESC, o.seq DESC")
+                // All other records of versions have whole seconds.
+                .Bind(1, storeUuid).Bind(2, DateTimeOffset.FromUnixTimeSeconds(after + 1)),
+            row => new Renamed(row.Path(0), Values.Path(row.Bytes(1)), row.Moment(2).ToUnixTimeSeconds()),
             cancellation);
 
     public ValueTask<IReadOnlyList<BaselineEntry>> GoneAsync(SyncPair pair, long before, long ahead, int limit, CancellationToken cancellation) =>
-        reader.RunAsync<IReadOnlyList<BaselineEntry>>(
-            connection =>
-            {
-                var found = new List<BaselineEntry>();
-                var row = connection.Prepare(BaselineRows.Select + "INDEXED BY baseline_gone WHERE leg = ?1 AND gone_unix > 0 AND gone_steady <= ?2 AND "
-                    + "(gone_steady - gone_unix <= ?4 OR gone_steady <= ?2 - ?5) AND " + BaselineRows.IsNewest + "ORDER BY key LIMIT ?3")
-                    .Bind(1, pair.Id).Bind(2, before).Bind(3, limit).Bind(4, ahead).Bind(5, (long)SteadyTime.Longest.TotalSeconds);
-                while (row.Step()) found.Add(BaselineRows.Read(row));
-                return found;
-            },
+        reader.ListAsync(
+            connection => connection.Prepare(BaselineRows.Select + "INDEXED BY baseline_gone WHERE leg = ?1 AND gone_unix > 0 AND gone_steady <= ?2 AND "
+                + "(gone_steady - gone_unix <= ?4 OR gone_steady <= ?2 - ?5) AND " + BaselineRows.IsNewest + "ORDER BY key LIMIT ?3")
+                .Bind(1, pair.Id).Bind(2, before).Bind(3, limit).Bind(4, ahead).Bind(5, (long)SteadyTime.Longest.TotalSeconds),
+            BaselineRows.Read,
             cancellation);
 
     public ValueTask<IReadOnlyList<BaselineEntry>> GoneAsync(SyncPair pair, ReadOnlyMemory<byte> ending, CancellationToken cancellation) =>
-        reader.RunAsync<IReadOnlyList<BaselineEntry>>(
-            connection =>
-            {
-                var found = new List<BaselineEntry>();
-                var row = connection.Prepare(BaselineRows.Select + "INDEXED BY baseline_gone WHERE leg = ?1 AND gone_unix > 0 AND substr(key, -?2) = ?3 AND " + BaselineRows.IsNewest + "ORDER BY key")
-                    .Bind(1, pair.Id).Bind(2, ending.Length).Bind(3, ending.Span);
-                while (row.Step()) found.Add(BaselineRows.Read(row));
-                return found;
-            },
+        reader.ListAsync(
+            connection => connection.Prepare(BaselineRows.Select + "INDEXED BY baseline_gone WHERE leg = ?1 AND gone_unix > 0 AND substr(key, -?2) = ?3 AND " + BaselineRows.IsNewest + "ORDER BY key")
+                .Bind(1, pair.Id).Bind(2, ending.Length).Bind(3, ending.Span),
+            BaselineRows.Read,
             cancellation);
 
     // A name is gone since the run that first missed it began.
@@ -168,7 +153,7 @@ internal sealed class Versions(Gate writer, Gate reader) : IVersions
     {
         var moment = DateTimeOffset.FromUnixTimeSeconds(at);
         var missed = SteadyClock.Reading(connection.Prepare("SELECT started, steady_unix FROM runs INDEXED BY runs_started WHERE started >= ?1 AND started < ?2 AND steady_unix <= ?3 ORDER BY number DESC LIMIT 1")
-            .Bind(1, Values.Text(moment)).Bind(2, Values.Text(moment.AddSeconds(1))).Bind(3, removed.Steady));
+            .Bind(1, moment).Bind(2, moment.AddSeconds(1)).Bind(3, removed.Steady));
         return new SteadyMoment(moment, missed?.Steady ?? removed.Steady - Math.Max(removed.Clock.ToUnixTimeSeconds() - at, 0));
     }
 
@@ -183,7 +168,7 @@ internal sealed class Versions(Gate writer, Gate reader) : IVersions
     {
         var outcome = OperationRows.Read(row);
         var (was, known) = (outcome.Before ?? outcome.Operation.Destination, outcome.Operation.Baseline);
-        var ended = new SteadyMoment(Values.Moment(row.Text(RunColumn + 1)), row.Int64(RunColumn + 3));
+        var ended = new SteadyMoment(row.Moment(RunColumn + 1), row.Int64(RunColumn + 3));
         // What the source no longer had ended then, whenever retention took its place away.
         if (known is { GoneAt: > 0 } gone) ended = Gone(connection, gone.GoneAt, ended);
         var until = ended.Clock.ToUnixTimeSeconds();
@@ -201,11 +186,7 @@ internal sealed class Versions(Gate writer, Gate reader) : IVersions
     /// <summary>Reads a row of <see cref="Select"/>, and its position in the order of names.</summary>
     public static (TrashedVersion Version, byte[] Key, long Row) ReadWithCursor(Connection connection, Statement row) => (Read(connection, row), row.Bytes(2).ToArray(), row.Int64(RunColumn + 2));
 
-    private static List<(TrashedVersion Version, byte[] Key, long Row)> Read(Connection connection, string storeUuid, byte[] after, long rowId, byte[] end)
-    {
-        var found = new List<(TrashedVersion, byte[], long)>();
-        var row = connection.Prepare(Page).Bind(1, after).Bind(2, rowId).Bind(3, end).Bind(4, storeUuid).Bind(5, Chunk);
-        while (row.Step()) found.Add(ReadWithCursor(connection, row));
-        return found;
-    }
+    private static List<(TrashedVersion Version, byte[] Key, long Row)> Read(Connection connection, string storeUuid, byte[] after, long rowId, byte[] end) =>
+        connection.Prepare(Page).Bind(1, after).Bind(2, rowId).Bind(3, end).Bind(4, storeUuid).Bind(5, Chunk)
+            .All(row => ReadWithCursor(connection, row));
 }

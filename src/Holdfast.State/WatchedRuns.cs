@@ -33,7 +33,7 @@ internal static class WatchedRuns
     public static (int Pruned, long Last, bool IsMore) Prune(Connection connection, DateTimeOffset details, DateTimeOffset runs, long after)
     {
         var found = new List<(long Number, bool IsOld)>();
-        var row = connection.Prepare(Candidates).Bind(1, after).Bind(2, Values.Text(details)).Bind(3, Values.Text(runs)).Bind(4, Chunk);
+        var row = connection.Prepare(Candidates).Bind(1, after).Bind(2, details).Bind(3, runs).Bind(4, Chunk);
         while (row.Step()) found.Add((row.Int64(0), row.Int64(1) != 0));
         var deletesRuns = found.Exists(run => run.IsOld) && connection.Scalar("SELECT count(*) FROM catalog_drops") <= MaxDrops;
         var pruned = 0;

@@ -19,6 +19,11 @@ internal sealed class Gate(Connection connection) : IAsyncDisposable
         }
     }
 
+    /// <summary>Reads all rows of a query.</summary>
+    public ValueTask<IReadOnlyList<T>> ListAsync<T>(
+        Func<Connection, Statement> query, Func<Statement, T> read, CancellationToken cancellation) =>
+        RunAsync<IReadOnlyList<T>>(one => query(one).All(read), cancellation);
+
     /// <summary>Does some reading, all of which sees the database at one moment.</summary>
     public ValueTask<T> ReadAsync<T>(Func<Connection, T> work, CancellationToken cancellation) =>
         RunAsync(

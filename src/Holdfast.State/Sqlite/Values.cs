@@ -14,6 +14,18 @@ internal static class Values
     public static DateTimeOffset Moment(string text) =>
         DateTimeOffset.ParseExact(text, Iso, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal | DateTimeStyles.AdjustToUniversal);
 
+    public static Statement Bind(this Statement statement, int index, DateTimeOffset? moment) =>
+        statement.Bind(index, moment is { } some ? Text(some) : null);
+
+    public static DateTimeOffset Moment(this Statement statement, int column) => Moment(statement.Text(column));
+
+    public static DateTimeOffset? MomentOrNull(this Statement statement, int column) =>
+        statement.IsNull(column) ? null : statement.Moment(column);
+
+    /// <summary>A path that is stored as it is, not as a key.</summary>
+    public static TreePath Path(this Statement statement, int column) =>
+        TreePath.Trusted(statement.Bytes(column).ToArray());
+
     public static ReadOnlySpan<byte> Key(TreePath path, bool isDirectory) => isDirectory && !path.IsRoot ? CanonicalOrder.Key(path, true) : path.Bytes;
 
     public static TreePath Path(ReadOnlySpan<byte> key) => CanonicalOrder.FromKey(key).Path;
