@@ -27,7 +27,11 @@ internal abstract class ChainReader(Entry entry, IContentReader whole) : Content
         return new ContentBlock(content.Length, 0);
     }
 
-    public override ValueTask DisposeAsync() => whole.DisposeAsync();
+    public override async ValueTask DisposeAsync()
+    {
+        await whole.DisposeAsync();
+        await base.DisposeAsync();
+    }
 
     /// <summary>Fills a buffer from the whole file, unless it ends.</summary>
     protected virtual ValueTask<int> ReadWholeAsync(Memory<byte> buffer, CancellationToken cancellation) =>

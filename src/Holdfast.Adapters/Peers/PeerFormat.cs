@@ -44,9 +44,6 @@ internal static class PeerFormat
     /// <summary>Length of the head of a frame.</summary>
     public const int FrameHead = 9;
 
-    /// <summary>No request about a tree is longer.</summary>
-    public const int LongestRequest = 64 << 20;
-
     private const int MaxText = 64 << 10;
 
     /// <summary>Writes the head of a frame.</summary>

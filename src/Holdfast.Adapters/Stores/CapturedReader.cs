@@ -36,6 +36,6 @@ internal sealed class CapturedReader(CapturedDatabase captured, Entry entry, str
     public override ValueTask DisposeAsync()
     {
         captured.Dispose();
-        return ValueTask.CompletedTask;
+        return base.DisposeAsync();
     }
 }

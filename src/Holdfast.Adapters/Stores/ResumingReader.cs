@@ -74,7 +74,11 @@ internal abstract class ResumingReader(
         return default;
     }
 
-    public override ValueTask DisposeAsync() => CloseAsync();
+    public override async ValueTask DisposeAsync()
+    {
+        await CloseAsync();
+        await base.DisposeAsync();
+    }
 
     /// <summary>Opens the content at an offset, or throws if it is no longer the same.</summary>
     protected abstract ValueTask<Stream> OpenAsync(long offset, CancellationToken cancellation);

@@ -7,7 +7,8 @@ namespace Holdfast.Daemon.Jobs;
 /// <param name="inner">The source; it belongs to whoever opened it.</param>
 /// <param name="reads">What is being read.</param>
 /// <param name="party">Which of the destinations this is.</param>
-internal sealed class SharedStore(IStore inner, SharedReads reads, int party) : StoreWrapper(inner)
+internal sealed class SharedStore(IStore inner, SharedReads reads, int party)
+    : StoreWrapper(inner, ownsInner: false)
 {
     /// <inheritdoc/>
     public override async ValueTask<IContentReader> OpenReadAsync(Entry expected, CancellationToken cancellation)
@@ -28,6 +29,6 @@ internal sealed class SharedStore(IStore inner, SharedReads reads, int party) : 
     public override ValueTask DisposeAsync()
     {
         reads.Leave(party);
-        return ValueTask.CompletedTask;
+        return base.DisposeAsync();
     }
 }

@@ -64,6 +64,6 @@ internal sealed class ArchivedFiles(IStore present, IStore archived) : ReadOnlyW
     public override async ValueTask DisposeAsync()
     {
         await archived.DisposeAsync();
-        await Inner.DisposeAsync();
+        await base.DisposeAsync();
     }
 }

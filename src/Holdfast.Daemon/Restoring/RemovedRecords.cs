@@ -143,7 +143,8 @@ internal sealed class RemovedRecords : IAsyncDisposable
     private async ValueTask<BaselineEntry?> FindAsync(TreePath path, CancellationToken cancellation) =>
         _pair is null ? null : await _state.Baselines.FindFileAsync(_pair, Stored(path), cancellation);
 
-    private sealed class CheckedStore(IStore inner, RemovedRecords records, TreePath top) : StoreWrapper(inner)
+    private sealed class CheckedStore(IStore inner, RemovedRecords records, TreePath top)
+        : StoreWrapper(inner, ownsInner: false)
     {
         public override async IAsyncEnumerable<Entry> ListAsync(
             ListRequest request,
@@ -195,8 +196,6 @@ internal sealed class RemovedRecords : IAsyncDisposable
                 throw Error(expected, "its copy is missing");
             }
         }
-
-        public override ValueTask DisposeAsync() => ValueTask.CompletedTask;
 
         private StoreException Error(Entry file, string cause) =>
             new(Facts.Name, file.Path, StoreFault.Other, cause) { IsPermanent = true };

@@ -1,5 +1,7 @@
 using Holdfast.Engine.Model;
 
+#pragma warning disable CA1816 // No reader has a finalizer.
+
 namespace Holdfast.Engine.Abstractions;
 
 /// <summary>A reader of content that does not change while it is read.</summary>

@@ -1,12 +1,16 @@
 using Holdfast.Engine.Model;
 
+#pragma warning disable CA1816 // No store has a finalizer.
+
 namespace Holdfast.Engine.Abstractions;
 
 /// <summary>
 /// A store in front of another one. It passes on each call that it does not override, and all capabilities. A wrapper
 /// that stores other names or contents than its callers see must not do that: see <c>TransformingStore</c>.
 /// </summary>
-public abstract class StoreWrapper(IStore inner) : IStore
+/// <param name="inner">The other store.</param>
+/// <param name="ownsInner">Whether that is disposed with this one.</param>
+public abstract class StoreWrapper(IStore inner, bool ownsInner = true) : IStore
 {
     /// <inheritdoc/>
     public virtual StoreFacts Facts => inner.Facts;
@@ -39,7 +43,7 @@ public abstract class StoreWrapper(IStore inner) : IStore
         inner.DeleteAsync(expected, cancellation);
 
     /// <inheritdoc/>
-    public virtual ValueTask DisposeAsync() => inner.DisposeAsync();
+    public virtual ValueTask DisposeAsync() => ownsInner ? inner.DisposeAsync() : ValueTask.CompletedTask;
 }
 
 /// <summary>A wrapper that refuses to write and to delete.</summary>

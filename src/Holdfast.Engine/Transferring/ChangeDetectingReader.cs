@@ -32,6 +32,6 @@ internal sealed class ChangeDetectingReader(IStore source, IContentReader inner,
     public override ValueTask DisposeAsync()
     {
         _hasher.Dispose();
-        return ValueTask.CompletedTask;
+        return base.DisposeAsync();
     }
 }

@@ -66,7 +66,7 @@ internal sealed partial class EncryptedStore : TransformingStore, IEncryptedStor
     public override async ValueTask DisposeAsync()
     {
         _names?.Dispose();
-        await Inner.DisposeAsync();
+        await base.DisposeAsync();
     }
 
     // Directories can be stores of their own, encrypted with the same key.

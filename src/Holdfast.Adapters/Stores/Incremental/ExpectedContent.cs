@@ -28,6 +28,6 @@ internal sealed class ExpectedContent(string store, IContentReader content, Chai
     public override ValueTask DisposeAsync()
     {
         _hasher.Dispose();
-        return ValueTask.CompletedTask;
+        return base.DisposeAsync();
     }
 }

@@ -70,7 +70,7 @@ internal sealed partial class IncrementalStore : TransformingStore
     public override async ValueTask DisposeAsync()
     {
         _chains.Dispose();
-        await Inner.DisposeAsync();
+        await base.DisposeAsync();
     }
 
     /// <summary>Converts an entry of the wrapped store to the one that callers see.</summary>

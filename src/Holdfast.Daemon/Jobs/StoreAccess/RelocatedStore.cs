@@ -38,7 +38,7 @@ internal sealed class RelocatedStore(IStore inner, TreePath inside, TreePath pat
 
     public ValueTask<Entry> SetMetadataAsync(Entry expected, Metadata metadata, AclRule acl, CancellationToken cancellation) => throw ReadOnly(expected.Path);
 
-    public override ValueTask DisposeAsync() => OwnsInner ? Inner.DisposeAsync() : ValueTask.CompletedTask;
+    public override ValueTask DisposeAsync() => OwnsInner ? base.DisposeAsync() : ValueTask.CompletedTask;
 
     // Directories that are there only because something lies in them have no time of their own.
     private Entry Above(TreePath holder) => above with { Path = holder, Kind = EntryKind.Directory, Mtime = 0, Ctime = 0, Btime = 0, Inode = 0 };

@@ -275,7 +275,8 @@ internal sealed class RestoreDrillJob(IStateDb state, CopyChecks copies, TimePro
     }
 
     /// <summary>Some files of a store and the directories above them.</summary>
-    private sealed class SampleStore(RestoredView inner, IReadOnlyList<BaselineEntry> sample) : StoreWrapper(inner)
+    private sealed class SampleStore(RestoredView inner, IReadOnlyList<BaselineEntry> sample)
+        : StoreWrapper(inner, ownsInner: false)
     {
         public override async IAsyncEnumerable<Entry> ListAsync(
             ListRequest request,
@@ -305,7 +306,5 @@ internal sealed class RestoreDrillJob(IStateDb state, CopyChecks copies, TimePro
                 yield return entry;
             }
         }
-
-        public override ValueTask DisposeAsync() => ValueTask.CompletedTask;
     }
 }
