@@ -21,7 +21,7 @@ internal static class BlockHashes
     public const int Length = 16;
 
     /// <summary>Files are compared from this size on: smaller ones are sent sooner than asked about.</summary>
-    public const long From = Block;
+    public const long From = 8 * Piece;
 
     /// <summary>And up to this one, so that the hashes of the pieces stay below 128 MiB.</summary>
     public const long UpTo = 256L << 30;

@@ -159,12 +159,14 @@ public sealed class PeerStoreTests : IDisposable
         }
     }
 
-    [Fact]
-    public async Task Only_changed_pieces_travel()
+    [Theory]
+    [InlineData(32 * BlockHashes.Block, 5_000_000)]
+    [InlineData(200_000, 100_000)]
+    public async Task Only_changed_pieces_travel(int size, int changed)
     {
-        var content = RandomNumberGenerator.GetBytes(32 * BlockHashes.Block);
+        var content = RandomNumberGenerator.GetBytes(size);
         await File.WriteAllBytesAsync(Path.Combine(_here, "file"), content, Cancellation);
-        content[5_000_000]++;
+        content[changed]++;
         await File.WriteAllBytesAsync(Path.Combine(_there, "file"), content, Cancellation);
         await using var local = LocalStore.Open("there", _there, new LocalStoreOptions());
         await using var basis = LocalStore.Open("here", _here, new LocalStoreOptions());
