@@ -80,6 +80,23 @@ public sealed class PeerRoutesTests
     }
 
     [Fact]
+    public async Task A_machine_that_replaces_another_reads_its_last_state_and_nothing_else()
+    {
+        await using var cluster = await TestCluster.StartAsync(Cancellation);
+        var heir = await cluster.JoinAsync("heir", NodeRole.Ephemeral, Cancellation);
+        var other = await cluster.JoinAsync("other", NodeRole.Ephemeral, Cancellation);
+        cluster.Inherit(heir.Id, new TreeId("lost", "games"));
+        cluster.UpdateNodes();
+        Task<string> ListAsync(ClusterIdentity caller, string tree) =>
+            AskAsync(cluster.First.Network.Addresses[0], $"POST /peer/v1/trees/{tree}/list", caller.Shown);
+
+        Assert.Equal("in", await ListAsync(heir, "lost/games~last"));
+        Assert.Equal("403", await ListAsync(other, "lost/games~last"));
+        foreach (var tree in new[] { "lost/games", "lost/models~last", "alive/games~last" })
+            Assert.Equal("403", await ListAsync(heir, tree));
+    }
+
+    [Fact]
     public async Task Only_coordinators_answer_what_is_for_them()
     {
         await using var cluster = await TestCluster.StartAsync(Cancellation);

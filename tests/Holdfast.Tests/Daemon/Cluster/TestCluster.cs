@@ -85,6 +85,9 @@ internal sealed class TestCluster : ICoordinator, IAsyncDisposable
         UpdateNodes();
     }
 
+    /// <summary>Lets a node fetch a tree of the machine that it replaces.</summary>
+    public void Inherit(string node, TreeId tree) => _nodes[node] = _nodes[node] with { Inherits = [new InheritedTree(tree, [], 0)] };
+
     /// <summary>Tells all nodes who is there.</summary>
     public void UpdateNodes()
     {

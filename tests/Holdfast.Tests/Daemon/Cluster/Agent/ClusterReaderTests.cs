@@ -22,6 +22,7 @@ public sealed class ClusterReaderTests : IAsyncDisposable
     private readonly SqliteStateDb _state;
     private readonly Registry _registry;
     private readonly ClusterReader _reader;
+    private RunRecord? _lastRun;
     private readonly FakeNode _hub = new("hub", NodeRole.Coordinator);
     private KindFixture? _runs;
     private readonly FakeNode _other = new("other", NodeRole.Storage);
@@ -212,6 +213,12 @@ public sealed class ClusterReaderTests : IAsyncDisposable
         Assert.Equal((state, code, severity), (Assert.Single(cluster.Trees).State, finding.Code, finding.Severity));
         Assert.Equal(state == "lost", cluster.FilesAtRisk > 0);
         Assert.Contains("selfplay.db", finding.Message, StringComparison.Ordinal);
+        Assert.Equal(state == "lost" ? RunState.Partial : RunState.Succeeded, _lastRun!.State);
+
+        var known = Assert.Single(await _state.Findings.ListAsync(FindingFilter.Open, 10, Cancellation));
+        await _state.Findings.MarkAsync([known.Id], new FindingMark(null, null, null, _time.GetUtcNow()), Cancellation);
+        await CheckAsync();
+        Assert.Equal(RunState.Succeeded, _lastRun.State);
     }
 
     [Theory]
@@ -242,7 +249,7 @@ public sealed class ClusterReaderTests : IAsyncDisposable
     {
         var job = new JobConfig { Name = "keep", Kind = JobKind.Replicate, To = ["copies"], Options = new ReplicateOptions { Shares = ["games", "models"] } };
         var config = new HoldfastConfig { File = "/holdfast.yaml", StateDirectory = _directory.Path, Stores = [], Jobs = [job], Cluster = new ClusterConfig { HostsFile = hosts } };
-        await (_runs ??= new(_state, _time)).RunAsync(new ReplicationJob(_state, _reader, config, _time), job);
+        _lastRun = await (_runs ??= new(_state, _time)).RunAsync(new ReplicationJob(_state, _reader, config, _time), job);
         return [.. (await _state.Findings.ListAsync(FindingFilter.Open, 10, Cancellation)).Select(finding => finding.Finding)];
     }
 
