@@ -2,7 +2,7 @@ using System.Globalization;
 
 namespace Holdfast.Bench;
 
-/// <summary>How long merging databases of games takes: all of them, and then 1,000 new ones.</summary>
+/// <summary>How long merging databases of games takes: all of them beside plain SQL, then 1,000 new or changed ones.</summary>
 internal static class MergeCases
 {
     private const int Databases = 10;
@@ -29,13 +29,31 @@ internal static class MergeCases
 
             """);
         var command = $"{lab.Holdfast} run merge {flags}";
-        Print($"{lab.Options.Files:N0} games of {Moves} moves, first run", Shell.Measure(command));
+        var (plain, first) = (MergePlainly(source, lab.FreshMemory("plain")), Shell.Measure(command));
+        Print("ATTACH; INSERT OR IGNORE", plain);
+        Print($"{lab.Options.Files:N0} games of {Moves} moves, first run, {first.Cpu / plain.Cpu:0.00} x that CPU time", first);
         for (var round = 0; round < lab.Options.Pairs; round++)
         {
             Sql(Path.Combine(source, $"{round % Databases}.db"), Insert(round % Databases, lab.Options.Files + (round * New), New));
             Print($"{New:N0} new ones", Shell.Measure(command));
+            var chosen = $"select game_id from games order by random() limit {New}";
+            Sql(
+                Path.Combine(source, $"{round % Databases}.db"),
+                $"update game_moves set player = player + 2 where game_id in ({chosen});");
+            Print($"{New:N0} changed ones", Shell.Measure(command));
         }
         Print("nothing new", Shell.Measure(command));
+    }
+
+    private static Cost MergePlainly(string source, string destination)
+    {
+        string[] tables = ["games", "game_players", "game_moves"];
+        var copy = string.Concat(tables.Select(table => $"insert or ignore into {table} select * from s.{table};"));
+        var all = Enumerable.Range(0, Databases).Select(i => $"attach '{source}/{i}.db' as s; begin; {copy} commit; detach s;");
+        File.WriteAllText(Path.Combine(destination, "merge.sql"), Schema + string.Join('\n', all));
+        var cost = Shell.Measure($"sqlite3 {destination}/plain.db '.read {destination}/merge.sql'");
+        File.Delete(Path.Combine(destination, "plain.db"));
+        return cost;
     }
 
     private static string Insert(int database, int first, int count) => $"""

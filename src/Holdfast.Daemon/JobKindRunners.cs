@@ -31,7 +31,10 @@ internal sealed class JobKindRunners : IDisposable
         var (config, state, stores, time) = (services.Config, services.State, services.Stores, services.Time);
         var registry = services.Registry!;
         var merger = new MergeProcess([.. CurrentProgram.Words(), MergeProgram.Word], TimeSpan.FromMinutes(2), time);
-        _consolidation = new ConsolidationJob(config, state, stores, merger, time);
+        _consolidation = new ConsolidationJob(config, state, stores, merger, time)
+        {
+            FindAbsent = new AbsentCopies(config.StateDirectory, registry.OpenAsync, services.Parts!, time).FindAsync,
+        };
         _archiver = new CopyArchiver
         {
             Config = config,

@@ -47,6 +47,30 @@ public sealed record MergeReport
     /// <summary>Those that are not rejected by the condition of the job, but cannot be merged; 0 or 1 for a row.</summary>
     public long Refused { get; init; }
 
+    /// <summary>Rows that another database had first.</summary>
+    public long Duplicates { get; init; }
+
+    /// <summary>Rows that the application has deleted from the merged database.</summary>
+    public long Removed { get; init; }
+
+    /// <summary>Rows that are not merged because of the problem; null if they cannot be counted.</summary>
+    public long? Waiting { get; init; }
+
+    /// <summary>Tables with rows that are not merged, with their number and the reason.</summary>
+    public IReadOnlyList<(string Table, long Rows, string Reason)> LeftOut { get; init; } = [];
+
+    /// <summary>When the database was last modified, in nanoseconds since 1970.</summary>
+    public long Modified { get; init; }
+
+    /// <summary>The time of modification since which it has grown without being replaced.</summary>
+    public long Since { get; init; }
+
+    /// <summary>Whether the file has nothing to merge.</summary>
+    public bool IsOther { get; init; }
+
+    /// <summary>In a report of its own: changes when everything has to be merged again.</summary>
+    public string? Generation { get; init; }
+
     /// <summary>What is wrong; null for nothing.</summary>
     public string? Problem { get; init; }
 
@@ -72,6 +96,23 @@ public sealed record MergeReport
             json.WriteNumber("replaced", Replaced);
             json.WriteNumber("rejected", Rejected);
             json.WriteNumber("refused", Refused);
+            json.WriteNumber("duplicates", Duplicates);
+            json.WriteNumber("removed", Removed);
+            if (Waiting is { } waiting) json.WriteNumber("waiting", waiting);
+            json.WriteNumber("modified", Modified);
+            json.WriteNumber("since", Since);
+            if (IsOther) json.WriteBoolean("other", true);
+            if (Generation is not null) json.WriteString("generation", Generation);
+            json.WriteStartArray("left_out");
+            foreach (var (table, count, reason) in LeftOut)
+            {
+                json.WriteStartArray();
+                json.WriteStringValue(table);
+                json.WriteNumberValue(count);
+                json.WriteStringValue(reason);
+                json.WriteEndArray();
+            }
+            json.WriteEndArray();
             if (Problem is not null) json.WriteString("problem", Problem);
             if (IsForeign) json.WriteBoolean("foreign", true);
             json.WriteEndObject();
@@ -102,6 +143,18 @@ public sealed record MergeReport
                 Replaced = root.GetProperty("replaced").GetInt64(),
                 Rejected = root.GetProperty("rejected").GetInt64(),
                 Refused = root.GetProperty("refused").GetInt64(),
+                Duplicates = root.GetProperty("duplicates").GetInt64(),
+                Removed = root.GetProperty("removed").GetInt64(),
+                Waiting = root.TryGetProperty("waiting", out var waiting) ? waiting.GetInt64() : null,
+                Modified = root.GetProperty("modified").GetInt64(),
+                Since = root.GetProperty("since").GetInt64(),
+                IsOther = root.TryGetProperty("other", out _),
+                Generation = Text("generation"),
+                LeftOut =
+                [
+                    .. root.GetProperty("left_out").EnumerateArray()
+                        .Select(one => (one[0].GetString()!, one[1].GetInt64(), one[2].GetString()!)),
+                ],
                 Problem = Text("problem"),
                 IsForeign = root.TryGetProperty("foreign", out _),
             };

@@ -8,7 +8,7 @@ namespace Holdfast.Adapters.Merging;
 /// <summary>What the process that merges databases is asked: one line of JSON, then one line for each file, then an empty line.</summary>
 public sealed record MergeRequest
 {
-    private const int Version = 1;
+    private const int Version = 2;
 
     /// <summary>The directory with the databases.</summary>
     public required string From { get; init; }
@@ -34,6 +34,18 @@ public sealed record MergeRequest
     /// <summary>An SQL condition; null for all rows.</summary>
     public string? Where { get; init; }
 
+    /// <summary>The other tables that are merged; null for all that are connected with the table.</summary>
+    public IReadOnlyList<string>? Tables { get; init; }
+
+    /// <summary>The name of the data that the job merges.</summary>
+    public string Source { get; init; } = "";
+
+    /// <summary>The store with the databases if it holds copies; empty otherwise.</summary>
+    public string Store { get; init; } = "";
+
+    /// <summary>What the only file is a temporary copy of; null if the files are all that the store has.</summary>
+    public FetchedFile? Fetched { get; init; }
+
     /// <summary>Whether nothing is changed.</summary>
     public bool IsPlan { get; init; }
 
@@ -53,6 +65,15 @@ public sealed record MergeRequest
             json.WriteString("key", Key);
             json.WriteString("into", Into);
             if (Where is not null) json.WriteString("where", Where);
+            if (Tables is not null) json.WriteString("tables", string.Join('\n', Tables));
+            json.WriteString("source", Source);
+            json.WriteString("store", Store);
+            if (Fetched is { } fetched)
+            {
+                json.WriteBase64String("fetched", fetched.Path.Bytes);
+                json.WriteNumber("modified", fetched.Modified);
+                json.WriteBoolean("earlier", fetched.IsEarlier);
+            }
             json.WriteBoolean("plan", IsPlan);
             json.WriteEndObject();
         }
@@ -77,10 +98,27 @@ public sealed record MergeRequest
             Key = Text("key"),
             Into = Text("into"),
             Where = root.TryGetProperty("where", out var where) ? where.GetString() : null,
+            Tables = root.TryGetProperty("tables", out _)
+                ? Text("tables").Split('\n', StringSplitOptions.RemoveEmptyEntries)
+                : null,
+            Source = Text("source"),
+            Store = Text("store"),
+            Fetched = root.TryGetProperty("fetched", out var fetched)
+                ? new FetchedFile(
+                    TreePath.FromBytes(fetched.GetBytesFromBase64()),
+                    root.GetProperty("modified").GetInt64(),
+                    root.GetProperty("earlier").GetBoolean())
+                : null,
             IsPlan = root.GetProperty("plan").GetBoolean(),
         };
     }
 }
+
+/// <summary>A database that is not a file of a local store.</summary>
+/// <param name="Path">The path that its copy has, or would have, in a store.</param>
+/// <param name="Modified">When it was last modified, in nanoseconds since 1970.</param>
+/// <param name="IsEarlier">Whether it is an earlier version.</param>
+public sealed record FetchedFile(TreePath Path, long Modified, bool IsEarlier);
 
 /// <summary>A file that may be a database.</summary>
 /// <param name="Path">Its name in its store.</param>

@@ -127,7 +127,7 @@ public sealed class MergeSite : IDisposable
     private static void GiveNotes(int notes, int user, int group)
     {
         SystemCallException.Check(Calls.FChownAt(notes, [], user, group, At.EmptyPath), "fchownat", TreePath.Root);
-        foreach (var name in (string[])["merged.db", "merged.db-journal"])
+        foreach (var name in (string[])["notes.db", "notes.db-journal", "merged.db"])
         {
             var result = Calls.FChownAt(notes, Encoding.ASCII.GetBytes(name), user, group, At.SymlinkNoFollow);
             if (!EntryStat.IsNothing(result)) SystemCallException.Check(result, "fchownat", TreePath.Root);

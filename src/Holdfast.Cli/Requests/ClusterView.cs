@@ -33,6 +33,7 @@ internal sealed class ClusterView(Screen screen, TimeProvider time, bool isSumma
             screen.Line($"{screen.Paint("waiting ", Tone.Warning)} {Printable.Text($"{tree.Share} of {tree.Node}: {tree.Reason}")}");
         foreach (var tree in row.Trees.Where(tree => tree.State == "removing" && tree.Reason is not null))
             screen.Line($"{screen.Paint("waiting ", Tone.Warning)} {Printable.Text($"copies of {tree.Share} of {tree.Node} are still to be removed: {tree.Reason}")}");
+        foreach (var balance in row.Balances) Balance(balance);
         if (isSummary) Jobs(row);
         if (!row.Coordinator) screen.Note("Coordinators know how safe the data is: run this command on one of them");
     }
@@ -77,6 +78,26 @@ internal sealed class ClusterView(Screen screen, TimeProvider time, bool isSumma
     // A rented machine that is gone needs attention only if its data does.
     private static bool HasVanished(ClusterRow row, ClusterNodeRow node) => node is { Role: "ephemeral", State: "silent" }
         && row.Trees.All(tree => tree.Node != node.Name || tree.State is "safe" or "vanished" or "removing");
+
+    private void Balance(ClusterBalanceRow row)
+    {
+        var tone = row.Machines.Any(one => one.Overdue) ? Tone.Warning : Tone.Good;
+        var uncounted = row.Machines.Any(one => one.Rows is null) ? ", and more that cannot be counted" : "";
+        var text = $"{HumanFormat.Count(row.Seen)} {row.Table} seen = {HumanFormat.Count(row.Merged)} merged"
+            + $" + {HumanFormat.Of(row.Duplicates, "duplicate")} + {HumanFormat.Count(row.Rejected)} rejected"
+            + $" + {HumanFormat.Count(row.Removed)} removed by the application"
+            + $" + {HumanFormat.Count(row.Waiting)} waiting{uncounted}"
+            + $" (job {row.Job}, {HumanFormat.Ago(row.Counted, time.GetUtcNow())})";
+        screen.Line($"{screen.Paint("balance ", tone)} {Printable.Text(text)}");
+        foreach (var one in isSummary ? row.Machines.Take(MaxLines) : row.Machines)
+        {
+            var count = one.Rows is { } rows ? $"{HumanFormat.Count(rows)} " : "";
+            var age = HumanFormat.Time(time.GetUtcNow() - one.Since);
+            var label = screen.Paint(one.Overdue ? "overdue " : "waiting ", one.Overdue ? Tone.Warning : Tone.Plain);
+            screen.Line($"{label} {Printable.Text($"{count}{row.Table} of {one.Machine}, for {age}: {one.Reason}")}");
+        }
+        if (isSummary) More(row.Machines.Count);
+    }
 
     private void More(int count)
     {

@@ -30,8 +30,64 @@ public sealed record ClusterRow
     /// <summary>Jobs of this machine that copy, distribute, merge or archive data of the cluster, with the result of their last runs.</summary>
     public IReadOnlyList<ClusterJobRow> Jobs { get => field ?? []; init; } = [];
 
+    /// <summary>For each job of this machine that merges databases, what became of the rows that it has seen.</summary>
+    public IReadOnlyList<ClusterBalanceRow> Balances { get => field ?? []; init; } = [];
+
     /// <summary>Parts of jobs that nodes do together.</summary>
     public IReadOnlyList<ClusterPartRow> Parts { get => field ?? []; init; } = [];
+}
+
+/// <summary>The balance of a job that merges databases: seen = merged + duplicates + rejected + removed + waiting.</summary>
+public sealed record ClusterBalanceRow
+{
+    /// <summary>Name of the job.</summary>
+    public required string Job { get; init; }
+
+    /// <summary>The table whose rows are counted, such as <c>games</c>.</summary>
+    public required string Table { get; init; }
+
+    /// <summary>When they were counted: at the end of the last run.</summary>
+    public DateTimeOffset Counted { get; init; }
+
+    /// <summary>Rows in all databases, including merged rows of databases that no longer exist.</summary>
+    public long Seen { get; init; }
+
+    /// <summary>Rows in the merged databases.</summary>
+    public long Merged { get; init; }
+
+    /// <summary>Rows whose key another database had first.</summary>
+    public long Duplicates { get; init; }
+
+    /// <summary>Rows that the condition of the job excludes, or that cannot be kept exactly.</summary>
+    public long Rejected { get; init; }
+
+    /// <summary>Rows that the application has deleted from the merged databases.</summary>
+    public long Removed { get; init; }
+
+    /// <summary>Rows that are known to wait.</summary>
+    public long Waiting { get; init; }
+
+    /// <summary>What waits, the oldest first.</summary>
+    public IReadOnlyList<ClusterWaitingRow> Machines { get => field ?? []; init; } = [];
+}
+
+/// <summary>Rows of a machine that are not merged yet.</summary>
+public sealed record ClusterWaitingRow
+{
+    /// <summary>Name of the machine.</summary>
+    public required string Machine { get; init; }
+
+    /// <summary>Number of rows; null if they cannot be counted.</summary>
+    public long? Rows { get; init; }
+
+    /// <summary>Why they wait.</summary>
+    public required string Reason { get; init; }
+
+    /// <summary>Since when.</summary>
+    public DateTimeOffset Since { get; init; }
+
+    /// <summary>Whether that is too long.</summary>
+    public bool Overdue { get; init; }
 }
 
 /// <summary>A job that works for the cluster.</summary>

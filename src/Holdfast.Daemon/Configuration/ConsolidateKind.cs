@@ -14,6 +14,9 @@ public sealed record ConsolidateOptions : JobOptions
 
     /// <summary>An SQL condition on rows of the table; null for all rows.</summary>
     public string? Where { get; init; }
+
+    /// <summary>The other tables that are merged; empty for all that are connected with the table.</summary>
+    public IReadOnlyList<string> Tables { get; init; } = [];
 }
 
 /// <summary>Jobs that merge SQLite databases.</summary>
@@ -64,6 +67,18 @@ internal static class ConsolidateKind
                 ) with
                 {
                     DefaultInWords = "all rows",
+                },
+                Of.Values(
+                    "tables",
+                    new TextShape("a table, or a table and its column with the key, such as moves.game")
+                    {
+                        IsValid = text => text.Split('.') is [{ Length: > 0 }] or [{ Length: > 0 }, { Length: > 0 }],
+                    },
+                    "The other tables that are merged; `table.column` names the column that has the key.",
+                    (options, tables) => options with { Tables = tables }
+                ) with
+                {
+                    DefaultInWords = "all connected tables",
                 },
             ],
             Validate = Validate,

@@ -138,6 +138,9 @@ public sealed record JobConfig
     /// <summary>Whether its catalogs have its rules. Nodes read the catalogs of parts all the time, not only after a loss.</summary>
     public bool RecordsRules => HasPins && Part is null;
 
+    /// <summary>For a copy of another node's data: tells which of its versions are not merged yet, and must stay.</summary>
+    internal Func<TrashedVersion, bool>? AwaitsMerging { get; init; }
+
     /// <summary>How it divides its destinations; null if it does not.</summary>
     public StoreDivision? Division { get => Parts == 1 ? null : field ?? new StoreDivision(Name, Parts); init; }
 

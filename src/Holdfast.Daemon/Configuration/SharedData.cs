@@ -1,6 +1,7 @@
 using System.Text;
 using Holdfast.Engine.Cluster;
 using Holdfast.Engine.Model;
+using Holdfast.State.Merging;
 
 namespace Holdfast.Daemon.Configuration;
 
@@ -29,6 +30,22 @@ internal static class SharedData
         var own = config.FindStore(job.From!);
         if ((own is null ? job.From : own.Share) is not { } share) return null;
         return (share, [.. config.Stores.Where(store => store != own && store is { IsLocal: true, Encrypt: null, Receive: null })]);
+    }
+
+    /// <summary>
+    /// Merged databases of a share that are in a store which is not shared, as the tree <c>SHARE.merged-JOB</c>. The job
+    /// that keeps copies of the share keeps copies of them too.
+    /// </summary>
+    public static IEnumerable<(StoreConfig Store, IReadOnlyList<string> Filters)> MergedShares(HoldfastConfig config)
+    {
+        foreach (var job in config.Jobs.Where(job => job.KindInfo.Effect == JobEffect.MergesDatabases))
+        {
+            if (job.To is not [var to] || config.FindStore(to) is not { Share: null } store) continue;
+            if (CopiesOf(config, job) is not var (share, _)) continue;
+            var name = HostTree.NameOf(share, $"merged-{job.Name.Replace('.', '-')}");
+            var names = MergedName.Parse(job.OptionsOf<ConsolidateOptions>().Into).Pattern;
+            yield return (store with { Share = name, Parts = 1 }, ["- */", "- .*", $"+ /{names}", "- *"]);
+        }
     }
 
     /// <summary>

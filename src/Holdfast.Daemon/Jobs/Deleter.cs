@@ -128,6 +128,7 @@ internal sealed class Deleter(IStateDb state, IStore store, JobConfig job)
                 var span = one.Version.Span;
                 var held =
                     pinned.Contains(one.Version) ? RetentionReason.Pinned
+                    : job.AwaitsMerging?.Invoke(one.Version) == true ? RetentionReason.Unmerged
                     : span.From <= _heldUntil ? RetentionReason.Question
                     : IsUnconfirmed ? RetentionReason.Unconfirmed
                     : RetentionReason.None;

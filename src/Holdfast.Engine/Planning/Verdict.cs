@@ -38,6 +38,9 @@ public enum RetentionReason
     /// <summary>Stays: it is from before a mass change that needs approval, may have lost its pin, or has inherited rules.</summary>
     Question,
 
+    /// <summary>Stays: it may be a database with rows that are not merged yet.</summary>
+    Unmerged,
+
     /// <summary>Stays: a pinned snapshot needs it.</summary>
     Pinned,
 }

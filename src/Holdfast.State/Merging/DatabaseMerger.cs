@@ -1,3 +1,4 @@
+using System.IO.Hashing;
 using System.Text;
 using Holdfast.Engine.Model;
 using Holdfast.State.Sqlite;
@@ -5,33 +6,29 @@ using Holdfast.State.Sqlite;
 namespace Holdfast.State.Merging;
 
 /// <summary>
-/// Merges databases by a key: their rows, and all that refers to them by foreign keys, go into merged databases. Rows are added in transactions, so
-/// that the end of the process at any moment loses nothing, and merging them again changes nothing.
+/// Merges the games of databases into merged databases. Games and the ledger change together in transactions, so the
+/// end of the process at any moment loses nothing, and merging again changes nothing.
 /// </summary>
 public sealed class DatabaseMerger : IDisposable
 {
-    private const int ChunkRows = 20_000;
-    private const int RecentRows = 5_000;
-    private const int MinChecked = 1_000;
     private static readonly TimeSpan BetweenChecks = TimeSpan.FromDays(1);
     private readonly MergeRule _rule;
     private readonly MergePlaces _places;
     private readonly Func<string> _newId;
     private readonly Action _beat;
     private readonly bool _isPlan;
+    private readonly bool _hasNotes;
     private readonly MergeNotes _notes;
-    private readonly List<(string Table, Reference Link)> _links = [];
-    private readonly Dictionary<string, string> _built = new(StringComparer.Ordinal);
-    private readonly Dictionary<string, string> _located = new(StringComparer.Ordinal);
-    private readonly Dictionary<string, string> _failedTargets = new(StringComparer.Ordinal);
-    private readonly List<RejectedKey> _planned = [];
-    private long _added;
+    private readonly MergeTargets _targets;
+    private readonly List<Reference> _links = [];
+    private readonly HashSet<string> _sourcesBeside = new(StringComparer.Ordinal);
+    private HashSet<long>? _origins;
 
     /// <summary>Prepares to merge.</summary>
     /// <param name="rule">What is merged.</param>
     /// <param name="places">Where merged databases and notes are.</param>
     /// <param name="isPlan">Whether nothing is changed.</param>
-    /// <param name="newId">Makes identities for merged databases.</param>
+    /// <param name="newId">Makes identities that were never used before.</param>
     /// <param name="beat">Called now and then while it goes on.</param>
     /// <exception cref="MergeException">A newer version of the program has merged here.</exception>
     /// <exception cref="StateException">The notes cannot be used.</exception>
@@ -39,314 +36,272 @@ public sealed class DatabaseMerger : IDisposable
     {
         ArgumentNullException.ThrowIfNull(places);
         (_rule, _places, _isPlan, _newId, _beat) = (rule, places, isPlan, newId, beat);
-        _notes = MergeNotes.Open(Uri(places.Notes, "merged.db", "rwc"), places.FileSystem, rule);
-        // A merged database that was removed, or restored from an earlier time, lacks rows that were merged.
-        if (_notes.Targets.Any(known => !IsAsNew(known.Key, known.Value))) _notes.Forget(rule);
+        (_notes, _targets) = (MergeNotes.Open(places), new MergeTargets(rule, places, isPlan, newId));
+        var isValid = _notes.IsFor(rule) && _targets.TryContinue(_notes.ReadTargets());
+        if (!isValid && !isPlan)
+            _notes.Forget(rule, newId());
+        _hasNotes = isValid || !isPlan;
     }
 
     /// <summary>The clock.</summary>
     public TimeProvider Time { get; init; } = TimeProvider.System;
 
-    /// <summary>Merged databases that could not be written, and why.</summary>
-    public IReadOnlyDictionary<string, string> FailedTargets => _failedTargets;
+    /// <summary>
+    /// Changes when everything has to be merged again: the rule has changed, or a merged database has lost games.
+    /// </summary>
+    public string Generation => _notes.Id;
+
+    /// <summary>Begins a run with all databases that the store has. The notes about its others are removed.</summary>
+    public void Begin(IReadOnlySet<TreePath> paths)
+    {
+        ArgumentNullException.ThrowIfNull(paths);
+        var known = _notes.ListSources();
+        List<TreePath> gone =
+        [
+            .. known.Where(one => one.Store == _places.Store && !paths.Contains(one.Path)).Select(one => one.Path),
+        ];
+        if (!_isPlan && gone.Count > 0)
+            _notes.Remove(gone);
+        _origins = [.. known.Select(one => one.Path).Except(gone).Concat(paths).Select(OriginOf)];
+    }
 
     /// <summary>
-    /// Learns the foreign keys of a database. Some versions of a schema may lack those that others declare, so all databases are looked at before the first one is merged.
+    /// Learns the foreign keys of a database. Some versions of a schema lack those that others declare, so all
+    /// databases are looked at before the first one is merged.
     /// </summary>
+    /// <returns>
+    /// A number that grows with the version of its schema. The newest is to be merged first: it shapes new merged
+    /// databases.
+    /// </returns>
     /// <exception cref="MergeException">It stays locked, and has to be read from a copy.</exception>
-    public void Learn(MergeSource source)
+    public long Learn(MergeSource source)
     {
         ArgumentNullException.ThrowIfNull(source);
-        if (IsKnown(source, _notes.Find(source.Path))) return;
+        if (IsSettled(source, FindNote(source)))
+            return 0;
         try
         {
-            foreach (var (table, link) in SourceMerger.ReadLinks(source, _rule, _places.FileSystem))
-                if (!_links.Exists(known => TableShape.IsSame(known.Table, table) && TableShape.IsSame(known.Link.Table, link.Table))) _links.Add((table, link));
+            var (links, newness) = SourceDatabase.Survey(source, _rule, _places.FileSystem);
+            _links.AddRange(
+                links
+                    .Where(link =>
+                        !_links.Exists(known => known.From == link.From && known.Columns.SequenceEqual(link.Columns))
+                    )
+                    .ToList()
+            );
+            return newness;
         }
         catch (Exception failure) when (failure is StateException or MergeException { NeedsRecovery: false })
         {
             // Merging it recovers it, or reports why it cannot be read.
+            return 0;
         }
     }
 
-    /// <summary>Merges the rows of a database that are new or have changed.</summary>
-    /// <exception cref="MergeException">It cannot be read without recovering it first, or has to be read again.</exception>
+    /// <summary>Merges the games of a database that are new or have changed.</summary>
+    /// <exception cref="MergeException">
+    /// It cannot be read without recovering it first, or has to be read again.
+    /// </exception>
     public MergeResult Merge(MergeSource source)
     {
         ArgumentNullException.ThrowIfNull(source);
-        var progress = _notes.Find(source.Path);
-        var counts = new MergeCounts();
-        string? problem = null;
-        var isOther = progress.IsOther;
-        if (!IsKnown(source, progress))
-        {
-            try
-            {
-                using var merger = SourceMerger.Open(source, _rule, _places.FileSystem, _links);
-                isOther = merger is null;
-                if (progress.Recent.Length == 0) merger?.Check();
-                problem = merger is null ? null : MergeAll(merger, source, progress, counts);
-                if (merger is null) Save(source.Path, MergeProgress.None with { Stamp = source.Stamp, After = long.MaxValue }, new Dictionary<string, MergeMarker>());
-            }
-            catch (Exception failure) when (failure is StateException or MergeException)
-            {
-                var found = failure as MergeException ?? MergeException.Of((StateException)failure);
-                if (found.NeedsRecovery || found.IsInUseNow) throw found;
-                problem = found.Message;
-            }
-        }
-        _added += counts.Added;
-        return new MergeResult { Added = counts.Added, Replaced = counts.Replaced, Rejected = _isPlan ? Rejected(source.Path).LongCount() : _notes.CountRejected(source.Path), IsOther = isOther, Problem = problem };
+        var note = FindNote(source);
+        var result = IsSettled(source, note) ? ResultOf(note!) : TryMerge(source, note);
+        if (source.IsBesideMerged && !result.IsOther)
+            _sourcesBeside.Add(source.Path.ToString());
+        return result;
     }
 
-    /// <summary>Ends a run in which all databases were merged.</summary>
-    /// <param name="exists">Tells which databases still exist; the others are forgotten.</param>
-    /// <returns>Merged databases that are complete and can get their names.</returns>
-    public IReadOnlyList<BuiltDatabase> Finish(Func<TreePath, bool> exists)
+    /// <summary>Ends a run. No source may be open: closing a file drops all locks of the process on it.</summary>
+    public IReadOnlyList<MergedState> Finish()
     {
-        if (_isPlan) return [];
-        _notes.Keep(exists);
-        // Those that an earlier run completed before it was interrupted.
-        foreach (var name in _notes.Targets.Keys.Where(name => File.Exists($"{_places.Directory}/.{name}.new") && !_failedTargets.ContainsKey(name)))
-        {
-            try { Locate(name); }
-            catch (TargetException failure) { _failedTargets[name] = failure.Message; }
-        }
-        var built = new List<BuiltDatabase>();
-        foreach (var (name, temporary) in _built)
-        {
-            if (_failedTargets.ContainsKey(name)) continue;
-            try
-            {
-                var replaces = File.Exists($"{_places.Directory}/{name}");
-                if (replaces) TakeOver(name, temporary);
-                built.Add(new BuiltDatabase(temporary, name, replaces));
-            }
-            catch (Exception failure) when (failure is StateException or MergeException or TargetException)
-            {
-                _failedTargets[name] = failure is StateException error ? MergeException.Of(error).Message : failure.Message;
-            }
-        }
-        return built;
+        var states = _targets.Finish(_sourcesBeside, Time.GetUtcNow(), BetweenChecks);
+        if (!_isPlan)
+            _notes.Save(_targets.Notes);
+        return states;
     }
-
-    /// <summary>
-    /// Number of rows in each merged database to which this job has added some, as far as it can be read now. Unless a condition says which rows are
-    /// complete, the latest ones are checked.
-    /// </summary>
-    public IEnumerable<(string Name, long Rows, EmptyRows? Empty)> CountRows()
-    {
-        foreach (var name in _notes.Targets.Keys.Where(name => !_failedTargets.ContainsKey(name)))
-        {
-            long? rows;
-            EmptyRows? empty;
-            try
-            {
-                using var merged = OpenExisting(_built.GetValueOrDefault(name) ?? name);
-                rows = MergeMarker.ReadRows(merged, "main");
-                empty = _rule.Where is null && !_isPlan ? EmptyRows.Find(merged, _rule, Math.Max(_added, MinChecked)) : null;
-            }
-            // Another program may use it just now. What is wrong with it is reported when it is written.
-            catch (Exception failure) when (failure is StateException or MergeException) { continue; }
-            if (rows is { } count) yield return (name, count, empty);
-        }
-    }
-
-    /// <summary>Rows that were rejected in the last run that read their database.</summary>
-    public IEnumerable<RejectedKey> Rejected(TreePath database) =>
-        _planned.Where(row => row.Database == database).Concat(_notes.Rejected(database).Select(row => new RejectedKey(database, row.Key.Text ?? "", row.Reason, row.IsByRule))).DistinctBy(row => row.Key);
 
     /// <inheritdoc/>
     public void Dispose() => _notes.Dispose();
 
-    private static bool IsKnown(MergeSource source, MergeProgress progress) => source.Stamp.Length > 0 && progress.Stamp == source.Stamp;
-
-    private string? MergeAll(SourceMerger merger, MergeSource source, MergeProgress progress, MergeCounts counts)
-    {
-        var work = new SourceWork(merger, source.Path, counts) { Earlier = [.. _notes.Rejected(source.Path)] };
-        var isContinued = !merger.Scan.IsOrdered || merger.Scan.HasKeptNumbers(progress.Recent);
-        var known = new Dictionary<long, long>();
-        if (isContinued) foreach (var row in progress.Recent) known[row.Key] = row.Mark;
-        var now = Time.GetUtcNow();
-        var isDue = isContinued && merger.Scan.IsOrdered && !_isPlan && now - progress.Checked >= BetweenChecks;
-        if (isDue) MergeMissing(work, progress.After);
-        var lastCheck = isDue || !isContinued ? now : progress.Checked;
-        var (after, recent) = (isContinued ? progress.After : long.MinValue, new Queue<SeenRow>());
-        var last = after;
-        for (var hasMore = true; hasMore;)
+    private static MergeResult ResultOf(SourceNote note) =>
+        new()
         {
-            _beat();
-            var rows = merger.Scan.Read(last, ChunkRows);
-            hasMore = merger.Scan.IsOrdered && rows.Count == ChunkRows;
-            if (rows.Count > 0) last = rows[^1].Seen.Row;
-            MergeRows(work, [.. rows.Select(row => known.TryGetValue(row.Seen.Key, out var mark) ? row with { Earlier = mark } : row).Where(row => row.Earlier != row.Seen.Mark)]);
-            foreach (var row in rows) recent.Enqueue(row.Seen);
-            while (merger.Scan.IsOrdered && recent.Count > RecentRows) after = recent.Dequeue().Row;
-            if (hasMore && work.Failed.Count == 0) Save(source.Path, new MergeProgress("", after, [.. recent]) { Checked = lastCheck }, work.Targets);
-        }
-        MergeAccepted(work);
-        if (work.Failed.Count > 0) return $"cannot be merged into {string.Join(", ", work.Failed.Select(name => $"{name}, which {_failedTargets[name]}"))}";
-        Save(source.Path, new MergeProgress(source.Stamp, after, [.. recent]) { Checked = lastCheck }, work.Targets);
-        return null;
-    }
+            IsOther = note.IsOther,
+            Duplicates = note.Duplicates,
+            Rejected = [.. note.Rejected.Values],
+            LeftOut = note.LeftOut,
+            Since = note.Since,
+        };
 
-    // Applications may number rows as they like. What was inserted before rows that were merged already is found by its key.
-    private void MergeMissing(SourceWork work, long upTo)
-    {
-        var rejected = work.Earlier.Select(row => row.Key.Text).ToHashSet(StringComparer.Ordinal);
-        for (var last = long.MinValue; ;)
-        {
-            var rows = work.Merger.Scan.ReadKeys(last, upTo, ChunkRows);
-            if (rows.Count == 0) return;
-            last = rows[^1].Seen.Row;
-            var missing = new List<FoundRow>();
-            ForEachTarget(work, rows.FindAll(row => row.Target is not null && !rejected.Contains(row.Key.Text)), (group, uri) => missing.AddRange(work.Merger.FindMissing(group, uri, _newId())));
-            if (missing.Count > 0) MergeRows(work, [.. missing.SelectMany(row => work.Merger.Scan.Read(row.Key))]);
-        }
-    }
+    private static bool IsUnchanged(MergeSource source, SourceNote? note) =>
+        source.Stamp.Length > 0 && note?.Stamp == source.Stamp;
 
-    private void ForEachTarget(SourceWork work, List<FoundRow> rows, Action<IReadOnlyList<FoundRow>, string> merge)
-    {
-        foreach (var group in rows.GroupBy(row => row.Target!, StringComparer.Ordinal))
-        {
-            _beat();
-            try { merge([.. group], Locate(group.Key)); }
-            catch (TargetException failure)
-            {
-                _failedTargets[group.Key] = failure.Message;
-                work.Failed.Add(group.Key);
-            }
-        }
-    }
+    private SourceNote? FindNote(MergeSource source) =>
+        _hasNotes && !source.IsEarlier ? _notes.Find(source.Path) : null;
 
-    private void MergeRows(SourceWork work, List<FoundRow> rows)
-    {
-        var rejected = rows.Select(row => row.Rejection).OfType<RejectedRow>().ToList();
-        ForEachTarget(work, rows.FindAll(row => row.Rejection is null), (group, uri) =>
-            work.Targets[group[0].Target!] = work.Merger.Merge(group, uri, _newId(), _isPlan, work.Counts, rejected));
-        if (_isPlan) _planned.AddRange(rejected.Select(row => new RejectedKey(work.Path, row.Key.Text ?? "", row.Reason, row.IsByRule)));
-        else if (rejected.Count > 0 || work.Earlier.Count > 0) Settle(work, rows, rejected);
-    }
+    private long OriginOf(TreePath path) =>
+        (long)(XxHash3.HashToUInt64([.. Encoding.UTF8.GetBytes(_places.Source), 0, .. path.Bytes]) | 1);
 
-    private void Settle(SourceWork work, List<FoundRow> rows, List<RejectedRow> rejected)
-    {
-        var still = rejected.Select(row => row.Key.Text).ToHashSet(StringComparer.Ordinal);
-        var earlier = work.Earlier.Select(row => row.Key.Text).ToHashSet(StringComparer.Ordinal);
-        var merged = rows.Where(row => earlier.Contains(row.Key.Text) && !still.Contains(row.Key.Text) && !work.Failed.Contains(row.Target ?? ""));
-        _notes.Settle(work.Path, merged.Select(row => row.Key), rejected);
-    }
+    // What refused a game may have been corrected in the merged database, so it is tried again.
+    private bool IsSettled(MergeSource source, SourceNote? note) =>
+        IsUnchanged(source, note)
+        && (note!.IsCompared || !IsDue(note))
+        && note.Rejected.Values.All(one => one.IsByRule);
 
-    // The condition may hold by now for rows that were rejected, though nothing else of them has changed.
-    private void MergeAccepted(SourceWork work)
-    {
-        var accepted = new List<FoundRow>();
-        var gone = new List<SqlValue>();
-        foreach (var row in work.Earlier.Where(row => row.IsByRule))
-        {
-            if (work.Merger.Scan.Holds(row.Key) is not { } holds) gone.Add(row.Key);
-            else if (holds) accepted.AddRange(work.Merger.Scan.Read(row.Key));
-        }
-        if (accepted.Count > 0) MergeRows(work, accepted);
-        if (gone.Count > 0 && !_isPlan) _notes.Settle(work.Path, gone, []);
-    }
+    private bool IsDue(SourceNote note) => (Time.GetUtcNow() - note.Compared).Duration() >= BetweenChecks;
 
-    /// <summary>The database that rows of a name are written to: that of the name, or one under a temporary name until it is complete.</summary>
-    private string Locate(string name)
+    private MergeResult TryMerge(MergeSource source, SourceNote? note)
     {
-        if (_failedTargets.TryGetValue(name, out var failure)) throw new TargetException(failure);
-        if (_located.TryGetValue(name, out var known)) return known;
-        var isMerged = false;
-        if (File.Exists($"{_places.Directory}/{name}"))
-        {
-            try
-            {
-                using var existing = OpenExisting(name);
-                isMerged = MergeMarker.Read(existing, "main") is not null;
-                if (!isMerged && TableTree.Build(TableShape.ReadAll(existing, "main"), _rule, _links) is null) throw new TargetException($"exists already and has no table {_rule.Table}");
-            }
-            catch (StateException error) { throw new TargetException(MergeException.Of(error).Message); }
-            catch (MergeException error) { throw new TargetException(error.Message); }
-        }
-        var temporary = $".{name}.new";
-        if (!isMerged) _built[name] = temporary;
-        var file = isMerged ? name : temporary;
-        if (_isPlan && !File.Exists($"{_places.Directory}/{file}")) return _located[name] = SourceMerger.InMemory;
-        return _located[name] = Uri(_places.Directory, file, isMerged ? "rw" : "rwc");
-    }
-
-    /// <summary>Adds all rows of a database that was not merged by Holdfast to the one that takes its place.</summary>
-    private void TakeOver(string name, string temporary)
-    {
-        var rule = _rule with { Where = null, Into = MergedName.Parse(name) };
-        var source = new MergeSource(TreePath.From(name), Uri(_places.Directory, name, "ro"), "");
-        using var merger = SourceMerger.Open(source, rule, _places.FileSystem, _links) ?? throw new MergeException("was replaced by another program");
-        var (counts, rejected, last, uri) = (new MergeCounts(), new List<RejectedRow>(), long.MinValue, Uri(_places.Directory, temporary, "rw"));
-        for (var hasMore = true; hasMore;)
-        {
-            _beat();
-            var rows = merger.Scan.Read(last, ChunkRows);
-            hasMore = merger.Scan.IsOrdered && rows.Count == ChunkRows;
-            if (rows.Count == 0) break;
-            last = rows[^1].Seen.Row;
-            merger.Merge(rows, uri, "", isPlan: false, counts, rejected);
-        }
-        var missing = merger.CountMissing(uri);
-        if (missing > 0) throw new MergeException($"is not replaced, because the merged database lacks {missing} of its rows: {(rejected.Count > 0 ? rejected[0].Reason : "they were added meanwhile")}");
-    }
-
-    private bool IsAsNew(string name, MergeMarker known)
-    {
+        long? waiting = null;
         try
         {
-            var file = File.Exists($"{_places.Directory}/{name}") ? name : $".{name}.new";
-            if (!File.Exists($"{_places.Directory}/{file}")) return false;
-            using var existing = OpenExisting(file);
-            return MergeMarker.Read(existing, "main") is { } now && now.Id == known.Id && now.Changes >= known.Changes;
+            using var database = SourceDatabase.Open(
+                source,
+                _rule,
+                _places.FileSystem,
+                _links,
+                OriginOf(source.Path),
+                origin => origin != 0 && _origins?.Contains(origin) != false
+            );
+            if (database is null)
+                return Save(source, new SourceNote(source.Stamp) { IsOther = true, IsCompared = true }, null);
+            waiting = note is null or { IsOther: true } ? database.Count(database.Tree.Root) : null;
+            database.CheckRule();
+            if (
+                !source.IsBesideMerged
+                || !_rule.Into.Matches(source.Path.ToString())
+                || !database.HasGamesFor(source.Path.ToString())
+            )
+                return Merge(source, database, note is { IsOther: true } ? null : note);
+            _targets.Adopt(source.Path.ToString());
+            return new MergeResult { IsOther = true };
         }
-        // What is wrong with it is reported when it is written.
-        catch (StateException) { return true; }
-        catch (MergeException) { return true; }
-    }
-
-    // After a crash, a database can only be read by a connection that may write.
-    private Connection OpenExisting(string name)
-    {
-        var connection = Connection.OpenForeign(Uri(_places.Directory, name, "ro"), _places.FileSystem);
-        try
+        catch (Exception failure) when (failure is StateException or MergeException)
         {
-            connection.Scalar("PRAGMA schema_version");
-            return connection;
+            var found = failure as MergeException ?? MergeException.Of((StateException)failure);
+            if (found.NeedsRecovery || found.IsInUseNow)
+                throw found;
+            return (note is null ? new MergeResult() : ResultOf(note)) with
+            {
+                IsOther = false,
+                Problem = found.Message,
+                Waiting = waiting,
+            };
         }
-        catch (StateException failure) when (MergeException.Of(failure).NeedsRecovery)
+    }
+
+    private MergeResult Merge(MergeSource source, SourceDatabase database, SourceNote? note)
+    {
+        var before = note is null ? null : _notes.FindHashes(source.Path);
+        var earlier = note is null && !source.IsEarlier ? EarlierNotes.Read(_places, _rule, source, database) : null;
+        var isContinued = note is null
+            ? earlier?.IsContinued == true
+            : note.Newest is { } newest && database.Accepts(newest) is not null;
+        var (latest, scan) = (database.FindKey(), database.Scan(before?.Pages));
+        var isDue = note is null || (IsDue(note) && !(note.IsCompared && IsUnchanged(source, note)));
+        var isScanned = isDue || !IsUnchanged(source, note);
+        if (isScanned)
+            scan.Run();
+        if ((note is null || (isScanned && scan.Hashes is null)) && FindDamage(source) is { } damage)
+            throw new MergeException(damage);
+        // A shared row that has changed its identity changes all games that refer to it.
+        var shared = database.ReadShared();
+        var isComplete =
+            isDue || (isScanned && !scan.IsSelective) || before is null || before.Shared.Except(shared).Any();
+        var history = new SourceHistory(before?.Duplicates ?? [], earlier);
+        using var merger = new SourceMerger(database, _rule, _targets, history, note)
         {
-            connection.Dispose();
-            return Connection.OpenForeign(Uri(_places.Directory, name, "rw"), _places.FileSystem);
-        }
-        catch
+            IsPlan = _isPlan,
+            NewId = _newId,
+            Beat = _beat,
+            Duplicates = isComplete ? [] : new(history.Duplicates),
+        };
+        Enqueue(database, scan, isComplete ? null : note, merger.Rejected);
+        // Games that were added meanwhile may refer to new shared rows.
+        database.ReadShared();
+        merger.Run();
+
+        var others = isComplete
+            ? database.FindLeftOut(scan.Rows, merger.Read)
+            : note!.LeftOut.Where(rows => database.Tree.IndexOf(rows.Table) < database.Tree.Members);
+        database.CheckUnused();
+        var next = new SourceNote(source.Stamp)
         {
-            connection.Dispose();
-            throw;
+            Compared = isComplete ? Time.GetUtcNow() : note!.Compared,
+            IsCompared = isComplete || (!isScanned && note!.IsCompared),
+            Since = isContinued ? note?.Since ?? 0 : source.Modified,
+            Newest = latest,
+            Targets = [.. merger.Targets],
+            Duplicates = merger.Duplicates.Count,
+            Rejected = merger.Rejected,
+            LeftOut = [.. others, .. merger.Targets.Count > 0 ? merger.LeftOut.Values : database.AllShared],
+        };
+        var result =
+            merger.Failed.Count > 0
+                ? ResultOf(next)
+                : Save(
+                    source,
+                    next,
+                    new SourceHashes(isScanned ? scan.Hashes : before?.Pages, shared, merger.Duplicates)
+                );
+        var problem =
+            merger.Failed.Count == 0
+                ? null
+                : $"cannot be merged into {string.Join(", ", merger.Failed.Select(name => $"{name}, which {_targets.ProblemOf(name)}"))}";
+        return result with
+        {
+            Added = merger.Added,
+            Replaced = merger.Replaced,
+            Waiting = merger.Waiting,
+            Problem = problem,
+        };
+    }
+
+    // SQLite's own check keeps nobody waiting if the database is not in use.
+    private string? FindDamage(MergeSource source)
+    {
+        if (source.IsUnused is null)
+            return MergeTargets.FindDamage(source.Uri, _places.FileSystem);
+        using var connection = Connection.OpenForeign(source.Uri, _places.FileSystem);
+        return connection.FindForeignDamage() is [var problem, ..] ? $"is damaged: {problem}" : null;
+    }
+
+    // Queues all games; or, with the notes of the last run, those that changed or are no longer rejected for sure.
+    private static void Enqueue(
+        SourceDatabase database,
+        ChangeScan scan,
+        SourceNote? note,
+        Dictionary<GameKey, Rejection> rejected
+    )
+    {
+        if (note is null)
+        {
+            scan.EnqueueAll();
         }
+        else
+        {
+            scan.EnqueueChanged();
+            var verdicts = note.Rejected.ToLookup(one => database.Accepts(one.Key), one => one.Key);
+            database.Enqueue(verdicts[true]);
+            foreach (var key in verdicts[false])
+                rejected[key] = SourceMerger.ByRule(key);
+        }
+        foreach (var (key, isAccepted) in database.FindUnkeyed())
+            rejected[key] = isAccepted ? new Rejection(key.Text, "it has no key", false) : SourceMerger.ByRule(key);
     }
 
-    private void Save(TreePath path, MergeProgress progress, IReadOnlyDictionary<string, MergeMarker> targets)
+    private MergeResult Save(MergeSource source, SourceNote note, SourceHashes? hashes)
     {
-        if (!_isPlan) _notes.Save(path, progress, targets);
-    }
-
-    private static string Uri(string directory, string name, string mode)
-    {
-        var path = new StringBuilder($"{directory}/{name}").Replace("%", "%25").Replace("?", "%3f").Replace("#", "%23");
-        return $"file:{path}?mode={mode}";
-    }
-
-    /// <summary>What is gathered while one database is merged.</summary>
-    private sealed record SourceWork(SourceMerger Merger, TreePath Path, MergeCounts Counts)
-    {
-        public required IReadOnlyList<RejectedRow> Earlier { get; init; }
-
-        public Dictionary<string, MergeMarker> Targets { get; } = new(StringComparer.Ordinal);
-
-        public SortedSet<string> Failed { get; } = new(StringComparer.Ordinal);
+        // Counts are right again when the run has ended.
+        if (!_isPlan && !source.IsEarlier)
+            _notes.Save(
+                source.Path,
+                _places.Store,
+                note,
+                hashes,
+                _targets.Notes.ToDictionary(one => one.Key, one => one.Value with { Stamp = "" })
+            );
+        return ResultOf(note);
     }
 }

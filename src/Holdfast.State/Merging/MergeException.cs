@@ -24,3 +24,22 @@ public sealed class MergeException(string message) : Exception(message)
         _ => new($"cannot be merged: {failure.Message}"),
     };
 }
+
+/// <summary>A merged database cannot be written. Others can.</summary>
+internal sealed class TargetException(string message) : Exception(message)
+{
+    /// <summary>Does something with a merged database, whose errors are not those of the source.</summary>
+    public static T Guard<T>(Func<T> work)
+    {
+        try { return work(); }
+        catch (StateException failure) { throw new TargetException(MergeException.Of(failure).Message); }
+        catch (MergeException failure) { throw new TargetException(failure.Message); }
+    }
+}
+
+/// <summary>One of the games of a transaction cannot be kept exactly. The others can.</summary>
+internal sealed class RefusedException(string message) : Exception(message)
+{
+    /// <summary>Whether it only waits for another game.</summary>
+    public bool IsDeferred { get; init; }
+}

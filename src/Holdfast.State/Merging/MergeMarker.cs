@@ -1,60 +1,58 @@
-using System.Globalization;
 using Holdfast.State.Sqlite;
 
 namespace Holdfast.State.Merging;
 
-/// <summary>The table by which a merged database is recognized. It counts changes, so that a copy from an earlier time is recognized as well.</summary>
+/// <summary>
+/// The table by which a merged database is recognized. It counts changes, so that a copy from an earlier time is
+/// recognized as well.
+/// </summary>
 /// <param name="Id">The identity of the merged database.</param>
 /// <param name="Changes">How often it was changed.</param>
 internal sealed record MergeMarker(string Id, long Changes)
 {
-    /// <summary>Name of the table.</summary>
     public const string Table = "holdfast_merged";
 
-    private const long Version = 1;
+    /// <summary>Version 1 had no <see cref="Ledger"/>.</summary>
+    public const long Version = 2;
+
+    /// <summary>Whether the database has a <see cref="Ledger"/>.</summary>
+    public bool HasLedger { get; private init; }
 
     /// <summary>Reads the marker.</summary>
     /// <returns>Null when it is not a merged database.</returns>
     /// <exception cref="MergeException">A newer version of the program made it.</exception>
-    public static MergeMarker? Read(Connection connection, string schema)
+    public static MergeMarker? Read(Connection connection)
     {
-        if (connection.Scalar($"SELECT count(*) FROM {schema}.sqlite_schema WHERE type = 'table' AND name = '{Table}'") == 0) return null;
-        if (connection.Scalar($"SELECT max(version) FROM {schema}.{Table}") > Version) throw new MergeException("was merged by a newer version of Holdfast. Upgrade this one");
-        return new MergeMarker(connection.Column($"SELECT id FROM {schema}.{Table}") is [var id, ..] ? id : "", connection.Scalar($"SELECT changes FROM {schema}.{Table}"));
+        if (
+            connection.Scalar($"SELECT count(*) FROM main.sqlite_schema WHERE type = 'table' AND name = '{Table}'") == 0
+        )
+            return null;
+        var version = connection.Scalar($"SELECT max(version) FROM main.{Table}");
+        if (version > Version)
+            throw new MergeException("was merged by a newer version of Holdfast. Upgrade this one");
+        var id = connection.Column($"SELECT id FROM main.{Table}") is [var first, ..] ? first : "";
+        return new MergeMarker(id, connection.Scalar($"SELECT changes FROM main.{Table}"))
+        {
+            HasLedger = version == Version,
+        };
     }
 
-    /// <summary>Number of rows that were merged into the database.</summary>
-    /// <returns>Null when an earlier version of the program was the last to change it.</returns>
-    public static long? ReadRows(Connection connection, string schema)
+    /// <summary>Marks a database, or raises the version of its marker.</summary>
+    public static void Write(Connection connection, string id)
     {
-        if (connection.Scalar($"SELECT count(*) FROM pragma_table_info('{Table}', '{schema}') WHERE name = 'counted'") == 0) return null;
-        var rows = connection.Prepare($"SELECT rows FROM {schema}.{Table} WHERE counted = changes");
-        if (!rows.Step()) return null;
-        var count = rows.Int64(0);
-        rows.Reset();
-        return count;
-    }
-
-    /// <summary>Counts the rows of a merged database whose number is not known.</summary>
-    public static void CountRows(Connection connection, string schema, string table)
-    {
-        if (ReadRows(connection, schema) is not null) return;
-        if (connection.Scalar($"SELECT count(*) FROM pragma_table_info('{Table}', '{schema}') WHERE name = 'counted'") == 0)
-            connection.Execute($"ALTER TABLE {schema}.{Table} ADD COLUMN rows INTEGER; ALTER TABLE {schema}.{Table} ADD COLUMN counted INTEGER");
-        connection.Execute($"UPDATE {schema}.{Table} SET counted = changes, rows = (SELECT count(*) FROM {schema}.{TableShape.Quote(table)})");
-    }
-
-    /// <summary>Marks a new merged database.</summary>
-    public static void Create(Connection connection, string schema, string id)
-    {
-        connection.Execute($"CREATE TABLE {schema}.{Table} (version INTEGER, id TEXT, changes INTEGER)");
-        connection.Prepare(string.Create(CultureInfo.InvariantCulture, $"INSERT INTO {schema}.{Table} VALUES ({Version}, ?1, 0)")).Bind(1, id).Run();
+        connection.Execute($"CREATE TABLE IF NOT EXISTS main.{Table} (version INTEGER, id TEXT, changes INTEGER)");
+        if (connection.Prepare($"UPDATE main.{Table} SET version = ?1").Bind(1, Version).Run() == 0)
+            connection
+                .Prepare($"INSERT INTO main.{Table} (version, id, changes) VALUES (?1, ?2, 0)")
+                .Bind(1, Version)
+                .Bind(2, id)
+                .Run();
     }
 
     /// <summary>Counts a change, in its transaction.</summary>
-    /// <param name="connection">The connection.</param>
-    /// <param name="schema">The merged database.</param>
-    /// <param name="added">Number of rows that it adds.</param>
-    public static void Count(Connection connection, string schema, long added) =>
-        connection.Prepare($"UPDATE {schema}.{Table} SET counted = counted + 1, changes = changes + 1, rows = rows + ?1").Bind(1, added).Run();
+    public static void Count(Connection connection) =>
+        connection.Prepare($"UPDATE main.{Table} SET changes = changes + 1").Run();
+
+    /// <summary>Whether this is the same database as at an earlier time, with all that it had then.</summary>
+    public bool Continues(MergeMarker earlier) => Id == earlier.Id && Changes >= earlier.Changes;
 }

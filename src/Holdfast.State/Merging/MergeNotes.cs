@@ -1,60 +1,273 @@
 using System.Runtime.InteropServices;
 using Holdfast.Engine.Model;
 using Holdfast.State.Sqlite;
+using SQLitePCL;
 
 namespace Holdfast.State.Merging;
 
-/// <summary>A row that was seen in a database.</summary>
-/// <param name="Key">Hash of its key.</param>
-/// <param name="Row">The number of the row.</param>
-/// <param name="Mark">Hash of the row, and of how many rows belong to it.</param>
-[StructLayout(LayoutKind.Sequential)]
-internal readonly record struct SeenRow(long Key, long Row, long Mark);
-
-/// <summary>How far a database has been merged.</summary>
-/// <param name="Stamp">What its files looked like when all of it was merged; empty when it was not.</param>
-/// <param name="After">Rows up to this number were merged, and are not looked at again.</param>
-/// <param name="Recent">The rows after that.</param>
-internal sealed record MergeProgress(string Stamp, long After, SeenRow[] Recent)
+/// <summary>A source as it was when it was last merged.</summary>
+/// <param name="Stamp">What its files looked like; empty when that could not be told.</param>
+internal sealed record SourceNote(string Stamp)
 {
-    /// <summary>When all rows were last looked for in the merged databases.</summary>
-    public DateTimeOffset Checked { get; init; }
+    /// <summary>Whether it had nothing to merge.</summary>
+    public bool IsOther { get; init; }
 
-    /// <summary>Nothing was merged.</summary>
-    public static MergeProgress None { get; } = new("", long.MinValue, []);
+    /// <summary>When all of its games were last compared.</summary>
+    public DateTimeOffset Compared { get; init; }
 
-    /// <summary>Whether the database had nothing to merge.</summary>
-    public bool IsOther => After == long.MaxValue;
+    /// <summary>Whether it has not changed since then.</summary>
+    public bool IsCompared { get; init; }
+
+    /// <summary>See <see cref="MergeResult.Since"/>.</summary>
+    public long Since { get; init; }
+
+    /// <summary>Its newest game. A database that has it is still the same one.</summary>
+    public GameKey? Newest { get; init; }
+
+    /// <summary>The merged databases with its games.</summary>
+    public IReadOnlyList<string> Targets { get; init; } = [];
+
+    public long Duplicates { get; init; }
+
+    public IReadOnlyDictionary<GameKey, Rejection> Rejected { get; init; } = new Dictionary<GameKey, Rejection>();
+
+    public IReadOnlyList<LeftOutRows> LeftOut { get; init; } = [];
 }
 
-/// <summary>Remembers what was merged, so that only new rows are read. It can be deleted at any time: then everything is compared again.</summary>
+/// <summary>The large part of the notes about a source.</summary>
+/// <param name="Pages">The hashes of its pages; null if they could not be read.</param>
+/// <param name="Shared">The hashes of its shared rows.</param>
+/// <param name="Duplicates">See <see cref="SourceHistory.Duplicates"/>.</param>
+internal sealed record SourceHashes(PageHashes? Pages, long[] Shared, Dictionary<ulong, long> Duplicates);
+
+/// <summary>A merged database as it was after the last run.</summary>
+/// <param name="Marker">Its marker.</param>
+internal sealed record TargetNote(MergeMarker Marker)
+{
+    /// <summary>What its files looked like when its games were counted.</summary>
+    public string Stamp { get; init; } = "";
+
+    public long Rows { get; init; }
+
+    public long Removed { get; init; }
+
+    /// <summary>When it was last checked for damage.</summary>
+    public DateTimeOffset Checked { get; init; }
+}
+
+/// <summary>
+/// Remembers the sources as they were, so that only what changed is read. It can be deleted at any time: the ledgers
+/// know what was merged, and all games are compared with them again.
+/// </summary>
 internal sealed class MergeNotes : IDisposable
 {
+    /// <summary>The name of the file.</summary>
+    public const string Name = "notes.db";
+
     private const long Version = 1;
 
     private const string Schema = """
-        CREATE TABLE rule (text TEXT NOT NULL) STRICT;
-        CREATE TABLE source (path BLOB PRIMARY KEY, stamp TEXT NOT NULL, after INTEGER NOT NULL, recent BLOB NOT NULL, checked INTEGER NOT NULL) STRICT, WITHOUT ROWID;
-        CREATE TABLE rejected (path BLOB NOT NULL, key ANY NOT NULL, by_rule INTEGER NOT NULL, reason TEXT NOT NULL, PRIMARY KEY (path, key)) STRICT, WITHOUT ROWID;
-        CREATE TABLE target (name TEXT PRIMARY KEY, id TEXT NOT NULL, changes INTEGER NOT NULL) STRICT, WITHOUT ROWID;
+        CREATE TABLE rule (text TEXT NOT NULL, id TEXT NOT NULL) STRICT;
+        CREATE TABLE source (path BLOB PRIMARY KEY, store TEXT NOT NULL, stamp TEXT NOT NULL, is_other INTEGER NOT NULL, compared INTEGER NOT NULL,
+            is_compared INTEGER NOT NULL, since INTEGER NOT NULL, newest TEXT, targets TEXT NOT NULL, duplicates INTEGER NOT NULL) STRICT, WITHOUT ROWID;
+        CREATE TABLE hashes (path BLOB PRIMARY KEY, pages BLOB, games BLOB, shared BLOB NOT NULL, duplicates BLOB NOT NULL) STRICT;
+        CREATE TABLE rejected (path BLOB NOT NULL, key TEXT NOT NULL, stored TEXT NOT NULL, by_rule INTEGER NOT NULL, reason TEXT NOT NULL,
+            PRIMARY KEY (path, key, stored)) STRICT, WITHOUT ROWID;
+        CREATE TABLE left_out (path BLOB NOT NULL, name TEXT NOT NULL, rows INTEGER NOT NULL, reason TEXT NOT NULL, PRIMARY KEY (path, name)) STRICT, WITHOUT ROWID;
+        CREATE TABLE target (name TEXT PRIMARY KEY, id TEXT NOT NULL, changes INTEGER NOT NULL, stamp TEXT NOT NULL, rows INTEGER NOT NULL,
+            removed INTEGER NOT NULL, checked INTEGER NOT NULL) STRICT, WITHOUT ROWID;
         """;
 
+    private static readonly string[] OfSources = ["source", "hashes", "rejected", "left_out"];
     private readonly Connection _connection;
 
     private MergeNotes(Connection connection) => _connection = connection;
 
-    /// <summary>Opens the notes, or begins new ones.</summary>
-    public static MergeNotes Open(string uri, string? fileSystem, MergeRule rule)
+    /// <summary>Changes whenever the sources are forgotten.</summary>
+    public string Id => _connection.Column("SELECT id FROM rule") is [var id] ? id : "";
+
+    /// <summary>Opens the notes, or begins new ones if there are none or they are damaged.</summary>
+    public static MergeNotes Open(MergePlaces places)
+    {
+        try
+        {
+            return Open(MergePlaces.Uri(places.Notes, Name, "rwc"), places.FileSystem);
+        }
+        catch (StateException failure) when ((failure.Code & 0xff) is raw.SQLITE_CORRUPT or raw.SQLITE_NOTADB)
+        {
+            File.Delete($"{places.Notes}/{Name}");
+            return Open(MergePlaces.Uri(places.Notes, Name, "rwc"), places.FileSystem);
+        }
+    }
+
+    public bool IsFor(MergeRule rule) => _connection.Column("SELECT text FROM rule") is [var text] && text == rule.Text;
+
+    /// <summary>Begins anew.</summary>
+    public void Forget(MergeRule rule, string id)
+    {
+        using var transaction = _connection.Begin();
+        _connection.Execute(
+            string.Concat(OfSources.Concat(["rule", "target"]).Select(table => $"DELETE FROM {table};"))
+        );
+        _connection.Prepare("INSERT INTO rule VALUES (?1, ?2)").Bind(1, rule.Text).Bind(2, id).Run();
+        transaction.Commit();
+    }
+
+    /// <summary>The databases that were merged, with their stores.</summary>
+    public List<(TreePath Path, string Store)> ListSources()
+    {
+        var sources = new List<(TreePath, string)>();
+        for (var rows = _connection.Prepare("SELECT path, store FROM source"); rows.Step(); )
+            sources.Add((TreePath.FromBytes(rows.Bytes(0).ToArray()), rows.Text(1)));
+        return sources;
+    }
+
+    public void Remove(IReadOnlyList<TreePath> paths)
+    {
+        using var transaction = _connection.Begin();
+        foreach (var path in paths)
+            Delete(path);
+        transaction.Commit();
+    }
+
+    public SourceNote? Find(TreePath path)
+    {
+        var row = Of(
+            path,
+            "SELECT stamp, is_other, compared, is_compared, since, newest, targets, duplicates FROM source WHERE path = ?1"
+        );
+        if (!row.Step())
+            return null;
+        var (rejected, leftOut) = (new Dictionary<GameKey, Rejection>(), new List<LeftOutRows>());
+        for (var rows = Of(path, "SELECT key, stored, reason, by_rule FROM rejected WHERE path = ?1"); rows.Step(); )
+            rejected[new GameKey(rows.Text(0), rows.Text(1))] = new Rejection(
+                rows.Text(0),
+                rows.Text(2),
+                rows.Int64(3) != 0
+            );
+        for (var rows = Of(path, "SELECT name, rows, reason FROM left_out WHERE path = ?1"); rows.Step(); )
+            leftOut.Add(new LeftOutRows(rows.Text(0), rows.Int64(1), rows.Text(2)));
+        var note = new SourceNote(row.Text(0))
+        {
+            IsOther = row.Int64(1) != 0,
+            Compared = DateTimeOffset.FromUnixTimeSeconds(row.Int64(2)),
+            IsCompared = row.Int64(3) != 0,
+            Since = row.Int64(4),
+            Newest = row.TextOrNull(5) is { } newest ? new GameKey("", newest) : null,
+            Targets = row.Text(6).Split('/', StringSplitOptions.RemoveEmptyEntries),
+            Duplicates = row.Int64(7),
+            Rejected = rejected,
+            LeftOut = leftOut,
+        };
+        row.Reset();
+        return note;
+    }
+
+    public SourceHashes? FindHashes(TreePath path)
+    {
+        var row = Of(path, "SELECT pages, games, shared, duplicates FROM hashes WHERE path = ?1");
+        if (!row.Step())
+            return null;
+        var hashes = new SourceHashes(
+            row.IsNull(0) ? null : new PageHashes(Longs(0), Longs(1)),
+            Longs(2),
+            Longs(3).Chunk(2).ToDictionary(pair => (ulong)pair[0], pair => pair[1])
+        );
+        row.Reset();
+        return hashes;
+
+        long[] Longs(int column) => MemoryMarshal.Cast<byte, long>(row.Bytes(column)).ToArray();
+    }
+
+    /// <summary>Records that a source is merged, and what the merged databases were like then.</summary>
+    public void Save(
+        TreePath path,
+        string store,
+        SourceNote note,
+        SourceHashes? hashes,
+        IReadOnlyDictionary<string, TargetNote> targets
+    )
+    {
+        using var transaction = _connection.Begin();
+        Delete(path);
+        Of(path, "INSERT INTO source VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10)")
+            .Bind(2, store)
+            .Bind(3, note.Stamp)
+            .Bind(4, note.IsOther ? 1L : 0L)
+            .Bind(5, note.Compared.ToUnixTimeSeconds())
+            .Bind(6, note.IsCompared ? 1L : 0L)
+            .Bind(7, note.Since)
+            .Bind(8, note.Newest?.Stored)
+            .Bind(9, string.Join('/', note.Targets))
+            .Bind(10, note.Duplicates)
+            .Run();
+        foreach (var (key, rejection) in note.Rejected)
+            Of(path, "REPLACE INTO rejected VALUES (?1, ?2, ?3, ?4, ?5)")
+                .Bind(2, key.Text)
+                .Bind(3, key.Stored)
+                .Bind(4, rejection.IsByRule ? 1L : 0L)
+                .Bind(5, rejection.Reason)
+                .Run();
+        foreach (var rows in note.LeftOut)
+            Of(path, "REPLACE INTO left_out VALUES (?1, ?2, ?3, ?4)")
+                .Bind(2, rows.Table)
+                .Bind(3, rows.Rows)
+                .Bind(4, rows.Reason)
+                .Run();
+        if (hashes is not null)
+        {
+            var insert = Of(path, "INSERT INTO hashes VALUES (?1, ?2, ?3, ?4, ?5)").BindNull(2).BindNull(3);
+            if (hashes.Pages is { } pages)
+                insert.Bind(2, Bytes(pages.Pages)).Bind(3, Bytes(pages.Games));
+            insert
+                .Bind(4, Bytes(hashes.Shared))
+                .Bind(5, Bytes([.. hashes.Duplicates.SelectMany(pair => (long[])[(long)pair.Key, pair.Value])]))
+                .Run();
+        }
+        Write(targets);
+        transaction.Commit();
+
+        static ReadOnlySpan<byte> Bytes(long[] numbers) => MemoryMarshal.AsBytes(numbers.AsSpan());
+    }
+
+    public Dictionary<string, TargetNote> ReadTargets()
+    {
+        var targets = new Dictionary<string, TargetNote>(StringComparer.Ordinal);
+        for (var rows = _connection.Prepare("SELECT * FROM target"); rows.Step(); )
+        {
+            targets[rows.Text(0)] = new TargetNote(new MergeMarker(rows.Text(1), rows.Int64(2)))
+            {
+                Stamp = rows.Text(3),
+                Rows = rows.Int64(4),
+                Removed = rows.Int64(5),
+                Checked = DateTimeOffset.FromUnixTimeSeconds(rows.Int64(6)),
+            };
+        }
+        return targets;
+    }
+
+    public void Save(IReadOnlyDictionary<string, TargetNote> targets)
+    {
+        using var transaction = _connection.Begin();
+        Write(targets);
+        transaction.Commit();
+    }
+
+    public void Dispose() => _connection.Dispose();
+
+    private static MergeNotes Open(string uri, string? fileSystem)
     {
         var connection = Connection.OpenForeign(uri, fileSystem);
         try
         {
             var version = connection.Scalar("PRAGMA user_version");
-            if (version > Version) throw new MergeException("a newer version of Holdfast has merged here. Upgrade this one");
-            if (version == 0) connection.Execute($"BEGIN; {Schema} PRAGMA user_version = 1; COMMIT");
-            var notes = new MergeNotes(connection);
-            if (connection.Column("SELECT text FROM rule") is not [var text] || text != rule.Text) notes.Forget(rule);
-            return notes;
+            if (version > Version)
+                throw new MergeException("a newer version of Holdfast has merged here. Upgrade this one");
+            connection.Execute(
+                version == 0 ? $"BEGIN; {Schema} PRAGMA user_version = 1; COMMIT" : "SELECT count(*) FROM source, rule"
+            );
+            connection.Execute("PRAGMA secure_delete = OFF");
+            return new MergeNotes(connection);
         }
         catch
         {
@@ -63,90 +276,26 @@ internal sealed class MergeNotes : IDisposable
         }
     }
 
-    /// <summary>The merged databases as they were after their last change.</summary>
-    public IReadOnlyDictionary<string, MergeMarker> Targets
+    private void Write(IReadOnlyDictionary<string, TargetNote> targets)
     {
-        get
-        {
-            var targets = new Dictionary<string, MergeMarker>(StringComparer.Ordinal);
-            var rows = _connection.Prepare("SELECT name, id, changes FROM target");
-            while (rows.Step()) targets[rows.Text(0)] = new MergeMarker(rows.Text(1), rows.Int64(2));
-            return targets;
-        }
+        foreach (var (name, note) in targets)
+            _connection
+                .Prepare("REPLACE INTO target VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7)")
+                .Bind(1, name)
+                .Bind(2, note.Marker.Id)
+                .Bind(3, note.Marker.Changes)
+                .Bind(4, note.Stamp)
+                .Bind(5, note.Rows)
+                .Bind(6, note.Removed)
+                .Bind(7, note.Checked.ToUnixTimeSeconds())
+                .Run();
     }
 
-    /// <summary>Begins anew.</summary>
-    public void Forget(MergeRule rule)
+    private void Delete(TreePath path)
     {
-        using var transaction = _connection.Begin();
-        _connection.Execute("DELETE FROM rule; DELETE FROM source; DELETE FROM rejected; DELETE FROM target");
-        _connection.Prepare("INSERT INTO rule VALUES (?1)").Bind(1, rule.Text).Run();
-        transaction.Commit();
+        foreach (var table in OfSources)
+            Of(path, $"DELETE FROM {table} WHERE path = ?1").Run();
     }
 
-    /// <summary>Forgets databases that no longer exist.</summary>
-    /// <param name="exists">Tells which do.</param>
-    public void Keep(Func<TreePath, bool> exists)
-    {
-        var gone = new List<byte[]>();
-        var rows = _connection.Prepare("SELECT path FROM source UNION SELECT path FROM rejected");
-        while (rows.Step())
-            if (!exists(TreePath.FromBytes(rows.Bytes(0).ToArray()))) gone.Add(rows.Bytes(0).ToArray());
-        using var transaction = _connection.Begin();
-        foreach (var path in gone)
-        {
-            _connection.Prepare("DELETE FROM source WHERE path = ?1").Bind(1, path.AsSpan()).Run();
-            _connection.Prepare("DELETE FROM rejected WHERE path = ?1").Bind(1, path.AsSpan()).Run();
-        }
-        transaction.Commit();
-    }
-
-    /// <summary>How far a database was merged.</summary>
-    public MergeProgress Find(TreePath path)
-    {
-        var row = _connection.Prepare("SELECT stamp, after, recent, checked FROM source WHERE path = ?1").Bind(1, path.Bytes);
-        if (!row.Step()) return MergeProgress.None;
-        var progress = new MergeProgress(row.Text(0), row.Int64(1), MemoryMarshal.Cast<byte, SeenRow>(row.Bytes(2)).ToArray()) { Checked = DateTimeOffset.FromUnixTimeSeconds(row.Int64(3)) };
-        row.Reset();
-        return progress;
-    }
-
-    /// <summary>Records how far a database was merged, and what a merged database was like after that.</summary>
-    public void Save(TreePath path, MergeProgress progress, IReadOnlyDictionary<string, MergeMarker> targets)
-    {
-        using var transaction = _connection.Begin();
-        _connection.Prepare("REPLACE INTO source VALUES (?1, ?2, ?3, ?4, ?5)").Bind(1, path.Bytes).Bind(2, progress.Stamp).Bind(3, progress.After).Bind(4, MemoryMarshal.AsBytes(progress.Recent.AsSpan())).Bind(5, progress.Checked.ToUnixTimeSeconds()).Run();
-        foreach (var (name, marker) in targets) _connection.Prepare("REPLACE INTO target VALUES (?1, ?2, ?3)").Bind(1, name).Bind(2, marker.Id).Bind(3, marker.Changes).Run();
-        transaction.Commit();
-    }
-
-    /// <summary>Records which rows of a database were merged after all, and which were rejected.</summary>
-    public void Settle(TreePath path, IEnumerable<SqlValue> merged, IEnumerable<RejectedRow> rejected)
-    {
-        using var transaction = _connection.Begin();
-        foreach (var key in merged) key.Bind(_connection.Prepare("DELETE FROM rejected WHERE path = ?1 AND key = ?2").Bind(1, path.Bytes), 2).Run();
-        foreach (var row in rejected)
-            row.Key.Bind(_connection.Prepare("REPLACE INTO rejected VALUES (?1, ?2, ?3, ?4)").Bind(1, path.Bytes), 2).Bind(3, row.IsByRule ? 1L : 0L).Bind(4, row.Reason).Run();
-        transaction.Commit();
-    }
-
-    /// <summary>Rows of a database that were rejected.</summary>
-    public IEnumerable<RejectedRow> Rejected(TreePath path)
-    {
-        var rows = _connection.Prepare("SELECT key, by_rule, reason FROM rejected WHERE path = ?1").Bind(1, path.Bytes);
-        while (rows.Step()) yield return new RejectedRow(SqlValue.Read(rows, 0), rows.Int64(1) != 0, rows.Text(2));
-    }
-
-    /// <summary>Number of rows of a database that were rejected.</summary>
-    public long CountRejected(TreePath path)
-    {
-        var row = _connection.Prepare("SELECT count(*) FROM rejected WHERE path = ?1").Bind(1, path.Bytes);
-        row.Step();
-        var count = row.Int64(0);
-        row.Reset();
-        return count;
-    }
-
-    /// <inheritdoc/>
-    public void Dispose() => _connection.Dispose();
+    private Statement Of(TreePath path, string sql) => _connection.Prepare(sql).Bind(1, path.Bytes);
 }

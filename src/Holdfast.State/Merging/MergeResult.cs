@@ -6,14 +6,32 @@ namespace Holdfast.State.Merging;
 /// <summary>A database that is merged.</summary>
 /// <param name="Path">Its name, which is remembered.</param>
 /// <param name="Uri">By which SQLite opens it, for reading alone.</param>
-/// <param name="Stamp">What its files look like: it is not read again while this stays the same. Empty when that cannot be told.</param>
+/// <param name="Stamp">
+/// What its files look like: it is not read again while this stays the same. Empty when that cannot be told.
+/// </param>
 public sealed record MergeSource(TreePath Path, string Uri, string Stamp)
 {
-    /// <summary>Tells whether still nobody else has the database open; null when it is read with the locks that let others write.</summary>
+    /// <summary>
+    /// Tells whether still nobody else has the database open; null when it is read with the locks that let others
+    /// write.
+    /// </summary>
     public Func<bool>? IsUnused { get; init; }
 
     /// <summary>Whether a copy of its files is merged if it is locked, instead of waiting for the lock.</summary>
     public bool IsCopiedIfLocked { get; init; }
+
+    /// <summary>When it was last modified, in nanoseconds since 1970 by the clock of its machine.</summary>
+    public long Modified { get; init; }
+
+    /// <summary>
+    /// Whether it is an earlier version of the database with this name. It then only adds what is missing.
+    /// </summary>
+    public bool IsEarlier { get; init; }
+
+    /// <summary>
+    /// Whether its path is a name in the directory of the merged databases, so that it may have to become one.
+    /// </summary>
+    public bool IsBesideMerged { get; init; }
 }
 
 /// <summary>Where merged databases and notes are.</summary>
@@ -22,43 +40,94 @@ public sealed record MergeSource(TreePath Path, string Uri, string Stamp)
 /// <param name="FileSystem">The VFS by which SQLite opens them; null for its usual one.</param>
 public sealed record MergePlaces(string Directory, string Notes, string? FileSystem)
 {
-    /// <summary>Directories by the descriptors that hold them. From now on, SQLite changes nothing outside of them in this process.</summary>
+    /// <summary>The name of the data that is merged. Two jobs can merge databases with the same paths.</summary>
+    public string Source { get; init; } = "";
+
+    /// <summary>The store with the databases if it holds copies; empty otherwise.</summary>
+    public string Store { get; init; } = "";
+
+    /// <summary>
+    /// Directories by the descriptors that hold them. From now on, SQLite changes nothing outside of them in this
+    /// process.
+    /// </summary>
     public static MergePlaces Hold(string directory, string notes)
     {
         HeldVfs.Use();
         HeldVfs.MayWriteBelow($"{directory}/", $"{notes}/");
         return new MergePlaces(directory, notes, HeldVfs.Name);
     }
+
+    internal static string Uri(string directory, string name, string mode)
+    {
+        var path = new System.Text.StringBuilder($"{directory}/{name}")
+            .Replace("%", "%25")
+            .Replace("?", "%3f")
+            .Replace("#", "%23");
+        return $"file:{path}?mode={mode}";
+    }
 }
 
-/// <summary>What became of the rows of a database.</summary>
+/// <summary>What became of the games of a database.</summary>
 public sealed record MergeResult
 {
-    /// <summary>Rows that the merged databases did not have.</summary>
+    /// <summary>Games that the merged databases did not have.</summary>
     public long Added { get; init; }
 
-    /// <summary>Rows that took the place of less complete ones.</summary>
+    /// <summary>Games that were changed in the merged databases.</summary>
     public long Replaced { get; init; }
 
-    /// <summary>Rows that are rejected, earlier ones included.</summary>
-    public long Rejected { get; init; }
+    /// <summary>Games that another database had first, those of earlier runs included.</summary>
+    public long Duplicates { get; init; }
 
-    /// <summary>Whether the database has no table to merge.</summary>
+    /// <summary>Games that are rejected, those of earlier runs included.</summary>
+    public IReadOnlyCollection<Rejection> Rejected { get; init; } = [];
+
+    /// <summary>Games that are not merged because of <see cref="Problem"/>; null if they cannot be counted.</summary>
+    public long? Waiting { get; init; } = 0;
+
+    /// <summary>Tables with rows that belong to no merged or rejected game.</summary>
+    public IReadOnlyList<LeftOutRows> LeftOut { get; init; } = [];
+
+    /// <summary>
+    /// The <see cref="MergeSource.Modified"/> since which the database has grown without being replaced.
+    /// </summary>
+    public long Since { get; init; }
+
+    /// <summary>Whether the database has no table to merge, or is a merged one.</summary>
     public bool IsOther { get; init; }
 
     /// <summary>Why not all of it could be read or merged; null when it was.</summary>
     public string? Problem { get; init; }
 }
 
-/// <summary>A row that was not merged.</summary>
-/// <param name="Database">The database.</param>
+/// <summary>A game that was not merged.</summary>
 /// <param name="Key">Its key.</param>
 /// <param name="Reason">Why.</param>
 /// <param name="IsByRule">Whether the condition of the job excludes it.</param>
-public sealed record RejectedKey(TreePath Database, string Key, string Reason, bool IsByRule);
+public sealed record Rejection(string Key, string Reason, bool IsByRule);
 
-/// <summary>A merged database that is complete under a temporary name.</summary>
-/// <param name="Temporary">The temporary name.</param>
-/// <param name="Name">The name it gets.</param>
-/// <param name="Replaces">Whether it takes the place of a database that was not merged by Holdfast, whose rows it has.</param>
-public sealed record BuiltDatabase(string Temporary, string Name, bool Replaces);
+/// <summary>Rows of a table that are not merged.</summary>
+/// <param name="Table">The table.</param>
+/// <param name="Rows">Their number.</param>
+/// <param name="Reason">Why.</param>
+public sealed record LeftOutRows(string Table, long Rows, string Reason);
+
+/// <summary>A merged database after a run.</summary>
+/// <param name="Name">Its name.</param>
+public sealed record MergedState(string Name)
+{
+    /// <summary>Its temporary name if it is new and complete.</summary>
+    public string? Temporary { get; init; }
+
+    /// <summary>Games in it; null if that is not known.</summary>
+    public long? Rows { get; init; }
+
+    /// <summary>Games that the application has deleted from it.</summary>
+    public long Removed { get; init; }
+
+    /// <summary>Recent games without content; null for none.</summary>
+    public EmptyRows? Empty { get; init; }
+
+    /// <summary>Why it cannot be read or written; null if it can.</summary>
+    public string? Problem { get; init; }
+}

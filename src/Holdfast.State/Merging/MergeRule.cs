@@ -1,7 +1,7 @@
 namespace Holdfast.State.Merging;
 
 /// <summary>Which rows of databases are merged, and where they go.</summary>
-/// <param name="Table">The table whose rows are merged, with all that refers to them.</param>
+/// <param name="Table">The table whose rows are merged, with all that belongs to them.</param>
 /// <param name="Key">The column by which rows are the same in several databases.</param>
 /// <param name="Into">Names of the merged databases.</param>
 public sealed record MergeRule(string Table, string Key, MergedName Into)
@@ -9,14 +9,31 @@ public sealed record MergeRule(string Table, string Key, MergedName Into)
     /// <summary>An SQL condition on rows of the table; null for all rows.</summary>
     public string? Where { get; init; }
 
+    /// <summary>
+    /// The other tables that are merged, as <c>table</c>, or as <c>table.column</c> with the column that has the key.
+    /// Null for all that are connected with the key table.
+    /// </summary>
+    public IReadOnlyList<string>? Tables { get; init; }
+
     /// <summary>The rule as one text: what was merged by another rule is compared again.</summary>
-    internal string Text => string.Join('\n', Table, Key, Into.Text, Where);
+    public string Text => string.Join('\n', [Table, Key, Into.Text, Where, .. Tables?.Prepend("tables") ?? []]);
+
+    /// <summary>The references that <see cref="Tables"/> declares.</summary>
+    internal IEnumerable<Reference> Links =>
+        from parts in (Tables ?? []).Select(table => table.Split('.'))
+        where parts.Length == 2
+        select new Reference(parts[0], [parts[1]], Table, [Key]);
 
     /// <summary>Reads a key, written as <c>table.column</c>.</summary>
     /// <exception cref="FormatException">It is something else.</exception>
     public static (string Table, string Column) ParseKey(string text)
     {
         ArgumentNullException.ThrowIfNull(text);
-        return text.Split('.') is [{ Length: > 0 } table, { Length: > 0 } column] ? (table, column) : throw new FormatException($"'{text}' is not a table and a column: write 'games.game_id'");
+        return text.Split('.') is [{ Length: > 0 } table, { Length: > 0 } column]
+            ? (table, column)
+            : throw new FormatException($"'{text}' is not a table and a column: write 'games.game_id'");
     }
+
+    internal bool Includes(string table) =>
+        Tables is null || Tables.Any(one => TableShape.IsSame(one.Split('.')[0], table));
 }

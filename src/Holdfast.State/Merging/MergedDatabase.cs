@@ -1,201 +1,474 @@
-using System.Globalization;
 using Holdfast.State.Sqlite;
 using SQLitePCL;
 
 namespace Holdfast.State.Merging;
 
-/// <summary>What became of rows.</summary>
-internal sealed class MergeCounts
-{
-    /// <summary>Rows that the merged database did not have.</summary>
-    public long Added { get; set; }
+/// <summary>What the notes know about the games of a source.</summary>
+/// <param name="Duplicates">
+/// For games that another database had first: the hashes of key and content when they were last read.
+/// </param>
+/// <param name="Earlier">What a version without a ledger merged; null for nothing.</param>
+internal sealed record SourceHistory(Dictionary<ulong, long> Duplicates, EarlierNotes? Earlier);
 
-    /// <summary>Rows of which this database had more than the merged one.</summary>
-    public long Replaced { get; set; }
-
-    /// <summary>Rows that the merged database has already.</summary>
-    public long Known { get; set; }
-
-    /// <summary>Numbers of rows that the merged database did not accept, and why.</summary>
-    public List<(long Number, string Reason)> Refused { get; } = [];
-}
-
-/// <summary>A merged database that is open for writing, attached to the connection of the database that is merged.</summary>
+/// <summary>A merged database that is open for the games of one source. Each batch is one transaction.</summary>
 internal sealed class MergedDatabase
 {
-    private const string Schema = "holdfast_to";
-    private const string Chosen = "temp.holdfast_chosen";
     private readonly Connection _connection;
-    private readonly StagedRows _rows;
-    private readonly StagedRows _known;
-    private readonly RowMarks _marks;
+    private readonly SourceDatabase _source;
+    private readonly SourceHistory _history;
+    private readonly bool _isPlan;
+    private readonly ColumnMap _map;
+    private readonly Ledger _ledger;
+    private readonly GameReader _reader;
+    private readonly SharedRows _shared;
+    private readonly bool _hasEarlierGames;
+    private readonly Arena _arena = new();
 
-    private MergedDatabase(Connection connection, StagedRows rows, StagedRows known) =>
-        (_connection, _rows, _known, _marks) = (connection, rows, known, new RowMarks(connection, known.Tree, Schema));
-
-    /// <summary>Attaches a merged database, and adds tables and columns that it lacks.</summary>
-    /// <param name="connection">The connection.</param>
-    /// <param name="uri">The file; it is created when there is none.</param>
-    /// <param name="id">The identity of a new one.</param>
-    /// <param name="rows">What is copied from the database that is merged.</param>
-    /// <param name="rule">What is merged.</param>
-    /// <param name="isReadOnly">Whether an existing one stays as it is.</param>
-    public static MergedDatabase Attach(Connection connection, string uri, string id, StagedRows rows, MergeRule rule, bool isReadOnly)
+    private MergedDatabase(
+        Connection connection,
+        SourceDatabase source,
+        TableTree tree,
+        SourceHistory history,
+        bool isPlan
+    )
     {
-        connection.Prepare($"ATTACH ?1 AS {Schema}").Bind(1, uri).Run();
-        try
+        (_connection, _source, _history, _isPlan) = (connection, source, history, isPlan);
+        _map = new ColumnMap(connection, source.Tree, tree);
+        _ledger = new Ledger(connection, source.Tree, $"{tree.Root.Quoted} WHERE {tree.KeyName}");
+        _reader = new GameReader(connection, tree, "1");
+        _shared = new SharedRows(connection, _map, source, isPlan);
+        Marker = MergeMarker.Read(connection)!;
+        _hasEarlierGames =
+            history.Earlier?.WroteTo(Marker with { Changes = Ledger.ReadValue(connection, Ledger.Adopted) ?? 0 })
+            == true;
+    }
+
+    /// <summary>The marker after the last transaction of this object.</summary>
+    public MergeMarker Marker { get; private set; }
+
+    /// <summary>Shared rows of the source that are not here.</summary>
+    public IEnumerable<LeftOutRows> LeftOut =>
+        _shared.Unmerged.Select(one => new LeftOutRows(one.Key, one.Value.Rows, one.Value.Reason));
+
+    /// <summary>By how many the games here have grown.</summary>
+    public long Growth { get; private set; }
+
+    /// <summary>Whether games were entered as deleted.</summary>
+    public bool HasNewRemovals { get; private set; }
+
+    /// <summary>
+    /// Gives a database the tables of a source and its shared rows, and makes it a merged one. A plan does that in a
+    /// transaction that is never committed.
+    /// </summary>
+    /// <returns>The database; or why the games of this source cannot go there.</returns>
+    public static (MergedDatabase? Database, string? Conflict) Open(
+        Connection connection,
+        SourceDatabase source,
+        MergeRule rule,
+        SourceHistory history,
+        bool isPlan,
+        Func<string> newId
+    )
+    {
+        connection.Execute(
+            "PRAGMA main.synchronous = FULL; PRAGMA main.cache_size = -65536; PRAGMA foreign_keys = OFF; PRAGMA temp.journal_mode = MEMORY"
+        );
+        connection.Execute(isPlan ? "BEGIN" : "BEGIN IMMEDIATE");
+        var (marker, schema) = (MergeMarker.Read(connection), new MergedSchema(connection, source));
+        var hasGames = TableTree.Build(TableShape.ReadAll(connection), rule, []) is not null;
+        if (marker is null && !hasGames && connection.Scalar("SELECT count(*) FROM main.sqlite_schema") > 0)
+            throw new MergeException($"exists already and has no table {rule.Table}");
+        if (schema.FindConflict() is { } conflict)
         {
-            // Readers of a merged database that it does not belong to cannot use a log, so the usual journal stays unless somebody chose a log.
-            connection.Execute($"PRAGMA {Schema}.synchronous = FULL; PRAGMA {Schema}.cache_size = -65536; PRAGMA foreign_keys = ON");
-            if (!isReadOnly) Prepare(connection, id, rows.Tree);
-            var tree = TableTree.Build(TableShape.ReadAll(connection, Schema), rule, [.. rows.Tree.Links, .. new MergedSchema(connection, Schema).ReadNumberLinks()])!;
-            var known = new StagedRows(connection, tree, Schema, "holdfast_k");
-            known.Create();
-            connection.Execute($"DROP TABLE IF EXISTS {Chosen}; CREATE TEMP TABLE holdfast_chosen(n INTEGER PRIMARY KEY, replaces INTEGER)");
-            return new MergedDatabase(connection, rows, known);
+            connection.Execute("ROLLBACK");
+            return (null, conflict);
         }
-        catch
+        var (isChanged, conflicting) = (
+            marker is not { HasLedger: true } || schema.IsIncomplete,
+            schema.Conflicting.ToList()
+        );
+        if (marker is not { HasLedger: true })
+            Ledger.Adopt(connection, rule, newId(), hasGames && !isPlan);
+        if (isChanged)
+            schema.Extend();
+        if (!isPlan)
         {
-            Detach(connection);
-            throw;
+            Ledger.AddLayout(connection, source.Tree);
+            Ledger.AddReferences(connection, source.Tree);
         }
+        var merged = new MergedDatabase(
+            connection,
+            source,
+            ReadTree(connection, source.Tree, rule, conflicting),
+            history,
+            isPlan
+        );
+        merged._shared.Merge();
+        if (!isPlan && (isChanged || merged._shared.HasWritten))
+            MergeMarker.Count(connection);
+        merged.Marker = MergeMarker.Read(connection)!;
+        if (!isPlan || !isChanged)
+            connection.Execute("COMMIT");
+        return (merged, null);
     }
 
-    private static void Prepare(Connection connection, string id, TableTree source)
-    {
-        connection.Execute("BEGIN");
-        if (MergeMarker.Read(connection, Schema) is null) MergeMarker.Create(connection, Schema, id);
-        new MergedSchema(connection, Schema).Extend(source);
-        MergeMarker.CountRows(connection, Schema, source.Root.Name);
-        connection.Execute("COMMIT");
-    }
+    /// <summary>Whether an error is about rows, and not about the database.</summary>
+    public static bool IsRefusal(Exception failure) =>
+        failure is RefusedException
+        || (
+            failure is StateException error
+            && (error.Code & 0xff) is raw.SQLITE_CONSTRAINT or raw.SQLITE_MISMATCH or raw.SQLITE_TOOBIG
+        );
 
-    /// <summary>The marker as it is now.</summary>
-    public MergeMarker Marker => MergeMarker.Read(_connection, Schema)!;
-
-    /// <summary>Detaches the merged database, after undoing what was not committed.</summary>
-    public static void Detach(Connection connection)
+    /// <summary>Merges games, and sets their outcomes.</summary>
+    public void Merge(List<Game> games)
     {
-        if (connection.IsInTransaction) connection.Execute("ROLLBACK");
-        connection.Execute($"DETACH {Schema}");
-    }
-
-    /// <summary>Number of keys of the database that is merged which are missing here.</summary>
-    public long CountMissing(TableTree source)
-    {
-        var (key, root) = (TableShape.Quote(source.Root.Columns[source.Key].Name), TableShape.Quote(source.Root.Name));
-        return _connection.Scalar($"SELECT count(*) FROM main.{root} s WHERE s.{key} IS NOT NULL AND NOT EXISTS (SELECT 1 FROM {Schema}.{root} t WHERE t.{key} = s.{key})");
-    }
-
-    /// <summary>The numbers of the rows in <see cref="SourceMerger.Keys"/> that are missing here.</summary>
-    public HashSet<long> FindMissing()
-    {
-        var missing = new HashSet<long>();
-        var rows = _connection.Prepare($"SELECT n FROM {SourceMerger.Keys} s WHERE NOT EXISTS (SELECT 1 FROM {_marks.Root} t WHERE t.{_marks.Key} = s.k)");
-        while (rows.Step()) missing.Add(rows.Int64(0));
-        return missing;
-    }
-
-    /// <summary>Takes over the rows that were copied last.</summary>
-    /// <param name="counts">Takes what became of them.</param>
-    /// <param name="isPlan">Whether nothing is changed.</param>
-    public void Merge(MergeCounts counts, bool isPlan)
-    {
-        var (source, target) = (_rows.Tree, _known.Tree);
-        var (key, root) = (TableShape.Quote(target.Root.Columns[target.Key].Name), TableShape.Quote(target.Root.Name));
-        var copy = $"temp.{_rows.Table(0)}";
-        var replaced = new HashSet<long>();
-        if (_known.Fill("s.n", $"FROM {copy} s CROSS JOIN {Schema}.{root} ON {Schema}.{root}.{key} = s.{StagedRows.Column(source.Key)}") > 0)
+        foreach (var game in games)
         {
-            var known = _known.Rank("true");
-            var found = _rows.Rank($"n IN (SELECT n FROM temp.{_known.Table(0)})");
-            var outdated = FindOutdated();
-            replaced = [.. known.Where(one => found[one.Key].Precedes(one.Value, outdated.Contains(one.Key))).Select(one => one.Key)];
-            counts.Known += known.Count - replaced.Count;
+            _shared.Map(game);
+            _source.Reader.Measure(game);
         }
-        var chosen = new List<long>();
-        var rows = _connection.Prepare($"SELECT n FROM {copy} WHERE n NOT IN (SELECT n FROM temp.{_known.Table(0)})");
-        while (rows.Step()) chosen.Add(rows.Int64(0));
-        chosen.AddRange(replaced);
-        if (isPlan) Count(counts, chosen, replaced);
-        else Insert(counts, chosen, replaced);
+        Commit(games);
     }
 
-    /// <summary>Rows that are here as they were in this database before they changed there.</summary>
-    private HashSet<long> FindOutdated()
+    /// <summary>
+    /// Of games that belong into another merged database, those that came here from their source before.
+    /// </summary>
+    public List<Game> FindMoved(List<Game> games)
     {
-        var outdated = new HashSet<long>();
-        var rows = _connection.Prepare($"SELECT {_marks.Columns}, s.n, s.earlier FROM {SourceMerger.Keys} s CROSS JOIN {_marks.Root} ON {_marks.Root}.{_marks.Key} = s.k WHERE s.earlier IS NOT NULL");
-        var last = rows.Columns - 1;
-        while (rows.Step())
-            if (_marks.Read(rows).Mark == rows.Int64(last)) outdated.Add(rows.Int64(last - 1));
-        return outdated;
+        List<Game> moved = [];
+        InTransaction(
+            isWriting: false,
+            () => moved = games.FindAll(game => _ledger.Find(game.Key)?.Origin == _source.Origin)
+        );
+        foreach (var game in moved)
+            game.IsRemovedElsewhere |= !_ledger.IsPresent(game.Key);
+        return moved.FindAll(game => !game.IsRemovedElsewhere);
     }
 
-    private static void Count(MergeCounts counts, List<long> chosen, HashSet<long> replaced)
+    /// <summary>Deletes a game that is in another merged database now.</summary>
+    /// <returns>False if it stays, because the application has changed it or other rows may have its number.</returns>
+    public bool Withdraw(Game game)
     {
-        var replacing = chosen.Count(replaced.Contains);
-        counts.Replaced += replacing;
-        counts.Added += chosen.Count - replacing;
-    }
-
-    // One transaction for all; if a constraint or trigger refuses it, for each half, until the rows that are refused are alone.
-    private void Insert(MergeCounts counts, List<long> chosen, HashSet<long> replaced)
-    {
-        if (chosen.Count == 0) return;
-        try
-        {
-            _connection.Prepare($"DELETE FROM {Chosen}").Run();
-            foreach (var n in chosen) _connection.Prepare($"INSERT INTO {Chosen} VALUES (?1, ?2)").Bind(1, n).Bind(2, replaced.Contains(n) ? 1L : 0L).Run();
-            _connection.Execute("BEGIN; PRAGMA defer_foreign_keys = ON");
-            if (chosen.Exists(replaced.Contains)) DeleteReplaced();
-            var shifts = FindShifts();
-            // A trigger may demand that what belongs to a row is there before it.
-            for (var i = _rows.Tree.Members.Count - 1; i >= 0; i--) InsertInto(i, shifts);
-            MergeMarker.Count(_connection, Schema, chosen.Count(row => !replaced.Contains(row)));
-            _connection.Execute("COMMIT");
-            Count(counts, chosen, replaced);
-        }
-        catch (StateException failure) when ((failure.Code & 0xff) == raw.SQLITE_CONSTRAINT)
-        {
-            if (_connection.IsInTransaction) _connection.Execute("ROLLBACK");
-            if (chosen.Count == 1)
+        var isWithdrawn = false;
+        InTransaction(
+            !_isPlan,
+            () =>
             {
-                counts.Refused.Add((chosen[0], failure.Message));
+                var isReferenced = _map.Target.Tables.Any(table =>
+                    table.Numbers.Count(of => of == 0) > (table.Parent == 0 || table == _map.Target.Tables[0] ? 1 : 0)
+                );
+                if (
+                    isReferenced
+                    || _reader.Read([game.Key]) is not [{ } ours]
+                    || new ThreeWayMerge(
+                        _map,
+                        ours,
+                        game,
+                        _ledger.ReadFingerprint(game.Key),
+                        Succession.Correction
+                    ).IsEdited
+                )
+                    return;
+                isWithdrawn = true;
+                if (_isPlan)
+                    return;
+                new GameWriter(_connection, _map).Delete(ours);
+                _ledger.Remove(game.Key);
+                Growth--;
+            }
+        );
+        return isWithdrawn;
+    }
+
+    // The application's own tables are not read. Those that other sources have brought are, and all that they refer to.
+    private static TableTree ReadTree(Connection connection, TableTree source, MergeRule rule, List<string> conflicting)
+    {
+        var (tables, known) = (TableShape.ReadAll(connection), Ledger.ReadReferences(connection));
+        var names = source
+            .Tables.Select(table => table.Shape.Name)
+            .Concat(Ledger.ReadMembers(connection))
+            .ToHashSet(StringComparer.OrdinalIgnoreCase);
+        var links = tables
+            .SelectMany(table => table.References)
+            .Concat(known)
+            .Where(link => rule.Includes(link.Table))
+            .ToList();
+        while (links.Find(link => names.Contains(link.From) && !names.Contains(link.Table)) is { } further)
+            names.Add(further.Table);
+        names.ExceptWith(conflicting);
+        return TableTree.Build(
+            tables,
+            rule with
+            {
+                Tables = [.. names, .. rule.Tables?.Where(one => one.Contains('.', StringComparison.Ordinal)) ?? []],
+            },
+            source.Links.Concat(known)
+        )!;
+    }
+
+    private void InTransaction(bool isWriting, Action work)
+    {
+        if (_connection.IsInTransaction)
+        {
+            work();
+            return;
+        }
+        _connection.Prepare(isWriting ? "BEGIN IMMEDIATE" : "BEGIN").Run();
+        using var transaction = new Transaction(_connection);
+        var before = _ledger.Writes;
+        work();
+        if (_ledger.Writes != before)
+            MergeMarker.Count(_connection);
+        var marker = _ledger.Writes != before ? MergeMarker.Read(_connection)! : Marker;
+        transaction.Commit();
+        Marker = marker;
+    }
+
+    // One transaction for all; if a constraint or trigger refuses it, for each half, until the refused games are alone.
+    private void Commit(List<Game> games)
+    {
+        try
+        {
+            InTransaction(!_isPlan, () => Write(games));
+            Growth += games.Count(game => game.Outcome == GameOutcome.Added);
+        }
+        catch (Exception failure) when (IsRefusal(failure))
+        {
+            if (games is [var only])
+            {
+                only.End(
+                    failure is RefusedException { IsDeferred: true } ? GameOutcome.Deferred : GameOutcome.Refused,
+                    failure.Message
+                );
                 return;
             }
-            var half = chosen.Count / 2;
-            Insert(counts, chosen[..half], replaced);
-            Insert(counts, chosen[half..], replaced);
+            Commit(games[..(games.Count / 2)]);
+            Commit(games[(games.Count / 2)..]);
         }
     }
 
-    private void DeleteReplaced()
+    private void Write(List<Game> games)
     {
-        var tree = _known.Tree;
-        var conditions = new string[tree.Members.Count];
-        conditions[0] = $"{TableShape.Quote(tree.Root.Columns[tree.Key].Name)} IN (SELECT k.{StagedRows.Column(tree.Key)} FROM {Chosen} c JOIN temp.{_known.Table(0)} k ON k.n = c.n WHERE c.replaces)";
-        for (var i = 1; i < conditions.Length; i++)
+        var (added, changed) = (new List<Game>(), new List<(Game Game, LedgerEntry Entry, Succession Succession)>());
+        foreach (var game in games)
         {
-            var (link, parent) = (tree.Members[i].Link!, tree.Members[i].Parent);
-            conditions[i] = $"({TableShape.Quote(link.Columns)}) IN (SELECT {TableShape.Quote(link.Referenced)} FROM {Schema}.{TableShape.Quote(tree.Members[parent].Shape.Name)} WHERE {conditions[parent]})";
+            game.End(GameOutcome.Unchanged);
+            var (entry, isPresent) = (_ledger.Find(game.Key), _ledger.IsPresent(game.Key));
+            if (entry is null && !isPresent)
+                DecideNew(game, added);
+            else
+                DecideKnown(game, entry ?? new LedgerEntry(0, 0, null, default), isPresent, changed);
         }
-        for (var i = conditions.Length - 1; i >= 0; i--) _connection.Prepare($"DELETE FROM {Schema}.{TableShape.Quote(tree.Members[i].Shape.Name)} WHERE {conditions[i]}").Run();
+        DeferUnresolved(added);
+        var writer = new GameWriter(_connection, _map);
+        if (!_isPlan && added.Count > 0)
+        {
+            writer.Insert(added);
+            _arena.Clear();
+            _ledger.Add(added, _source.Origin, _arena);
+            CheckGenerated(added, isNew: true);
+        }
+        if (changed.Count > 0)
+            Update(changed, writer);
+        if (!_isPlan)
+            writer.SaveNumbers();
     }
 
-    private void InsertInto(int member, long[] shifts)
+    private void DecideNew(Game game, List<Game> added)
     {
-        var (shape, numbers) = (_rows.Tree.Members[member].Shape, _rows.Tree.Members[member].Numbers);
-        var values = shape.Columns.Select((_, i) => numbers[i] < 0 ? $"r.{StagedRows.Column(i)}" : string.Create(CultureInfo.InvariantCulture, $"r.{StagedRows.Column(i)} + {shifts[numbers[i]]}"));
-        _connection.Execute($"INSERT INTO {Schema}.{TableShape.Quote(shape.Name)} ({TableShape.Quote(shape.Columns.Select(column => column.Name))}) "
-            + $"SELECT {string.Join(", ", values)} FROM {Chosen} c CROSS JOIN temp.{_rows.Table(member)} r ON r.n = c.n");
+        if (game.IsRemovedElsewhere)
+            return;
+        if (_hasEarlierGames && _history.Earlier!.HasMerged(game))
+        {
+            HasNewRemovals = true;
+            Record(game, new LedgerEntry(_source.Origin, 0, null, default), isBase: false);
+        }
+        else if (!game.IsAccepted)
+        {
+            game.End(GameOutcome.Excluded);
+        }
+        else if ((game.Obstacle ?? _map.FindObstacle(game)) is { } obstacle)
+        {
+            game.End(GameOutcome.Refused, obstacle);
+        }
+        else
+        {
+            game.End(GameOutcome.Added);
+            added.Add(game);
+        }
     }
 
-    // Numbers that databases assign themselves continue after those that are here.
-    private long[] FindShifts() => [.. _rows.Tree.Members.Select((member, i) =>
+    private void DecideKnown(
+        Game game,
+        LedgerEntry entry,
+        bool isPresent,
+        List<(Game, LedgerEntry, Succession)> changed
+    )
     {
-        if (member.Shape.Numbered is not { } numbered || member.Numbers[member.Shape.IndexOf(numbered)] != i) return 0;
-        var last = _connection.Scalar($"SELECT max({TableShape.Quote(numbered)}) FROM {Schema}.{TableShape.Quote(member.Shape.Name)}");
-        return last + 1 - _connection.Scalar($"SELECT min({StagedRows.Column(member.Shape.IndexOf(numbered))}) FROM temp.{_rows.Table(i)}");
-    })];
+        // A database that was renamed takes the place of its former self.
+        var next = _source.Exists(entry.First) ? entry : entry with { First = _source.Origin };
+        game.IsDuplicate = next.First != _source.Origin;
+        var differs = isPresent && entry.Hash != game.Hash;
+        if (differs && FindSuccession(game, entry) is { } succession)
+        {
+            changed.Add((game, next, succession));
+            return;
+        }
+        if (!game.IsAccepted && entry.Origin != _source.Origin)
+        {
+            game.End(GameOutcome.Excluded);
+            return;
+        }
+        next =
+            differs ? next.WithOther(game.Hash)
+            : isPresent && !_source.Exists(entry.Origin) ? next with { Origin = _source.Origin }
+            : next;
+        if (next != entry)
+            Record(game, next, isBase: false);
+    }
+
+    // Null if the merged recording stays. Among unrelated ones, the result does not depend on the order of merging.
+    private Succession? FindSuccession(Game game, LedgerEntry entry)
+    {
+        if (entry.Hash is not { } merged)
+            return game.IsAccepted && !entry.Others.Contains(game.Hash) ? Succession.Unknown : null;
+        var wasSame =
+            entry.Origin == _source.Origin
+            || (_history.Duplicates.TryGetValue(game.Key.Hash, out var before) && before == merged);
+        if (wasSame && !_source.IsEarlier)
+            return Succession.Correction;
+        if (!game.IsAccepted || entry.Others.Contains(game.Hash))
+            return null;
+        var order = _source.IsEarlier ? game.Size.CompareRows(entry.Size) : game.Size.Compare(entry.Size);
+        var winsTie =
+            !_source.IsEarlier && (!_source.Exists(entry.Origin) || (!entry.IsCorrected && game.Hash > merged));
+        return order > 0 || (order == 0 && winsTie) ? Succession.Replacement : null;
+    }
+
+    private void DeferUnresolved(List<Game> added)
+    {
+        if (!added.Exists(game => game.Referenced is not null))
+            return;
+        var keys = added.Select(game => game.Key.Hash).ToHashSet();
+        while (added.RemoveAll(Defer) > 0) { }
+
+        bool Defer(Game game)
+        {
+            if (
+                game.Referenced?.FindIndex(other => !keys.Contains(other.Hash) && !_ledger.IsPresent(other))
+                is not (>= 0 and var missing)
+            )
+                return false;
+            game.End(GameOutcome.Deferred, GameWriter.Awaits(game.Referenced[missing]));
+            return keys.Remove(game.Key.Hash);
+        }
+    }
+
+    private void Update(List<(Game Game, LedgerEntry Entry, Succession Succession)> changed, GameWriter writer)
+    {
+        var merged = Read([.. changed.Select(one => one.Game)]);
+        foreach (var ((game, entry, succession), ours) in changed.Zip(merged))
+        {
+            if (succession != Succession.Unknown)
+            {
+                Update(
+                    game,
+                    entry,
+                    new ThreeWayMerge(_map, ours, game, _ledger.ReadFingerprint(game.Key), succession),
+                    succession,
+                    writer
+                );
+                continue;
+            }
+            _reader.Measure(ours);
+            var order = game.Size.CompareRows(ours.Size);
+            // What an unchanged source has more than was merged from it, the application has deleted.
+            var kind =
+                order > 0 && !(_hasEarlierGames && _history.Earlier!.IsUnchanged)
+                    ? Succession.UnknownAndLonger
+                    : Succession.Unknown;
+            if (order < 0)
+                Record(game, entry.WithOther(game.Hash), isBase: false);
+            else if (_map.FindObstacle(game) is { } obstacle)
+                game.End(GameOutcome.Refused, obstacle);
+            else
+                Update(game, entry, new ThreeWayMerge(_map, ours, game, null, kind), kind, writer);
+        }
+        if (!_isPlan)
+            CheckGenerated(
+                [.. changed.Select(one => one.Game).Where(game => game.Outcome == GameOutcome.Updated)],
+                isNew: false
+            );
+    }
+
+    private void Update(Game game, LedgerEntry entry, ThreeWayMerge merge, Succession succession, GameWriter writer)
+    {
+        // A source that was restored or cleaned up must not shorten a game.
+        if (merge.Shortened is { } table)
+        {
+            if (merge.Changes.Count > 0)
+                game.End(
+                    game.IsAccepted ? GameOutcome.Refused : GameOutcome.Excluded,
+                    $"it has changed and lost rows in {table}; delete them in the merged database to accept that"
+                );
+            return;
+        }
+        if ((_map.FindObstacle(game) ?? (merge.Changes.Count > 0 ? game.Obstacle : null)) is { } obstacle)
+        {
+            game.End(GameOutcome.Refused, obstacle);
+            return;
+        }
+        game.End(merge.Changes.Count > 0 ? GameOutcome.Updated : GameOutcome.Unchanged);
+        if (!_isPlan)
+            writer.Apply(game, merge);
+        var isCorrection = succession == Succession.Correction;
+        var size = isCorrection && game.Size.CompareRows(entry.Size) < 0 ? entry.Size : game.Size;
+        Record(
+            game,
+            entry.WithOther(entry.Hash) with
+            {
+                Origin = _source.Origin,
+                Hash = game.Hash,
+                Size = size,
+                IsCorrected = isCorrection,
+            },
+            isBase: true
+        );
+    }
+
+    private void Record(Game game, LedgerEntry entry, bool isBase)
+    {
+        if (!_isPlan)
+            _ledger.Write(game.Key, entry, isBase ? game : null);
+    }
+
+    private IEnumerable<Game> Read(List<Game> games) =>
+        _reader
+            .Read(games.ConvertAll(game => game.Key))
+            .Select(game => game ?? throw new RefusedException("the merged database would not keep its key"));
+
+    // The merged database computes these columns by its own definition. After an update, edits may rightly change them.
+    private void CheckGenerated(List<Game> games, bool isNew)
+    {
+        var generated = (
+            from table in Enumerable.Range(0, _source.Tree.Members)
+            from column in _source.Tree.Tables[table].Shape.Columns.Index()
+            where _map.TargetColumn(table, column.Index) is { IsGenerated: true } && (isNew || !column.Item.IsGenerated)
+            select (Table: table, Column: column.Index)
+        ).ToList();
+        if (generated.Count == 0 || games.Count == 0)
+            return;
+        foreach (var (game, ours) in games.Zip(Read(games)))
+        foreach (var (table, column) in generated)
+            if (Sum(game, table, column) != Sum(ours, _map.Tables[table], _map.Columns[table][column]))
+                throw new RefusedException(
+                    $"the merged database computes other values for {_source.Tree.Tables[table].Shape.Name}.{_map.TargetColumn(table, column)!.Name}"
+                );
+
+        static ulong Sum(Game game, int table, int column) =>
+            Enumerable
+                .Range(0, game.Count(table))
+                .Aggregate(0UL, (sum, row) => sum + game.Row(table, row)[column].Hash);
+    }
 }

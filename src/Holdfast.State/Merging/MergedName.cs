@@ -23,6 +23,10 @@ public sealed partial class MergedName
     /// <summary>The columns in braces.</summary>
     public IReadOnlyList<string> Columns { get; }
 
+    /// <summary>The names as the pattern of a filter.</summary>
+    public string Pattern => string.Concat(
+        _parts.Select(part => part.IsColumn ? "*" : string.Concat(part.Text.Select(c => "*[\\".Contains(c, StringComparison.Ordinal) ? '?' : c))));
+
     /// <summary>Reads a name.</summary>
     /// <exception cref="FormatException">It is not valid; the message says why.</exception>
     public static MergedName Parse(string text)
@@ -36,6 +40,9 @@ public sealed partial class MergedName
 
     /// <summary>Whether a file can be one of these databases.</summary>
     public bool Matches(string name) => _names.IsMatch(name);
+
+    /// <summary>Whether any merged database can have a name.</summary>
+    internal static bool IsAllowed(string name) => Problem(name) is null;
 
     /// <summary>The name for some values.</summary>
     /// <param name="values">The values of <see cref="Columns"/>; null for none.</param>
@@ -57,7 +64,7 @@ public sealed partial class MergedName
             }
             name.Append(values[next++]);
         }
-        problem = Problem(name.ToString()) is { } found ? $"'{name}' {found}" : null;
+        problem = Problem(name.ToString()) is { } found ? $"'{name.ToString().ReplaceLineEndings(" ")}' {found}" : null;
         return problem is null ? name.ToString() : null;
     }
 

@@ -1,74 +1,211 @@
 using System.Text.RegularExpressions;
 using Holdfast.State.Sqlite;
+using static Holdfast.State.Merging.TableShape;
 
 namespace Holdfast.State.Merging;
 
 /// <summary>
-/// The tables of a merged database: those of all databases that were merged, with all their columns. Columns take any value and have no defaults, so
-/// that rows of older versions stay as they were. Triggers and views are not copied.
+/// Gives a merged database the tables and columns of a source. A new one gets the source's whole schema except its
+/// triggers, which would count rows twice. Nothing that exists is changed.
 /// </summary>
-/// <param name="connection">The connection.</param>
-/// <param name="schema">The name of the merged database in it.</param>
-internal sealed partial class MergedSchema(Connection connection, string schema)
+internal sealed partial class MergedSchema(Connection connection, SourceDatabase source)
 {
-    private const string Numbers = "holdfast_references";
+    private const string Metadata = "metadata";
+    private readonly IReadOnlyList<TableShape> _existing = ReadAll(connection);
 
-    /// <summary>
-    /// Columns that refer to numbers which the database assigns itself. They are remembered in a table instead of as foreign keys, because what they refer to may be missing.
-    /// </summary>
-    public IReadOnlyList<(string Table, Reference Link)> ReadNumberLinks()
+    /// <summary>Why games of the source and those that are here cannot share their tables; null if they can.</summary>
+    public string? FindConflict() =>
+        source
+            .Tree.Tables.Where(table => source.HasRows(table.Shape))
+            .Select(table => FindConflict(table.Shape))
+            .FirstOrDefault(one => one is not null);
+
+    /// <summary>Whether tables or columns of the source are missing.</summary>
+    public bool IsIncomplete => Lacking.Any();
+
+    /// <summary>The tables that rows of the source must stay out of.</summary>
+    public IEnumerable<string> Conflicting =>
+        source
+            .Tree.Tables.Select(table => table.Shape)
+            .Where(table => FindConflict(table) is not null)
+            .Select(table => table.Name);
+
+    private IEnumerable<MergedTable> Lacking =>
+        source.Tree.Tables.Where(table =>
+            FindConflict(table.Shape) is null
+            && (Find(table.Shape) is not { } known || table.Shape.Columns.Any(column => known.IndexOf(column.Name) < 0))
+        );
+
+    /// <summary>Creates what is missing, in the caller's transaction.</summary>
+    public void Extend()
     {
-        var links = new List<(string, Reference)>();
-        var rows = connection.Prepare($"SELECT name, column, other, number FROM {schema}.{Numbers}");
-        while (rows.Step()) links.Add((rows.Text(0), new Reference(rows.Text(2), [rows.Text(1)], [rows.Text(3)])));
-        return links;
+        var lacking = Lacking.ToList();
+        var isNew = Find(source.Tree.Root) is null;
+        var isNewer = lacking.Exists(table => Find(table.Shape) is not null);
+        foreach (var table in lacking)
+            Extend(table);
+        if (isNew)
+        {
+            foreach (var table in source.Tree.LeftOut.Where(table => table.RootPage > 0 && Find(table) is null))
+                Create(table);
+            foreach (var view in source.Views)
+                TryExecute(view);
+        }
+        // The metadata names the version of the schema, so it follows the source that brings the columns.
+        if (isNew || (isNewer && Ledger.ReadValue(connection, Metadata) == HashMetadata()))
+            CopyMetadata();
     }
 
-    /// <summary>Creates what is missing for the tables of another database.</summary>
-    public void Extend(TableTree source)
+    private TableShape? Find(TableShape table) => _existing.FirstOrDefault(one => IsSame(one.Name, table.Name));
+
+    private string? FindConflict(TableShape table)
     {
-        connection.Execute($"CREATE TABLE IF NOT EXISTS {schema}.{Numbers} (name TEXT, column TEXT, other TEXT, number TEXT, PRIMARY KEY (name, column))");
-        foreach (var (table, link) in source.NumberLinks)
-            connection.Prepare($"INSERT OR IGNORE INTO {schema}.{Numbers} VALUES (?1, ?2, ?3, ?4)").Bind(1, table).Bind(2, link.Columns[0]).Bind(3, link.Table).Bind(4, link.Referenced[0]).Run();
-        var existing = TableShape.ReadAll(connection, schema);
-        foreach (var (member, i) in source.Members.Select((member, i) => (member, i)))
+        if (Find(table) is not { } known)
+            return null;
+        const string layout = "its database has another layout than the merged one";
+        if (known.Columns.FirstOrDefault(column => column.IsRequired && table.IndexOf(column.Name) < 0) is { } missing)
+            return $"{layout}: it lacks {known.Name}.{missing.Name}, which must have a value";
+        if (
+            table.Columns.FirstOrDefault(column => column.IsRequired && known.IndexOf(column.Name) < 0) is { } added
+            && connection.Scalar($"SELECT EXISTS (SELECT 1 FROM {known.Quoted})") != 0
+        )
+            return $"{layout}: {table.Name}.{added.Name} must have a value, which the merged rows lack";
+        return null;
+    }
+
+    private void Extend(MergedTable table)
+    {
+        var shape = table.Shape;
+        if (Find(shape) is not { } known)
         {
-            if (existing.FirstOrDefault(table => TableShape.IsSame(table.Name, member.Shape.Name)) is not { } table) Create(source, i);
-            else AddColumns(table, member.Shape);
+            Create(shape);
+            if (
+                table.Link is { } link
+                && !ReadAll(connection).First(one => IsSame(one.Name, shape.Name)).IsIndexed(link.Columns)
+            )
+                TryExecute(
+                    $"CREATE INDEX main.{Quote($"{MergeMarker.Table}_{shape.Name}")} ON {Quote(shape.Name)} ({Quote(link.Columns)})"
+                );
+            return;
+        }
+        foreach (var column in shape.Columns.Where(column => known.IndexOf(column.Name) < 0))
+        {
+            var add = $"ALTER TABLE {known.Quoted} ADD COLUMN {Declare(column, known.IsStrict)}";
+            // Existing rows get the default, as in the application's own migration. SQLite accepts only a constant.
+            if (column.Default is null || !TryExecute($"{add} DEFAULT {column.Default}"))
+                connection.ExecuteFirst(add);
+        }
+        foreach (var index in source.IndexesOf(shape))
+            TryExecute(index);
+    }
+
+    private void Create(TableShape table)
+    {
+        if (!TryExecute(table.Sql))
+        {
+            // Its definition needs a function or collation of the application.
+            var parts = table.Columns.Select(column => Declare(column, isStrict: false)).ToList();
+            if (table.PrimaryKey.Count > 0)
+                parts.Add($"PRIMARY KEY ({Quote(table.PrimaryKey)})");
+            parts.AddRange(
+                table
+                    .Indexes.Where(index => index is { IsUnique: true, IsPrimary: false })
+                    .Select(index => $"UNIQUE ({Quote(index.Columns)})")
+            );
+            parts.AddRange(
+                table.References.Select(link =>
+                    $"FOREIGN KEY ({Quote(link.Columns)}) REFERENCES {Quote(link.Table)}{(link.Referenced.Count > 0 ? $" ({Quote(link.Referenced)})" : "")}"
+                )
+            );
+            var withoutRowId = table is { RowId: null, Numbered: null, PrimaryKey.Count: > 0 } ? " WITHOUT ROWID" : "";
+            connection.ExecuteFirst($"CREATE TABLE {table.Quoted} ({string.Join(", ", parts)}){withoutRowId}");
+        }
+        foreach (var index in source.IndexesOf(table))
+            TryExecute(index);
+    }
+
+    private void CopyMetadata()
+    {
+        foreach (var (table, rows) in source.Metadata)
+        {
+            if (ReadAll(connection).FirstOrDefault(one => IsSame(one.Name, table.Name)) is null)
+                Create(table);
+            int[] columns = [.. table.Columns.Index().Where(one => !one.Item.IsGenerated).Select(one => one.Index)];
+            connection.Execute("SAVEPOINT metadata");
+            try
+            {
+                connection.Execute($"DELETE FROM {table.Quoted}");
+                var insert = new BulkInsert(
+                    connection,
+                    $"INSERT OR ABORT INTO {table.Quoted} ({Quote(columns.Select(at => table.Columns[at].Name))})",
+                    columns.Length,
+                    rows.Count
+                );
+                foreach (var row in rows)
+                foreach (var column in columns)
+                    insert.Add(row[column]);
+            }
+            catch (StateException failure) when (IsUnsupported(failure))
+            {
+                // The table has another layout here, and keeps its rows.
+                connection.Execute("ROLLBACK TO metadata");
+            }
+            connection.Execute("RELEASE metadata");
+        }
+        connection.Execute(
+            FormattableString.Invariant(
+                $"PRAGMA main.user_version = {source.UserVersion}; PRAGMA main.application_id = {source.ApplicationId}"
+            )
+        );
+        Ledger.WriteValue(connection, Metadata, HashMetadata());
+    }
+
+    // Tells whether the application has changed the metadata since it was copied.
+    private long HashMetadata()
+    {
+        var (hash, arena) = ((ulong)connection.Scalar("PRAGMA main.user_version"), new Arena());
+        foreach (
+            var table in ReadAll(connection)
+                .Where(table => TableTree.IsMetadata(table) && source.Tree.IndexOf(table.Name) < 0)
+        )
+        foreach (var row in SourceDatabase.ReadRows(connection, table, arena))
+            hash += row.Aggregate(0UL, (all, cell) => SqlValue.Mix(all + cell.Hash));
+        return (long)hash;
+    }
+
+    // What cannot be created without the application, or exists under that name, is left out.
+    private bool TryExecute(string sql)
+    {
+        try
+        {
+            connection.ExecuteFirst(sql);
+            return true;
+        }
+        catch (StateException failure) when (IsUnsupported(failure))
+        {
+            return false;
         }
     }
 
-    private void Create(TableTree source, int at)
+    private static bool IsUnsupported(StateException failure) =>
+        (failure.Code & 0xff) is SQLitePCL.raw.SQLITE_ERROR or SQLitePCL.raw.SQLITE_CONSTRAINT;
+
+    // The declared type is kept if it is harmless and means the same here.
+    private static string Declare(ColumnShape column, bool isStrict)
     {
-        var (shape, link) = (source.Members[at].Shape, source.Members[at].Link);
-        var name = TableShape.Quote(shape.Name);
-        var parts = shape.Columns.Select(Declare).ToList();
-        var key = shape.Columns.Where(column => column.KeyPart > 0).OrderBy(column => column.KeyPart).Select(column => column.Name).ToHashSet(StringComparer.OrdinalIgnoreCase);
-        if (key.Count > 0) parts.Add($"PRIMARY KEY ({TableShape.Quote(key)})");
-        // Foreign keys need a unique index on what they refer to.
-        var referenced = source.Members.Where(member => member.Parent == at).Select(member => member.Link!.Referenced).ToList();
-        if (at == 0) referenced.Add([shape.Columns[source.Key].Name]);
-        var unique = referenced.Where(columns => !key.SetEquals(columns)).DistinctBy(columns => string.Join('\n', columns).ToUpperInvariant());
-        parts.AddRange(unique.Select(columns => $"UNIQUE ({TableShape.Quote(columns)})"));
-        if (link is not null) parts.Add($"FOREIGN KEY ({TableShape.Quote(link.Columns)}) REFERENCES {TableShape.Quote(link.Table)} ({TableShape.Quote(link.Referenced)}) ON DELETE CASCADE");
-        connection.Execute($"CREATE TABLE {schema}.{name} ({string.Join(", ", parts)})");
-        foreach (var index in shape.Indexes.Where(index => !index.IsPartial && !index.Name.StartsWith("sqlite_", StringComparison.OrdinalIgnoreCase))) CreateIndex(index.Name, shape.Name, index.Columns);
-        if (link is not null && !TableShape.ReadAll(connection, schema).First(table => TableShape.IsSame(table.Name, shape.Name)).IsIndexed(link.Columns))
-            CreateIndex($"{MergeMarker.Table}_{shape.Name}", shape.Name, link.Columns);
+        var isKept =
+            (isStrict ? StrictType() : PlainType()).IsMatch(column.Type)
+            && ColumnShape.AffinityOf(column.Type, isStrict) == column.Affinity;
+        var type =
+            isKept ? column.Type
+            : isStrict && column.Affinity != Affinity.Text ? "ANY"
+            : ColumnShape.TypeOf(column.Affinity);
+        return $"{Quote(column.Name)} {type}".TrimEnd();
     }
-
-    private void CreateIndex(string name, string table, IReadOnlyList<string> columns) =>
-        connection.Execute($"CREATE INDEX IF NOT EXISTS {schema}.{TableShape.Quote(name)} ON {TableShape.Quote(table)} ({TableShape.Quote(columns)})");
-
-    private void AddColumns(TableShape table, TableShape other)
-    {
-        foreach (var column in other.Columns.Where(column => table.IndexOf(column.Name) < 0))
-            connection.Execute($"ALTER TABLE {schema}.{TableShape.Quote(table.Name)} ADD COLUMN {Declare(column)}");
-    }
-
-    // Types are the words of somebody else.
-    private static string Declare(ColumnShape column) => $"{TableShape.Quote(column.Name)} {(PlainType().IsMatch(column.Type) ? column.Type : "")}".TrimEnd();
 
     [GeneratedRegex(@"^[A-Za-z][A-Za-z0-9_]*( [A-Za-z0-9_]+)*( ?\([0-9]+(, ?[0-9]+)?\))?$")]
     private static partial Regex PlainType();
+
+    [GeneratedRegex("^(INT|INTEGER|REAL|TEXT|BLOB|ANY)$", RegexOptions.IgnoreCase | RegexOptions.CultureInvariant)]
+    private static partial Regex StrictType();
 }

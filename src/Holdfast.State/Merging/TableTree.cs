@@ -1,104 +1,232 @@
+using System.Text.RegularExpressions;
+
 namespace Holdfast.State.Merging;
 
-/// <summary>A table of which rows belong to a merged row.</summary>
+/// <summary>A table whose rows are merged.</summary>
 /// <param name="Shape">The table.</param>
-/// <param name="Parent">The place of the table that its rows refer to; -1 for the table with the key.</param>
-/// <param name="Link">The columns by which they do; null for the table with the key.</param>
-internal sealed record Member(TableShape Shape, int Parent, Reference? Link)
+/// <param name="Parent">The place of the table that its rows belong to; -1 for the key table and shared tables.</param>
+/// <param name="Link">The columns by which they do.</param>
+internal sealed record MergedTable(TableShape Shape, int Parent, Reference? Link)
 {
-    /// <summary>For each column, the place of the table whose assigned numbers it has; -1 for ordinary columns.</summary>
-    public IReadOnlyList<int> Numbers { get; init; } = [];
+    /// <summary>
+    /// For each column, the place of the table whose assigned numbers it has; -1 for ordinary columns.
+    /// </summary>
+    public int[] Numbers { get; init; } = [];
+
+    /// <summary>The column that numbers its rows; -1 for none.</summary>
+    public int OwnNumber { get; init; } = -1;
+
+    /// <summary>The columns that are compared: all but its own number and those that name its game.</summary>
+    public int[] Content { get; init; } = [];
+
+    /// <summary>The columns by which a row is the same in several databases; none if it has no such key.</summary>
+    public int[] Identity { get; init; } = [];
+
+    /// <summary>Its references to tables that are merged.</summary>
+    public IReadOnlyList<Reference> References { get; init; } = [];
 }
 
-/// <summary>The table with the key and all tables that refer to it by foreign keys, directly or through each other. The others come after those they refer to.</summary>
-internal sealed class TableTree
+/// <summary>
+/// Sorts the tables of a database. A game is a row of the key table with the rows that belong to it in the other
+/// <see cref="Members"/>. Games refer to the rows of shared tables, such as models. The rest is left out.
+/// </summary>
+internal sealed partial class TableTree
 {
-    private TableTree(IReadOnlyList<Member> members, int key) => (Members, Key) = (members, key);
+    private readonly List<MergedTable> _tables;
+    private readonly List<TableShape> _others;
+    private readonly Reference[] _links;
 
-    /// <summary>The tables, that with the key first.</summary>
-    public IReadOnlyList<Member> Members { get; }
+    private TableTree(TableShape root, IReadOnlyList<TableShape> tables, MergeRule rule, IEnumerable<Reference> known)
+    {
+        Key = root.IndexOf(rule.Key);
+        _tables = [new MergedTable(root, -1, null)];
+        _others = [.. tables.Where(table => table != root && table.RootPage > 0 && rule.Includes(table.Name))];
+        var links = rule.Links.Concat(tables.SelectMany(table => table.References)).Concat(known);
+        _links = [.. links.Select(link => Complete(link, tables)).OfType<Reference>()];
+
+        AddMembers(table => LinkTo(table, 0) ?? LinkByName(table, isWholeKey: false));
+        AddDescendants();
+        AddMembers(table => IsReferenced(table) ? null : LinkByName(table, isWholeKey: true));
+        AddDescendants();
+        Members = _tables.Count;
+        while (_others.Find(table => rule.Tables is not null || IsReferenced(table)) is { } shared)
+            Add(new MergedTable(shared, -1, null));
+        LeftOut = [.. tables.Where(table => IndexOf(table.Name) < 0)];
+        Tables = [.. _tables.Select(Describe)];
+    }
+
+    /// <summary>The key table, then the other members, each after its parent, then the shared tables.</summary>
+    public MergedTable[] Tables { get; }
+
+    /// <summary>Number of tables whose rows belong to games.</summary>
+    public int Members { get; }
+
+    public IReadOnlyList<TableShape> LeftOut { get; }
 
     /// <summary>The table with the key.</summary>
-    public TableShape Root => Members[0].Shape;
+    public TableShape Root => _tables[0].Shape;
 
     /// <summary>The place of the key column in it.</summary>
     public int Key { get; }
 
-    /// <summary>The foreign keys that hold the tree together.</summary>
-    public IEnumerable<(string Table, Reference Link)> Links => Members.Where(member => member.Link is not null).Select(member => (member.Shape.Name, member.Link!));
+    /// <summary>The key column as it is written in SQL.</summary>
+    public string KeyName => TableShape.Quote(Root.Columns[Key].Name);
 
-    /// <summary>Finds the tables.</summary>
+    /// <summary>The references between the tables, first those by which rows belong to games.</summary>
+    public IEnumerable<Reference> Links =>
+        Tables.Select(table => table.Link).OfType<Reference>().Concat(Tables.SelectMany(table => table.References));
+
+    /// <summary>Sorts tables.</summary>
     /// <param name="tables">All tables of a database.</param>
     /// <param name="rule">What is merged.</param>
-    /// <param name="known">Foreign keys of other databases, for tables that have the same columns without declaring them.</param>
-    /// <returns>The tree; null when the database has no table of that name.</returns>
+    /// <param name="known">
+    /// Foreign keys of other databases, for tables that have their columns without declaring them.
+    /// </param>
+    /// <returns>Null when the database has no key table.</returns>
     /// <exception cref="MergeException">The database cannot be merged by this key.</exception>
-    public static TableTree? Build(IReadOnlyList<TableShape> tables, MergeRule rule, IReadOnlyCollection<(string Table, Reference Link)> known)
+    public static TableTree? Build(IReadOnlyList<TableShape> tables, MergeRule rule, IEnumerable<Reference> known)
     {
-        if (tables.FirstOrDefault(table => TableShape.IsSame(table.Name, rule.Table)) is not { } root) return null;
-        var key = root.IndexOf(rule.Key);
-        if (key < 0) throw new MergeException($"has no column {rule.Key} in its table {rule.Table}");
-        if (root.Numbered is not null && TableShape.IsSame(root.Numbered, rule.Key))
-            throw new MergeException($"cannot be merged by {rule.Table}.{rule.Key}: each database assigns these numbers itself, so different rows have the same one. Use a column that is unique everywhere");
-        if (!root.IsUnique([rule.Key])) throw new MergeException($"cannot be merged by {rule.Table}.{rule.Key}: the column has to be the primary key or unique, without a collation such as NOCASE");
-        var members = new List<Member> { new(root, -1, null) };
-        for (var parent = 0; parent < members.Count; parent++)
-            foreach (var table in tables)
-                if (!members.Exists(member => member.Shape == table) && FindLink(table, members[parent].Shape, known) is { } link) members.Add(new Member(table, parent, link));
-        CheckCircles(members);
-        return new TableTree([.. members.Select(member => member with { Numbers = [.. member.Shape.Columns.Select(column => FindNumbers(members, member, column.Name, known))] })], key);
+        if (tables.FirstOrDefault(table => TableShape.IsSame(table.Name, rule.Table)) is not { } root)
+            return null;
+        if (root.IndexOf(rule.Key) < 0)
+            throw new MergeException($"has no column {rule.Key} in its table {rule.Table}");
+        var tree = new TableTree(root, tables, rule, known);
+        var refusal = $"cannot be merged by {rule.Table}.{rule.Key}";
+        if (tree.Tables[0].Numbers[tree.Key] >= 0)
+            throw new MergeException(
+                $"{refusal}: each database assigns these numbers itself, so different rows have the same one. "
+                    + "Use a column that is unique everywhere"
+            );
+        return root.IsUnique([rule.Key])
+            ? tree
+            : throw new MergeException(
+                $"{refusal}: the column has to be the primary key or unique, without a collation such as NOCASE"
+            );
     }
 
-    /// <summary>Columns with numbers that the database assigned to rows of some table, other than the column that numbers them.</summary>
-    public IEnumerable<(string Table, Reference Link)> NumberLinks =>
-        from member in Members
-        from column in member.Shape.Columns.Select((shape, i) => (shape.Name, Other: member.Numbers[i]))
-        where column.Other >= 0 && !(Members[column.Other].Shape == member.Shape && TableShape.IsSame(column.Name, member.Shape.Numbered!))
-        select (member.Shape.Name, new Reference(Members[column.Other].Shape.Name, [column.Name], [Members[column.Other].Shape.Numbered!]));
+    /// <summary>Whether a table that is left out describes the database itself, by its name.</summary>
+    public static bool IsMetadata(TableShape table) =>
+        table is { RootPage: > 0, References: [] } && MetadataName().IsMatch(table.Name);
 
     /// <summary>The place of a table of that name; -1 when there is none.</summary>
-    public int IndexOf(string table)
+    public int IndexOf(string table) => _tables.FindIndex(one => TableShape.IsSame(one.Shape.Name, table));
+
+    /// <summary>Whether a table names the game of its rows by the key, in one column.</summary>
+    public bool HasKeyColumn(MergedTable table) =>
+        table is { Parent: 0, Link.Referenced: [var column] } && Root.IndexOf(column) == Key;
+
+    /// <summary>Whether numbers are those of a member other than the key table.</summary>
+    public bool IsInGame(int numbers) => numbers > 0 && numbers < Members;
+
+    private static Reference? Complete(Reference link, IReadOnlyList<TableShape> tables)
     {
-        for (var i = 0; i < Members.Count; i++)
-            if (TableShape.IsSame(Members[i].Shape.Name, table)) return i;
-        return -1;
+        var from = tables.FirstOrDefault(table => TableShape.IsSame(table.Name, link.From));
+        var to = tables.FirstOrDefault(table => TableShape.IsSame(table.Name, link.Table));
+        if (from is null || to is null)
+            return null;
+        var referenced = link.Referenced.Count > 0 ? link.Referenced : to.PrimaryKey;
+        var exists = link.Columns.All(one => from.IndexOf(one) >= 0) && referenced.All(one => to.IndexOf(one) >= 0);
+        return exists && referenced.Count == link.Columns.Count
+            ? new Reference(from.Name, link.Columns, to.Name, referenced)
+            : null;
     }
 
-    private static Reference? FindLink(TableShape table, TableShape parent, IReadOnlyCollection<(string Table, Reference Link)> known)
+    private void Add(MergedTable table)
     {
-        var declared = table.References.Select(reference => WithNames(reference, parent));
-        var others = known.Where(one => TableShape.IsSame(one.Table, table.Name)).Select(one => one.Link);
-        return declared.Concat(others).FirstOrDefault(link => TableShape.IsSame(link.Table, parent.Name)
-            && link.Columns.Count == link.Referenced.Count && link.Columns.All(column => table.IndexOf(column) >= 0) && link.Referenced.All(column => parent.IndexOf(column) >= 0));
+        _tables.Add(table);
+        _others.Remove(table.Shape);
     }
 
-    private static Reference WithNames(Reference reference, TableShape parent) => reference.Referenced.Count > 0 || !TableShape.IsSame(reference.Table, parent.Name) ? reference
-        : reference with { Referenced = [.. parent.Columns.Where(column => column.KeyPart > 0).OrderBy(column => column.KeyPart).Select(column => column.Name)] };
-
-    private static int FindNumbers(List<Member> members, Member member, string column, IReadOnlyCollection<(string Table, Reference Link)> known)
+    private void AddMembers(Func<TableShape, Reference?> find)
     {
-        if (member.Shape.Numbered is { } own && TableShape.IsSame(own, column) && (member.Link is null || !member.Link.Columns.Any(one => TableShape.IsSame(one, column)))) return members.IndexOf(member);
-        foreach (var link in member.Shape.References.Concat(known.Where(one => TableShape.IsSame(one.Table, member.Shape.Name)).Select(one => one.Link)))
+        foreach (var table in _others.ToArray())
+            if (find(table) is { } link)
+                Add(new MergedTable(table, IndexOf(link.Table), link));
+    }
+
+    private void AddDescendants()
+    {
+        for (var parent = 1; parent < _tables.Count; parent++)
+            AddMembers(table => LinkTo(table, parent));
+    }
+
+    private bool IsReferenced(TableShape table) =>
+        _links.Any(link => link.Table == table.Name && IndexOf(link.From) >= 0);
+
+    // Of several references to a table, the one that is named like the key or always has a value leads to the owner.
+    private Reference? LinkTo(TableShape table, int parent) =>
+        _links
+            .Where(link => link.From == table.Name && link.Table == _tables[parent].Shape.Name)
+            .OrderBy(link => !link.Columns.Any(column => TableShape.IsSame(column, Root.Columns[Key].Name)))
+            .ThenBy(link =>
+                !link.Columns.All(column =>
+                    table.Columns[table.IndexOf(column)] is { IsRequired: true } or { KeyPart: > 0 }
+                )
+            )
+            .FirstOrDefault();
+
+    // If the key is called 'id', so is the primary key of many tables that have nothing to do with it.
+    private Reference? LinkByName(TableShape table, bool isWholeKey)
+    {
+        var key = Root.Columns[Key].Name;
+        if (table.IndexOf(key) < 0 || TableShape.IsSame(table.Numbered, key))
+            return null;
+        var isKey = table.PrimaryKey is [var only] && TableShape.IsSame(only, key);
+        return isKey == isWholeKey ? new Reference(table.Name, [key], Root.Name, [key]) : null;
+    }
+
+    private IEnumerable<Reference> ReferencesOf(MergedTable table) =>
+        _links.Where(link => link.From == table.Shape.Name && IndexOf(link.Table) >= 0);
+
+    private MergedTable Describe(MergedTable table, int at)
+    {
+        var shape = table.Shape;
+        int[] numbers = [.. shape.Columns.Select(column => FindNumbers(at, column.Name, []))];
+        var own = shape.IndexOf(shape.Numbered) is >= 0 and var place && numbers[place] == at ? place : -1;
+        int[] ofGame =
+            at == 0 ? [Key]
+            : table.Parent == 0 ? [.. table.Link!.Columns.Select(shape.IndexOf)]
+            : [];
+        var keys = shape
+            .Indexes.Where(index => index.IsUnique)
+            .Select(index => index.Columns.Select(shape.IndexOf).ToArray());
+        return table with
         {
-            var at = link.Columns.ToList().FindIndex(one => TableShape.IsSame(one, column));
-            var other = members.FindIndex(one => TableShape.IsSame(one.Shape.Name, link.Table));
-            if (at < 0 || other < 0 || members[other].Shape.Numbered is not { } numbered || (members[other].Shape == member.Shape && TableShape.IsSame(numbered, column))) continue;
-            var named = WithNames(link, members[other].Shape);
-            if (at < named.Referenced.Count && TableShape.IsSame(named.Referenced[at], numbered)) return FindNumbers(members, members[other], numbered, known);
-        }
-        return -1;
+            Numbers = numbers,
+            OwnNumber = own,
+            Content =
+            [
+                .. Enumerable.Range(0, numbers.Length).Where(column => column != own && !ofGame.Contains(column)),
+            ],
+            Identity =
+                own < 0 && shape.Numbered is not null
+                    ? [shape.IndexOf(shape.Numbered)]
+                    : keys.FirstOrDefault(key => !key.Contains(own)) ?? [],
+            References = [.. ReferencesOf(table)],
+        };
     }
 
-    // A table may refer to itself.
-    private static void CheckCircles(List<Member> members)
+    private int FindNumbers(int at, string column, HashSet<(int, int)> visited)
     {
-        var (left, isDone) = (members.ConvertAll(member => member.Shape), false);
-        while (!isDone)
+        var shape = _tables[at].Shape;
+        if (!visited.Add((at, shape.IndexOf(column))))
+            return -1;
+        var refers = false;
+        foreach (var link in ReferencesOf(_tables[at]))
         {
-            var free = left.FindAll(table => !left.Exists(other => other != table && table.References.Any(reference => TableShape.IsSame(reference.Table, other.Name))));
-            isDone = free.Count == 0;
-            left.RemoveAll(free.Contains);
+            var part = link.Columns.ToList().FindIndex(one => TableShape.IsSame(one, column));
+            if (part < 0 || (link.Table == shape.Name && TableShape.IsSame(link.Referenced[part], column)))
+                continue;
+            refers = true;
+            if (FindNumbers(IndexOf(link.Table), link.Referenced[part], visited) is >= 0 and var found)
+                return found;
         }
-        if (left.Count > 0) throw new MergeException($"cannot be merged: its tables {string.Join(" and ", left.Select(table => table.Name))} refer to each other");
+        return !refers && TableShape.IsSame(shape.Numbered, column) ? at : -1;
     }
+
+    [GeneratedRegex(
+        "(^|_)(meta|metadata|schema|version|migrations|settings|config)(_|$)",
+        RegexOptions.IgnoreCase | RegexOptions.CultureInvariant
+    )]
+    private static partial Regex MetadataName();
 }

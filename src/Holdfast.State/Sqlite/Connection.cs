@@ -90,6 +90,31 @@ internal sealed class Connection : IDisposable
         return count;
     }
 
+    /// <summary>Makes an unknown name in double quotes an error. By default, SQLite takes it for a string.</summary>
+    public unsafe void RefuseQuotedStrings()
+    {
+        const int inStatements = 1013;
+        Check(Native.sqlite3_db_config(_handle.DangerousGetHandle(), inStatements, 0, null));
+    }
+
+    /// <summary>Reads the file of the database, or its log, through SQLite's descriptor: closing another one would drop its locks.</summary>
+    /// <returns>False if the file does not have all of these bytes.</returns>
+    public unsafe bool TryReadFile(bool isLog, long offset, Span<byte> bytes)
+    {
+        const int filePointer = 7, journalPointer = 28;
+        nint file = 0;
+        Check(Native.sqlite3_file_control(_handle.DangerousGetHandle(), 0, isLog ? journalPointer : filePointer, &file));
+        if (file == 0 || *(FileMethods**)file is null) return false;
+        fixed (byte* start = bytes) return (*(FileMethods**)file)->Read(file, start, bytes.Length, offset) == raw.SQLITE_OK;
+    }
+
+    /// <summary>Runs the first statement of a text and ignores the rest.</summary>
+    public void ExecuteFirst(string sql)
+    {
+        using var statement = Once(sql);
+        statement.Run();
+    }
+
     /// <summary>Replaces all pages of the database by those of another, in one transaction.</summary>
     public void ReplaceWith(Connection source)
     {

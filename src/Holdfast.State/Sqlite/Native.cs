@@ -40,6 +40,40 @@ internal static unsafe partial class Native
     [LibraryImport(Name), SuppressGCTransition]
     public static partial int sqlite3_column_bytes(nint statement, int column);
 
+    [LibraryImport(Name), SuppressGCTransition]
+    public static partial byte* sqlite3_column_text(nint statement, int column);
+
+    [LibraryImport(Name), SuppressGCTransition]
+    public static partial int sqlite3_bind_double(nint statement, int index, double value);
+
+    [LibraryImport(Name), SuppressGCTransition]
+    public static partial nint sqlite3_column_value(nint statement, int column);
+
+    [LibraryImport(Name), SuppressGCTransition]
+    public static partial int sqlite3_value_type(nint value);
+
+    [LibraryImport(Name), SuppressGCTransition]
+    public static partial long sqlite3_value_int64(nint value);
+
+    [LibraryImport(Name), SuppressGCTransition]
+    public static partial double sqlite3_value_double(nint value);
+
+    [LibraryImport(Name), SuppressGCTransition]
+    public static partial byte* sqlite3_value_blob(nint value);
+
+    [LibraryImport(Name), SuppressGCTransition]
+    public static partial int sqlite3_value_bytes(nint value);
+
+    [LibraryImport(Name), SuppressGCTransition]
+    public static partial int sqlite3_value_bytes16(nint value);
+
+    // Variadic in C. On Linux, x64 and arm64 pass its arguments like fixed ones.
+    [LibraryImport(Name)]
+    public static partial int sqlite3_db_config(nint database, int option, int value, int* result);
+
+    [LibraryImport(Name)]
+    public static partial int sqlite3_file_control(nint database, nint schema, int operation, nint* value);
+
     [LibraryImport(Name)]
     public static partial int sqlite3_step(nint statement);
 

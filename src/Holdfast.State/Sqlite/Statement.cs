@@ -8,6 +8,9 @@ internal sealed unsafe class Statement(Connection connection, sqlite3_stmt handl
     // Read once: the handle is held by this object and closed by it alone.
     private readonly nint _pointer = handle.DangerousGetHandle();
 
+    /// <summary>The statement for calls of <see cref="Native"/>.</summary>
+    public nint Pointer => _pointer;
+
     public Statement Bind(int index, long value)
     {
         connection.Check(Native.sqlite3_bind_int64(_pointer, index, value));
@@ -100,7 +103,12 @@ internal sealed unsafe class Statement(Connection connection, sqlite3_stmt handl
         return bytes is null ? default : new ReadOnlySpan<byte>(bytes, Native.sqlite3_column_bytes(_pointer, column));
     }
 
-    public string Text(int column) => System.Text.Encoding.UTF8.GetString(Bytes(column));
+    /// <summary>A value as text, whatever the encoding of the database.</summary>
+    public string Text(int column)
+    {
+        var text = Native.sqlite3_column_text(_pointer, column);
+        return text is null ? "" : System.Text.Encoding.UTF8.GetString(text, Native.sqlite3_column_bytes(_pointer, column));
+    }
 
     public string? TextOrNull(int column) => IsNull(column) ? null : Text(column);
 

@@ -49,7 +49,7 @@ public sealed class CopyArchiveTests : IDisposable
         ClusterMachine.Run("python3", "-c", Games, box.At("games/selfplay.db"));
         await SucceedAsync(hub, "pause", "merge");
         await ClusterFixture.JoinAsync(hub, box, "source");
-        await hub.UntilAsync(row => row.Trees is [{ State: "safe", Current: 1 }], "a copy");
+        await hub.UntilAsync(row => row.Trees.Any(tree => tree is { Node: "box", State: "safe", Current: 1 }), "a copy");
         var directory = Path.GetRelativePath(hub.At("copies"), Path.GetDirectoryName(Assert.Single(hub.FindCopies("selfplay.db")))!);
         await box.Daemon!.KillAsync();
         box.Configure(Shared.Replace(", share: games", "", StringComparison.Ordinal));
@@ -69,7 +69,7 @@ public sealed class CopyArchiveTests : IDisposable
         Assert.True(kills > 0, "no run was interrupted");
         Assert.Single(hub.FindCopies("selfplay.db"));
         await hub.StartAsync();
-        Assert.Equal("removing", Assert.Single((await hub.ReadAsync()).Trees).State);
+        Assert.Equal("removing", Assert.Single((await hub.ReadAsync()).Trees, tree => tree.Node == "box").State);
 
         Assert.Contains("selfplay.db", await SucceedAsync(hub, "ls", $"cold:archived/{directory}"), StringComparison.Ordinal);
         Assert.Contains("201 read now", await SucceedAsync(hub, "verify", "old", "--read"), StringComparison.Ordinal);

@@ -13,7 +13,7 @@ from pathlib import Path
 
 Column = dict[str, str]
 VERSION = "schema_version_that_added_it"
-NOT_OF_GAMES = ("schema_metadata", "orphaned_games", "holdfast_merged", "holdfast_references")
+NOT_OF_GAMES = ("schema_metadata", "orphaned_games")
 TRIGGER = """
     CREATE TRIGGER moves_on_{event} AFTER {event} ON games WHEN NEW.game_status = 'completed'
     BEGIN SELECT RAISE(ABORT, 'completed game without moves') WHERE NOT EXISTS (SELECT 1 FROM game_moves WHERE game_id = NEW.game_id); END
@@ -79,7 +79,7 @@ def read(paths: list[str]) -> None:
     for path in paths:
         db = sqlite3.connect(path)
         for (table,) in db.execute("SELECT name FROM sqlite_schema WHERE type = 'table'").fetchall():
-            if table in NOT_OF_GAMES:
+            if table in NOT_OF_GAMES or table.startswith("holdfast_"):
                 continue
             rows = db.execute(f"SELECT * FROM {table}")
             names = [column[0] for column in rows.description]

@@ -98,6 +98,25 @@ public sealed class ClusterViewTests
         Assert.StartsWith("nodes    1 of 1 online\nvanished games of spot 3 min ago; its copies are from 4 min ago\n", text, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public void The_balance_adds_up_and_names_the_machines_whose_games_wait()
+    {
+        var now = _time.GetUtcNow();
+        var balance = new ClusterBalanceRow
+        {
+            Job = "merge", Table = "games", Counted = now, Seen = 25, Merged = 10, Duplicates = 1, Rejected = 2, Removed = 3,
+            Waiting = 9,
+            Machines = [new() { Machine = "spot", Rows = 9, Reason = "a.db is locked", Since = now.AddHours(-2), Overdue = true }],
+        };
+
+        var text = Show(new ClusterRow { Node = "hub", Coordinator = true, Balances = [balance] });
+
+        Assert.Contains(
+            "25 games seen = 10 merged + 1 duplicate + 2 rejected + 3 removed by the application + 9 waiting",
+            text, StringComparison.Ordinal);
+        Assert.Contains("overdue  9 games of spot, for 2 h: a.db is locked", text, StringComparison.Ordinal);
+    }
+
     private ClusterNodeRow Node(string name, string state, int minutes) => new() { Id = name, Name = name, Role = "ephemeral", State = state, Seen = _time.GetUtcNow().AddMinutes(-minutes) };
 
     private string Show(ClusterRow cluster)

@@ -10,6 +10,7 @@ using Holdfast.Daemon.Environments;
 using Holdfast.Daemon.Environments.Platform;
 using Holdfast.Daemon.Jobs;
 using Holdfast.Daemon.Jobs.Logging;
+using Holdfast.Daemon.Jobs.Merging;
 using Holdfast.Daemon.Jobs.Running;
 using Holdfast.Daemon.Jobs.StoreAccess;
 using Holdfast.Daemon.Legacy.DataSync;
@@ -119,7 +120,11 @@ internal sealed record Services
     public async Task<ClusterRow> ReadClusterAsync(CancellationToken cancellation)
     {
         var cluster = await Cluster.ReadAsync(cancellation);
-        return cluster.Node is null ? cluster : cluster with { Jobs = await Status.ReadClusterJobsAsync(Gate.Daemon, IsStateHeld, cancellation) };
+        return cluster.Node is null ? cluster : cluster with
+        {
+            Jobs = await Status.ReadClusterJobsAsync(Gate.Daemon, IsStateHeld, cancellation),
+            Balances = [.. MergeRecord.ReadBalances(Config, cluster.Node, Time.GetUtcNow())],
+        };
     }
 
     /// <summary>Reads what the platform's files and containers say of its data.</summary>

@@ -71,7 +71,9 @@ internal sealed class ClusterService
         var runs = new CopyRuns(Config, Stores, CreateRunner);
         var isEphemeral = identity.Role == NodeRole.Ephemeral;
         var shares = Config.Stores.Where(store => store.Share is not null)
-            .Select(store => Watch(store, isEphemeral, Stores)).ToArray();
+            .Select(store => Watch(store, isEphemeral, Stores))
+            .Concat(SharedData.MergedShares(Config).Select(one => Watch(one.Store, isEphemeral, Stores, one.Filters)))
+            .ToArray();
         ClusterAgent? agent = null;
         var hosts = Config.Cluster.HostsFile is not { } file ? null : new HostShares(new HostShareServices
         {
@@ -155,9 +157,10 @@ internal sealed class ClusterService
         await agent.RunAsync(cancellation);
     }
 
-    private ShareWatch Watch(StoreConfig store, bool isEphemeral, StoreOpener stores) =>
+    private ShareWatch Watch(StoreConfig store, bool isEphemeral, StoreOpener stores, IReadOnlyList<string>? filters = null) =>
         new(store, store.IsEphemeral ?? isEphemeral, stores, Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(8)), Time, Log)
         {
+            OwnFilters = filters,
             Archived = (within, cancellation) => RemovalRuns.ListAsync(State, store.Name, Time.GetUtcNow() - within, cancellation),
         };
 

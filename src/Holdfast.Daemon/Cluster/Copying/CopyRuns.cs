@@ -1,5 +1,6 @@
 using Holdfast.Daemon.Configuration;
 using Holdfast.Daemon.Jobs;
+using Holdfast.Daemon.Jobs.Merging;
 using Holdfast.Daemon.Jobs.Running;
 using Holdfast.Daemon.Jobs.StoreAccess;
 using Holdfast.Engine.Abstractions;
@@ -49,6 +50,10 @@ internal sealed class CopyRuns(HoldfastConfig config, StoreOpener stores, Create
         try { return TreeCopies.Read(config.StateDirectory); }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException) { throw new JobException(e.Message); }
     }
+
+    /// <summary>Tells which versions of a copy have to be merged before they may be deleted.</summary>
+    public Func<TrashedVersion, bool>? AwaitsMerging(HeldCopy copy) =>
+        MergeRecord.FindHold(config, copy.Store, copy.Directory);
 
     /// <summary>Opens a copy for reading.</summary>
     /// <exception cref="StoreException">Its store is not there.</exception>
@@ -161,6 +166,7 @@ internal sealed class CopyRuns(HoldfastConfig config, StoreOpener stores, Create
             WholeEvery = rule?.WholeEvery ?? DefaultWholeEvery,
             MinDeltaSize = MinDeltaSize,
             HasPins = false,
+            AwaitsMerging = AwaitsMerging(copy),
             Conflict = ConflictRule.Overwrite,
             // A copy removes nothing for good, so no run needs approval.
             Guards = new GuardRules { MaxDelete = MassLimit.None, MaxOverwrite = MassLimit.None, AllowsEmptySource = true, MinFreePercent = store.MinFree },

@@ -60,6 +60,13 @@ internal sealed class ShareWatch : IWatchSource
     /// <summary>Files that were archived from the store lately, with their sizes.</summary>
     public Func<TimeSpan, CancellationToken, IAsyncEnumerable<(TreePath Path, long Size)>> Archived { get; init; } = static (_, _) => AsyncEnumerable.Empty<(TreePath, long)>();
 
+    /// <summary>Filters in place of those of the cluster, for a store of which only some files are shared.</summary>
+    public IReadOnlyList<string>? OwnFilters
+    {
+        get;
+        init => (field, _followed, _filters) = (value, value ?? [], Parse(value ?? []));
+    }
+
     /// <summary>Name of the share.</summary>
     public string Name => _store.Share!;
 
@@ -99,7 +106,7 @@ internal sealed class ShareWatch : IWatchSource
     /// <summary>Follows the rules of the cluster: what all of them leave out is not copied.</summary>
     public void Follow(IEnumerable<ReplicationRule> rules)
     {
-        var filters = ReplicationRule.FiltersFor(_store.Share!, rules);
+        var filters = OwnFilters ?? ReplicationRule.FiltersFor(_store.Share!, rules);
         if (filters.SequenceEqual(_followed, StringComparer.Ordinal)) return;
         _followed = filters;
         _filters = Parse(filters);
@@ -156,7 +163,7 @@ internal sealed class ShareWatch : IWatchSource
         var polling = new PollingWatcher(OpenAsync, IsEphemeral ? PollEphemeral : Poll, _time);
         if (!IsRemote)
             return await OwningWatcher.OpenAsync(_stores.Releases, _store.Name, OpenAsync,
-                async opened => opened.GetCapability<IWatchingStore>() is { } watching ? await watching.WatchAsync(FilterSet.Empty, cancellation) : polling, cancellation);
+                async opened => opened.GetCapability<IWatchingStore>() is { } watching ? await watching.WatchAsync(OwnFilters is null ? FilterSet.Empty : _filters, cancellation) : polling, cancellation);
         // A host that is away does not count as watched.
         await (await OpenAsync(cancellation)).DisposeAsync();
         return polling;

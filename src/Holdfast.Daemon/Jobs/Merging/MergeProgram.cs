@@ -65,41 +65,78 @@ public static class MergeProgram
     private static void Merge(MergeRequest request, List<MergeFile> files, bool isConfined, TextWriter output, TimeProvider time)
     {
         using var site = MergeSite.Open(request, isConfined);
-        var rule = new MergeRule(request.Table, request.Key, MergedName.Parse(request.Into)) { Where = request.Where };
-        // Somebody else's database of that name is taken over when the merged one is complete.
-        var isSame = request.From == request.To;
-        files.RemoveAll(file => (isSame && file.Path.Parent.IsRoot && rule.Into.Matches(file.Path.ToString())) || !site.IsDatabase(file));
+        var rule = new MergeRule(request.Table, request.Key, MergedName.Parse(request.Into))
+        {
+            Where = request.Where,
+            Tables = request.Tables,
+        };
+        var places = MergePlaces.Hold(site.To, site.Notes) with { Source = request.Source, Store = request.Store };
+        files.RemoveAll(file => !site.IsDatabase(file));
 #pragma warning disable RS0030 // merged databases get identities that were never used before
-        using var merger = new DatabaseMerger(rule, MergePlaces.Hold(site.To, site.Notes), request.IsPlan, () => Guid.NewGuid().ToString("D"), () => Say(output, CaptureAnswer.Beat));
+        using var merger = new DatabaseMerger(rule, places, request.IsPlan, () => Guid.NewGuid().ToString("D"), () => Say(output, CaptureAnswer.Beat));
 #pragma warning restore RS0030
+        Say(output, new MergeReport { Generation = merger.Generation }.Write());
+        if (request.Fetched is null && !request.IsPlan) merger.Begin(files.Select(file => file.Path).ToHashSet());
+        var newness = new Dictionary<MergeFile, long>();
         foreach (var file in files)
         {
             Say(output, CaptureAnswer.Beat);
             Read(site, file, time, source =>
             {
-                merger.Learn(source);
+                newness[file] = merger.Learn(Named(request, source));
                 return new MergeResult();
             });
         }
-        var rejected = 0;
-        foreach (var file in files)
+        var listed = 0;
+        foreach (var file in files.OrderByDescending(file => newness.GetValueOrDefault(file)))
         {
             Say(output, CaptureAnswer.Beat);
-            var result = Read(site, file, time, merger.Merge);
-            if (result.IsOther) continue;
-            Say(output, new MergeReport { Database = file.Path, Added = result.Added, Replaced = result.Replaced, Rejected = result.Rejected, Refused = merger.Rejected(file.Path).LongCount(row => !row.IsByRule), Problem = result.Problem, IsForeign = result.Problem is not null && site.IsForeign(file) }.Write());
-            foreach (var row in merger.Rejected(file.Path).Take(MaxRejected - rejected))
+            var (path, modified) = (request.Fetched?.Path ?? file.Path, 0L);
+            var result = Read(site, file, time, source =>
             {
-                Say(output, new MergeReport { Database = file.Path, Key = row.Key, Refused = row.IsByRule ? 0 : 1, Problem = row.Reason }.Write());
-                rejected++;
+                modified = Named(request, source).Modified;
+                return merger.Merge(Named(request, source));
+            });
+            var isForeign = result.Problem is not null && site.IsForeign(file);
+            Say(output, (ReportOf(result) with { Database = path, Modified = modified, IsForeign = isForeign }).Write());
+            foreach (var row in result.Rejected.OrderBy(row => row.IsByRule).Take(MaxRejected - listed))
+            {
+                Say(output, new MergeReport { Database = path, Key = row.Key, Refused = row.IsByRule ? 0 : 1, Problem = row.Reason }.Write());
+                listed++;
             }
         }
-        var known = files.Select(file => file.Path).ToHashSet();
-        foreach (var built in merger.Finish(known.Contains)) Say(output, new MergeReport { Merged = built.Name, Temporary = built.Temporary }.Write());
-        foreach (var (name, rows, empty) in merger.CountRows())
-            Say(output, new MergeReport { Merged = name, Rows = rows, Table = empty?.Table, Empty = empty?.Count ?? 0, Checked = empty?.Checked ?? 0 }.Write());
-        foreach (var (name, problem) in merger.FailedTargets) Say(output, new MergeReport { Merged = name, Problem = problem }.Write());
+        foreach (var merged in merger.Finish()) Say(output, ReportOf(merged).Write());
     }
+
+    private static MergeSource Named(MergeRequest request, MergeSource source) => request.Fetched is { } fetched
+        ? source with { Path = fetched.Path, Modified = fetched.Modified, IsEarlier = fetched.IsEarlier, Stamp = "" }
+        : source with { IsBesideMerged = request.From == request.To && source.Path.Parent.IsRoot };
+
+    private static MergeReport ReportOf(MergeResult result) => new()
+    {
+        Added = result.Added,
+        Replaced = result.Replaced,
+        Duplicates = result.Duplicates,
+        Rejected = result.Rejected.Count,
+        Refused = result.Rejected.Count(row => !row.IsByRule),
+        Waiting = result.Waiting,
+        LeftOut = [.. result.LeftOut.Select(rows => (rows.Table, rows.Rows, rows.Reason))],
+        Since = result.Since,
+        IsOther = result.IsOther,
+        Problem = result.Problem,
+    };
+
+    private static MergeReport ReportOf(MergedState merged) => new()
+    {
+        Merged = merged.Name,
+        Temporary = merged.Temporary,
+        Rows = merged.Rows,
+        Removed = merged.Removed,
+        Table = merged.Empty?.Table,
+        Empty = merged.Empty?.Count ?? 0,
+        Checked = merged.Empty?.Checked ?? 0,
+        Problem = merged.Problem,
+    };
 
     private static MergeResult Read(MergeSite site, MergeFile file, TimeProvider time, Func<MergeSource, MergeResult> work)
     {
@@ -109,8 +146,8 @@ public static class MergeProgram
             try { return ReadOnce(site, file, isInUse: tries > 1, time, work); }
             catch (MergeException failure) when (tries < MaxTries && failure.IsInUseNow) { }
             catch (CaptureException failure) when (tries < MaxTries && failure.Fault == CaptureFault.Busy) { }
-            catch (CaptureException failure) { return new MergeResult { Problem = failure.Message }; }
-            catch (MergeException failure) { return new MergeResult { Problem = failure.Message }; }
+            catch (CaptureException failure) { return new MergeResult { Problem = failure.Message, Waiting = null }; }
+            catch (MergeException failure) { return new MergeResult { Problem = failure.Message, Waiting = null }; }
         }
     }
 
@@ -123,6 +160,7 @@ public static class MergeProgram
         var isUnused = !isInUse && held.IsUnused();
         var source = new MergeSource(file.Path, $"{place}&{(isUnused ? "immutable=1" : "readonly_shm=1")}", age > Settled ? stamp : "")
         {
+            Modified = newest,
             IsUnused = isUnused ? () => held.IsUnused() && held.Stamp(out _) == stamp : null,
             // If that fails, the next try waits for the lock.
             IsCopiedIfLocked = !isInUse,

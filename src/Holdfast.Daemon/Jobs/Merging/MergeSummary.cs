@@ -13,16 +13,24 @@ internal sealed class MergeSummary(IReadOnlyList<MergeReport> reports)
     private const int UsualEmptyPercent = 1;
 
     /// <summary>Reports of whole databases that were merged.</summary>
-    private IReadOnlyList<MergeReport> Databases { get; } = [.. reports.Where(report => report is { Database: not null, Key: null })];
+    private IReadOnlyList<MergeReport> Databases { get; } = [.. reports.Where(report => report is { Database: not null, Key: null, IsOther: false })];
 
     /// <summary>Merged databases that could not be written.</summary>
-    private IReadOnlyList<MergeReport> Failed { get; } = [.. reports.Where(report => report is { Merged: not null, Problem: not null })];
+    private IReadOnlyList<MergeReport> Failed { get; } =
+        [.. reports.Where(report => report is { Merged: not null, Problem: not null }).DistinctBy(report => report.Merged)];
 
-    /// <summary>Merged databases that get their names now.</summary>
-    public IReadOnlyList<MergeReport> Built { get; } = [.. reports.Where(report => report is { Merged: not null, Temporary: not null })];
+    /// <summary>Number of rows in all merged databases; 0 when it is not known.</summary>
+    public long Rows => Counted.Sum(report => report.Rows!.Value);
 
-    /// <summary>Number of rows in all merged databases; 0 when it is not known. The databases of several stores are merged into the same ones.</summary>
-    private long Rows => reports.Where(report => report is { Merged: not null, Rows: not null }).GroupBy(report => report.Merged, StringComparer.Ordinal).Sum(same => same.Last().Rows!.Value);
+    /// <summary>Number of rows that the application has deleted from them.</summary>
+    public long Removed => Counted.Sum(report => report.Removed);
+
+    /// <summary>Whether the rows of all merged databases are known.</summary>
+    public bool IsCounted => Failed.Count == 0;
+
+    // The databases of several stores are merged into the same ones.
+    private IEnumerable<MergeReport> Counted => reports.Where(report => report is { Merged: not null, Rows: not null })
+        .GroupBy(report => report.Merged, StringComparer.Ordinal).Select(same => same.Last());
 
     /// <summary>Merged databases with rows to which nothing in their largest table refers.</summary>
     private IReadOnlyList<MergeReport> Incomplete { get; } =
@@ -32,7 +40,8 @@ internal sealed class MergeSummary(IReadOnlyList<MergeReport> reports)
     public IReadOnlyList<MergeReport> Rejected { get; } = [.. reports.Where(report => report.Key is not null)];
 
     /// <summary>Whether something could not be merged. Files that only have the name of a database are no failure.</summary>
-    public bool HasProblems => Failed.Count > 0 || Databases.Any(IsFailure);
+    public bool HasProblems =>
+        Failed.Count > 0 || Databases.Any(report => IsFailure(report) || report.Refused > 0);
 
     /// <summary>The counts: rows instead of files.</summary>
     public Tally Tally
@@ -61,8 +70,10 @@ internal sealed class MergeSummary(IReadOnlyList<MergeReport> reports)
             if (Tally.Replaces > 0) parts.Add($"{HumanFormat.Of(Tally.Replaces, "row")} replaced by more complete or newer ones");
             if (Rows > 0) parts.Add($"{HumanFormat.Of(Rows, "row")} merged in all");
             parts.AddRange(Incomplete.GroupBy(report => report.Table, StringComparer.Ordinal).Select(same => $"{HumanFormat.Count(same.Sum(report => report.Empty))} of the latest without {same.Key}"));
+            if (Removed > 0) parts.Add($"{HumanFormat.Count(Removed)} removed by the application");
             if (Tally.Skipped > 0) parts.Add($"{HumanFormat.Of(Tally.Skipped, "row")} rejected{WhyRejected}");
             if (Databases.FirstOrDefault(report => report.Problem is not null) is { } waiting) parts.Add($"{HumanFormat.Of(Databases.Count(report => report.Problem is not null), "database")} not merged, such as {waiting.Database}, which {waiting.Problem}");
+            else if (Failed is [var failed, ..]) parts.Add($"{failed.Merged} {failed.Problem}");
             return string.Join("; ", parts);
         }
     }
@@ -86,13 +97,28 @@ internal sealed class MergeSummary(IReadOnlyList<MergeReport> reports)
             "rows-incomplete", Severity.Warning, TreePath.From(report.Merged!), $"has no rows in {report.Table} for {HumanFormat.Count(report.Empty)} of the last {HumanFormat.Of(report.Checked, "merged row")}",
             "say with 'where' which rows are complete, or acknowledge this if it is intended"));
 
+    /// <summary>What people should know of the merged databases, and each table that is left out, once.</summary>
+    public IEnumerable<Finding> MergedFindings =>
+    [
+        .. IncompleteFindings,
+        .. Failed.Select(merged => new Finding(
+            "merged-database", Severity.Error, TreePath.From(merged.Merged!), merged.Problem!,
+            "correct the file, restore it from a copy, or move it away; the next run merges what the sources still have")),
+        .. Databases.SelectMany(report => report.LeftOut.Select(rows => (report.Database, rows)))
+            .GroupBy(one => one.rows.Table, StringComparer.OrdinalIgnoreCase)
+            .Select(same => new Finding(
+                "table-left-out", Severity.Info, TreePath.From($"table {string.Concat(same.Key.Where(c => c != '/' && !char.IsControl(c)))}"),
+                $"{HumanFormat.Of(same.Sum(one => one.rows.Rows), "row")} of {same.Key} not merged, in "
+                    + $"{HumanFormat.Of(same.Count(), "database")} such as {same.First().Database}: {same.First().rows.Reason}",
+                "these databases are not archived as merged. To decide which tables are merged, list them in 'tables'")),
+    ];
+
     /// <summary>What people should know of the databases of one store.</summary>
     /// <param name="job">The job.</param>
     public IEnumerable<Finding> Findings(string job)
     {
         foreach (var database in Databases.Where(report => report.Problem is not null))
             yield return new Finding("not-merged", Severity.Warning, database.Database!.Value, database.Problem!, "the other databases are merged. To leave this one out, add it to 'exclude'");
-        foreach (var merged in Failed) yield return new Finding("merged-database", Severity.Error, TreePath.From(merged.Merged!), merged.Problem!, "correct or move the file; its rows are merged by the next run");
         var refused = Rejected.Where(row => row.Refused > 0).ToList();
         if (refused.Count > 0)
             yield return new Finding("rows-rejected", Severity.Warning, TreePath.Root, $"{HumanFormat.Of(refused.Count, "row")} cannot be merged, for example {refused[0].Key} of {refused[0].Database}: {refused[0].Problem}", $"list them: holdfast plan {job}");

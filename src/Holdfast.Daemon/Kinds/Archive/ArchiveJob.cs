@@ -102,8 +102,7 @@ internal sealed class ArchiveJob(FindMerged? findMerged, CopyArchiver? copies) :
         var before = SourceRemoval.LatestMtime(run);
         var complete = await findMerged(
             consolidation,
-            entry =>
-                entry.Mtime < before && !IsMerged(entry.Path) && job.Filters.DecideFromRoot(entry.Path, false).Included,
+            entry => entry.Mtime < before && job.Filters.DecideFromRoot(entry.Path, false).Included,
             cancellation
         );
         return complete.Contains;

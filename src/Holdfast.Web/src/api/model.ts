@@ -12,6 +12,7 @@ export type Day = Plain<Schemas["DayRow"]>;
 export type DraftTest = Plain<Schemas["DraftTest"]>;
 export type DraftTestResult = Plain<Schemas["DraftTestResult"]>;
 export type DirectoryListing = Plain<Schemas["DirectoryListing"]>;
+export type ClusterBalance = Plain<Schemas["ClusterBalanceRow"]>;
 export type ClusterJob = Plain<Schemas["ClusterJobRow"]>;
 export type ClusterNode = Plain<Schemas["ClusterNodeRow"]>;
 export type ClusterTree = Plain<Schemas["ClusterTreeRow"]>;

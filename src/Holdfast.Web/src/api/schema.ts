@@ -1814,6 +1814,25 @@ export interface components {
             message: string;
             advice?: null | string;
         };
+        ClusterBalanceRow: {
+            job: string;
+            table: string;
+            /** Format: date-time */
+            counted: string;
+            /** Format: int64 */
+            seen: number;
+            /** Format: int64 */
+            merged: number;
+            /** Format: int64 */
+            duplicates: number;
+            /** Format: int64 */
+            rejected: number;
+            /** Format: int64 */
+            removed: number;
+            /** Format: int64 */
+            waiting: number;
+            machines: components["schemas"]["ClusterWaitingRow"][];
+        };
         ClusterCopyRow: {
             node: string;
             store: string;
@@ -1886,6 +1905,7 @@ export interface components {
             /** Format: int64 */
             bytes_at_risk: number;
             jobs: components["schemas"]["ClusterJobRow"][];
+            balances: components["schemas"]["ClusterBalanceRow"][];
             parts: components["schemas"]["ClusterPartRow"][];
         };
         ClusterStoreRow: {
@@ -1921,6 +1941,15 @@ export interface components {
             files: components["schemas"]["ClusterFileRow"][];
             holders: components["schemas"]["ClusterCopyRow"][];
             next: components["schemas"]["ClusterPlaceRow"][];
+        };
+        ClusterWaitingRow: {
+            machine: string;
+            /** Format: int64 */
+            rows?: null | number;
+            reason: string;
+            /** Format: date-time */
+            since: string;
+            overdue: boolean;
         };
         ConfigurationStatus: {
             state: string;

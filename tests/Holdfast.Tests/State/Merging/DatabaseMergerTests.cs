@@ -62,6 +62,7 @@ public sealed class DatabaseMergerTests : IDisposable
     [InlineData("TEXT", "INTEGER", "7", false)]
     [InlineData("BIGINT", "VARCHAR(9)", "'7'", true)]
     [InlineData("BIGINT", "VARCHAR(9)", "'7'", false)]
+    [InlineData("TEXT", "", "7", true)]
     [InlineData("BIGINT", "", "'7'", true)]
     [InlineData("BIGINT", "", "'7'", false)]
     public void Moves_belong_to_their_game_also_if_the_two_columns_have_different_types(string keyType, string referenceType, string reference, bool isIndexed)
@@ -78,23 +79,6 @@ public sealed class DatabaseMergerTests : IDisposable
         Assert.Equal(4, _lab.Merge().Added);
 
         Assert.Equal(["7 first", "7 second", "y other"], _lab.Query("all.db", "SELECT game_id || ' ' || move FROM moves ORDER BY 1"));
-    }
-
-    [Fact]
-    public void A_game_whose_moves_the_merged_database_cannot_relate_to_it_is_rejected_with_them()
-    {
-        _lab.Rule = new MergeRule("games", "game_id", MergedName.Parse("all.db"));
-        _lab.Open("a.db", schema: """
-            CREATE TABLE games (game_id TEXT PRIMARY KEY);
-            CREATE TABLE moves (game_id REFERENCES games, move TEXT);
-            INSERT INTO games VALUES ('7'), ('y');
-            INSERT INTO moves VALUES (7, 'first'), ('y', 'other');
-            """).Dispose();
-
-        _lab.Merge();
-
-        Assert.StartsWith("a.db 7: ", Assert.Single(_lab.Rejected), StringComparison.Ordinal);
-        Assert.Equal(["y"], _lab.Query("all.db", "SELECT game_id FROM games"));
     }
 
     [Theory]
@@ -201,8 +185,7 @@ public sealed class DatabaseMergerTests : IDisposable
         _lab.Merge();
         Assert.Equal(4, _lab.Rows["merged_hex8_2p.db"]);
 
-        // An earlier version of the program counts changes alone.
-        using (var merged = Connection.OpenForeign($"file:{_lab.To("merged_hex8_2p.db")}", null)) merged.Execute("UPDATE holdfast_merged SET changes = changes + 1; DELETE FROM moves WHERE game_id = '4'; DELETE FROM games WHERE game_id = '4'");
+        using (var merged = Connection.OpenForeign($"file:{_lab.To("merged_hex8_2p.db")}", null)) merged.Execute("DELETE FROM moves WHERE game_id = '4'; DELETE FROM games WHERE game_id = '4'");
         _lab.Create("c.db", 5, new Game("6", 5));
         _lab.Merge();
         Assert.Equal(4, _lab.Rows["merged_hex8_2p.db"]);
@@ -232,7 +215,6 @@ public sealed class DatabaseMergerTests : IDisposable
         _lab.Open("no-board.db", schema: "CREATE TABLE games (game_id TEXT PRIMARY KEY, num_players)").Dispose();
         _lab.Open("not-unique.db", schema: "CREATE TABLE games (game_id TEXT, board_type, num_players)").Dispose();
         _lab.Open("other.db", schema: "CREATE TABLE files (name)").Dispose();
-        _lab.Open("circle.db", schema: "CREATE TABLE games (game_id TEXT PRIMARY KEY, board_type, num_players, last REFERENCES moves(id)); CREATE TABLE moves (id INTEGER PRIMARY KEY, game_id REFERENCES games)").Dispose();
         File.WriteAllBytes(_lab.From("encrypted.db"), [.. Enumerable.Range(0, 8192).Select(i => (byte)(i * 31))]);
         using (var damaged = _lab.Open("damaged.db")) damaged.Add([.. Enumerable.Range(0, 500).Select(i => new Game($"d{i}", 5))]);
         using (var file = File.OpenWrite(_lab.From("damaged.db")))
@@ -249,7 +231,6 @@ public sealed class DatabaseMergerTests : IDisposable
         Assert.Equal("has no column game_id in its table games", _lab.Results["no-column.db"].Problem);
         Assert.Equal("has no column board_type in its table games, which the name of the merged database needs", _lab.Results["no-board.db"].Problem);
         Assert.Contains("has to be the primary key or unique", _lab.Results["not-unique.db"].Problem, StringComparison.Ordinal);
-        Assert.Equal("cannot be merged: its tables games and moves refer to each other", _lab.Results["circle.db"].Problem);
         Assert.Equal("is encrypted, or not an SQLite database", _lab.Results["encrypted.db"].Problem);
         Assert.StartsWith("is damaged: ", _lab.Results["damaged.db"].Problem, StringComparison.Ordinal);
         Assert.Equal(["1"], _lab.Query("merged_hex8_2p.db", "SELECT game_id FROM games WHERE game_id = '1'"));
@@ -257,6 +238,7 @@ public sealed class DatabaseMergerTests : IDisposable
 
     [Theory]
     [InlineData("status == completed AND", "syntax error")]
+    [InlineData("\"staus\" <> 0", "no such column: staus")]
     [InlineData("missing > 5", "no such column: missing")]
     public void A_condition_that_is_no_SQL_is_reported(string condition, string reason)
     {
@@ -288,7 +270,7 @@ public sealed class DatabaseMergerTests : IDisposable
     }
 
     [Fact]
-    public void A_database_of_that_name_that_was_there_before_is_replaced_by_one_with_all_its_games()
+    public void A_database_of_that_name_that_was_there_before_keeps_its_games_and_gets_the_others()
     {
         using (var old = new GameDatabase(_lab.To("merged_hex8_2p.db"), 2)) old.Add(new Game("old", 0) { Status = "active" }, new Game("both", 9));
         _lab.Rule = _lab.Rule with { Where = "status = 'completed'" };
@@ -344,14 +326,13 @@ public sealed class DatabaseMergerTests : IDisposable
     }
 
     [Fact]
-    public void Rows_that_an_application_numbers_itself_are_found_within_a_day()
+    public void Rows_that_an_application_numbers_itself_are_found()
     {
         using var database = _lab.Open("a.db", schema: "CREATE TABLE games (id INTEGER PRIMARY KEY, game_id TEXT UNIQUE, board_type, num_players)");
         database.Connection.Execute("WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < 6000) INSERT INTO games SELECT 2 * i, 'g' || i, 'hex8', 2 FROM n");
         Assert.Equal(6000, _lab.Merge().Added);
 
         database.Connection.Execute("INSERT INTO games VALUES (3, 'between', 'hex8', 2)");
-        _lab.Time.Advance(TimeSpan.FromDays(1));
 
         Assert.Equal((1, null), (_lab.Merge().Added, _lab.Results["a.db"].Problem));
         Assert.Equal(["6001"], _lab.Query("merged_hex8_2p.db", "SELECT count(*) FROM games WHERE game_id IS NOT NULL"));
@@ -363,8 +344,9 @@ public sealed class DatabaseMergerTests : IDisposable
         _lab.Rule = _lab.Rule with { Where = "status = 'completed'" };
         _lab.Create("a.db", 3, new Game("1", 5) { Status = "active" });
 
-        Assert.Equal(1, _lab.Merge().Rejected);
+        _lab.Merge();
 
+        Assert.Single(_lab.Rejected);
         Assert.Empty(Directory.GetFiles(_lab.To("")));
     }
 

@@ -37,6 +37,8 @@ internal sealed class MergeFixture : IDisposable
 
     public string From(string name) => Path.Combine(_directory.FullName, "from", name);
 
+    public string Notes(string name) => Path.Combine(_directory.FullName, "notes", name);
+
     public string To(string name) => Path.Combine(_directory.FullName, "to", name);
 
     public GameDatabase Open(string name, int version = GameDatabase.Versions, string journal = "delete", string? schema = null) => new(From(name), version, journal, schema);
@@ -54,16 +56,26 @@ internal sealed class MergeFixture : IDisposable
             () => string.Create(CultureInfo.InvariantCulture, $"id-{++_ids}"), Beat) { Time = Time };
         var names = Directory.GetFiles(From("")).Select(file => Path.GetFileName(file)!).Where(name => !name.EndsWith("-wal", StringComparison.Ordinal) && !name.EndsWith("-shm", StringComparison.Ordinal)).Order(StringComparer.Ordinal);
         var sources = (order?.Invoke(names) ?? names).Select(Source).ToList();
-        foreach (var source in sources) merger.Learn(source);
-        foreach (var source in sources) Results[source.Path.ToString()] = merger.Merge(source);
-        var complete = merger.Finish(path => File.Exists(From(path.ToString())));
-        var counted = merger.CountRows().ToList();
-        Rows = counted.ToDictionary(one => one.Name, one => one.Rows);
-        Empty = [.. counted.Select(one => one.Empty).OfType<EmptyRows>()];
-        foreach (var built in complete) File.Move(To(built.Temporary), To(built.Name), overwrite: built.Replaces);
-        foreach (var (name, problem) in merger.FailedTargets) FailedTargets[name] = problem;
-        Rejected = [.. sources.SelectMany(source => merger.Rejected(source.Path)).Select(row => $"{row.Database} {row.Key}: {row.Reason}")];
-        return new MergeResult { Added = Results.Values.Sum(one => one.Added), Replaced = Results.Values.Sum(one => one.Replaced), Rejected = Results.Values.Sum(one => one.Rejected) };
+        merger.Begin(sources.Select(source => source.Path).ToHashSet());
+        foreach (var source in sources.OrderByDescending(merger.Learn).ToList()) Results[source.Path.ToString()] = merger.Merge(source);
+        var states = merger.Finish();
+        Rows = states.Where(one => one.Rows is not null).ToDictionary(one => one.Name, one => one.Rows!.Value);
+        Removed = states.Sum(one => one.Removed);
+        Empty = [.. states.Select(one => one.Empty).OfType<EmptyRows>()];
+        foreach (var built in states.Where(one => one.Temporary is not null)) File.Move(To(built.Temporary!), To(built.Name));
+        foreach (var failed in states.Where(one => one.Problem is not null)) FailedTargets[failed.Name] = failed.Problem!;
+        Rejected = [.. Results.SelectMany(one => one.Value.Rejected.Select(row => $"{one.Key} {row.Key}: {row.Reason}")).Order(StringComparer.Ordinal)];
+        return new MergeResult { Added = Results.Values.Sum(one => one.Added), Replaced = Results.Values.Sum(one => one.Replaced), Duplicates = Results.Values.Sum(one => one.Duplicates) };
+    }
+
+    /// <summary>Games that the application has deleted, as the last run counted them.</summary>
+    public long Removed { get; private set; }
+
+    /// <summary>Runs statements in a database, as an application would.</summary>
+    public static void Execute(string file, string sql)
+    {
+        using var database = Connection.OpenForeign($"file:{file}", null);
+        database.Execute($"PRAGMA synchronous = OFF; {sql}");
     }
 
     public IReadOnlyList<string> Rejected { get; private set; } = [];
@@ -78,7 +90,7 @@ internal sealed class MergeFixture : IDisposable
             Assert.Equal(["ok"], database.Column("PRAGMA integrity_check"));
             Assert.Empty(database.Column("PRAGMA foreign_key_check"));
             text.AppendLine(Path.GetFileName(file));
-            foreach (var table in TableShape.ReadAll(database, "main").Where(table => !table.Name.StartsWith("holdfast_", StringComparison.Ordinal)).OrderBy(table => table.Name, StringComparer.Ordinal))
+            foreach (var table in TableShape.ReadAll(database).OrderBy(table => table.Name, StringComparer.Ordinal))
             {
                 var columns = table.Columns.Select(column => column.Name).Where(name => name is not ("id" or "previous")).Order(StringComparer.Ordinal);
                 var row = string.Join(" || ", columns.Select(column => $"CASE WHEN {column} IS NULL THEN '' ELSE ' {column}=' || quote({column}) END"));
@@ -99,7 +111,7 @@ internal sealed class MergeFixture : IDisposable
 
     private MergeSource Source(string name)
     {
-        static string Stamp(string file) => File.Exists(file) ? string.Create(CultureInfo.InvariantCulture, $"{new FileInfo(file).Length} {File.GetLastWriteTimeUtc(file).Ticks}") : "";
+        static string Stamp(string file) => File.Exists(file) ? string.Create(CultureInfo.InvariantCulture, $"{System.IO.Hashing.XxHash3.HashToUInt64(File.ReadAllBytes(file))}") : "";
         return new MergeSource(TreePath.From(name), $"file:{From(name)}?mode=ro", $"{Stamp(From(name))} {Stamp(From(name + "-wal"))}");
     }
 }

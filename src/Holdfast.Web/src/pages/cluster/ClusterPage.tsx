@@ -7,6 +7,7 @@ import { Notice } from "../../components/Notice";
 import { Page } from "../../components/Page";
 import { QueryResult } from "../../components/QueryResult";
 import layout from "../../components/layout.module.css";
+import { BalanceCard } from "./BalanceCard";
 import { JobTable } from "./JobTable";
 import { NodeTable } from "./NodeTable";
 import { PartTable } from "./PartTable";
@@ -19,7 +20,7 @@ export default function ClusterPage(): ReactNode {
   return (
     <Page title="Cluster" lead="The machines of the cluster, what they share, files with too few copies, and what its jobs did last.">
       <QueryResult of={cluster} what="the cluster">
-        {({ node, coordinator, problem, nodes, trees, jobs, parts }) =>
+        {({ node, coordinator, problem, nodes, trees, jobs, parts, balances }) =>
           node === undefined ? (
             <Notice icon={IconServer} title="No cluster">
               This machine belongs to no cluster. The command holdfast cluster init creates one, holdfast cluster join lets it join one.
@@ -27,6 +28,9 @@ export default function ClusterPage(): ReactNode {
           ) : (
             <div className={layout.stack}>
               <RiskList problem={problem} shares={trees} />
+              {balances.map((balance) => (
+                <BalanceCard key={balance.job} balance={balance} />
+              ))}
               {jobs.length > 0 && (
                 <Card title="Jobs" isFull>
                   <JobTable jobs={jobs} />

@@ -1,0 +1,189 @@
+using Holdfast.Adapters.Merging;
+using Holdfast.Engine.Cluster;
+using Holdfast.Engine.Model;
+
+namespace Holdfast.Daemon.Jobs.Merging;
+
+/// <summary>Collects the <see cref="MergeRecord"/> of a run, beginning with that of the run before.</summary>
+internal sealed class MergeBalance(MergeRecord? before, TimeProvider time)
+{
+    private readonly Dictionary<string, FileRecord> _files = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, DateTimeOffset> _fetched = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, List<long>> _versions = new(StringComparer.Ordinal);
+    private readonly HashSet<string> _kept = new(StringComparer.Ordinal);
+    private readonly List<WaitingRows> _waiting = [];
+    private Dictionary<string, FileRecord> _known = before?.Files ?? [];
+    private string _generation = before?.Generation ?? "";
+
+    /// <summary>Forgets what was merged if the process that merges has.</summary>
+    public void Begin(string generation)
+    {
+        if (generation != _generation)
+            (_known, _generation) = ([], generation);
+    }
+
+    /// <summary>Keeps the records of a store or copy that cannot be read now.</summary>
+    public void Keep(string place) => _kept.Add(place);
+
+    public void KeepFetched() => _kept.UnionWith(before?.Fetched.Keys.AsEnumerable() ?? []);
+
+    /// <summary>Notes that all of a copy elsewhere was read.</summary>
+    public void Reach(string directory, DateTimeOffset began) => _fetched[directory] = began;
+
+    /// <summary>
+    /// Notes that a copy elsewhere cannot be read. Nothing waits if it cannot have changed since it was.
+    /// </summary>
+    public void Miss(AbsentCopy copy, string cause)
+    {
+        Keep(copy.Directory);
+        if (_known.Count > 0 && before!.Fetched.TryGetValue(copy.Directory, out var read) && read > copy.Changed)
+            _fetched[copy.Directory] = read;
+        else
+            Wait(
+                TreePath.From(copy.Directory),
+                isCopy: true,
+                null,
+                $"has no copy on this machine, and cannot be fetched: {cause}"
+            );
+    }
+
+    /// <summary>Whether a later state of a file was merged from another place. Its record is then kept.</summary>
+    public bool HasNewer(TreePath path, string place, long modified)
+    {
+        if (Find(path) is not { IsOpen: false } known || known.Place == place || known.Modified <= modified)
+            return false;
+        _files[MergeRecord.KeyOf(path)] = known;
+        return true;
+    }
+
+    /// <summary>Keeps the record of a file elsewhere if it has not changed.</summary>
+    public bool TryKeep(TreePath path, string place, long modified)
+    {
+        if (Find(path) is not { IsOpen: false } known || known.Modified != modified)
+            return false;
+        _files[MergeRecord.KeyOf(path)] = known with { Place = place };
+        return true;
+    }
+
+    /// <summary>Enters what became of a database.</summary>
+    public void Add(string place, MergeReport report, bool isCopy)
+    {
+        var (path, isMerged) = (report.Database!.Value, report.Problem is null || report.IsForeign);
+        var known = Find(path);
+        var hasRows = !report.IsOther && !report.IsForeign;
+        var since =
+            hasRows ? report.Since
+            : known is { IsOther: true } ? known.Modified
+            : report.Modified;
+        MergedSpan[] spans =
+        [
+            .. (known?.Merged ?? []).Where(span => !isMerged || span.From < since || span.Until > report.Modified),
+        ];
+        _files[MergeRecord.KeyOf(path)] = new FileRecord(
+            place,
+            report.Modified,
+            isMerged ? [.. spans, new MergedSpan(since, report.Modified)] : spans
+        )
+        {
+            IsOther = !hasRows,
+            IsOpen = !isMerged || report.Refused > 0,
+            Duplicates = report.Duplicates,
+            Rejected = report.Rejected,
+        };
+        if (!isMerged)
+            Wait(path, isCopy, report.Waiting, report.Problem!);
+    }
+
+    /// <summary>Notes that a version exists.</summary>
+    /// <returns>Whether it needs no merging.</returns>
+    public bool HasVersion(TreePath path, long modified)
+    {
+        var key = MergeRecord.KeyOf(path);
+        _versions.TryAdd(key, []);
+        _versions[key].Add(modified);
+        if (!_files.ContainsKey(key) && Find(path) is { } gone)
+            _files[key] = gone with { Duplicates = 0, Rejected = 0 };
+        return Find(path)?.Covers(modified) == true;
+    }
+
+    /// <summary>Enters what became of a version.</summary>
+    /// <returns>Whether it may expire now.</returns>
+    public bool AddVersion(FetchedFile file, MergeReport report)
+    {
+        if (report.Problem is not null || report.Refused > 0)
+        {
+            var reason =
+                $"has an earlier version that {report.Problem ?? "has rows which the merged database refuses"}";
+            Wait(
+                file.Path,
+                isCopy: true,
+                report.Problem is null ? report.Refused : report.Waiting,
+                reason,
+                $" {file.Modified}"
+            );
+            return false;
+        }
+        var known = Find(file.Path) ?? new FileRecord("", 0, []);
+        _files[MergeRecord.KeyOf(file.Path)] = known with
+        {
+            Merged = [.. known.Merged, new MergedSpan(file.Modified, file.Modified)],
+        };
+        return true;
+    }
+
+    /// <summary>Enters rows that wait. The path of a copy begins with the directories <c>NODE.ID/SHARE</c>.</summary>
+    public void Wait(TreePath path, bool isCopy, long? rows, string reason, string version = "")
+    {
+        var (subject, parts) = (MergeRecord.KeyOf(path) + version, path.ToString().Split('/', 3));
+        var since = before?.Waiting.FirstOrDefault(one => one.Subject == subject)?.Since ?? time.GetUtcNow();
+        _waiting.Add(
+            isCopy && parts is [var node, var tree, ..]
+                ? new WaitingRows(subject, MachineOf(node, tree), rows, $"{parts[^1]} {reason}", since)
+                : new WaitingRows(subject, null, rows, $"{path} {reason}", since)
+        );
+    }
+
+    public MergeRecord End(string rule, MergeSummary summary)
+    {
+        foreach (var (key, file) in _known.Where(one => _kept.Contains(one.Value.Place)))
+            _files.TryAdd(key, file);
+        var files = _files.ToDictionary(
+            one => one.Key,
+            one => _kept.Count > 0 ? one.Value : Trim(one.Value, _versions.GetValueOrDefault(one.Key) ?? []),
+            StringComparer.Ordinal
+        );
+        var most = Math.Max(before?.Most ?? 0, summary.Rows + summary.Removed);
+        return new MergeRecord(
+            MergeRecord.CurrentVersion,
+            rule,
+            _generation,
+            time.GetUtcNow(),
+            summary.Rows,
+            summary.Removed,
+            most,
+            files,
+            _fetched,
+            _waiting
+        );
+    }
+
+    private static FileRecord Trim(FileRecord file, List<long> versions) =>
+        file with
+        {
+            Merged =
+            [
+                .. file.Merged.Where(span =>
+                    versions.Append(file.Modified).Any(one => span.From <= one && one <= span.Until)
+                ),
+            ],
+        };
+
+    // Data that a node reads over SSH is that of the host.
+    private static string MachineOf(string node, string tree) =>
+        HostTree.ShareOf(tree) is var share && share != tree ? tree[(share.Length + 1)..]
+        : node.LastIndexOf('.') is > 0 and var end ? node[..end]
+        : node;
+
+    private FileRecord? Find(TreePath path) =>
+        _files.GetValueOrDefault(MergeRecord.KeyOf(path)) ?? _known.GetValueOrDefault(MergeRecord.KeyOf(path));
+}

@@ -1,0 +1,201 @@
+using System.Text.Json;
+using System.Text.Json.Serialization;
+using Holdfast.Contracts.Commands;
+using Holdfast.Daemon.Configuration;
+using Holdfast.Engine.Abstractions;
+using Holdfast.Engine.Model;
+using Holdfast.State;
+using Holdfast.State.Merging;
+
+namespace Holdfast.Daemon.Jobs.Merging;
+
+/// <summary>A range of modification times of a file, in nanoseconds by the clock of its machine.</summary>
+internal sealed record MergedSpan(long From, long Until);
+
+/// <summary>A file that may be a database, as the last run left it.</summary>
+/// <param name="Place">The store that it was read from, or the directory of the copy that was fetched.</param>
+/// <param name="Modified">When it was last modified.</param>
+/// <param name="Merged">Its versions that need no merging: they were merged, or a later state of them was.</param>
+internal sealed record FileRecord(string Place, long Modified, IReadOnlyList<MergedSpan> Merged)
+{
+    public bool IsOther { get; init; }
+
+    public long Duplicates { get; init; }
+
+    public long Rejected { get; init; }
+
+    /// <summary>Whether it must be read again although it has not changed.</summary>
+    public bool IsOpen { get; init; }
+
+    public bool Covers(long modified) => Merged.Any(span => span.From <= modified && modified <= span.Until);
+}
+
+/// <summary>Rows that are not merged yet.</summary>
+/// <param name="Subject">The database, version or copy that has them.</param>
+/// <param name="Machine">Where they come from; null for this machine.</param>
+/// <param name="Rows">Their number; null if it is not known.</param>
+/// <param name="Reason">Why they wait.</param>
+/// <param name="Since">When a run first found them waiting.</param>
+internal sealed record WaitingRows(string Subject, string? Machine, long? Rows, string Reason, DateTimeOffset Since)
+{
+    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(15);
+
+    public bool IsOverdue(DateTimeOffset now) => now - Since > Patience;
+}
+
+[JsonSourceGenerationOptions(
+    PropertyNamingPolicy = JsonKnownNamingPolicy.SnakeCaseLower,
+    RespectNullableAnnotations = true,
+    RespectRequiredConstructorParameters = true
+)]
+[JsonSerializable(typeof(MergeRecord))]
+internal sealed partial class MergeRecordJson : JsonSerializerContext;
+
+/// <summary>
+/// The result of the last run of a job that merges databases: its balance, and which versions of copies are merged. A
+/// record that is lost, damaged or from a newer version counts as none: all versions then stay, and are read again.
+/// </summary>
+/// <param name="Version">Version of the format.</param>
+/// <param name="Rule">What was merged.</param>
+/// <param name="Generation">That of the notes of the process that merges.</param>
+/// <param name="Counted">When the run ended.</param>
+/// <param name="Merged">Rows in the merged databases.</param>
+/// <param name="Removed">Rows that the application has deleted from them.</param>
+/// <param name="Most">
+/// The highest sum of these two so far. It falls only if a merged database is lost or rolled back.
+/// </param>
+/// <param name="Files">The files, by <see cref="KeyOf"/>.</param>
+/// <param name="Fetched">When the copies that are not on this machine were last read, by their directories.</param>
+/// <param name="Waiting">What is not merged yet.</param>
+internal sealed record MergeRecord(
+    int Version,
+    string Rule,
+    string Generation,
+    DateTimeOffset Counted,
+    long Merged,
+    long Removed,
+    long Most,
+    Dictionary<string, FileRecord> Files,
+    Dictionary<string, DateTimeOffset> Fetched,
+    IReadOnlyList<WaitingRows> Waiting
+)
+{
+    public const int CurrentVersion = 1;
+
+    /// <summary>The directory in the state directory that has records and notes.</summary>
+    public const string Directory = "merged";
+
+    /// <summary>No database is smaller.</summary>
+    public const int MinDatabase = 512;
+
+    public static string KeyOf(TreePath path) => path.Utf8 ?? $"/{Convert.ToBase64String(path.Bytes)}";
+
+    public static MergeRule RuleOf(JobConfig job)
+    {
+        var options = job.OptionsOf<ConsolidateOptions>();
+        var (table, key) = MergeRule.ParseKey(options.Key);
+        return new MergeRule(table, key, MergedName.Parse(options.Into))
+        {
+            Where = options.Where,
+            Tables = options.Tables.Count > 0 ? options.Tables : null,
+        };
+    }
+
+    public static MergeRecord? Read(HoldfastConfig config, JobConfig job)
+    {
+        try
+        {
+            var record = CheckedJson.Read(File.ReadAllBytes(FileOf(config, job)), MergeRecordJson.Default.MergeRecord);
+            return record?.Version == CurrentVersion && record.Rule == RuleOf(job).Text ? record : null;
+        }
+        catch (Exception e) when (e is IOException or JsonException or UnauthorizedAccessException)
+        {
+            return null;
+        }
+    }
+
+    /// <summary>Whether a version of a file in a copy may be a database that the job merges.</summary>
+    public static bool MayBeMerged(JobConfig job, TrashedVersion version) =>
+        version is { Was: { IsFile: true, Size: >= MinDatabase }, WasDamaged: false }
+        && job.Filters.DecideFromRoot(version.Path, false).Included;
+
+    /// <summary>The path of a file of a copy in the store around it.</summary>
+    public static TreePath PathIn(string directory, TreePath path) =>
+        TreePath.FromBytes([.. System.Text.Encoding.UTF8.GetBytes($"{directory}/"), .. path.Bytes]);
+
+    /// <summary>
+    /// Tells which versions of a copy have to be merged before they may be deleted; null if no job merges it.
+    /// </summary>
+    public static Func<TrashedVersion, bool>? FindHold(HoldfastConfig config, string store, string directory)
+    {
+        var jobs = config
+            .Jobs.Where(job => job.Kind == JobKind.Consolidate && MergesCopy(job))
+            .Select(job => (Job: job, Record: new Lazy<MergeRecord?>(() => Read(config, job))))
+            .ToList();
+        return jobs.Count == 0
+            ? null
+            : version =>
+                jobs.Exists(one =>
+                    MayBeMerged(one.Job, version)
+                    && one.Record.Value?.Files.GetValueOrDefault(KeyOf(PathIn(directory, version.Path)))
+                        ?.Covers(version.Was!.Mtime) != true
+                );
+
+        bool MergesCopy(JobConfig job) =>
+            SharedData.CopiesOf(config, job) is var (share, stores)
+            && stores.Any(one => one.Name == store)
+            && directory.Split('/') is [var node, var tree]
+            && SharedData.IsCopy(share, node, tree);
+    }
+
+    /// <summary>The balances of all jobs that have run. <paramref name="node"/> is the name of this machine.</summary>
+    public static IEnumerable<ClusterBalanceRow> ReadBalances(HoldfastConfig config, string node, DateTimeOffset now) =>
+        config
+            .Jobs.Where(job => job.Kind == JobKind.Consolidate)
+            .Select(job => Read(config, job)?.BalanceOf(job, node, now))
+            .OfType<ClusterBalanceRow>();
+
+    public void Write(HoldfastConfig config, JobConfig job) =>
+        AtomicFile.Write(
+            FileOf(config, job),
+            CheckedJson.Write(this, MergeRecordJson.Default.MergeRecord),
+            UnixFileMode.UserRead | UnixFileMode.UserWrite
+        );
+
+    private static string FileOf(HoldfastConfig config, JobConfig job) =>
+        Path.Combine(config.StateDirectory, Directory, $"{job.Name} balance.json");
+
+    private ClusterBalanceRow BalanceOf(JobConfig job, string node, DateTimeOffset now)
+    {
+        var (duplicates, rejected, waiting) = (
+            Files.Values.Sum(file => file.Duplicates),
+            Files.Values.Sum(file => file.Rejected),
+            Waiting.Sum(one => one.Rows ?? 0)
+        );
+        return new ClusterBalanceRow
+        {
+            Job = job.Name,
+            Table = RuleOf(job).Table,
+            Counted = Counted,
+            Seen = Merged + duplicates + rejected + Removed + waiting,
+            Merged = Merged,
+            Duplicates = duplicates,
+            Rejected = rejected,
+            Removed = Removed,
+            Waiting = waiting,
+            Machines =
+            [
+                .. Waiting
+                    .OrderBy(one => one.Since)
+                    .Select(one => new ClusterWaitingRow
+                    {
+                        Machine = one.Machine ?? node,
+                        Rows = one.Rows,
+                        Reason = one.Reason,
+                        Since = one.Since,
+                        Overdue = one.IsOverdue(now),
+                    }),
+            ],
+        };
+    }
+}

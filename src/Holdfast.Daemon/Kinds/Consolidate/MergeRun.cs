@@ -1,0 +1,556 @@
+using Holdfast.Adapters.Captures;
+using Holdfast.Adapters.Merging;
+using Holdfast.Daemon.Configuration;
+using Holdfast.Daemon.Jobs.Merging;
+using Holdfast.Daemon.Jobs.Running;
+using Holdfast.Daemon.Jobs.StoreAccess;
+using Holdfast.Engine.Abstractions;
+using Holdfast.Engine.Cluster;
+using Holdfast.Engine.Model;
+using Holdfast.Engine.Running;
+using Holdfast.Formatting;
+
+namespace Holdfast.Daemon.Kinds.Consolidate;
+
+/// <summary>
+/// One run of a job that merges databases: those in local stores, then those that are only elsewhere in the cluster,
+/// then the versions of those that were replaced before they were merged.
+/// </summary>
+internal sealed class MergeRun(
+    HoldfastConfig config,
+    IStateDb state,
+    StoreOpener stores,
+    MergeProcess process,
+    JobRun run,
+    IStore to,
+    TimeProvider time
+)
+{
+    private const int MaxListed = 1000;
+    private const int MaxFailedVersions = 3;
+
+    // No store has this name. Notes about fetched databases are kept under it.
+    private const string Elsewhere = "*";
+    private readonly JobConfig _job = run.Job;
+    private readonly bool _isPlan = run.Record.Trigger == RunTrigger.Plan;
+    private readonly MergeBalance _balance = new(MergeRecord.Read(config, run.Job), time);
+    private readonly List<MergeReport> _reports = [];
+    private readonly List<Finding> _findings = [];
+    private readonly List<Outcome> _outcomes = [];
+
+    public FindAbsentCopies? FindAbsent { get; init; }
+
+    public static string MakeDirectory(HoldfastConfig config, string name)
+    {
+        const UnixFileMode ownerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute;
+        var parent = Directory.CreateDirectory(Path.Combine(config.StateDirectory, MergeRecord.Directory), ownerOnly);
+        return Directory.CreateDirectory(Path.Combine(parent.FullName, name), ownerOnly).FullName;
+    }
+
+    public static List<MergeFile> FilesOf(IEnumerable<Entry> entries) =>
+        [.. entries.Select(entry => new MergeFile(entry.Path, entry.Inode))];
+
+    /// <summary>
+    /// The request for the databases of a store; for none if <paramref name="from"/> is the destination.
+    /// </summary>
+    public static MergeRequest RequestOf(HoldfastConfig config, JobConfig job, IStore from, IStore to, string notes)
+    {
+        var rule = MergeRecord.RuleOf(job);
+        return new MergeRequest
+        {
+            From = from.Facts.Location,
+            Mounts = HoldfastConfig.MountsOf(job, config.FindStore(from.Facts.Name)!),
+            To = to.Facts.Location,
+            Notes = notes,
+            Table = rule.Table,
+            Key = rule.Key,
+            Into = rule.Into.Text,
+            Where = rule.Where,
+            Tables = rule.Tables,
+            Source = job.From!,
+            Store = from.Facts.Name == job.From ? "" : from.Facts.Name,
+        };
+    }
+
+    /// <summary>
+    /// Lists the files that may be databases; with <paramref name="share"/>, in the copies of that share.
+    /// </summary>
+    public static async Task<(List<Entry> Files, List<Finding> Findings)> ListAsync(
+        JobConfig job,
+        IStore from,
+        Scope scope,
+        string? share,
+        CancellationToken cancellation
+    )
+    {
+        var (files, findings) = (new List<Entry>(), new List<Finding>());
+        await foreach (
+            var entry in from.ListAsync(
+                new ListRequest(scope, share is null ? job.Filters : SharedData.FiltersOf(share)),
+                cancellation
+            )
+        )
+        {
+            // The filters of the job are about the paths at the origin.
+            if (
+                share is not null
+                && (
+                    SharedData.OriginalOf(share, entry.Path) is not { } original
+                    || !job.Filters.DecideFromRoot(original, entry.IsDirectory).Included
+                )
+            )
+                continue;
+            if (entry.Unlisted is { } trouble && !entry.IsMountPoint)
+                findings.Add(Unlisted(entry.Path, trouble));
+            if (entry.IsFile && entry.Size >= MergeRecord.MinDatabase && !DatabaseFiles.CanBePart(entry.Path.Name))
+                files.Add(entry);
+        }
+        return (files, findings);
+    }
+
+    public async Task<RunRecord> RunAsync(StoresBefore before, CancellationToken cancellation)
+    {
+        var copies = SharedData.CopiesOf(config, _job);
+        string[] names =
+        [
+            .. config.FindStore(_job.From!) is null ? [] : (string[])[_job.From!],
+            .. copies?.Stores.Select(store => store.Name) ?? [],
+        ];
+        var listed = new List<(string Name, MergeRequest Request, List<Entry> Files)>();
+        run.Progress.Phase = "scan";
+        foreach (var name in names)
+        {
+            await using var from = await OpenAsync(name, before, cancellation);
+            if (from is null)
+                continue;
+            var (files, unlisted) = await ListAsync(
+                _job,
+                from,
+                Scope.All,
+                name == _job.From ? null : copies!.Value.Share,
+                cancellation
+            );
+            _findings.AddRange(unlisted.Select(finding => finding with { Store = name }));
+            foreach (var finding in unlisted)
+                _balance.Wait(finding.Path, isCopy: name != _job.From, null, finding.Message);
+            listed.Add((name, RequestFor(from), files));
+        }
+        run.Progress.Phase = "transfer";
+        await MergeLocalAsync(listed, cancellation);
+        if (copies is var (share, _) && !_isPlan)
+        {
+            string[] present = [.. listed.Select(one => one.Name).Where(name => name != _job.From)];
+            await MergeAbsentAsync(share, present, cancellation);
+            await MergeVersionsAsync(share, present, cancellation);
+        }
+        return _isPlan ? await PlanAsync(cancellation) : await EndAsync(names, cancellation);
+    }
+
+    private static Finding Unlisted(TreePath path, string cause) =>
+        new(Finding.Unlisted, Severity.Warning, path, $"cannot be listed: {cause}", "databases in it are not merged");
+
+    private MergeRequest RequestFor(IStore from) =>
+        RequestOf(config, _job, from, to, MakeDirectory(config, _job.Name)) with
+        {
+            IsPlan = _isPlan,
+        };
+
+    /// <summary>
+    /// Opens a store with databases; null for one with copies that is away. The others are merged meanwhile.
+    /// </summary>
+    private async ValueTask<IStore?> OpenAsync(string name, StoresBefore before, CancellationToken cancellation)
+    {
+        IStore? store = null;
+        try
+        {
+            store = await stores.OpenAsync(name, _job, writable: false, cancellation);
+            StorePresence.Check(before, store.Facts);
+            return store;
+        }
+        catch (StoreException e)
+        {
+            if (store is not null)
+                await store.DisposeAsync();
+            if (name == _job.From)
+                throw;
+            _balance.Keep(name);
+            if (!config.FindStore(name)!.Removable || !StorePresence.IsAbsence(e))
+                _findings.Add(Unlisted(TreePath.Root, e.Cause) with { Store = name });
+            return null;
+        }
+    }
+
+    private async Task MergeLocalAsync(
+        List<(string Name, MergeRequest Request, List<Entry> Files)> listed,
+        CancellationToken cancellation
+    )
+    {
+        // Copies of a database in several stores are one database. An outdated one must not pass for a change.
+        var newest = listed
+            .SelectMany(store => store.Files.Select(file => (store.Name, File: file)))
+            .GroupBy(one => one.File.Path)
+            .Select(same => same.MaxBy(one => one.File.Mtime))
+            .Where(one => !_balance.HasNewer(one.File.Path, one.Name, one.File.Mtime))
+            .ToLookup(one => one.Name, one => one.File, StringComparer.Ordinal);
+        foreach (
+            var (name, request, _) in listed.Where(store => newest.Contains(store.Name) || store.Name == _job.From)
+        )
+        {
+            // Earlier versions of the program had notes for each store.
+            var earlier = Path.Combine(
+                config.StateDirectory,
+                MergeRecord.Directory,
+                $"{_job.Name}.{name}",
+                "merged.db"
+            );
+            if (!_isPlan && File.Exists(earlier))
+                File.Move(earlier, Path.Combine(request.Notes, $"merged.{name}.db"), overwrite: true);
+            var found = await MergeAsync(request, FilesOf(newest[name]), name, cancellation);
+            foreach (var report in found.Where(report => report is { Database: not null, Key: null }))
+                _balance.Add(name, report, isCopy: name != _job.From);
+        }
+        // The merged databases are counted and checked in every run.
+        if (_reports.Count == 0)
+            await MergeAsync(RequestFor(to) with { Store = "" }, [], to.Facts.Name, cancellation);
+    }
+
+    private async Task MergeAbsentAsync(string share, string[] present, CancellationToken cancellation)
+    {
+        IReadOnlyList<AbsentCopy> absent = [];
+        try
+        {
+            absent = FindAbsent is null ? [] : await FindAbsent(share, present, cancellation);
+        }
+        catch (RegistryException e)
+        {
+            _balance.KeepFetched();
+            _balance.Wait(TreePath.From(share), isCopy: false, null, $"may have databases on other nodes: {e.Message}");
+        }
+        foreach (var copy in absent)
+        {
+            try
+            {
+                if (copy.Open is null)
+                    _balance.Wait(
+                        TreePath.From(copy.Directory),
+                        isCopy: true,
+                        null,
+                        "is being copied for the first time"
+                    );
+                else
+                    await FetchAsync(copy, cancellation);
+            }
+            catch (IOException e) when (e is not MergeFailedException)
+            {
+                _balance.Miss(copy, (e as StoreException)?.Cause ?? e.Message);
+            }
+        }
+    }
+
+    private async Task FetchAsync(AbsentCopy copy, CancellationToken cancellation)
+    {
+        var began = time.GetUtcNow();
+        await using var tree = await copy.Open!(cancellation);
+        var (files, unlisted) = await ListAsync(_job, tree, Scope.All, null, cancellation);
+        foreach (var finding in unlisted)
+            _balance.Wait(MergeRecord.PathIn(copy.Directory, finding.Path), isCopy: true, null, finding.Message);
+        foreach (var file in files)
+        {
+            var path = MergeRecord.PathIn(copy.Directory, file.Path);
+            if (
+                _balance.HasNewer(path, copy.Directory, file.Mtime)
+                || _balance.TryKeep(path, copy.Directory, file.Mtime)
+            )
+                continue;
+            try
+            {
+                await using var content = await tree.OpenReadAsync(file, cancellation);
+                _balance.Add(
+                    copy.Directory,
+                    await MergeAsync(
+                        content,
+                        new FetchedFile(path, content.Entry.Mtime, IsEarlier: false),
+                        cancellation
+                    ),
+                    isCopy: true
+                );
+            }
+            catch (IOException e)
+                when (e is not (MergeFailedException or StoreException { Fault: StoreFault.Unavailable }))
+            {
+                _balance.Keep(copy.Directory);
+                _balance.Wait(
+                    path,
+                    isCopy: true,
+                    null,
+                    $"cannot be fetched: {(e as StoreException)?.Cause ?? e.Message}"
+                );
+            }
+        }
+        _balance.Reach(copy.Directory, began);
+    }
+
+    private async Task MergeVersionsAsync(string share, string[] present, CancellationToken cancellation)
+    {
+        foreach (var known in await state.Stores.ListAsync(cancellation))
+        {
+            if (
+                known.Name.Split('/') is not [var name, var node, var tree]
+                || !present.Contains(name)
+                || !SharedData.IsCopy(share, node, tree)
+            )
+                continue;
+            var versions = await state
+                .Versions.OfStoreAsync(known.Uuid, cancellation)
+                .Where(version => MergeRecord.MayBeMerged(_job, version))
+                .ToListAsync(cancellation);
+            var (directory, outer) = ($"{node}/{tree}", config.FindStore(name)!);
+            versions.RemoveAll(version =>
+                _balance.HasVersion(MergeRecord.PathIn(directory, version.Path), version.Was!.Mtime)
+            );
+            var copy = outer with
+            {
+                Name = known.Name,
+                Path = Path.Combine(outer.Path!, directory),
+                Share = null,
+                Watch = false,
+            };
+            // A copy that was dropped has no versions left.
+            if (versions.Count == 0 || !Directory.Exists(copy.Path))
+                continue;
+            foreach (var same in versions.GroupBy(version => version.Path))
+            {
+                var failures = 0;
+                foreach (var version in same.Reverse().TakeWhile(_ => failures < MaxFailedVersions))
+                    failures += await MergeVersionAsync(
+                        copy,
+                        MergeRecord.PathIn(directory, same.Key),
+                        version,
+                        cancellation
+                    )
+                        ? 0
+                        : 1;
+            }
+        }
+    }
+
+    private async Task<bool> MergeVersionAsync(
+        StoreConfig copy,
+        TreePath path,
+        TrashedVersion version,
+        CancellationToken cancellation
+    )
+    {
+        var file = new FetchedFile(path, version.Was!.Mtime, IsEarlier: true);
+        MergeReport report;
+        try
+        {
+            await using var store = await stores
+                .For(config with { Stores = [copy], Jobs = [] })
+                .OpenAsync(copy.Name, null, writable: false, cancellation);
+            await using var content = await store
+                .GetCapability<IVersionStore>()!
+                .OpenKeptAsync(version.Place, cancellation);
+            report = await MergeAsync(content, file, cancellation);
+        }
+        catch (IOException e) when (e is not MergeFailedException)
+        {
+            report = new MergeReport { Problem = $"cannot be read: {(e as StoreException)?.Cause ?? e.Message}" };
+        }
+        return _balance.AddVersion(file, report);
+    }
+
+    /// <summary>
+    /// Merges a file from a temporary copy. Only the first bytes of one that is no database are read.
+    /// </summary>
+    private async Task<MergeReport> MergeAsync(IContentReader content, FetchedFile file, CancellationToken cancellation)
+    {
+        const string name = "database";
+        var (directory, other) = (
+            MakeDirectory(config, $"{_job.Name} fetched"),
+            new MergeReport
+            {
+                Database = file.Path,
+                Modified = file.Modified,
+                IsOther = true,
+            }
+        );
+        // The process that merges may become another user. The directory above keeps everybody else out.
+        const UnixFileMode readable =
+            UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.GroupRead | UnixFileMode.OtherRead;
+        File.SetUnixFileMode(
+            directory,
+            readable | UnixFileMode.UserExecute | UnixFileMode.GroupExecute | UnixFileMode.OtherExecute
+        );
+        try
+        {
+            await using (var output = File.Create(Path.Combine(directory, name)))
+            {
+                File.SetUnixFileMode(output.SafeFileHandle, readable);
+                var buffer = new byte[1 << 20];
+                while (await content.ReadAsync(buffer, cancellation) is var block && block.Length + block.Hole > 0)
+                {
+                    if (
+                        output.Position == 0
+                        && !DatabaseFiles.Magic.StartsWith(
+                            buffer.AsSpan(0, Math.Min(block.Length, DatabaseFiles.Magic.Length))
+                        )
+                    )
+                        return other;
+                    output.Position += block.Hole;
+                    await output.WriteAsync(buffer.AsMemory(0, block.Length), cancellation);
+                }
+                output.SetLength(output.Position);
+            }
+            var request = RequestFor(to) with { From = directory, Store = Elsewhere, Fetched = file };
+            var found = await MergeAsync(request, [new MergeFile(TreePath.From(name), 0)], to.Facts.Name, cancellation);
+            return found.Find(report => report is { Database: not null, Key: null }) ?? other;
+        }
+        finally
+        {
+            File.Delete(Path.Combine(directory, name));
+        }
+    }
+
+    private async Task<List<MergeReport>> MergeAsync(
+        MergeRequest request,
+        List<MergeFile> files,
+        string store,
+        CancellationToken cancellation
+    )
+    {
+        var found = new List<MergeReport>();
+        run.Progress.TotalOperations += files.Count;
+        await process.RunAsync(
+            request,
+            files,
+            report =>
+            {
+                found.Add(report);
+                if (report is { Database: { } database, Key: null })
+                    run.Progress.Current = database;
+            },
+            cancellation
+        );
+        _balance.Begin(found[0].Generation!);
+        _reports.AddRange(found);
+        _findings.AddRange(
+            new MergeSummary(found).Findings(_job.Name).Select(finding => finding with { Store = store })
+        );
+        foreach (var built in found.Where(report => report.Temporary is not null))
+            await PublishAsync(built, cancellation);
+        return found;
+    }
+
+    /// <summary>
+    /// Gives a complete database its name. If another has taken that meanwhile, the next run merges into that one.
+    /// </summary>
+    private async Task PublishAsync(MergeReport built, CancellationToken cancellation)
+    {
+        var (name, temporary) = (TreePath.From(built.Merged!), TreePath.From(built.Temporary!));
+        var made =
+            await to.StatAsync(temporary, cancellation)
+            ?? throw new MergeFailedException($"{temporary} was removed by another program");
+        if (await to.StatAsync(name, cancellation) is not null)
+        {
+            await to.DeleteAsync(made, cancellation);
+            throw new MergeFailedException(
+                $"another program has created {name} meanwhile; the next run merges into it"
+            );
+        }
+        var written = await to.GetCapability<IMovingStore>()!.MoveAsync(made, name, cancellation);
+        var operation = new Operation
+        {
+            Seq = _outcomes.Count + 1,
+            Kind = OperationKind.Create,
+            Path = name,
+            Source = made with { Path = name },
+            Reason = "first merged",
+        };
+        _outcomes.Add(new Outcome(operation, OutcomeKind.Done, Written: written));
+    }
+
+    private async Task<RunRecord> PlanAsync(CancellationToken cancellation)
+    {
+        var merged = new MergeSummary(_reports);
+        var operations = merged
+            .Rejected.Take(MaxListed)
+            .Select(
+                (row, i) =>
+                    new Operation
+                    {
+                        Seq = i + 1,
+                        Kind = OperationKind.Check,
+                        Path = row.Database!.Value,
+                        Reason = $"{row.Key} is rejected: {row.Problem}",
+                    }
+            );
+        await state.Runs.AddOperationsAsync(run.Record.Id, [.. operations], cancellation);
+        return run.Record with { State = RunState.Planned, Tally = merged.Tally, Message = merged.Text };
+    }
+
+    private async Task<RunRecord> EndAsync(string[] read, CancellationToken cancellation)
+    {
+        var (merged, now) = (new MergeSummary(_reports), time.GetUtcNow());
+        var record = _balance.End(MergeRecord.RuleOf(_job).Text, merged);
+        record.Write(config, _job);
+        var overdue = record.Waiting.Where(one => one.IsOverdue(now)).ToList();
+        // A database with a finding of its own needs no second one.
+        var named = _findings.Select(finding => MergeRecord.KeyOf(finding.Path)).ToHashSet(StringComparer.Ordinal);
+        var findings = merged.MergedFindings.Concat(
+            overdue.Where(one => !named.Contains(one.Subject)).DistinctBy(one => one.Machine).Select(Describe)
+        );
+        if (record.Most - record.Merged - record.Removed is > 0 and var lost && merged.IsCounted)
+            findings = findings.Append(DescribeLoss(lost));
+        _findings.AddRange(findings.Select(finding => finding with { Store = to.Facts.Name }));
+        await state.Runs.AddOperationsAsync(
+            run.Record.Id,
+            [.. _outcomes.Select(outcome => outcome.Operation)],
+            cancellation
+        );
+        await state.Runs.CommitAsync(run.Record.Id, null, _outcomes, [], cancellation);
+        foreach (var store in read.Append(to.Facts.Name).Distinct(StringComparer.Ordinal))
+        {
+            var own = _findings
+                .Where(finding => finding.Store == store)
+                .DistinctBy(finding => (finding.Code, finding.Path));
+            await state.Findings.ReplaceAsync(_job.Name, store, Scope.All, [.. own], now, cancellation);
+        }
+        var waiting = record.Waiting.FirstOrDefault(one => !named.Contains(one.Subject));
+        var ended = run.Record with
+        {
+            State =
+                merged.HasProblems || overdue.Exists(one => !named.Contains(one.Subject))
+                    ? RunState.Partial
+                    : RunState.Succeeded,
+            Tally = merged.Tally,
+            Message = waiting is null
+                ? merged.Text
+                : $"{merged.Text}; waiting: {waiting.Reason}{(waiting.Machine is { } machine ? $" (from {machine})" : "")}",
+        };
+        return merged.Tally.Entries > 0
+            ? ended
+            : ended with
+            {
+                Blocked = _findings.Count(one => one.Code == Finding.Unlisted),
+            };
+    }
+
+    private static Finding Describe(WaitingRows rows) =>
+        new(
+            "rows-waiting",
+            Severity.Warning,
+            rows.Machine is null ? TreePath.Root : TreePath.From(rows.Machine),
+            $"rows are not merged: {rows.Reason}",
+            "see: holdfast cluster"
+        );
+
+    private static Finding DescribeLoss(long rows) =>
+        new(
+            "merged-rows-lost",
+            Severity.Warning,
+            TreePath.Root,
+            $"a merged database was removed or rolled back, and no source has {HumanFormat.Of(rows, "row")} of it any more",
+            "restore it, or the archived sources; or acknowledge this if it was intended"
+        );
+}

@@ -1,0 +1,226 @@
+using Holdfast.State.Sqlite;
+using static System.FormattableString;
+
+namespace Holdfast.State.Merging;
+
+/// <summary>The merged databases in a directory. A new one has a temporary name until all sources are merged.</summary>
+internal sealed class MergeTargets(MergeRule rule, MergePlaces places, bool isPlan, Func<string> newId)
+{
+    private const int MinChecked = 1_000;
+    private const int MaxChecked = 20_000;
+    private const int AlwaysCounted = 20_000;
+    private const long MaxLockedBytes = 32 << 20;
+    private readonly Dictionary<string, string> _failed = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, long> _growth = new(StringComparer.Ordinal);
+    private readonly HashSet<string> _adopted = new(StringComparer.Ordinal);
+
+    /// <summary>What is known of each. The stamp is empty unless its counts were right when this run began.</summary>
+    public Dictionary<string, TargetNote> Notes { get; } = new(StringComparer.Ordinal);
+
+    /// <summary>
+    /// What is damaged in a database; null for nothing. SQLite's check keeps others from writing a database without a
+    /// log, so a large one gets it only if its pages do not form trees.
+    /// </summary>
+    public static string? FindDamage(string uri, string? fileSystem)
+    {
+        using var connection = Connection.OpenForeign(uri, fileSystem);
+        connection.LoadForeignSchema();
+        var bytes = connection.Scalar("PRAGMA main.page_count") * connection.Scalar("PRAGMA main.page_size");
+        if (bytes > MaxLockedBytes && connection.Column("PRAGMA main.journal_mode") is not ["wal"])
+        {
+            var (pages, roots) = (
+                new PageMap(connection, hasLog: false),
+                connection.Column("SELECT rootpage FROM main.sqlite_schema WHERE rootpage > 0")
+            );
+            if (
+                roots.All(root =>
+                    pages.Walk(long.Parse(root, System.Globalization.CultureInfo.InvariantCulture), _ => { })
+                )
+            )
+                return null;
+        }
+        return connection.FindForeignDamage() is [var problem, ..]
+            ? $"is damaged: {problem.ReplaceLineEndings(" ")}"
+            : null;
+    }
+
+    /// <summary>Takes over notes, unless a database was removed, or restored from an earlier time.</summary>
+    public bool TryContinue(Dictionary<string, TargetNote> notes)
+    {
+        if (!notes.All(one => Continues(one.Key, one.Value.Marker)))
+            return false;
+        foreach (var (name, note) in notes)
+            Notes[name] = note.Stamp == StampOf(FileOf(name)) ? note : note with { Stamp = "" };
+        return true;
+    }
+
+    public bool Exists(string name) => Has(FileOf(name));
+
+    public string? ProblemOf(string name) => _failed.GetValueOrDefault(name);
+
+    public void Fail(string name, string problem) => _failed.TryAdd(name, problem);
+
+    /// <summary>Makes the application's database of that name a merged one at the end of the run.</summary>
+    public void Adopt(string name) => _adopted.Add(name);
+
+    /// <summary>Opens one for writing. It is created if it does not exist; for a plan, in memory.</summary>
+    public Connection Open(string name)
+    {
+        if (_failed.TryGetValue(name, out var failure))
+            throw new MergeException(failure);
+        var file = FileOf(name);
+        return Connection.OpenForeign(
+            isPlan && !Has(file) ? ":memory:" : MergePlaces.Uri(places.Directory, file, file == name ? "rw" : "rwc"),
+            places.FileSystem
+        );
+    }
+
+    /// <summary>Notes what was written to one.</summary>
+    public void Note(string name, MergedDatabase merged)
+    {
+        if (isPlan)
+            return;
+        var note = Notes.GetValueOrDefault(name) ?? new TargetNote(merged.Marker);
+        Notes[name] = note with { Marker = merged.Marker, Stamp = merged.HasNewRemovals ? "" : note.Stamp };
+        _growth[name] = _growth.GetValueOrDefault(name) + merged.Growth;
+    }
+
+    /// <summary>Counts the games in all of them, and checks each for damage once in an interval.</summary>
+    /// <param name="sources">Names in the directory that are known to be sources.</param>
+    /// <param name="now">The time.</param>
+    /// <param name="interval">The time between two checks.</param>
+    public List<MergedState> Finish(IReadOnlySet<string> sources, DateTimeOffset now, TimeSpan interval)
+    {
+        var files = Directory.EnumerateFiles(places.Directory).Select(file => Path.GetFileName(file));
+        var unknown = files.Where(name =>
+            rule.Into.Matches(name)
+            && MergedName.IsAllowed(name)
+            && !sources.Contains(name)
+            && !Notes.ContainsKey(name)
+            && IsMarked(name)
+        );
+        var states = new List<MergedState>();
+        foreach (
+            var name in Notes
+                .Keys.Union(_failed.Keys)
+                .Union(isPlan ? [] : _adopted)
+                .Union(unknown)
+                .Order(StringComparer.Ordinal)
+                .ToList()
+        )
+        {
+            try
+            {
+                if (!_failed.ContainsKey(name))
+                    states.Add(TargetException.Guard(() => Finish(name, now, interval)));
+            }
+            catch (TargetException failure)
+            {
+                Fail(name, failure.Message);
+            }
+            if (_failed.TryGetValue(name, out var problem))
+                states.Add(
+                    new MergedState(name)
+                    {
+                        Problem = problem,
+                        Rows = Notes.GetValueOrDefault(name)?.Rows,
+                        Removed = Notes.GetValueOrDefault(name)?.Removed ?? 0,
+                    }
+                );
+        }
+        return states;
+    }
+
+    private MergedState Finish(string name, DateTimeOffset now, TimeSpan interval)
+    {
+        var (file, growth) = (FileOf(name), _growth.GetValueOrDefault(name));
+        if (_adopted.Contains(name) && !isPlan)
+            AddLedger(name);
+        var (stamp, note) = (StampOf(file), Notes.GetValueOrDefault(name));
+        using var merged = OpenExisting(file);
+        var marker = MergeMarker.Read(merged) ?? throw new MergeException("was replaced by another program");
+        // What this run has just built needs no check.
+        var isBuilt = file != name;
+        var isDue = isPlan || (!isBuilt && (note is null || now - note.Checked >= interval || now < note.Checked));
+        if (isDue && FindDamage(MergePlaces.Uri(places.Directory, file, "ro"), places.FileSystem) is { } damage)
+            throw new MergeException(damage);
+        var (rows, removed) =
+            note is { Stamp.Length: > 0, Rows: > AlwaysCounted } && !isDue
+                ? (note.Rows + growth, note.Removed)
+                : Count(merged, marker, isBuilt);
+        if (!isPlan)
+            Notes[name] = new TargetNote(marker)
+            {
+                Stamp = stamp,
+                Rows = rows,
+                Removed = removed,
+                Checked = isDue || isBuilt ? now : note!.Checked,
+            };
+        return new MergedState(name)
+        {
+            Temporary = isBuilt && !isPlan ? file : null,
+            Rows = rows,
+            Removed = removed,
+            Empty = isPlan ? null : EmptyRows.Find(merged, rule, Math.Clamp(growth, MinChecked, MaxChecked)),
+        };
+    }
+
+    private (long Rows, long Removed) Count(Connection merged, MergeMarker marker, bool isBuilt)
+    {
+        var (table, key) = ($"main.{TableShape.Quote(rule.Table)}", TableShape.Quote(rule.Key));
+        var removed =
+            $"SELECT count(*) FROM holdfast_ledger WHERE NOT EXISTS (SELECT 1 FROM {table} t WHERE t.{key} = holdfast_ledger.subject)";
+        return (
+            merged.Scalar($"SELECT count(*) FROM {table}"),
+            marker.HasLedger && !isBuilt ? merged.Scalar(removed) : 0
+        );
+    }
+
+    private void AddLedger(string name)
+    {
+        using var connection = Open(name);
+        using var transaction = connection.Begin();
+        if (MergeMarker.Read(connection) is null)
+            Ledger.Adopt(connection, rule, newId(), hasGames: true);
+        transaction.Commit();
+    }
+
+    private bool Has(string file) => File.Exists($"{places.Directory}/{file}");
+
+    private string FileOf(string name) => Has(name) ? name : $".{name}.new";
+
+    private string StampOf(string file) =>
+        string.Join(
+            ' ',
+            ((string[])["", "-wal"])
+                .Select(suffix => new FileInfo($"{places.Directory}/{file}{suffix}"))
+                .Where(one => one.Exists && one.Length > 0)
+                .Select(one => Invariant($"{one.Length}-{one.LastWriteTimeUtc.Ticks}"))
+        );
+
+    private bool IsMarked(string name) => ReadMarker(name, out _) is not null;
+
+    // What is wrong with one that cannot be read is reported at the end of the run.
+    private bool Continues(string name, MergeMarker known) =>
+        Exists(name) && (ReadMarker(FileOf(name), out var isRead)?.Continues(known) ?? !isRead);
+
+    private MergeMarker? ReadMarker(string file, out bool isRead)
+    {
+        try
+        {
+            using var existing = OpenExisting(file);
+            var marker = MergeMarker.Read(existing);
+            isRead = true;
+            return marker;
+        }
+        catch (Exception failure) when (failure is StateException or MergeException)
+        {
+            isRead = false;
+            return null;
+        }
+    }
+
+    // Only a connection that may write recovers a database after a crash, and removes its log when it is the last one.
+    private Connection OpenExisting(string file) =>
+        Connection.OpenForeign(MergePlaces.Uri(places.Directory, file, "rw"), places.FileSystem);
+}

@@ -1,0 +1,79 @@
+namespace Holdfast.State.Merging;
+
+/// <summary>Finds out which rows of a game are the same rows in two of its states. Rows are arrays of hashes.</summary>
+internal static class RowAlignment
+{
+    /// <summary>
+    /// For each of <paramref name="before"/>, its position in <paramref name="after"/>; -1 if it is gone.
+    /// </summary>
+    /// <param name="before">The earlier rows.</param>
+    /// <param name="after">The later rows.</param>
+    /// <param name="identity">The columns of a unique key within the game; null if the table has none.</param>
+    public static int[] Find(List<uint[]> before, List<uint[]> after, int[]? identity)
+    {
+        var (found, isTaken) = (new int[before.Count], new bool[after.Count]);
+        for (var i = 0; i < found.Length; i++)
+        {
+            found[i] = i < after.Count && before[i].AsSpan().SequenceEqual(after[i]) ? i : -1;
+            if (found[i] >= 0)
+                isTaken[i] = true;
+        }
+        if (!found.Contains(-1) || !isTaken.Contains(false))
+            return found;
+        PairEqual(row => row);
+        if (identity is not null)
+            PairEqual(row => identity.Select(column => row[column]));
+        else
+            PairSimilar();
+        return found;
+
+        List<int> Unpaired() => [.. Enumerable.Range(0, found.Length).Where(i => found[i] < 0)];
+
+        List<int> Free() => [.. Enumerable.Range(0, isTaken.Length).Where(i => !isTaken[i])];
+
+        void PairEqual(Func<uint[], IEnumerable<uint>> part)
+        {
+            var free = Free()
+                .GroupBy(i => HashOf(part(after[i])))
+                .ToDictionary(same => same.Key, same => new Queue<int>(same));
+            foreach (var i in Unpaired())
+                if (free.TryGetValue(HashOf(part(before[i])), out var same) && same.TryDequeue(out var other))
+                    (found[i], isTaken[other]) = (other, true);
+        }
+
+        // Without a key, a row that changed is the one in its place, or else the one with the most values in common.
+        void PairSimilar()
+        {
+            var (unpaired, free) = (Unpaired(), Free());
+            var isInPlace = unpaired.SequenceEqual(free);
+            foreach (var i in unpaired.TakeWhile(_ => free.Count > 0))
+            {
+                var best = isInPlace ? i : free.MaxBy(other => CountCommon(before[i], after[other]));
+                var common = CountCommon(before[i], after[best]);
+                if (
+                    !isInPlace
+                    && (
+                        common == 0
+                        || unpaired.Exists(rival =>
+                            found[rival] < 0 && CountCommon(before[rival], after[best]) > common
+                        )
+                    )
+                )
+                    continue;
+                found[i] = best;
+                free.Remove(best);
+            }
+        }
+    }
+
+    private static ulong HashOf(IEnumerable<uint> values) =>
+        values.Aggregate(1UL, (hash, value) => SqlValue.Mix(hash + value));
+
+    private static int CountCommon(uint[] one, uint[] other)
+    {
+        var count = 0;
+        for (var i = 0; i < one.Length; i++)
+            count += one[i] != 0 && one[i] == other[i] ? 1 : 0;
+        return count;
+    }
+}

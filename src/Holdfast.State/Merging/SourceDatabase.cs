@@ -1,0 +1,375 @@
+using Holdfast.State.Sqlite;
+using static System.FormattableString;
+
+namespace Holdfast.State.Merging;
+
+/// <summary>
+/// A database whose games are merged. It is only read, in short transactions, because they can keep others from
+/// writing.
+/// </summary>
+internal sealed class SourceDatabase : IDisposable
+{
+    private const int MaxMetadataRows = 1000;
+    private readonly Connection _connection;
+    private readonly MergeSource _source;
+    private readonly MergeRule _rule;
+    private readonly Arena _arena = new();
+    private readonly HashSet<TableShape> _filled;
+    private readonly List<(string Type, string Table, string Sql)> _schema = [];
+
+    private SourceDatabase(Connection connection, TableTree tree, MergeSource source, MergeRule rule)
+    {
+        (_connection, Tree, _source, _rule) = (connection, tree, source, rule);
+        var objects = connection.Prepare(
+            "SELECT type, tbl_name, sql FROM main.sqlite_schema WHERE sql IS NOT NULL ORDER BY rowid"
+        );
+        while (objects.Step())
+            _schema.Add((objects.Text(0), objects.Text(1), objects.Text(2)));
+        _filled =
+        [
+            .. tree
+                .Tables.Select(table => table.Shape)
+                .Where(table => connection.Scalar($"SELECT EXISTS (SELECT 1 FROM {table.Quoted})") != 0),
+        ];
+        Metadata =
+        [
+            .. tree
+                .LeftOut.Where(table =>
+                    TableTree.IsMetadata(table) && TryCount(table, MaxMetadataRows + 1) <= MaxMetadataRows
+                )
+                .Select(table => (table, ReadRows(connection, table, _arena))),
+        ];
+        (UserVersion, ApplicationId) = (
+            connection.Scalar("PRAGMA main.user_version"),
+            connection.Scalar("PRAGMA main.application_id")
+        );
+        Reader = new GameReader(connection, tree, Condition);
+    }
+
+    public TableTree Tree { get; }
+
+    public GameReader Reader { get; }
+
+    /// <summary>Its name in the ledgers of merged databases.</summary>
+    public long Origin { get; private init; }
+
+    /// <summary>Tells whether a database with an <see cref="Origin"/> still exists.</summary>
+    public Func<long, bool> Exists { get; private init; } = _ => true;
+
+    public bool IsEarlier => _source.IsEarlier;
+
+    public long UserVersion { get; }
+
+    public long ApplicationId { get; }
+
+    /// <summary>The small tables that describe the database itself.</summary>
+    public IReadOnlyList<(TableShape Table, List<SqlValue[]> Rows)> Metadata { get; }
+
+    /// <summary>The rows of the shared tables, after <see cref="ReadShared"/>.</summary>
+    public IReadOnlyList<(int Table, List<SqlValue[]> Rows)> Shared { get; private set; } = [];
+
+    /// <summary>All shared rows, for a database none of whose games is merged.</summary>
+    public IEnumerable<LeftOutRows> AllShared =>
+        Shared
+            .Where(one => one.Rows.Count > 0)
+            .Select(one => new LeftOutRows(
+                Tree.Tables[one.Table].Shape.Name,
+                one.Rows.Count,
+                "no merged row refers to the table"
+            ));
+
+    public IEnumerable<string> Views => _schema.Where(one => one.Type == "view").Select(one => one.Sql);
+
+    /// <summary>Changes when the same pages can mean other games.</summary>
+    public ulong SchemaHash =>
+        SqlValue.HashOfName(
+            string.Join(
+                '\n',
+                Tree.Tables.Select(table => $"{table.Shape.Sql} {table.Parent} {string.Join(',', table.Numbers)}")
+            )
+        );
+
+    // As a part of CASE, the condition does not decide by which index rows are found. It may end with a comment.
+    private string Condition => $"CASE WHEN ({_rule.Where ?? "1"}\n) THEN 1 ELSE 0 END";
+
+    /// <summary>Opens a database.</summary>
+    /// <returns>Null when it has no table to merge, or is a merged database itself.</returns>
+    /// <exception cref="StateException">It cannot be read.</exception>
+    /// <exception cref="MergeException">It cannot be merged.</exception>
+    public static SourceDatabase? Open(
+        MergeSource source,
+        MergeRule rule,
+        string? fileSystem,
+        IEnumerable<Reference> known,
+        long origin,
+        Func<long, bool> exists
+    )
+    {
+        var connection = Connect(source, fileSystem);
+        SourceDatabase? opened = null;
+        try
+        {
+            connection.Execute(
+                "PRAGMA temp.cache_size = -65536; PRAGMA temp.journal_mode = OFF; PRAGMA main.cache_size = -8192"
+            );
+            return opened = ReadTree(connection, rule, known) is { } tree
+                ? new SourceDatabase(connection, tree, source, rule) { Origin = origin, Exists = exists }
+                : null;
+        }
+        finally
+        {
+            if (opened is null)
+                connection.Dispose();
+        }
+    }
+
+    /// <summary>The references in a database, and a number that grows with the version of its schema.</summary>
+    public static (IReadOnlyList<Reference> Links, long Newness) Survey(
+        MergeSource source,
+        MergeRule rule,
+        string? fileSystem
+    )
+    {
+        using var connection = Connect(source, fileSystem);
+        return ReadTree(connection, rule, []) is { } tree
+            ? (
+                [.. tree.Links],
+                (connection.Scalar("PRAGMA main.user_version") << 24)
+                    + tree.Tables.Sum(table => table.Shape.Columns.Count)
+            )
+            : ([], 0);
+    }
+
+    public static List<SqlValue[]> ReadRows(Connection connection, TableShape table, Arena arena)
+    {
+        var (rows, encoding) = (new List<SqlValue[]>(), GameReader.EncodingOf(connection));
+        var found = connection.Prepare(
+            $"SELECT {TableShape.Quote(table.Columns.Select(column => column.Name))} FROM {table.Quoted} NOT INDEXED"
+        );
+        while (found.Step())
+            rows.Add([.. table.Columns.Select((_, column) => SqlValue.Read(found, column, arena, encoding))]);
+        return rows;
+    }
+
+    /// <exception cref="MergeException">
+    /// A column in the name of the merged databases, or in the condition, does not exist.
+    /// </exception>
+    public void CheckRule()
+    {
+        if (_rule.Into.Columns.FirstOrDefault(column => Tree.Root.IndexOf(column) < 0) is { } missing)
+            throw new MergeException(
+                $"has no column {missing} in its table {Tree.Root.Name}, which the name of the merged database needs"
+            );
+        try
+        {
+            _connection.RefuseQuotedStrings();
+            _connection.Column($"SELECT {Condition} FROM {Tree.Root.Quoted} LIMIT 0");
+        }
+        catch (StateException failure) when ((failure.Code & 0xff) == SQLitePCL.raw.SQLITE_ERROR)
+        {
+            var advice = _rule.Where!.Contains('"', StringComparison.Ordinal) ? ". Write text in single quotes" : "";
+            throw new MergeException($"does not accept the condition 'where': {failure.Message}{advice}");
+        }
+    }
+
+    public bool HasRows(TableShape table) => _filled.Contains(table);
+
+    public IEnumerable<string> IndexesOf(TableShape table) =>
+        _schema.Where(one => one.Type == "index" && TableShape.IsSame(one.Table, table.Name)).Select(one => one.Sql);
+
+    // An index may have a collation that only the application has.
+    public long Count(TableShape table, long most = -1) =>
+        _connection.Scalar(
+            most < 0
+                ? $"SELECT count(*) FROM {table.Quoted} NOT INDEXED"
+                : Invariant($"SELECT count(*) FROM (SELECT 1 FROM {table.Quoted} LIMIT {most})")
+        );
+
+    /// <summary>Whether some of its games belong into the merged database with a name.</summary>
+    public bool HasGamesFor(string name)
+    {
+        var values = _connection.Prepare(
+            $"SELECT DISTINCT 0{string.Concat(_rule.Into.Columns.Select(column => $", {TableShape.Quote(column)}"))} FROM {Tree.Root.Quoted}"
+        );
+        var (isFound, encoding) = (false, GameReader.EncodingOf(_connection));
+        while (!isFound && values.Step())
+            isFound =
+                _rule.Into.Format(
+                    [.. _rule.Into.Columns.Select((_, i) => SqlValue.Read(values, i + 1, _arena, encoding).ToString())],
+                    out _
+                ) == name;
+        values.Reset();
+        return isFound;
+    }
+
+    /// <summary>Reads the shared tables.</summary>
+    /// <returns>For each row, a hash of what decides which row of a merged database it is.</returns>
+    public long[] ReadShared()
+    {
+        Shared =
+        [
+            .. Enumerable
+                .Range(Tree.Members, Tree.Tables.Length - Tree.Members)
+                .Select(table => (table, ReadRows(_connection, Tree.Tables[table].Shape, _arena))),
+        ];
+        return [.. Shared.SelectMany(one => one.Rows.Select(row => HashOf(Tree.Tables[one.Table], row)))];
+
+        static long HashOf(MergedTable table, SqlValue[] row)
+        {
+            var hasKey = table.Identity.Length > 0 && table.Identity.All(column => !row[column].IsNull);
+            var columns = (hasKey ? table.Identity : table.Content)
+                .Append(table.OwnNumber)
+                .Where(column => column >= 0);
+            return (long)
+                columns.Aggregate(
+                    SqlValue.HashOfName(table.Shape.Name),
+                    (hash, column) => SqlValue.Mix(hash + row[column].Hash)
+                );
+        }
+    }
+
+    /// <summary>Reads games of the queue.</summary>
+    /// <exception cref="MergeException">Another program has begun to use the database.</exception>
+    public List<Game> Read(long first, int count)
+    {
+        _connection.Execute("BEGIN");
+        var games = Reader.Read(first, count);
+        _connection.Execute("COMMIT");
+        CheckUnused();
+        return [.. games.OfType<Game>()];
+    }
+
+    /// <exception cref="MergeException">It was read without locks, and another program has begun to use it.</exception>
+    public void CheckUnused()
+    {
+        if (_source.IsUnused?.Invoke() == false)
+            throw new MergeException("was opened by another program while it was read; the next run continues")
+            {
+                IsInUseNow = true,
+            };
+    }
+
+    /// <summary>Whether the condition holds for a game; null when there is no such game.</summary>
+    public bool? Accepts(GameKey key)
+    {
+        var row = _connection.Prepare($"SELECT {Condition} FROM {Tree.Root.Quoted} WHERE {Tree.KeyName} = ?1");
+        key.ToValue(_arena).Bind(row, 1);
+        bool? holds = row.Step() ? row.Int64(0) != 0 : null;
+        row.Reset();
+        return holds;
+    }
+
+    public void Enqueue(IEnumerable<GameKey> keys)
+    {
+        _connection.Execute("BEGIN");
+        foreach (var key in keys)
+            Reader.Enqueue(key.ToValue(_arena));
+        _connection.Execute("COMMIT");
+    }
+
+    /// <summary>The key of the game with a number, or of the newest one; null for none.</summary>
+    public GameKey? FindKey(long? number = null)
+    {
+        var order =
+            Tree.Root.RowId is not { } name ? ""
+            : number is null ? $"ORDER BY {name} DESC"
+            : Invariant($"AND {name} = {number}");
+        var row = _connection.Prepare(
+            $"SELECT {Tree.KeyName} FROM {Tree.Root.Quoted} WHERE +{Tree.KeyName} IS NOT NULL {order} LIMIT 1"
+        );
+        var key = row.Step() ? GameKey.Of(SqlValue.Read(row, 0, _arena, GameReader.EncodingOf(_connection))) : null;
+        row.Reset();
+        return key;
+    }
+
+    /// <summary>
+    /// The rows without a key, which SQLite allows even in a primary key, and whether the condition holds.
+    /// </summary>
+    public IEnumerable<(GameKey Key, bool IsAccepted)> FindUnkeyed()
+    {
+        var rows = _connection.Prepare(
+            $"SELECT {Tree.Root.RowId ?? "row_number() OVER ()"}, {Condition} FROM {Tree.Root.Quoted} WHERE {Tree.KeyName} IS NULL"
+        );
+        while (rows.Step())
+            yield return (GameKey.Missing(rows.Int64(0)), rows.Int64(1) != 0);
+    }
+
+    /// <summary>The rows that no game has, after all games were read.</summary>
+    /// <param name="counted">For each member, the rows on its pages; null if that is not known.</param>
+    /// <param name="read">For each member, the rows that were read.</param>
+    /// <exception cref="MergeException">An index does not lead to all rows.</exception>
+    public List<LeftOutRows> FindLeftOut(long[]? counted, long[] read)
+    {
+        var found = new List<LeftOutRows>();
+        for (var table = 0; table < Tree.Members; table++)
+        {
+            var shape = Tree.Tables[table].Shape;
+            if (counted?[table] == read[table])
+                continue;
+            var row = _connection.Prepare(
+                $"SELECT (SELECT count(*) FROM {shape.Quoted} NOT INDEXED), count(*) {Reader.JoinGames(table)} WHERE +t0.{Tree.KeyName} IS NOT NULL"
+            );
+            var (all, inGames) = row.Step() ? (row.Int64(0), row.Int64(1)) : (0, 0);
+            row.Reset();
+            if (read[table] < inGames && _source.IsUnused?.Invoke() == true)
+                throw new MergeException($"is damaged: an index of {shape.Name} lacks rows");
+            if (table > 0 && all > inGames)
+                found.Add(new LeftOutRows(shape.Name, all - inGames, $"they belong to no row of {Tree.Root.Name}"));
+        }
+        // With 'tables', the operator has decided about the others.
+        foreach (
+            var table in Tree.LeftOut.Where(table => _rule.Tables is null && !Metadata.Any(one => one.Table == table))
+        )
+        {
+            if ((table.RootPage == 0 ? null : TryCount(table, -1)) is not { } rows)
+                found.Add(new LeftOutRows(table.Name, 0, "the table is virtual, or only its application can read it"));
+            else if (rows > 0)
+                found.Add(new LeftOutRows(table.Name, rows, $"the table is not connected with {Tree.Root.Name}"));
+        }
+        return found;
+    }
+
+    public ChangeScan Scan(PageHashes? before) => new(_connection, this, before);
+
+    public void Dispose() => _connection.Dispose();
+
+    // The key of a WITHOUT ROWID table may have a collation that only the application has.
+    private long? TryCount(TableShape table, long most)
+    {
+        try
+        {
+            return Count(table, most);
+        }
+        catch (StateException failure) when ((failure.Code & 0xff) == SQLitePCL.raw.SQLITE_ERROR)
+        {
+            return null;
+        }
+    }
+
+    private static Connection Connect(MergeSource source, string? fileSystem)
+    {
+        var connection = Connection.OpenForeign(source.Uri, fileSystem);
+        try
+        {
+            if (source.IsCopiedIfLocked)
+                connection.Execute(Connection.WaitBriefly);
+            connection.LoadForeignSchema();
+            connection.Execute(Connection.WaitAsUsual);
+            return connection;
+        }
+        catch (StateException failure)
+            when (source.IsCopiedIfLocked && (failure.Code & 0xff) == SQLitePCL.raw.SQLITE_BUSY)
+        {
+            connection.Dispose();
+            throw new MergeException("is locked by another program") { NeedsRecovery = true };
+        }
+        catch
+        {
+            connection.Dispose();
+            throw;
+        }
+    }
+
+    private static TableTree? ReadTree(Connection connection, MergeRule rule, IEnumerable<Reference> known) =>
+        MergeMarker.Read(connection) is null ? TableTree.Build(TableShape.ReadAll(connection), rule, known) : null;
+}

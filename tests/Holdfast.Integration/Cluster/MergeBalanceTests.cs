@@ -1,0 +1,114 @@
+namespace Holdfast.Integration.Cluster;
+
+/// <summary>
+/// Games are merged wherever their copies are, and the balance accounts for each, with the built program.
+/// </summary>
+[Trait("row", "C13")]
+public sealed class MergeBalanceTests : IDisposable
+{
+    private const string Player = """
+        stores:
+          games: { kind: local, path: "{data}/games", share: games }
+        """;
+
+    private readonly ClusterFixture _scene = new();
+
+    public void Dispose() => _scene.Dispose();
+
+    [Fact]
+    public async Task Games_of_a_replaced_database_are_merged_from_its_version_and_those_that_wait_are_named()
+    {
+        var hub = await StartHubAsync("target-full: 98%", "copies");
+        var spot = _scene.Make("spot", Player);
+        Play(spot, "a.db", "before", 40);
+        ClusterMachine.Run(
+            "sqlite3",
+            spot.At("games/old.db"),
+            "CREATE TABLE games (game_id TEXT PRIMARY KEY); INSERT INTO games VALUES ('x'), ('y')"
+        );
+        await ClusterFixture.JoinAsync(hub, spot, "ephemeral");
+        await hub.UntilAsync(row => row.Trees.Any(tree => tree is { Node: "spot", State: "safe" }), "a copy");
+
+        // Each state is replaced at once, which lets versions expire early.
+        foreach (var (name, count) in ((string, int)[])[("between", 400), ("after", 3)])
+        {
+            Play(spot, "../next.db", name, count);
+            File.Move(spot.At("next.db"), spot.At("games/a.db"), overwrite: true);
+            var size = new FileInfo(spot.At("games/a.db")).Length;
+            await hub.UntilAsync(
+                row =>
+                    hub.FindCopies("a.db") is [var copy]
+                    && new FileInfo(copy).Length == size
+                    && row.Trees.Any(tree => tree is { Node: "spot", State: "safe" }),
+                "the new database"
+            );
+        }
+        await hub.RunAsync("run", "merge");
+
+        var balance = Assert.Single((await hub.ReadAsync()).Balances);
+        Assert.Equal((445, 443, 2), (balance.Seen, balance.Merged, balance.Waiting));
+        Assert.Equal(("spot", 2), (Assert.Single(balance.Machines).Machine, balance.Machines[0].Rows));
+    }
+
+    [Fact]
+    public async Task A_full_coordinator_fetches_databases_from_their_holders_and_its_merged_database_gets_a_copy()
+    {
+        var hub = await StartHubAsync("target-full: 0%", "second");
+        var storage = _scene.Make(
+            "storage",
+            $$"""
+            cluster: { listen: "127.0.0.1:{{ClusterFixture.FreePort()}}" }
+            stores:
+              second: { kind: local, path: "{data}/second", max-full: 99%, target-full: 98%, min-free: 1% }
+            """
+        );
+        Directory.CreateDirectory(storage.At("second"));
+        await ClusterFixture.JoinAsync(hub, storage, "storage");
+        var spot = _scene.Make("spot", Player);
+        Play(spot, "a.db", "game", 20);
+        await ClusterFixture.JoinAsync(hub, spot, "ephemeral");
+        await hub.UntilAsync(row => row.Trees.Any(tree => tree is { Node: "spot", State: "safe" }), "a copy");
+        await spot.Daemon!.KillAsync();
+
+        Assert.Equal(0, (await hub.RunAsync("run", "merge")).Code);
+
+        Assert.Empty(hub.FindCopies("a.db"));
+        await hub.UntilAsync(
+            row =>
+                row.Balances is [{ Seen: 20, Merged: 20, Machines: [] }]
+                && Directory.GetFiles(storage.At("second"), "hex.db", SearchOption.AllDirectories).Length > 0,
+            "a copy of the merged database"
+        );
+    }
+
+    private static void Play(ClusterMachine machine, string file, string name, int count)
+    {
+        Directory.CreateDirectory(machine.At("games"));
+        var games = FormattableString.Invariant($"SELECT '{name}-' || value, 'hex' FROM generate_series(1, {count})");
+        ClusterMachine.Run(
+            "sqlite3",
+            machine.At("games", file),
+            $"CREATE TABLE games (game_id TEXT PRIMARY KEY, board TEXT); INSERT INTO games {games}"
+        );
+    }
+
+    private async Task<ClusterMachine> StartHubAsync(string limit, string holder)
+    {
+        var hub = _scene.Make(
+            "hub",
+            $$"""
+            cluster: { listen: "127.0.0.1:{{ClusterFixture.FreePort()}}" }
+            stores:
+              copies: { kind: local, path: "{data}/copies", max-full: 99%, {{limit}}, min-free: 1% }
+            jobs:
+              keep: { kind: replicate, shares: games, to: {{holder}}, copies: 1 }
+              merge: { kind: consolidate, from: games, to: copies, key: games.game_id, into: "{board}.db", every: 365d }
+            """
+        );
+        Directory.CreateDirectory(hub.At("copies"));
+        Assert.Equal(0, (await hub.RunAsync("cluster", "init", "--name", "hub")).Code);
+        await hub.StartAsync();
+        Assert.Equal(0, (await hub.RunAsync("pause", "merge")).Code);
+        return hub;
+    }
+}

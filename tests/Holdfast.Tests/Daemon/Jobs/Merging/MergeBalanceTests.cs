@@ -1,0 +1,106 @@
+using Holdfast.Adapters.Merging;
+using Holdfast.Daemon.Jobs.Merging;
+using Holdfast.Engine.Model;
+using Holdfast.TestKit;
+
+namespace Holdfast.Tests.Daemon.Jobs.Merging;
+
+/// <summary>What a run remembers for the next one.</summary>
+[Trait("row", "C13")]
+public sealed class MergeBalanceTests
+{
+    private static readonly TreePath Database = TreePath.From("spot.0123abcd/games/a.db");
+    private readonly TestTime _time = new();
+
+    [Fact]
+    public void Games_are_overdue_when_they_have_waited_for_a_quarter_of_an_hour_in_all_runs()
+    {
+        var report = new MergeReport
+        {
+            Database = Database,
+            Problem = "is locked",
+            Waiting = 7,
+        };
+        var first = Run(null, balance => balance.Add("copies", report, isCopy: true));
+        Assert.False(Assert.Single(first.Waiting).IsOverdue(_time.GetUtcNow()));
+
+        _time.Advance(TimeSpan.FromMinutes(16));
+        var waiting = Assert.Single(Run(first, balance => balance.Add("copies", report, isCopy: true)).Waiting);
+
+        Assert.Equal(
+            ("spot", 7, "a.db is locked", true),
+            (waiting.Machine, waiting.Rows, waiting.Reason, waiting.IsOverdue(_time.GetUtcNow()))
+        );
+    }
+
+    [Fact]
+    public void Only_versions_between_the_last_run_and_a_replacement_need_merging()
+    {
+        var first = Run(
+            null,
+            balance =>
+                balance.Add(
+                    "copies",
+                    new MergeReport
+                    {
+                        Database = Database,
+                        Since = 10,
+                        Modified = 20,
+                    },
+                    isCopy: true
+                )
+        );
+
+        var second = new MergeBalance(first, _time);
+        second.Add(
+            "copies",
+            new MergeReport
+            {
+                Database = Database,
+                Since = 40,
+                Modified = 50,
+            },
+            isCopy: true
+        );
+
+        Assert.Equal(
+            [true, false, true],
+            ((long[])[15, 30, 45]).Select(modified => second.HasVersion(Database, modified))
+        );
+    }
+
+    [Fact]
+    public void A_copy_that_cannot_be_reached_waits_only_if_it_may_have_changed_since_it_was_read()
+    {
+        var read = _time.GetUtcNow();
+        var first = Run(
+            null,
+            balance =>
+            {
+                balance.Add("spot.0123abcd/games", new MergeReport { Database = Database, Rejected = 2 }, isCopy: true);
+                balance.Reach("spot.0123abcd/games", read);
+            }
+        );
+
+        var unchanged = Run(
+            first,
+            balance => balance.Miss(new AbsentCopy("spot.0123abcd/games", read.AddSeconds(-1), null), "away")
+        );
+        var changed = Run(
+            first,
+            balance => balance.Miss(new AbsentCopy("spot.0123abcd/games", read.AddSeconds(1), null), "away")
+        );
+
+        Assert.Equal(
+            (0, 2, 1),
+            (unchanged.Waiting.Count, unchanged.Files.Values.Sum(file => file.Rejected), changed.Waiting.Count)
+        );
+    }
+
+    private MergeRecord Run(MergeRecord? before, Action<MergeBalance> work)
+    {
+        var balance = new MergeBalance(before, _time);
+        work(balance);
+        return balance.End("rule", new MergeSummary([]));
+    }
+}

@@ -1,0 +1,356 @@
+using Holdfast.Engine.Model;
+using Holdfast.State.Merging;
+
+namespace Holdfast.Tests.State.Merging;
+
+/// <summary>What a merged database keeps of its sources and of its application, and what it refuses.</summary>
+[Trait("row", "C13")]
+public sealed class MergedDatabaseTests : IDisposable
+{
+    private const string Schema = """
+        CREATE TABLE games (game_id TEXT PRIMARY KEY, board TEXT DEFAULT 'hex', checked TEXT DEFAULT 'pending');
+        CREATE TABLE moves (game_id TEXT, n INTEGER, move TEXT, score REAL, PRIMARY KEY (game_id, n));
+        """;
+
+    private const string TwoGames = $"""
+        {Schema}
+        INSERT INTO games (game_id) VALUES ('1'), ('2');
+        INSERT INTO moves (game_id, n, move) VALUES ('1', 1, 'a'), ('1', 2, 'b'), ('2', 1, 'c');
+        """;
+
+    private readonly MergeFixture _lab = new() { Rule = new MergeRule("games", "game_id", MergedName.Parse("all.db")) };
+
+    public void Dispose() => _lab.Dispose();
+
+    [Fact]
+    public void A_new_one_has_the_schema_and_metadata_of_the_newest_source()
+    {
+        const string metadata =
+            "CREATE TABLE schema_metadata (key TEXT PRIMARY KEY, value TEXT); CREATE VIEW boards AS SELECT board FROM games;";
+        Source(
+            "a.db",
+            $"{TwoGames} {metadata} INSERT INTO schema_metadata VALUES ('version', '1'); PRAGMA user_version = 1"
+        );
+        _lab.Merge();
+        Source(
+            "b.db",
+            $"{Schema} {metadata} ALTER TABLE games ADD quality REAL DEFAULT 1; INSERT INTO games (game_id) VALUES ('3'); INSERT INTO schema_metadata VALUES ('version', '2'); PRAGMA user_version = 2"
+        );
+        _lab.Merge();
+
+        Assert.Equal(
+            ["2 2 3 3.0"],
+            Query(
+                "SELECT value || ' ' || user_version || ' ' || (SELECT count(*) FROM boards) || ' ' || (SELECT sum(quality) FROM games) FROM schema_metadata, pragma_user_version"
+            )
+        );
+        Assert.All(_lab.Results.Values, result => Assert.Empty(result.LeftOut));
+    }
+
+    [Fact]
+    public void The_applications_own_database_keeps_its_tables_triggers_version_and_log()
+    {
+        Merged(
+            $"{Schema} CREATE TABLE refused (game_id TEXT); INSERT INTO refused VALUES ('1'); CREATE TRIGGER own AFTER DELETE ON games BEGIN SELECT 1; END; PRAGMA user_version = 18; PRAGMA journal_mode = WAL"
+        );
+        Source("a.db", TwoGames);
+
+        Assert.Equal(2, _lab.Merge().Added);
+
+        Assert.Equal(
+            ["1 own 18 wal"],
+            Query(
+                "SELECT game_id || ' ' || name || ' ' || user_version || ' ' || journal_mode FROM refused, sqlite_schema, pragma_user_version, pragma_journal_mode WHERE type = 'trigger'"
+            )
+        );
+    }
+
+    [Fact]
+    public void Edits_and_deletions_stay_when_the_same_games_arrive_again_and_leave_nothing_to_merge()
+    {
+        Source("a.db", TwoGames);
+        _lab.Merge();
+        Merged(
+            "UPDATE games SET checked = 'failed'; DELETE FROM games WHERE game_id = '2'; DELETE FROM moves WHERE n = 1"
+        );
+        Source("b.db", TwoGames);
+        File.Delete(_lab.Notes("notes.db"));
+
+        var plan = _lab.Merge(isPlan: true);
+        var run = _lab.Merge();
+
+        Assert.Equal(
+            (0, 0, 0, 0, 2, 1),
+            (plan.Added, plan.Replaced, run.Added, run.Replaced, run.Duplicates, _lab.Removed)
+        );
+        Assert.Equal(
+            ["1 failed b"],
+            Query("SELECT game_id || ' ' || checked || ' ' || move FROM games JOIN moves USING (game_id)")
+        );
+    }
+
+    [Fact]
+    public void An_outdated_copy_of_a_database_does_not_undo_its_corrections()
+    {
+        Source("a.db", TwoGames);
+        Source("b.db", TwoGames);
+        _lab.Merge();
+        Source("b.db", "UPDATE moves SET move = NULL");
+        Assert.Equal(2, _lab.Merge().Replaced);
+
+        File.Delete(_lab.Notes("notes.db"));
+
+        Assert.Equal(0, _lab.Merge().Replaced);
+        Assert.Equal(["0"], Query("SELECT count(move) FROM moves"));
+    }
+
+    [Fact]
+    public void A_change_of_the_first_of_many_games_arrives_and_only_its_neighbours_are_read()
+    {
+        Source(
+            "a.db",
+            $"{Schema} WITH n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < 3000) INSERT INTO games (game_id) SELECT i FROM n; INSERT INTO moves SELECT game_id, 1, printf('%.200c', 'x'), 0 FROM games ORDER BY rowid"
+        );
+        _lab.Merge();
+        // Only a complete comparison notices that the ledger has lost a game.
+        Merged(
+            "DELETE FROM holdfast_ledger WHERE subject = '2000'; DELETE FROM games WHERE game_id = '2000'; DELETE FROM moves WHERE game_id = '2000'"
+        );
+
+        Source("a.db", "UPDATE moves SET score = 0.5 WHERE game_id = '1'");
+        var first = _lab.Merge();
+        _lab.Time.Advance(TimeSpan.FromDays(1));
+
+        Assert.Equal((0, 1, 1), (first.Added, first.Replaced, _lab.Merge().Added));
+    }
+
+    [Fact]
+    public void A_change_that_is_only_in_the_log_or_on_an_overflow_page_arrives()
+    {
+        using var source = _lab.Open("a.db", journal: "wal", schema: TwoGames);
+        source.Connection.Execute(
+            "UPDATE moves SET move = printf('%.9000c', 'x') || 'a'; INSERT INTO games (game_id) VALUES ('3')"
+        );
+        _lab.Merge();
+
+        source.Connection.Execute(
+            "UPDATE moves SET move = printf('%.9000c', 'x') || 'b' WHERE game_id = '2'; INSERT INTO games (game_id) VALUES ('4')"
+        );
+
+        Assert.Equal(1, _lab.Merge().Replaced);
+        Assert.Equal(["b"], Query("SELECT substr(move, -1) FROM moves WHERE game_id = '2'"));
+    }
+
+    [Fact]
+    public void A_game_that_changed_and_lost_moves_is_refused_until_the_merged_one_has_lost_them_too()
+    {
+        Source("a.db", TwoGames);
+        _lab.Merge();
+        Source("a.db", "DELETE FROM moves WHERE n = 2; UPDATE games SET checked = 'cut' WHERE game_id = '1'");
+        _lab.Merge();
+        Assert.StartsWith(
+            "a.db 1: it has changed and lost rows in moves",
+            Assert.Single(_lab.Rejected),
+            StringComparison.Ordinal
+        );
+
+        Merged("DELETE FROM moves WHERE n = 2");
+
+        Assert.Equal((1, 0), (_lab.Merge().Replaced, _lab.Rejected.Count));
+    }
+
+    [Fact]
+    public void A_game_whose_board_is_corrected_moves_to_the_other_merged_database()
+    {
+        _lab.Rule = _lab.Rule with { Into = MergedName.Parse("{board}.db") };
+        Source("a.db", TwoGames);
+        _lab.Merge();
+
+        Source("a.db", "UPDATE games SET board = 'square' WHERE game_id = '1'");
+        _lab.Merge();
+
+        Assert.Equal(new Dictionary<string, long> { ["hex.db"] = 1, ["square.db"] = 1 }, _lab.Rows);
+        Assert.Equal(["c"], _lab.Query("hex.db", "SELECT move FROM moves"));
+    }
+
+    [Theory]
+    [InlineData(
+        "CREATE TABLE games (game_id TEXT PRIMARY KEY, x INTEGER)",
+        "(game_id TEXT PRIMARY KEY, move TEXT NOT NULL)",
+        "'a'",
+        "another layout"
+    )]
+    [InlineData(
+        "CREATE TABLE games (game_id TEXT PRIMARY KEY, x INTEGER)",
+        "(game_id TEXT PRIMARY KEY, x TEXT)",
+        "'007'",
+        "would change a value of games.x"
+    )]
+    [InlineData(
+        "CREATE TABLE games (game_id TEXT PRIMARY KEY, x INTEGER UNIQUE ON CONFLICT REPLACE)",
+        "(game_id TEXT PRIMARY KEY, x INTEGER)",
+        "1",
+        "UNIQUE"
+    )]
+    [InlineData(
+        "CREATE TABLE games (game_id TEXT PRIMARY KEY, x INTEGER, y AS (x))",
+        "(game_id TEXT PRIMARY KEY, y)",
+        "5",
+        "computes other values"
+    )]
+    public void What_cannot_be_kept_exactly_is_refused_by_name(
+        string merged,
+        string source,
+        string value,
+        string reason
+    )
+    {
+        Merged($"{merged}; INSERT INTO games VALUES ('old', 1)");
+        Source("a.db", $"CREATE TABLE games {source}; INSERT INTO games VALUES ('new', {value})");
+
+        _lab.Merge();
+
+        Assert.Matches($"^a.db new: .*{reason}", Assert.Single(_lab.Rejected));
+        Assert.Equal(["old"], Query("SELECT game_id FROM games"));
+    }
+
+    [Fact]
+    public void A_reference_to_a_game_that_the_application_has_deleted_can_be_corrected()
+    {
+        Source("a.db", "CREATE TABLE games (n INTEGER PRIMARY KEY, game_id TEXT UNIQUE, rematch REFERENCES games)");
+        Source("a.db", "INSERT INTO games VALUES (1, 'a', NULL), (2, 'b', NULL), (3, 'c', 1)");
+        _lab.Merge();
+        Merged("DELETE FROM games WHERE game_id = 'a'");
+
+        Source("a.db", "UPDATE games SET rematch = 2 WHERE n = 3");
+        _lab.Merge();
+
+        Assert.Equal(["b"], Query("SELECT o.game_id FROM games g JOIN games o ON o.n = g.rematch"));
+    }
+
+    [Fact]
+    public void Text_that_is_no_valid_UTF16_is_refused()
+    {
+        Source(
+            "a.db",
+            $"PRAGMA encoding = 'UTF-16le'; {TwoGames} UPDATE moves SET move = CAST(x'00d84100' AS TEXT) WHERE game_id = '2'"
+        );
+
+        Assert.Equal(1, _lab.Merge().Added);
+
+        Assert.Equal(["a.db 2: moves.move has text that is not valid UTF-16"], _lab.Rejected);
+    }
+
+    [Fact]
+    public void A_game_whose_model_has_the_name_of_another_one_is_refused()
+    {
+        const string schema =
+            "CREATE TABLE models (id INTEGER PRIMARY KEY, name TEXT UNIQUE, weights); CREATE TABLE games (game_id TEXT PRIMARY KEY, model REFERENCES models);";
+        Source(
+            "a.db",
+            $"{schema} INSERT INTO models VALUES (1, 'best', 1), (2, 'base', 0); INSERT INTO games VALUES ('a', 1)"
+        );
+        Source(
+            "b.db",
+            $"{schema} INSERT INTO models VALUES (1, 'base', 0), (2, 'best', 2); INSERT INTO games VALUES ('b', 1), ('c', 2)"
+        );
+
+        _lab.Merge();
+
+        Assert.Equal(
+            ["a best", "b base"],
+            Query("SELECT game_id || ' ' || name FROM games JOIN models ON id = model ORDER BY 1")
+        );
+        Assert.Equal(
+            ["b.db c: it refers to best in models: the merged database has another weights for it"],
+            _lab.Rejected
+        );
+    }
+
+    [Fact]
+    public void Rows_that_belong_to_no_game_are_named_unless_the_tables_are_listed()
+    {
+        Source(
+            "a.db",
+            $"{TwoGames} CREATE TABLE log (game, line); INSERT INTO log VALUES ('1', 'x'); INSERT INTO moves (game_id, n) VALUES ('gone', 1)"
+        );
+        _lab.Merge();
+        Assert.Equal(
+            [("moves", 1L), ("log", 1L)],
+            _lab.Results["a.db"].LeftOut.Select(rows => (rows.Table, rows.Rows))
+        );
+
+        _lab.Rule = _lab.Rule with { Tables = ["log.game"] };
+        _lab.Merge();
+
+        Assert.Empty(_lab.Results["a.db"].LeftOut);
+        Assert.Equal(["x"], Query("SELECT line FROM log"));
+    }
+
+    [Fact]
+    public void A_merged_database_that_is_damaged_is_reported_although_no_source_has_changed()
+    {
+        Source("a.db", TwoGames);
+        _lab.Merge();
+        using (var file = File.OpenWrite(_lab.To("all.db")))
+            file.SetLength(file.Length / 2);
+
+        _lab.Merge();
+
+        Assert.StartsWith("is damaged", _lab.FailedTargets["all.db"], StringComparison.Ordinal);
+    }
+
+    // The files were written by the last version without a ledger, which merged TwoGames.
+    [Fact]
+    public void A_database_of_an_earlier_version_goes_on_with_the_applications_edits_and_deletions()
+    {
+        Source("a.db", TwoGames);
+        Merged(EarlierVersion.Merged + "UPDATE games SET checked = 'failed'; DELETE FROM games WHERE game_id = '2'");
+        MergeFixture.Execute(_lab.Notes("merged.db"), EarlierVersion.Notes);
+        Source("a.db", "INSERT INTO games (game_id) VALUES ('3')");
+        Assert.Equal((1, 1), (_lab.Merge().Added, _lab.Removed));
+
+        Source("a.db", "UPDATE games SET board = 'square'");
+        _lab.Merge();
+
+        Assert.Equal(
+            ["1 square failed 2", "3 square pending 0"],
+            Query(
+                "SELECT game_id || ' ' || board || ' ' || checked || ' ' || (SELECT count(*) FROM moves m WHERE m.game_id = games.game_id) FROM games ORDER BY 1"
+            )
+        );
+        Assert.Equal(["2"], Query("SELECT version FROM holdfast_merged"));
+    }
+
+    [Fact]
+    public void An_earlier_version_of_a_source_adds_games_and_changes_none()
+    {
+        Source(
+            "a.db",
+            $"{Schema} INSERT INTO games VALUES ('2', 'hex', 'passed'); INSERT INTO moves (game_id, n, move) VALUES ('2', 1, 'c')"
+        );
+        _lab.Merge();
+        MergeFixture.Execute(_lab.Notes("version"), TwoGames);
+
+        using (
+            var merger = new DatabaseMerger(
+                _lab.Rule,
+                new MergePlaces(_lab.To(""), _lab.Notes(""), null),
+                false,
+                () => "id",
+                () => { }
+            )
+        )
+            merger.Merge(
+                new MergeSource(TreePath.From("a.db"), $"file:{_lab.Notes("version")}?mode=ro", "") { IsEarlier = true }
+            );
+
+        Assert.Equal(["1 pending", "2 passed"], Query("SELECT game_id || ' ' || checked FROM games ORDER BY 1"));
+    }
+
+    private void Source(string name, string sql) => MergeFixture.Execute(_lab.From(name), sql);
+
+    private void Merged(string sql) => MergeFixture.Execute(_lab.To("all.db"), sql);
+
+    private IReadOnlyList<string> Query(string sql) => _lab.Query("all.db", sql);
+}
