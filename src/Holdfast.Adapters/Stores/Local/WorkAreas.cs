@@ -1,4 +1,3 @@
-using System.Text;
 using Holdfast.Adapters.Files;
 using Holdfast.Engine.Model;
 

@@ -53,7 +53,7 @@ internal sealed class LegacyBackupApi(ApiContext parts, SyncStatusReader reader)
         return List("failed_files", failed);
     }
 
-    private JsonObject Status(IGrouping<string, SyncFileRow> file) => new()
+    private static JsonObject Status(IGrouping<string, SyncFileRow> file) => new()
     {
         ["file_id"] = file.Key,
         ["name"] = Name(file.Key),

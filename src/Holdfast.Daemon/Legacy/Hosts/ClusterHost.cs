@@ -1,6 +1,5 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
-using Holdfast.Daemon.Configuration;
 
 namespace Holdfast.Daemon.Legacy.Hosts;
 

@@ -1,4 +1,3 @@
-using Holdfast.Daemon.Api;
 using Holdfast.Daemon.Cluster.Identity;
 using Holdfast.Daemon.Monitoring;
 using Holdfast.Engine.Cluster;

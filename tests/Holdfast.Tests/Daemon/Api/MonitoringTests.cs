@@ -3,7 +3,6 @@ using System.Text.RegularExpressions;
 using Holdfast.Contracts.Api;
 using Holdfast.Contracts.Commands;
 using Holdfast.Contracts.Status;
-using Holdfast.Daemon.Api;
 using Holdfast.Daemon.Monitoring;
 using Holdfast.Tests.Architecture;
 using YamlDotNet.RepresentationModel;

@@ -1,5 +1,4 @@
 using Holdfast.Contracts.Commands;
-using Holdfast.Daemon.Configuration;
 using Holdfast.Daemon.Jobs.Problems;
 using Holdfast.Daemon.Legacy.DataSync;
 using Holdfast.Daemon.Monitoring;

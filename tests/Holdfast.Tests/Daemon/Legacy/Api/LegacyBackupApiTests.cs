@@ -2,7 +2,6 @@ using System.Net;
 using System.Net.Http.Json;
 using System.Text.Json;
 using System.Text.Json.Nodes;
-using Holdfast.Daemon.Api;
 using Holdfast.Daemon.Api.Accounts;
 using Holdfast.Daemon.Legacy.Api;
 using Holdfast.State;

@@ -1,4 +1,3 @@
-using Holdfast.Daemon.Configuration;
 using Holdfast.Daemon.Legacy.DataSync;
 using Holdfast.Tests.Daemon.Configuration;
 
