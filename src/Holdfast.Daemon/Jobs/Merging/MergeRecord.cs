@@ -2,7 +2,6 @@ using System.Text.Json;
 using System.Text.Json.Serialization;
 using Holdfast.Contracts.Commands;
 using Holdfast.Daemon.Configuration;
-using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
 using Holdfast.State;
 using Holdfast.State.Merging;
