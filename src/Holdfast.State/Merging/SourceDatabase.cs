@@ -1,3 +1,4 @@
+using System.Text.RegularExpressions;
 using Holdfast.State.Sqlite;
 using static System.FormattableString;
 
@@ -7,7 +8,7 @@ namespace Holdfast.State.Merging;
 /// A database whose games are merged. It is only read, in short transactions, because they can keep others from
 /// writing.
 /// </summary>
-internal sealed class SourceDatabase : IDisposable
+internal sealed partial class SourceDatabase : IDisposable
 {
     private const int MaxMetadataRows = 1000;
     private readonly Connection _connection;
@@ -162,13 +163,18 @@ internal sealed class SourceDatabase : IDisposable
             );
         try
         {
-            _connection.RefuseQuotedStrings();
-            _connection.Column($"SELECT {Condition} FROM {Tree.Root.Quoted} LIMIT 0");
+            // A word in double quotes is a misspelled column, unless a column is compared with it.
+            _connection.AllowQuotedStrings(false);
+            _connection.Column($"SELECT {ComparedWord().Replace(Condition, "''")} FROM {Tree.Root.Quoted} LIMIT 0");
         }
         catch (StateException failure) when ((failure.Code & 0xff) == SQLitePCL.raw.SQLITE_ERROR)
         {
             var advice = _rule.Where!.Contains('"', StringComparison.Ordinal) ? ". Write text in single quotes" : "";
             throw new MergeException($"does not accept the condition 'where': {failure.Message}{advice}");
+        }
+        finally
+        {
+            _connection.AllowQuotedStrings(true);
         }
     }
 
@@ -345,6 +351,13 @@ internal sealed class SourceDatabase : IDisposable
             return null;
         }
     }
+
+    // The last word of: status = "done", lower(status) LIKE "d%", status IN ("new", "done").
+    [GeneratedRegex(
+        """(?<=(\b[a-z_]\w*|[")\]`])\s*(==?|!=|<>|\b(LIKE|GLOB|IS|IS\s+NOT)|\bIN\s*\((\s*["'][^"']*["']\s*,)*)\s*)"[^"]*["]""",
+        RegexOptions.IgnoreCase
+    )]
+    private static partial Regex ComparedWord();
 
     private static Connection Connect(MergeSource source, string? fileSystem)
     {

@@ -90,11 +90,11 @@ internal sealed class Connection : IDisposable
         return count;
     }
 
-    /// <summary>Makes an unknown name in double quotes an error. By default, SQLite takes it for a string.</summary>
-    public unsafe void RefuseQuotedStrings()
+    /// <summary>Sets whether an unknown name in double quotes is a string, as by default, or an error.</summary>
+    public unsafe void AllowQuotedStrings(bool allows)
     {
         const int inStatements = 1013;
-        Check(Native.sqlite3_db_config(_handle.DangerousGetHandle(), inStatements, 0, null));
+        Check(Native.sqlite3_db_config(_handle.DangerousGetHandle(), inStatements, allows ? 1 : 0, null));
     }
 
     /// <summary>Reads the file of the database, or its log, through SQLite's descriptor: closing another one would drop its locks.</summary>

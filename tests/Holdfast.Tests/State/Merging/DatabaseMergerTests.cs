@@ -240,6 +240,10 @@ public sealed class DatabaseMergerTests : IDisposable
     [InlineData("status == completed AND", "syntax error")]
     [InlineData("\"staus\" <> 0", "no such column: staus")]
     [InlineData("missing > 5", "no such column: missing")]
+    [InlineData("\"staus\" <> 'active'", "staus")]
+    [InlineData("\"staus\" = \"active\"", "staus")]
+    [InlineData("'active' <> \"staus\"", "staus")]
+    [InlineData("status = 'active' OR \"staus\"", "staus")]
     public void A_condition_that_is_no_SQL_is_reported(string condition, string reason)
     {
         _lab.Rule = _lab.Rule with { Where = condition };
@@ -248,6 +252,19 @@ public sealed class DatabaseMergerTests : IDisposable
         _lab.Merge();
 
         Assert.Contains(reason, _lab.Results["a.db"].Problem, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("status = \"completed\"")]
+    [InlineData("\"status\"<>\"active\"")]
+    [InlineData("lower(status) like \"comp%\"")]
+    [InlineData("status IN (\"finished\", 'won', \"completed\")")]
+    public void A_column_can_be_compared_with_text_in_double_quotes(string condition)
+    {
+        _lab.Rule = _lab.Rule with { Where = condition };
+        _lab.Create("a.db", 5, new Game("1", 5), new Game("2", 5) { Status = "active" });
+
+        Assert.Equal((1, 1), (_lab.Merge().Added, _lab.Rejected.Count));
     }
 
     [Fact]

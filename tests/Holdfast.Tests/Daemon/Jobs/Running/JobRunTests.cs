@@ -172,7 +172,12 @@ public sealed class JobRunTests : IAsyncDisposable
         RunState state
     )
     {
-        var tally = new Tally { Creates = done, Done = done, Failed = failed };
+        var tally = new Tally
+        {
+            Creates = done,
+            Done = done,
+            Failed = failed,
+        };
         Work(run => run.Record with { State = RunState.Succeeded, Tally = tally, Blocked = blocked });
         Assert.Equal((state, state), ((await RunAsync()).State, Assert.Single(await RecordedAsync()).State));
     }
