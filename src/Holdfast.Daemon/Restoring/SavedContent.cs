@@ -98,8 +98,30 @@ internal sealed class SavedContent(IStore store, IStateDb state)
                 && await TryOpenTrustedAsync(place, row, cancellation) is { } content
             )
                 return Checked(content, row, isChanged: false);
+            // The last place may be damaged, so a copy that only lost its time must not be passed over for it.
+            if (last > 0 && await TryOpenRetimedAsync(place, row, cancellation) is { } retimed)
+                return Checked(retimed, row, isChanged: false);
         }
         return null;
+    }
+
+    // A file with the content, but another time than its record.
+    private async ValueTask<IContentReader?> TryOpenRetimedAsync(
+        ContentPlace place,
+        BaselineEntry row,
+        CancellationToken cancellation
+    )
+    {
+        if (
+            row.Hash is null
+            || place.Copy is not { } copy
+            || await store.StatAsync(copy.Path, cancellation) is not { IsFile: true } file
+            || file.Size != copy.Size
+            || LooksLike(file, copy)
+        )
+            return null;
+        var found = new ContentPlace(copy.Path, copy with { Destination = Stamp.Of(file) });
+        return await IsIntactAsync(found, row, cancellation) ? await TryOpenAsync(found, cancellation) : null;
     }
 
     // An interrupted run may have replaced a file with one of the same size and time.

@@ -29,6 +29,38 @@ public sealed class DamagedCopyTests : IDisposable
         Assert.Contains($"Trying the copy in {intact}", told, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_damaged_version_does_not_hide_an_intact_copy_that_lost_its_time(bool wasRepaired)
+    {
+        _stage.Write("data/a", "content");
+        await _stage.DayAsync();
+        if (wasRepaired)
+        {
+            Damage("one", "a");
+            await _stage.RunAsync(ExitCode.Failed, "verify", "--read");
+            await _stage.DayAsync();
+        }
+        else
+        {
+            foreach (var content in new[] { "another content", "content" })
+            {
+                _stage.Write("data/a", content);
+                await _stage.DayAsync();
+            }
+            var versions = Directory.GetFiles(_stage.Place("one/.holdfast/trash"), "a", SearchOption.AllDirectories);
+            Damage("one", versions.Single(file => File.ReadAllText(file) == "content"));
+        }
+        File.SetLastWriteTimeUtc(_stage.Place("one/a"), _stage.Time.GetUtcNow().UtcDateTime);
+
+        await _stage.RunAsync(ExitCode.Done, "restore", "--backup", "one", "--to", "./last");
+        await _stage.RunAsync(ExitCode.Done, "restore", "--backup", "one", "--at", "1", "--to", "./first");
+
+        Assert.Equal(["a=content"], _stage.Tree("last"));
+        Assert.Equal(["a=content"], _stage.Tree("first"));
+    }
+
     [Fact]
     public async Task A_file_without_an_intact_copy_is_named_and_not_restored()
     {
