@@ -41,7 +41,7 @@ public interface ISnapshots
     /// <param name="pair">The pair.</param>
     /// <param name="run">The run.</param>
     /// <param name="savedAll">Whether it saved all changes that it looked at.</param>
-    /// <param name="isFull">Whether it looked at the whole source.</param>
+    /// <param name="isFull">Whether it looked at the whole source, or at all that the last snapshot lacks.</param>
     /// <param name="isChanging">See <see cref="Snapshot.IsChanging"/>.</param>
     /// <param name="cancellation">Cancels the call.</param>
     ValueTask EndAsync(

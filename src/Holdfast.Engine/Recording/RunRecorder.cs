@@ -22,6 +22,7 @@ public sealed class RunRecorder(IStateDb state, RunRecord run, SyncPair? pair, b
     private readonly List<Finding> _findings = [];
     private readonly List<TreePath> _failing = [];
     private readonly List<TreePath> _missed = [];
+    private readonly List<MissedName> _unsaved = [];
     private readonly HashSet<TreePath> _unremoved = [];
     private long _trashed;
     private readonly PlanSum _undone = new();
@@ -59,6 +60,9 @@ public sealed class RunRecorder(IStateDb state, RunRecord run, SyncPair? pair, b
 
     /// <summary>Names that failed or changed, for whatever reason.</summary>
     public IReadOnlyList<TreePath> Missed => _missed;
+
+    /// <summary>What a later run must look at to do all that this one missed; null if that is too much.</summary>
+    public IReadOnlyList<MissedName>? Unsaved => _unsaved.Count < KeptFailing && Lacking == 0 ? _unsaved : null;
 
     /// <summary>Whether a file was read, or found missing, that changed after the run began.</summary>
     public bool SawChanges { get; private set; }
@@ -159,6 +163,7 @@ public sealed class RunRecorder(IStateDb state, RunRecord run, SyncPair? pair, b
             Blocked++;
         if ((outcome.MayPass || outcome.IsLacking) && _failing.Count < KeptFailing) _failing.Add(outcome.Operation.Path);
         if (outcome.Kind is OutcomeKind.Failed or OutcomeKind.Changed && _missed.Count < KeptFailing) _missed.Add(outcome.Operation.Path);
+        if (outcome.Kind != OutcomeKind.Done && _unsaved.Count < KeptFailing) _unsaved.AddRange(MissedName.Of(outcome));
         if (WithoutAcl(outcome) is { } limited && _findings.Count < KeptMessages) _findings.Add(limited);
         if (Reduced(outcome) is { } reduced && _findings.Count < KeptMessages) _findings.Add(reduced);
         if (WithoutHeaders(outcome) is { } headless && _findings.Count < KeptMessages) _findings.Add(headless);

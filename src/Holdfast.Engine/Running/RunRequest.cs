@@ -153,6 +153,9 @@ public sealed record RunRequest
     /// <summary>Tells whether the source has changes that the run did not take; null when nobody knows.</summary>
     public Func<bool>? IsBehind { get; init; }
 
+    /// <summary>What earlier runs did not save; null when nobody follows that.</summary>
+    public MissedChanges? Missed { get; init; }
+
     /// <summary>Continues a check after the current files; takes the findings so far and returns all. Optional.</summary>
     public Func<SyncPair, IReadOnlyList<Finding>, CancellationToken, Task<IReadOnlyList<Finding>>>? CheckKept { get; init; }
 

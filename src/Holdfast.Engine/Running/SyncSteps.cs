@@ -41,6 +41,7 @@ internal sealed class SyncSteps(
     {
         if (await InheritedRules.CheckAsync(state, request, pair, cancellation) is { } reduced)
             request = request with { Noted = [.. request.Noted, reduced] };
+        request = request with { Scope = request.Missed?.Widen(request.Scope) ?? request.Scope };
         var scope = await new LinkedNames(state, request).WidenAsync(pair, cancellation);
         if (request.Pairs)
             scope = await MissingParents.WidenAsync(state, pair, scope, cancellation);
@@ -190,14 +191,7 @@ internal sealed class SyncSteps(
                     destination.FileSystemId,
                     cancellation
                 );
-            var savedAll =
-                run is { State: RunState.Succeeded, Blocked: 0 }
-                && held is null or { Count: 0 }
-                && plan is null or { SawAll: true }
-                && !await LeavesOutdatedAsync(findings, cancellation);
-            // A full scan that met no later change has the source as it was when the run began.
-            var isChanging = isFull ? plan!.SawChanges || Recorder.SawChanges : request.IsBehind?.Invoke() == true;
-            await state.Snapshots.EndAsync(pair, run.Id, savedAll, isFull, isChanging, cancellation);
+            await EndSnapshotAsync(run, plan, held, findings, cancellation);
         }
 
         run = await log.WriteCatalogAsync(pair, run, isComplete: isFull && plan!.SawAll, cancellation);
@@ -235,6 +229,52 @@ internal sealed class SyncSteps(
             return run;
         return await new VersionQuestion(state, request).AskAsync(run, pair!, Recorder.Replaced, facts, cancellation);
     }
+
+    private async Task EndSnapshotAsync(
+        RunRecord run,
+        RunPlan? plan,
+        HeldPlan? held,
+        IReadOnlyList<Finding> findings,
+        CancellationToken cancellation
+    )
+    {
+        var isFull = plan is not null && request.Scope.IsAll;
+        var triedAll =
+            run.Blocked == 0
+            && held is null or { Count: 0 }
+            && plan is null or { SawAll: true }
+            && !await LeavesOutdatedAsync(findings, cancellation);
+        var savedAll = triedAll && run.State == RunState.Succeeded;
+        // A full scan that met no later change has the source as it was when the run began.
+        var isChanging = isFull ? plan!.SawChanges || Recorder.SawChanges : request.IsBehind?.Invoke() == true;
+        if (plan is null || request is not { Missed: { } missed, Claim: null })
+        {
+            await state.Snapshots.EndAsync(pair!, run.Id, savedAll, isFull, isChanging, cancellation);
+            return;
+        }
+
+        var before = (await state.Snapshots.ListAsync(pair!, long.MaxValue, 2, cancellation)).FirstOrDefault(one =>
+            one.Run != run.Id
+        );
+        var isExplained = isFull || missed.Explains(pair!, before);
+        var own =
+            savedAll ? []
+            : triedAll && held?.Shortage is null ? FindMissed(run, plan)
+            : null;
+        isExplained &= missed.Take(run.Id, request.Scope, own);
+        var isWhole = isFull || (isExplained && missed.IsEmpty && before is { IsComplete: false });
+        await state.Snapshots.EndAsync(pair!, run.Id, savedAll, isWhole, isChanging || !missed.IsEmpty, cancellation);
+        if (isExplained && await state.Snapshots.ListAsync(pair!, long.MaxValue, 1, cancellation) is [var last])
+            missed.Explain(pair!, last);
+    }
+
+    // Null if single names are not all that the run has missed.
+    private List<MissedName>? FindMissed(RunRecord run, RunPlan plan) =>
+        run.Missed is { Count: > 0 }
+        && Recorder.Unsaved is { } unsaved
+        && !plan.Findings.Any(finding => finding.IsUnsaved)
+            ? [.. plan.MissedNames.Select(path => new MissedName(new ScopeItem(path, false))), .. unsaved]
+            : null;
 
     private RunRecord ResultOf(RunPlan? plan, HeldPlan? held)
     {

@@ -33,6 +33,9 @@ internal sealed record RunOrder(JobConfig Job, string Destination, RunTrigger Tr
     /// <summary>Tells whether the source has changes that the run did not take; null when nobody knows.</summary>
     public Func<bool>? IsBehind { get; init; }
 
+    /// <summary>What earlier runs did not save; null when nobody follows that.</summary>
+    public MissedChanges? Missed { get; init; }
+
     /// <summary>Called when the run starts; optional.</summary>
     public RunBegun? Begun { get; init; }
 

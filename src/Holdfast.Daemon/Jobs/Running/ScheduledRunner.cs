@@ -16,12 +16,12 @@ internal sealed class ScheduledRunner(JobRunner runner, HoldfastConfig config, I
             config.TimeZone
         );
         if (windows.Closes(time.GetUtcNow()) is not { } closes)
-            return End(await StartAsync(start, cancellation), start.Scope);
+            return End(await StartAsync(start, cancellation), start);
         using var window = new CancellationTokenSource(closes - time.GetUtcNow(), time);
         using var both = CancellationTokenSource.CreateLinkedTokenSource(window.Token, cancellation);
         try
         {
-            var end = End(await StartAsync(start, both.Token), start.Scope);
+            var end = End(await StartAsync(start, both.Token), start);
             return end with { WasCancelled = end.WasCancelled || (!end.Succeeded && window.IsCancellationRequested) };
         }
         catch (OperationCanceledException)
@@ -68,6 +68,12 @@ internal sealed class ScheduledRunner(JobRunner runner, HoldfastConfig config, I
         };
     }
 
+    private JobEnd End(IReadOnlyList<RunRecord> runs, JobStart start) =>
+        End(runs, start.Scope) with
+        {
+            IsExplained = runs is [{ State: RunState.Partial } run] && run.Id == start.Missed?.Run,
+        };
+
     private async Task<IReadOnlyList<RunRecord>> StartAsync(JobStart start, CancellationToken cancellation)
     {
         var job = runner.Find(start.Job);
@@ -79,6 +85,7 @@ internal sealed class ScheduledRunner(JobRunner runner, HoldfastConfig config, I
             Source = source,
             FindChanges = start.FindChanges,
             IsBehind = start.IsBehind,
+            Missed = start.Missed,
         };
         return [await JobRun.RunAsync(runner.Services, order, cancellation)];
     }

@@ -80,6 +80,7 @@ internal sealed class SyncJob(Func<RunRequest, RunRequest>? adjust = null) : IJo
             IsAssumedFull = order.FullStores.Contains(order.Destination),
             FindChanges = order.FindChanges is null || job.KindInfo.RemovesSource ? null : FindChangesAsync,
             IsBehind = order.IsBehind,
+            Missed = order.Missed,
             MayBeEmpty = await MayBeEmptyAsync(run, cancellation),
             Question =
                 order.IsPlanOnly || job.IsReadOnly

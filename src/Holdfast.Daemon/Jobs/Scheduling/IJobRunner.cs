@@ -1,5 +1,6 @@
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
+using Holdfast.Engine.Running;
 
 namespace Holdfast.Daemon.Jobs.Scheduling;
 
@@ -18,6 +19,9 @@ internal sealed record JobStart(string Job, RunTrigger Trigger, Scope Scope)
     /// <summary>Tells whether the source has changes that the run did not take; null when nobody knows.</summary>
     public Func<bool>? IsBehind { get; init; }
 
+    /// <summary>What earlier runs did not save; null when nobody follows that.</summary>
+    public MissedChanges? Missed { get; init; }
+
     /// <summary>The destinations of the job that start at the same moment; null when it is only one.</summary>
     public StartGroup? Group { get; init; }
 }
@@ -30,6 +34,9 @@ internal sealed record JobEnd(bool Succeeded, bool NeedsApproval, string Summary
 {
     /// <summary>Whether new changes are processed without delay despite a failure, because only some files failed.</summary>
     public bool KeepsPace { get; init; }
+
+    /// <summary>Whether <see cref="JobStart.Missed"/> has all that it did not save.</summary>
+    public bool IsExplained { get; init; }
 
     /// <summary>What is repeated after a delay, because the error may be temporary; null for nothing.</summary>
     public Scope? Retry { get; init; }

@@ -1,5 +1,6 @@
 using Holdfast.Contracts.Status;
 using Holdfast.Engine.Model;
+using Holdfast.Engine.Running;
 
 namespace Holdfast.Daemon.Jobs.Scheduling;
 
@@ -26,7 +27,8 @@ internal sealed class JobSlot(ScheduledJob job, DateTimeOffset since, JobHold ho
     // Consecutive runs that failed as a whole. Those in which only some files failed do not lengthen the backoff.
     private int _setbacks;
     private int _attempts;
-    // Whether files failed that are not tried again before the next full run.
+    private readonly MissedChanges _missed = new();
+    // Whether files failed whose names are unknown, and that are not tried again before the next full run.
     private bool _hasFailedFiles;
 
     public ScheduledJob Job => job;
@@ -139,7 +141,10 @@ internal sealed class JobSlot(ScheduledJob job, DateTimeOffset since, JobHold ho
         }
         if (scope.IsAll) Pending = null;
         _changing?.Copying(scope, now);
-        return Begin(new ActiveRun(new JobStart(job.Name, due.Trigger, scope) { Destination = destination, Group = group, FindChanges = FindChanges }, now, taken, null, cancel));
+        return Begin(new ActiveRun(new JobStart(job.Name, due.Trigger, scope)
+        {
+            Destination = destination, Group = group, FindChanges = FindChanges, Missed = _missed,
+        }, now, taken, null, cancel));
     }
 
     // Called by the run, without the lock: the changes are replaced as a whole.
@@ -176,8 +181,9 @@ internal sealed class JobSlot(ScheduledJob job, DateTimeOffset since, JobHold ho
             return;
         }
         _awaits = null;
-        if (end is { Succeeded: false, KeepsPace: true, Retry: null }) _hasFailedFiles = true;
-        else if (end is { Succeeded: true } && run.Start.Scope.IsAll) _hasFailedFiles = false;
+        if (end is { Succeeded: false, KeepsPace: true, Retry: null, IsExplained: false }) _hasFailedFiles = true;
+        else if (end is { Succeeded: true } or { IsExplained: true } && run.Start.Scope.IsAll) _hasFailedFiles = false;
+        if (end is { Succeeded: true } && run.Start.Scope.IsAll) _missed.Clear();
         if (end is { Succeeded: true } or { KeepsPace: true }) _changing?.Copied(now);
         // A cancellation is not a failure. After the end of its time window, the job continues in the next one.
         if (end is { WasCancelled: true }) end = null;

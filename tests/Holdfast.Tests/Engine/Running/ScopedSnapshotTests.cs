@@ -1,4 +1,5 @@
 using Holdfast.Engine.Model;
+using Holdfast.Engine.Running;
 
 namespace Holdfast.Tests.Engine.Running;
 
@@ -31,6 +32,105 @@ public sealed class ScopedSnapshotTests
             lab.Time.Advance(TimeSpan.FromSeconds(10));
             var scope = Scope.Of([new ScopeItem(TreePath.From(name), false)]);
             await lab.Engine.RunAsync(lab.Request() with { Scope = scope, IsBehind = () => isBehind }, Cancellation);
+        }
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Snapshots_are_incomplete_until_a_skipped_file_is_saved(bool wasFull)
+    {
+        await using var job = await WatchedJob.BeginAsync();
+
+        Assert.False((await job.SkipAsync("large", 1_000_000, wasFull)).IsComplete);
+        Assert.False((await job.SaveAsync("other")).IsComplete);
+        Assert.True((await job.SaveAsync("large")).IsExact);
+        Assert.True((await job.SaveAsync("later")).IsExact);
+    }
+
+    [Fact]
+    public async Task A_small_file_that_was_skipped_is_saved_by_the_next_run()
+    {
+        await using var job = await WatchedJob.BeginAsync();
+        Assert.False((await job.SkipAsync("small", 1, isFull: false)).IsComplete);
+
+        var next = await job.SaveAsync("other");
+
+        Assert.Equal((true, 2), (next.IsExact, next.Added));
+    }
+
+    [Fact]
+    public async Task Saving_a_skipped_file_does_not_make_up_for_what_an_unknown_run_missed()
+    {
+        await using var job = await WatchedJob.BeginAsync();
+        await job.SkipAsync("known", 1_000_000, isFull: false);
+        var missed = job.Missed;
+        job.Missed = null;
+        await job.SkipAsync("unknown", 1_000_000, isFull: false);
+        job.Missed = missed;
+
+        Assert.False((await job.SaveAsync("known")).IsComplete);
+        Assert.False((await job.SaveAsync("other")).IsComplete);
+    }
+
+    private sealed class WatchedJob : IAsyncDisposable
+    {
+        private readonly EngineFixture _lab = new();
+
+        public MissedChanges? Missed { get; set; } = new();
+
+        public static async Task<WatchedJob> BeginAsync()
+        {
+            var job = new WatchedJob();
+            await job._lab.BuildAsync(job._lab.Source, "first = 0");
+            await job._lab.RunAsync();
+            return job;
+        }
+
+        // Another file takes the name in the destination between plan and transfer, and is gone after the run.
+        public async Task<Snapshot> SkipAsync(string name, int size, bool isFull)
+        {
+            await _lab.BuildAsync(_lab.Source, $"{name} = {new string('x', size)}\n{name}-saved = 1");
+            var request = RequestOf(isFull ? Scope.All : ScopeOf(name, $"{name}-saved")) with
+            {
+                FindRestore = async (_, _) =>
+                {
+                    await _lab.BuildAsync(_lab.Destination, $"{name} = in the way");
+                    return null;
+                },
+            };
+            Assert.Equal(1, (await _lab.Engine.RunAsync(request, Cancellation)).Tally.Changed);
+            var other = await _lab.Destination.StatAsync(TreePath.From(name), Cancellation);
+            await _lab.Destination.DeleteAsync(other!, Cancellation);
+            return await LastAsync();
+        }
+
+        public async Task<Snapshot> SaveAsync(string name)
+        {
+            if (await _lab.Source.StatAsync(TreePath.From(name), Cancellation) is null)
+                await _lab.BuildAsync(_lab.Source, $"{name} = 1");
+            Assert.Equal(
+                RunState.Succeeded,
+                (await _lab.Engine.RunAsync(RequestOf(ScopeOf(name)), Cancellation)).State
+            );
+            return await LastAsync();
+        }
+
+        public ValueTask DisposeAsync() => _lab.DisposeAsync();
+
+        private static Scope ScopeOf(params string[] names) =>
+            Scope.Of(names.Select(name => new ScopeItem(TreePath.From(name), false)));
+
+        private RunRequest RequestOf(Scope scope)
+        {
+            _lab.Time.Advance(TimeSpan.FromSeconds(10));
+            return _lab.Request() with { Scope = scope, Missed = Missed };
+        }
+
+        private async Task<Snapshot> LastAsync()
+        {
+            var pair = await _lab.State.Baselines.FindPairAsync("mirror", _lab.Destination.Facts.Uuid, Cancellation);
+            return (await _lab.State.Snapshots.ListAsync(pair!, long.MaxValue, 1, Cancellation))[0];
         }
     }
 }

@@ -78,6 +78,20 @@ public sealed class WaitingChangesTests : IDisposable
         Assert.True(IsBehind);
     }
 
+    [Fact]
+    public void Files_that_were_missed_by_name_are_handed_to_the_next_run()
+    {
+        ChangeQuietFile();
+        var missed = _stage.Of("a").Start.Missed;
+        var end = new JobEnd(false, false, "skipped") { KeepsPace = true, IsExplained = true };
+        _stage.Do(() => _stage.Of("a").End.SetResult(end));
+        ChangeQuietFile();
+
+        Assert.NotNull(missed);
+        Assert.Same(missed, _stage.Of("a").Start.Missed);
+        Assert.False(IsBehind);
+    }
+
     private void ChangeQuietFile()
     {
         _stage.Change("lab", "quiet");
