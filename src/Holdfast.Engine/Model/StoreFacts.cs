@@ -46,6 +46,9 @@ public sealed record StoreFacts(string Name, string Kind, string Uuid, string Fi
     /// <summary>Whether newer contents of files may be stored as changes to them, so that a file alone can be outdated.</summary>
     public bool HasChanges { get; init; }
 
+    /// <summary>Whether its server was asked about a name of more than 255 bytes, and refused it.</summary>
+    public bool RefusesLongNames { get; init; }
+
     /// <summary>Whether files may be stored compressed, under other names.</summary>
     public bool HasCompressed { get; init; }
 

@@ -26,7 +26,10 @@ internal sealed partial class EncryptedStore : TransformingStore, IEncryptedStor
     {
         (_keys, _options) = (keys, options ?? new EncryptedStoreOptions());
         _names = _options.Names ? new NameCipher(keys[^1]) : null;
-        _paths = new PathCipher(_names, shortens: inner.Facts.Kind is "local" or "sftp");
+        _paths = new PathCipher(
+            _names,
+            shortens: inner.Facts is { Kind: "local" or "sftp" } or { RefusesLongNames: true }
+        );
         _entries = new EntryCipher(_paths);
     }
 

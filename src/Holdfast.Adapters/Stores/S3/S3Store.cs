@@ -114,7 +114,12 @@ internal sealed partial class S3Store
             var uuid = options.VersionAt is { } moment
                 ? string.Create(CultureInfo.InvariantCulture, $"{store.Facts.Uuid}@{moment.ToUnixTimeSeconds()}")
                 : store.Facts.Uuid;
-            store.Facts = store.Facts with { Uuid = uuid, Division = marker?.Division };
+            // Only encryption makes names that long, and the known providers take them.
+            var refuses =
+                options is { ClientEncryption: not null, Endpoint: not null }
+                && await service.RefusesAsync(keys.InOwn(new string('a', 256)), cancellation)
+                && !await service.RefusesAsync(keys.InOwn(new string('a', 255)), cancellation);
+            store.Facts = store.Facts with { Uuid = uuid, Division = marker?.Division, RefusesLongNames = refuses };
             return store;
         }
         catch

@@ -1,0 +1,89 @@
+using System.Net;
+using Holdfast.Adapters.Encryption;
+using Holdfast.Adapters.Stores;
+using Holdfast.Adapters.Stores.Encrypted;
+using Holdfast.Engine.Abstractions;
+using Holdfast.Engine.Model;
+using Holdfast.TestKit.Clouds;
+using Holdfast.TestKit.Trees;
+using Holdfast.Tests.Adapters.Encryption;
+using Holdfast.Tests.Adapters.Stores.S3;
+
+namespace Holdfast.Tests.Adapters.Stores.Encrypted;
+
+[Trait("row", "N15")]
+public sealed class LongNamesInBucketsTests
+{
+    private static readonly TreePath Long = TreePath.From($"{new string('d', 150)}/{new string('f', 200)}");
+    private readonly S3Fixture _bucket = new();
+
+    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
+
+    [Fact]
+    public async Task A_server_that_limits_the_components_of_keys_takes_long_names()
+    {
+        _bucket.Between = server => new Limit(server, HttpStatusCode.BadRequest);
+
+        await WriteAsync();
+
+        await AssertFoundAsync();
+    }
+
+    [Theory]
+    [InlineData(null)]
+    [InlineData(HttpStatusCode.Forbidden)]
+    [InlineData(HttpStatusCode.InternalServerError)]
+    public async Task Other_servers_keep_the_keys_that_earlier_releases_gave_long_names(HttpStatusCode? answer)
+    {
+        if (answer is { } status)
+            _bucket.Between = server => new Limit(server, status, "/.holdfast/");
+
+        await WriteAsync();
+
+        using var names = new NameCipher(Samples.Key);
+        var full = TreePath.FromBytes(names.Name(Long.Parent.Name)).Child(names.Name(Long.Name));
+        Assert.Contains(_bucket.Server.Contents.Keys, key => key.EndsWith($"/{full}", StringComparison.Ordinal));
+        await AssertFoundAsync();
+    }
+
+    private async Task WriteAsync()
+    {
+        await using var store = await OpenAsync();
+        await using var held = await store.TryLockAsync(Cancellation);
+        await TreeBuilder.BuildAsync(store, $"{Long} = content", Cancellation);
+    }
+
+    // A restore reads without a listing.
+    private async Task AssertFoundAsync()
+    {
+        await using var reading = await OpenAsync();
+        var file = await reading.StatAsync(Long, Cancellation);
+        Assert.Equal(
+            "content"u8.ToArray(),
+            await S3Fixture.ReadAsync(await reading.OpenReadAsync(file!, Cancellation))
+        );
+        await using var listing = await OpenAsync();
+        var entries = await listing.ListAsync(ListRequest.Everything, Cancellation).ToListAsync(Cancellation);
+        Assert.Equal([TreePath.Root, Long.Parent, Long], entries.Select(entry => entry.Path));
+    }
+
+    private async Task<EncryptedStore> OpenAsync()
+    {
+        var options = _bucket.Options with { ClientEncryption = new StoreEncryption(Samples.Key.Id, true) };
+        return new EncryptedStore(await _bucket.OpenAsync(options), [Samples.Key]);
+    }
+
+    private sealed class Limit(HttpMessageHandler server, HttpStatusCode status, string within = "/")
+        : DelegatingHandler(server)
+    {
+        protected override Task<HttpResponseMessage> SendAsync(
+            HttpRequestMessage request,
+            CancellationToken cancellationToken
+        ) =>
+            request.RequestUri!.AbsolutePath is var path
+            && path.Contains(within, StringComparison.Ordinal)
+            && path.Split('/').Any(name => name.Length > 255)
+                ? Task.FromResult(FakeS3.Fault(status, null))
+                : base.SendAsync(request, cancellationToken);
+    }
+}
