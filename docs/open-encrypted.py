@@ -5,14 +5,18 @@
     open-encrypted.py KEYFILE --file SEALED OUT     one file of a store
 
 A passphrase of the key file is taken from HOLDFAST_PASSPHRASE. Several key files stand beside each other with commas between,
-the one the store was made with last. Needs Python 3.9 and its module cryptography (Debian: python3-cryptography).
+the one the store was made with last. Entries that cannot be opened are named, and the exit code is 1.
+Needs Python 3.9 and its module cryptography (Debian: python3-cryptography).
 """
-import base64, hashlib, json, os, struct, sys
+import base64, hashlib, json, os, struct, sys, tempfile
+from cryptography.exceptions import InvalidTag
 from cryptography.hazmat.primitives import hashes
 from cryptography.hazmat.primitives.ciphers.aead import AESGCM, AESSIV
 from cryptography.hazmat.primitives.kdf.hkdf import HKDF
 
 HEADER, CHUNK, TAG = 48, 65536, 16
+LONGEST_LINK = 6578  # 4,095 bytes, encrypted
+FAILURES = (InvalidTag, OSError, ValueError)
 
 
 def derive(key, purpose, salt, length):
@@ -56,8 +60,10 @@ def read_key(path):
 def open_file(keys, source, target):
     with open(source, "rb") as sealed, open(target, "wb") as plain:
         header = sealed.read(HEADER)
-        if header[:7] != b"hfcrypt" or header[7] != 1:
+        if header[:8] != b"hfcrypt\1":
             raise ValueError("not encrypted by Holdfast, or in a newer format")
+        if header[8:16] not in keys:
+            raise ValueError(f"it needs the key {header[8:16].hex()}")
         key = keys[header[8:16]]
         gcm = AESGCM(derive(key, b"holdfast/1/content", header[16:], 32))
         number, chunk = 0, sealed.read(CHUNK + TAG)
@@ -74,32 +80,93 @@ class Names:
     def __init__(self, key):
         self.siv = AESSIV(derive(key, b"holdfast/1/names", b"", 64))
 
+    def is_short(self, text):
+        return text.startswith(b"long-")
+
     def name(self, text):
         return self.siv.decrypt(unbase32(text), [b"name"])
+
+    def long_name(self, keys, text, folders):
+        files = [path for folder in folders if os.path.exists(path := os.path.join(folder, text))]
+        if not files:
+            raise ValueError("its name is missing in .holdfast/names")
+        with tempfile.NamedTemporaryFile() as plain:
+            open_file(keys, files[-1], plain.name)
+            name = plain.read()
+        if self.siv.encrypt(name, [b"name"])[:TAG] != unbase32(text[5:]):
+            raise ValueError("its file in .holdfast/names has another name")
+        return name
 
     def target(self, text):
         return self.siv.decrypt(unbase32(text), [b"link"])
 
+    downloaded_target = target
+
 
 class Plain:
+    def is_short(self, text):
+        return False
+
     def name(self, text):
         return text
 
     target = name
 
+    def downloaded_target(self, text):
+        # Nothing authenticates it, but a damaged file is no line of text.
+        if b"hfcrypt".startswith(text) or not text.decode().isprintable():
+            raise ValueError("neither an encrypted file nor a symbolic link")
+        return text
 
-def open_tree(keys, names, source, target):
+
+def open_content(keys, names, source, target):
+    with open(source, "rb") as sealed:
+        start = sealed.read(LONGEST_LINK + 1)
+    # A download of a bucket has each symbolic link as a file with its target.
+    if not start.startswith(b"hfcrypt") and len(start) <= LONGEST_LINK:
+        return os.symlink(names.downloaded_target(start), target)
+    # Only a file that is intact to its end gets its name.
+    with tempfile.TemporaryDirectory(dir=os.path.dirname(target)) as folder:
+        open_file(keys, source, os.path.join(folder, b"file"))
+        os.replace(os.path.join(folder, b"file"), target)
+
+
+def report(source, target, error):
+    cause = "damaged, or not encrypted with this key" if isinstance(error, InvalidTag) else error
+    print(f"{os.fsdecode(target)}: {cause} (stored as {os.fsdecode(source)})", file=sys.stderr)
+    return 1
+
+
+def open_tree(keys, names, source, target, folders=()):
+    """Returns the number of failures."""
     os.makedirs(target, exist_ok=True)
-    for entry in os.scandir(source):
+    # A directory can be a store of its own.
+    folders = (*folders, os.path.join(source, b".holdfast", b"names"))
+    failures = 0
+    for entry in list(os.scandir(source)):
         if entry.name == b".holdfast":
             continue
-        opened = os.path.join(target, names.name(entry.name))
-        if entry.is_symlink():
-            os.symlink(names.target(os.readlink(entry.path)), opened)
-        elif entry.is_dir():
-            open_tree(keys, names, entry.path, opened)
-        else:
-            open_file(keys, entry.path, opened)
+        opened = os.path.join(target, entry.name)
+        try:
+            if not names.is_short(entry.name):
+                opened = os.path.join(target, names.name(entry.name))
+            else:
+                try:
+                    opened = os.path.join(target, names.long_name(keys, entry.name, folders))
+                except FAILURES as error:
+                    # The content is still of use under the short name.
+                    failures += report(entry.path, opened, error)
+            if entry.is_symlink():
+                os.symlink(names.target(os.readlink(entry.path)), opened)
+            elif entry.is_dir():
+                failures += open_tree(keys, names, entry.path, opened, folders)
+            elif entry.is_file():
+                open_content(keys, names, entry.path, opened)
+            else:
+                raise ValueError("neither a file, a directory nor a symbolic link")
+        except FAILURES as error:
+            failures += report(entry.path, opened, error)
+    return failures
 
 
 def main(key_files, *rest):
@@ -110,7 +177,9 @@ def main(key_files, *rest):
     store, out = (os.fsencode(path) for path in rest)
     with open(os.path.join(store, b".holdfast", b"marker")) as marker:
         said = json.load(marker)["encryption"]
-    open_tree(by_id, Names(by_id[bytes.fromhex(said["key"])]) if said["names"] else Plain(), store, out)
+    names = Names(by_id[bytes.fromhex(said["key"])]) if said["names"] else Plain()
+    if failures := open_tree(by_id, names, store, out):
+        sys.exit(f"entries that could not be opened: {failures}")
 
 
 if __name__ == "__main__":

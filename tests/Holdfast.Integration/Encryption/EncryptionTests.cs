@@ -108,6 +108,32 @@ public sealed class EncryptionTests : IDisposable
         Assert.Equal("target of nothing", (await ShellAsync("readlink opened/link")).Output.Trim());
     }
 
+    [Theory]
+    [InlineData("names: true")]
+    [InlineData("names: false")]
+    public async Task The_script_opens_long_names_and_downloaded_links_and_goes_on_after_damage(string names)
+    {
+        var module = await ShellAsync("python3 -c 'from cryptography.hazmat.primitives.ciphers.aead import AESSIV'");
+        Assert.SkipUnless(module.Code == 0, "python3-cryptography is not installed");
+        Configure(names);
+        await FillAsync();
+        _lab.Write($"{new string('d', 200)}/{new string('f', 255)}", Sentence);
+        (await _lab.RunAsync("key", "create", KeyFile)).Ended(0);
+        (await _lab.RunAsync("run", "backup")).Ended(0);
+        // The link as a download of a bucket has it, and the large file without its end.
+        const string Download = """
+            set -e; link=$(find copy -type l); target=$(readlink "$link"); rm "$link"; printf %s "$target" > "$link"
+            find copy -path copy/.holdfast -prune -o -size +2M -exec truncate -s -1 {} +
+            """;
+        (await ShellAsync(Download)).Ended(0);
+
+        var opened = await ShellAsync($"python3 '{Script()}' '{KeyFile}' copy opened");
+
+        Assert.Equal(1, opened.Code);
+        Assert.StartsWith("opened/large: damaged", opened.Error, StringComparison.Ordinal);
+        Assert.Equal("Only in lab: large", (await ShellAsync("diff -r --no-dereference lab opened")).Output.Trim());
+    }
+
     private static string WithASlip(string paper)
     {
         var lines = paper.Split('\n');
