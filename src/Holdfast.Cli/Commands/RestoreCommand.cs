@@ -20,7 +20,7 @@ internal static class RestoreCommand
         var force = new Option<bool>("--force") { Description = "Overwrite newer changes (moved to trash)." };
         var update = new Option<bool>("--update")
         {
-            Description = "Overwrite only files that are older than the saved ones (moved to trash).",
+            Description = "Overwrite or remove only what is older than the snapshot (moved to trash).",
         };
         var exact = new Option<bool>("--exact") { Description = "Overwrite what differs from the snapshot, and remove what it does not have (both moved to trash)." };
         var everything = new Option<bool>("--everything") { Description = "With --backup: restore all files that it has, also deleted ones, instead of its last snapshot." };

@@ -6,7 +6,8 @@ using Holdfast.Formatting;
 namespace Holdfast.Daemon.Restoring;
 
 /// <summary>
-/// Finds what the place of a restore has and the snapshot does not. An exact restore moves it to the trash.
+/// Finds what the place of a restore has and the snapshot does not. An exact restore moves it to the trash,
+/// and an update does if it is older.
 /// What a job does not save is not in its snapshots although it was there, and stays.
 /// </summary>
 /// <param name="request">What is restored.</param>
@@ -46,6 +47,9 @@ internal sealed class ExtraEntries(
     private readonly List<Finding> _findings = [];
     private TreePath? _kept;
     private long _files;
+
+    /// <summary>What an update changes; null for other restores.</summary>
+    public OlderFiles? Older { get; init; }
 
     /// <summary>
     /// Before an exact restore, removes the immutable and append-only flags that the snapshot does not have. Nothing
@@ -96,10 +100,14 @@ internal sealed class ExtraEntries(
         // A log has commits of its database, and goes only with it. It comes later in the canonical order.
         if (DatabaseFiles.OwnerOf(there.Path) is { } database && there.IsFile && databases.Contains(database))
             return change;
-        databases.Remove(there.Path);
-        _files += there.IsDirectory ? 0 : 1;
-        if (!request.IsExact)
+        if (Older?.Takes(change) == false)
             return change;
+        databases.Remove(there.Path);
+        if (!request.IsExact && Older is null)
+        {
+            _files += there.IsDirectory ? 0 : 1;
+            return change;
+        }
         var placed = new BaselineEntry
         {
             Path = there.Path,
@@ -114,7 +122,7 @@ internal sealed class ExtraEntries(
     /// <summary>What is to be said about those that stay.</summary>
     public IEnumerable<Finding> Findings()
     {
-        foreach (var finding in _findings)
+        foreach (var finding in _findings.Concat(Older?.Findings(top) ?? []))
             yield return finding;
         if (_unprotected.Count > 0)
             yield return new Finding(
@@ -123,7 +131,7 @@ internal sealed class ExtraEntries(
                 top,
                 $"the flag +i or +a, which the snapshot does not have, is removed from {HumanFormat.Of(_unprotected.Count, "file")}"
             );
-        if (_files > 0 && !request.IsExact)
+        if (_files > 0)
             yield return new Finding(
                 SnapshotFindings.Note,
                 Severity.Info,

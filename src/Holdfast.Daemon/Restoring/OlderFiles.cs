@@ -1,16 +1,24 @@
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
 using Holdfast.Engine.Running;
+using Holdfast.Formatting;
 
 namespace Holdfast.Daemon.Restoring;
 
-/// <summary>Finds the files in the target of a restore that are older than the saved ones.</summary>
-internal static class OlderFiles
+/// <summary>The entries in the target of a restore that are older than its snapshot. Names the newer ones.</summary>
+internal sealed class OlderFiles
 {
     private const int ChunkSize = 1000;
+    private const int MaxNamed = 1000;
 
-    /// <summary>Their paths in the target.</summary>
-    public static async Task<HashSet<TreePath>> FindAsync(
+    // Without the entries that are as the snapshot has them.
+    private readonly Dictionary<(TreePath Path, bool IsDirectory), (EntryAge Age, Stamp Seen)> _others = [];
+    private readonly HashSet<TreePath> _aboveNewer = [];
+    private readonly List<Finding> _findings = [];
+    private long _unnamed;
+
+    /// <summary>Compares what is in the target with the history.</summary>
+    public static async Task<OlderFiles> FindAsync(
         IStateDb state,
         RestoredView past,
         SavedTree tree,
@@ -19,32 +27,90 @@ internal static class OlderFiles
         CancellationToken cancellation
     )
     {
-        var (older, listing) = (new HashSet<TreePath>(), new ListRequest(scope, FilterSet.Empty));
-        var pairs = tree.Parts.Select(part => part.Copy.Pair).ToList();
-        var files = SortedStreams
+        var (found, listing) = (new OlderFiles(), new ListRequest(scope, FilterSet.Empty));
+        var snapshots = tree
+            .Parts.Where(part => part.Found is not null)
+            .Select(part => (part.Copy.Pair, part.Found!.Snapshot));
+        var states = new OlderStates(state, to, [.. snapshots]);
+        var entries = SortedStreams
             .JoinAsync(
-                past.ListAsync(listing, cancellation).Where(entry => entry.IsFile),
-                to.ListAsync(listing, cancellation).Where(entry => entry.IsFile),
-                (saved, there) => saved.Path.Bytes.SequenceCompareTo(there.Path.Bytes),
+                past.ListAsync(listing, cancellation),
+                to.ListAsync(listing, cancellation),
+                CanonicalOrder.Compare,
                 cancellation
             )
-            .Where(both => both is { Left: not null, Right: not null })
-            .Select(both => (both.Right!, RowOf(both.Left!, past.Inside(both.Left!.Path))));
-        await foreach (var some in files.Chunk(ChunkSize).WithCancellation(cancellation))
+            .Where(both => both is { Left: not null, Right: not null } or { Right.Path.IsRoot: false });
+        await foreach (var some in entries.Chunk(ChunkSize).WithCancellation(cancellation))
         {
-            var found = await OlderStates.FindAsync(state, pairs, some, to.Facts.Fidelity, cancellation);
-            older.UnionWith(found.Select(row => past.Outside(row.Path)));
+            var compared = some.Select(both => new ComparedEntry(
+                both.Right!,
+                past.Inside(both.Right!.Path),
+                both.Left?.Saved
+            ));
+            foreach (var ((saved, there), (_, age)) in some.Zip(await states.CompareAsync([.. compared], cancellation)))
+                found.Add(there!, saved, age == EntryAge.Same ? AgeOfSame(there!, saved!, to.Facts.Fidelity) : age);
         }
-        return older;
+        return found;
     }
 
-    private static BaselineEntry RowOf(Entry saved, TreePath path) =>
-        new()
-        {
-            Path = path,
-            Kind = saved.Kind,
-            Size = saved.Size,
-            Source = Stamp.Of(saved),
-            Destination = default,
-        };
+    /// <summary>Whether what is in the target is replaced, given its metadata, or removed. Newer work is named.</summary>
+    public bool Takes(Change change)
+    {
+        var there = change.Destination!;
+        if (!_others.TryGetValue((there.Path, there.IsDirectory), out var found))
+            return false;
+        var age = there.IsDirectory || found.Seen == Stamp.Of(there) ? found.Age : EntryAge.Newer;
+        if (change.Source is null && there.IsDirectory)
+            return age == EntryAge.Older && !_aboveNewer.Contains(there.Path);
+        if (age == EntryAge.Newer)
+            Name(
+                there,
+                change.Source is null
+                    ? "kept: it is newer than the snapshot, which does not have it"
+                    : "kept: it was changed after the snapshot"
+            );
+        else if (age == EntryAge.EarlierTime && there.IsFile)
+            Name(
+                there,
+                "replaced and moved to the trash: no snapshot has it like this, but its time is before that of the saved file"
+            );
+        return age != EntryAge.Newer;
+    }
+
+    /// <summary>What is to be said about the entries that match no recorded state.</summary>
+    public IEnumerable<Finding> Findings(TreePath top) =>
+        _unnamed == 0
+            ? _findings
+            : _findings.Append(
+                new Finding(
+                    SnapshotFindings.Note,
+                    Severity.Info,
+                    top,
+                    $"not listed: {HumanFormat.Of(_unnamed, "file")} more that no snapshot has like this"
+                )
+            );
+
+    // Only the restore knows the numbers that owners have here. A file that lacks names gets them by a comparison.
+    private static EntryAge AgeOfSame(Entry there, Entry saved, Fidelity kept) =>
+        kept.Owner && (there.Uid, there.Gid) != (saved.Uid, saved.Gid) ? EntryAge.Newer
+        : kept.HardLinks && there.IsFile && there.Links < saved.Links ? EntryAge.Older
+        : EntryAge.Same;
+
+    private void Add(Entry there, Entry? saved, EntryAge age)
+    {
+        // Of some directories the copy knows the name alone.
+        if (age == EntryAge.Same || saved is { IsDirectory: true, Saved: null })
+            return;
+        _others[(there.Path, there.IsDirectory)] = (age, Stamp.Of(there));
+        if (age == EntryAge.Newer && saved is null)
+            _aboveNewer.UnionWith(there.Path.Parent.AndAbove());
+    }
+
+    private void Name(Entry there, string message)
+    {
+        if (_findings.Count < MaxNamed)
+            _findings.Add(new Finding(SnapshotFindings.Note, Severity.Info, there.Path, message));
+        else
+            _unnamed++;
+    }
 }

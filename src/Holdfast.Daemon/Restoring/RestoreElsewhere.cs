@@ -101,17 +101,18 @@ internal sealed class RestoreElsewhere(IStateDb state, IStateDb record, Func<str
         var isOnSameDisk = from.Facts.FileSystemId == to.Facts.FileSystemId && to.GetCapability<IRemoteStore>() is null;
         var backup = isOnSameDisk ? await from.StatAsync(TreePath.Root, cancellation) : null;
         var selections = await saved.Tree.FindSelectionsAsync(cancellation);
-        var extra = new ExtraEntries(request, top, saved.Tree, selections, backup?.Inode ?? 0);
         if (to.GetCapability<IPrivilegeStore>() is { } local)
             local.AllowMounts(await past.WithoutEntriesAsync(local.ListMounts(), cancellation));
         if (BeforeChanges is not null) await BeforeChanges(cancellation);
+        var older = request.Updates
+            ? await OlderFiles.FindAsync(state, past, saved.Tree, to, Around(top), cancellation) : null;
+        var extra = new ExtraEntries(request, top, saved.Tree, selections, backup?.Inode ?? 0) { Older = older };
         await extra.UnprotectAsync(past, to, Around(top), planOnly, cancellation);
         var result = await CopyAsync(request, past, to, before, Around(top), planOnly, begun, cancellation, extra,
             new RestoreMark(top, RestoreCommandLine.Of(request, from, to.Facts, IsOfBackup), time.GetUtcNow())
             {
                 IsSelection = request.Chosen is not null,
-            },
-            request.Updates ? await OlderFiles.FindAsync(state, past, saved.Tree, to, Around(top), cancellation) : null);
+            });
         var inexact = saved.Inexact.Where(one => request.Only?.Contains(past.Outside(one.Key)) != false).Take(MaxLeft);
         var others = (await past.FindHashesAsync(request.Expected.Keys.Intersect(request.Only ?? []).Except(result.Failed), cancellation))
             .Where(one => request.Expected[one.Key] is var expected && expected.Kind == one.Value.Kind && !expected.Equals(one.Value));
@@ -202,10 +203,9 @@ internal sealed class RestoreElsewhere(IStateDb state, IStateDb record, Func<str
     /// <param name="cancellation">Ends it between two operations.</param>
     /// <param name="extra">Finds what is there and not in the snapshot; null to ignore that.</param>
     /// <param name="mark">What tells jobs that the restore has not ended; null for nothing.</param>
-    /// <param name="older">The files that are replaced, while others that are there are left out; null for the usual rules.</param>
     public async Task<ElsewhereResult> CopyAsync(
         RestoreRequest request, IStore past, IStore to, StoresBefore before, Scope scope, bool planOnly, Action<RunRecord, RunProgress>? begun, CancellationToken cancellation, ExtraEntries? extra = null,
-        RestoreMark? mark = null, HashSet<TreePath>? older = null)
+        RestoreMark? mark = null)
     {
         var run = new RunRecord { Id = nextId(), Job = Restorer.Kind, Kind = Restorer.Kind, Source = past.Facts.Name, Destination = to.Facts.Name, Started = time.GetUtcNow() };
         var planned = new List<Finding>();
@@ -218,6 +218,8 @@ internal sealed class RestoreElsewhere(IStateDb state, IStateDb record, Func<str
         if (mark is not null)
             mark = mark with { Started = earlier.Append(mark).Min(one => one.Started), TakesTop = takesTop };
         var finished = earlier.FindAll(one => mark!.Covers(one));
+        // An update is a forced restore of the entries that are older.
+        if (extra?.Older is not null) request = request with { Force = true };
         if (request.Force) to.GetCapability<IPrivilegeStore>()?.AllowSpecialFiles();
         var metadata = new RestoredMetadata(state, past, to, request);
         var (refused, databases) = await FindLogsAsync(past, to, scope, cancellation);
@@ -230,7 +232,7 @@ internal sealed class RestoreElsewhere(IStateDb state, IStateDb record, Func<str
             Destination = to,
             Before = before,
             Planner = new CopyBackPlanner(new MirrorPlanner(
-                new MirrorRules { IsCopy = !request.IsExact, CreatesSpecialFiles = true, Extraneous = ExtraneousRule.Delete, Conflict = request.Force ? ConflictRule.Overwrite : ConflictRule.Keep, Check = check }, common), refused, request, takesTop, await UnfinishedAsync(to, earlier, cancellation), common, metadata, planned) { Extra = extra, Databases = databases, Standing = standing, Older = older },
+                new MirrorRules { IsCopy = !request.IsExact && extra?.Older is null, CreatesSpecialFiles = true, Extraneous = ExtraneousRule.Delete, Conflict = request.Force ? ConflictRule.Overwrite : ConflictRule.Keep, Check = check }, common), refused, request, takesTop, await UnfinishedAsync(to, earlier, cancellation), common, metadata, planned) { Extra = extra, Databases = databases, Standing = standing },
             // Whoever brings something back over what stands there has said so.
             Guards = new GuardRules { MaxOverwrite = MassLimit.None, MaxDelete = MassLimit.None, AllowsEmptySource = true },
             Scope = scope,
@@ -353,7 +355,7 @@ internal sealed class RestoreElsewhere(IStateDb state, IStateDb record, Func<str
 
         public ExtraEntries? Extra { get; init; }
 
-        public HashSet<TreePath>? Older { get; init; }
+        private OlderFiles? Older => Extra?.Older;
 
         public required HashSet<TreePath> Databases { get; init; }
 
@@ -364,9 +366,12 @@ internal sealed class RestoreElsewhere(IStateDb state, IStateDb record, Func<str
             if (_blocked is { } directory && change.Path.IsBelow(directory)) return;
             change = Extra?.Take(change, Databases) ?? change;
             // It may stand where something of another type is brought back, which takes its place by force alone.
-            if (change.Source is null && !request.Force)
+            if (change.Source is null && (!request.Force || (Older is not null && change.Baseline is null)))
             {
                 if (change.Destination is { IsDirectory: false } other) Remember(other);
+                // The planner lets nothing take the place of a directory that it does not know.
+                else if (Older is not null)
+                    planner.Take(change with { DestinationState = SideState.Unknown }, Wrap(sink));
                 return;
             }
             if (change is { Source.IsDirectory: true, Destination: null } && _inTheWay.Find(one => one.Path == change.Path) is { } there)
@@ -376,11 +381,7 @@ internal sealed class RestoreElsewhere(IStateDb state, IStateDb record, Func<str
                 Wrap(sink).Report(new Finding(Finding.Conflict, Severity.Warning, change.Path, $"the directory is not restored, because {what} has its name; --to restores it to another place"));
                 return;
             }
-            if (Older is not null && change is { IsDirectory: false, Destination: { } present })
-            {
-                if (!Older.Contains(change.Path)) return;
-                change = AsOutdated(change, present);
-            }
+            if (change is { Source.IsDirectory: false, Destination: not null } && Older?.Takes(change) == false) return;
             var isThere = change is { Source.IsDirectory: true, Destination.IsDirectory: true };
             if (isThere && Stays(change, sink)) return;
             if (change is { IsDirectory: false, Source: { } saved, Destination: { } file } && HasOtherLinks(saved, file))
@@ -392,21 +393,10 @@ internal sealed class RestoreElsewhere(IStateDb state, IStateDb record, Func<str
 
         public bool NeedsAcl(Change change) => planner.NeedsAcl(change);
 
-        // The planner replaces what it takes for an earlier copy of its own.
-        private static Change AsOutdated(Change change, Entry there) => change with
-        {
-            Baseline = new BaselineEntry
-            {
-                Path = there.Path, Kind = there.Kind, Size = there.Size, Source = default, Destination = Stamp.Of(there),
-            },
-            SourceState = SideState.Content,
-            DestinationState = SideState.Same,
-        };
-
         private bool HasOtherLinks(Entry saved, Entry there)
         {
             // Names that were joined since share one owner and mode, even if their contents are right.
-            if (request.IsExact && there.Links > saved.Links) return true;
+            if ((request.IsExact || request.Updates) && there.Links > saved.Links) return true;
             // The names of a regular file are joined when its content is compared.
             if (!request.Force || saved.IsFile || !saved.SharesCopy || !common.HardLinks) return false;
             if (_groups.TryGetValue(saved.Inode, out var kept)) return kept != there.Inode;
@@ -433,7 +423,7 @@ internal sealed class RestoreElsewhere(IStateDb state, IStateDb record, Func<str
             if ((change.Path.IsRoot && takesTop) || request.Created.Contains(change.Path) || unfinished.Has(change.Destination!)) return false;
             // Made by a restore to this directory that was interrupted before it set the mode.
             if (!request.KeepsPath && !change.Path.IsRoot && change.Destination!.Mode == NewMode) return false;
-            if (request.Force) return change.Path.IsRoot && !request.KeepsPath;
+            if (request.Force) return (change.Path.IsRoot && !request.KeepsPath) || Older?.Takes(change) == false;
             if (!change.Path.IsRoot || request.KeepsPath) Wrap(sink).ReportMetadata(change.Source!, change.Destination!);
             return true;
         }

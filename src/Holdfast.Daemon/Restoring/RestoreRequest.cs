@@ -48,7 +48,7 @@ public sealed record RestoreRequest
     /// <summary>Whether what somebody changed since makes way too. It goes to the trash, as everything does that makes way.</summary>
     public bool Force { get; init; }
 
-    /// <summary>Whether files make way that are older than the saved ones. Other files that are there are left out.</summary>
+    /// <summary>Whether entries that are older than the snapshot become as it has them. Others stay.</summary>
     public bool Updates { get; init; }
 
     /// <summary>Whether owners and groups keep their recorded numbers, whatever names those have here.</summary>

@@ -20,7 +20,10 @@ internal sealed class FirstRun(IStateDb state, RunRequest request, SyncPair pair
     private readonly Fidelity _common = request.CommonFidelity;
     private readonly Dictionary<TreePath, BaselineEntry> _lacking = [];
     private readonly Dictionary<TreePath, BaselineEntry> _older = [];
+    private readonly HashSet<TreePath> _withOlderMetadata = [];
+    private readonly HashSet<TreePath> _undeleted = [];
     private bool _hasOlderDirectories;
+    private bool _hasUndeletedDirectories;
 
     /// <param name="vanished">Number of files of the backup that the source does not have under their names.</param>
     /// <param name="plan">Reads the operations of the run.</param>
@@ -31,40 +34,71 @@ internal sealed class FirstRun(IStateDb state, RunRequest request, SyncPair pair
         CancellationToken cancellation
     )
     {
+        var last = await state.Snapshots.ListAsync(pair, long.MaxValue, 1, cancellation);
+        var states = new OlderStates(state, request.Source!, [.. last.Select(snapshot => (pair, snapshot))]);
         await foreach (var operations in plan(cancellation).Chunk(ChunkSize).WithCancellation(cancellation))
-            await CollectAsync(operations, cancellation);
+            await CollectAsync(operations, states, cancellation);
+        var hasOlderDirectories = _hasOlderDirectories || _hasUndeletedDirectories || _undeleted.Count > 0;
         var unexamined = Math.Max(vanished - _lacking.Count, 0);
-        if (_lacking.Count + _older.Count > 0)
+        if (_lacking.Count + _older.Count + _undeleted.Count > 0)
             await DismissRestoredAsync(cancellation);
         var lacking = _lacking.Count - (_lacking.Count > 0 ? await CountRenamedAsync(plan, cancellation) : 0);
         var (source, backup) = (request.Source!.Facts.Name, request.Destination.Facts.Name);
         var restore = $"holdfast restore {source}:. --from {backup} --at last --update";
-        return new FirstRunFacts(restore, Math.Min(lacking + unexamined, vanished), _older.Count, _hasOlderDirectories);
+        var older = _older.Count + _withOlderMetadata.Count + _undeleted.Count;
+        return new FirstRunFacts(restore, Math.Min(lacking + unexamined, vanished), older, hasOlderDirectories);
     }
 
-    private async Task CollectAsync(Operation[] operations, CancellationToken cancellation)
+    private async Task CollectAsync(Operation[] operations, OlderStates states, CancellationToken cancellation)
     {
-        var changed = new List<(Entry File, BaselineEntry Saved)>();
         foreach (var operation in operations)
         {
-            if (operation.Baseline is not { } row)
-                continue;
-            if (operation.Source is not { } source)
-            {
-                var isLost = operation.Kind == OperationKind.Vacate && row is { IsDirectory: false, GoneAt: 0 };
-                if (isLost && _lacking.Count < MaxLacking)
-                    _lacking[row.Path] = row;
-            }
-            else if (row.GoneAt > 0)
-                _hasOlderDirectories |= OlderStates.IsAsSaved(source, row, _common);
-            else if (source.IsDirectory)
-                _hasOlderDirectories |= OlderStates.HasEarlierTime(source, row, _common);
-            else if (operation.Kind == OperationKind.Replace && source.IsFile)
-                changed.Add((source, row));
+            if (
+                operation
+                    is { Kind: OperationKind.Vacate, Source: null, Baseline: { IsDirectory: false, GoneAt: 0 } row }
+                && _lacking.Count < MaxLacking
+            )
+                _lacking[row.Path] = row;
         }
-        foreach (var row in await OlderStates.FindAsync(state, [pair], changed, _common, cancellation))
-            _older[row.Path] = row;
+        var entries = operations.Where(one => !IsRenamedSince(one)).Select(one => one.Source).OfType<Entry>().ToList();
+        var rows = await state
+            .Baselines.ReadAsync(
+                pair,
+                Scope.Of(entries.Select(entry => new ScopeItem(entry.Path, false))),
+                cancellation
+            )
+            .Where(row => row.GoneAt == 0)
+            .ToListAsync(cancellation);
+        var saved = rows.ToLookup(row => (row.Path, row.IsDirectory));
+        var compared = entries.ConvertAll(entry => new ComparedEntry(
+            entry,
+            entry.Path,
+            saved[(entry.Path, entry.IsDirectory)].FirstOrDefault()
+        ));
+        foreach (var ((entry, path, wanted), age) in await states.CompareAsync(compared, cancellation))
+        {
+            if (entry.IsDirectory && wanted is not null)
+                _hasOlderDirectories |= OlderStates.HasEarlierTime(entry, wanted, _common);
+            if (age is EntryAge.Same or EntryAge.Newer || (entry.IsDirectory && age == EntryAge.EarlierTime))
+                continue;
+            // A deleted directory may have to stay for newer files, so it is no reason to ask by itself.
+            if (wanted is null && entry.IsDirectory)
+                _hasUndeletedDirectories = true;
+            else if (wanted is null)
+                _undeleted.Add(path);
+            else if (entry.IsDirectory || OlderStates.IsAsSaved(entry, wanted, request.Source!.Facts.Fidelity))
+                _withOlderMetadata.Add(path);
+            // A copy that the source was made from may have had coarser times.
+            else if (age == EntryAge.Older || !OlderStates.IsAsSaved(entry, wanted, _common))
+                _older[path] = wanted;
+        }
     }
+
+    // The saved file itself has another name, which may be one that it had before.
+    private static bool IsRenamedSince(Operation operation) =>
+        operation is { Kind: OperationKind.Move, Source: { } file, Baseline.Source: var saved }
+        && file.Inode == saved.Inode
+        && file.Ctime >= saved.Ctime;
 
     // Whatever happened to a file after it was restored is a change of the source.
     private async Task DismissRestoredAsync(CancellationToken cancellation)
@@ -76,6 +110,14 @@ internal sealed class FirstRun(IStateDb state, RunRequest request, SyncPair pair
             {
                 Dismiss(_lacking, outcome);
                 Dismiss(_older, outcome);
+                // A restore without a snapshot returns deleted files too, but no directory of an earlier time.
+                if (
+                    run.Source == request.Destination.Facts.Name
+                    && outcome.Kind == OutcomeKind.Done
+                    && outcome.Operation.Source is not null
+                    && !_hasOlderDirectories
+                )
+                    _undeleted.Remove(outcome.Operation.Path);
             }
         }
     }

@@ -1,5 +1,6 @@
 using System.Text.RegularExpressions;
 using Holdfast.Contracts;
+using Holdfast.Tests.Adapters.Files;
 
 namespace Holdfast.Tests.Cli;
 
@@ -123,6 +124,119 @@ public sealed partial class FirstRunAfterLossTests : IDisposable
         Assert.Equal(["f0=saved", "f1=edited", "f2=edited", "new=saved"], _stage.Tree("data"));
         await _stage.DayAsync();
     }
+
+    [Theory]
+    [InlineData("rm f")]
+    [InlineData("rm -r d")]
+    [InlineData("mv f moved")]
+    [InlineData("chmod 600 f")]
+    [InlineData("chmod 600 d/linked")]
+    [InlineData("chmod 700 d")]
+    [InlineData("chmod 700 .")]
+    [InlineData("setfacl -b shared")]
+    [InlineData("setfacl -x u:1234 -m u:1235:r shared")]
+    [InlineData("setfacl -k d")]
+    [InlineData("setfattr -n user.a -v 1 f")]
+    [InlineData("ln -sfn shared link")]
+    [InlineData("rm f; mkdir f; echo 1 > f/in")]
+    [InlineData("rm -r d; echo 1 > d")]
+    [InlineData("chmod 600 f; ln shared second")]
+    public async Task Any_earlier_state_stops_the_first_run_and_the_advised_restore_ends_it(string change)
+    {
+        await RestoreOlderCopyAsync(change);
+
+        await FollowAsync(await _stage.RunAsync(ExitCode.Refused, "run"));
+
+        Assert.Equal(_stage.Read("newest"), Describe("updated"));
+        await _stage.DayAsync();
+    }
+
+    [Fact]
+    public async Task An_update_keeps_and_names_what_matches_no_recorded_state()
+    {
+        await RestoreOlderCopyAsync("rm -r d f; chmod 600 shared; echo 1 > d");
+        Shell("touch -r f ../time; echo F > f; touch -r ../time f; chmod 604 shared; echo 1 > d/fresh");
+
+        var told = await _stage.RunAsync(ExitCode.Failed, "restore", "data:.", "--from", "one", "--update");
+
+        Assert.Equal(["d/fresh=1\n", "f=F\n", "link=F\n", "other=o\n", "shared=s\n"], _stage.Tree("data"));
+        Assert.Contains("shared f 604", Describe("updated"), StringComparison.Ordinal);
+        foreach (var name in new[] { "d/fresh", "f", "shared" })
+            Assert.Contains($"Note: {name}: kept", told, StringComparison.Ordinal);
+        Assert.Contains("Skipped: d:", told, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_file_that_was_only_excluded_is_not_taken_for_a_deleted_one()
+    {
+        WriteFiles(3);
+        await _stage.DayAsync();
+        Configure("kind: backup, exclude: [f0]");
+        await _stage.DayAsync();
+        Configure("kind: backup");
+        LoseState();
+
+        await _stage.RunAsync(ExitCode.Done, "restore", "data:.", "--from", "one", "--update");
+        await _stage.DayAsync();
+
+        Assert.Equal("file 0", _stage.Read("data/f0"));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_source_with_a_history_needs_no_approval_if_it_is_current(bool isRestored)
+    {
+        Shell("echo 1 > f; echo 1 > gone; echo 1 > again; mkdir d; chmod 644 f; touch -d 2020-01-01 again");
+        await _stage.DayAsync();
+        Shell("chmod 600 f; chmod 700 d; rm gone again");
+        await _stage.DayAsync();
+        LoseState();
+        if (isRestored)
+        {
+            Shell("rm -r f d");
+            await _stage.RunAsync(ExitCode.Done, "restore", "data:.", "--from", "one");
+        }
+        Shell("echo 1 > again; chmod 640 f");
+
+        await _stage.DayAsync();
+    }
+
+    // Saves a source before and after a change, and returns to the first on a new machine.
+    private async Task RestoreOlderCopyAsync(string change)
+    {
+        Shell(
+            """
+            mkdir d; echo f > f; echo o > other; echo s > shared; echo l > d/linked; ln d/linked d/too; ln -s f link
+            chmod 755 . d; chmod 644 f shared d/linked; setfacl -m u:1234:r shared; setfacl -m d:u:1234:r d
+            find . -exec touch -h -d 2020-01-01 {} +
+            """
+        );
+        await _stage.DayAsync();
+        await _stage.RunAsync(ExitCode.Done, "restore", "one:.", "--at", "last", "--to", "./older");
+        Shell(change);
+        await _stage.DayAsync();
+        Describe("newest");
+        Directory.Delete(_stage.Place("data"), true);
+        Directory.Move(_stage.Place("older"), _stage.Place("data"));
+        LoseState();
+    }
+
+    // Writes the entries of the source with their metadata to a file.
+    private string Describe(string name)
+    {
+        Shell(
+            $$"""
+            for one in $(find . -name .holdfast -prune -o -print | sort); do
+              if [ -d $one ]; then stat -c '%n %a' $one; else find $one -printf '%p %y %m %n %s %T@ %l\n'; fi
+              getfattr -h -d -m - -e hex $one
+            done > ../{{name}}
+            """
+        );
+        return _stage.Read(name);
+    }
+
+    private void Shell(string script) => Tools.Run("sh", "-ec", $"cd \"$0\"; {script}", _stage.Place("data"));
 
     private void WriteFiles(int count)
     {

@@ -70,6 +70,9 @@ internal static class RestoreHandler
     {
         var (text, from) = (call.Option("at"), call.Option("from"));
         if (call.Has("everything") && (text is not null || request.IsExact)) throw new UsageException("restore: --everything cannot be combined with --at or --exact");
+        if (request.Updates && call.Has("everything"))
+            throw new UsageException("restore: --update cannot be combined with --everything");
+        if (request.Updates) text ??= SnapshotNames.Last;
         if (text is not null && !SnapshotNames.IsName(text)) return (request with { At = SnapshotNames.ParseTime(text) }, from);
         if (request.Store is null || (text is null && !request.IsExact && (!call.Has("backup") || call.Has("everything")))) return (request, from);
         var store = from ?? request.Store;

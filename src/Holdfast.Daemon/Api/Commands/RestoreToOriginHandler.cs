@@ -14,7 +14,7 @@ internal static class RestoreToOriginHandler
         var services = call.Services;
         if (!new CopyFinder(services.Config, services.State).IsSource(store)) return [];
         var copies = await CopiesAsync(call, request, store, cancellation);
-        if (copies.Count == 0 || request.At is not null || request.Updates) return copies;
+        if (copies.Count == 0 || request.At is not null) return copies;
         // Its own trash has what a restore replaced there: a file comes back from there while its successor is still in place. Of a directory it has single files, and of earlier times nothing.
         if (!(await new KeptVersions(services.State, run => run.Destination == store).FindAsync(request.Path, cancellation)).ContainsKey(request.Path)) return copies;
         await using var origin = await services.Restorer.OpenAsync(store, writable: false, cancellation);
