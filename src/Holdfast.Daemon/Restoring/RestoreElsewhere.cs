@@ -396,7 +396,11 @@ internal sealed class RestoreElsewhere(IStateDb state, IStateDb record, Func<str
         private bool HasOtherLinks(Entry saved, Entry there)
         {
             // Names that were joined since share one owner and mode, even if their contents are right.
-            if ((request.IsExact || request.Updates) && there.Links > saved.Links) return true;
+            var isExact = request.IsExact || request.Updates;
+            if (isExact && there.Links > saved.Links) return true;
+            // Setting the time would also change the other names, which may belong to another file of the snapshot.
+            if (isExact && there is { IsFile: true, Links: > 1 } && !common.SameMtime(saved.Mtime, there.Mtime))
+                return true;
             // The names of a regular file are joined when its content is compared.
             if (!request.Force || saved.IsFile || !saved.SharesCopy || !common.HardLinks) return false;
             if (_groups.TryGetValue(saved.Inode, out var kept)) return kept != there.Inode;

@@ -76,6 +76,37 @@ public sealed class RestoreTargetTests
         Assert.Equal(["a=2", "b=1"], stage.Tree("back"));
     }
 
+    [Fact]
+    public async Task An_exact_restore_gives_a_hard_link_another_partner_and_time()
+    {
+        using var stage = new BackupFixture("");
+        stage.Write("data/a", "another file");
+        stage.Write("data/b", "1");
+        Shell(stage.Place("data"), "ln b c");
+        File.SetLastWriteTimeUtc(stage.Place("data/b"), Old);
+        await stage.DayAsync();
+        Shell(stage.Place(), "mkdir back; cp data/b back; ln back/b back/a");
+
+        await stage.RunAsync(ExitCode.Done, "restore", "one:.", "--at", "1", "--to", "./back", "--exact");
+
+        Assert.Equal(["a=another file", "b=1", "c=1"], stage.Tree("back"));
+        Assert.Equal("1\n2\n2\n", Shell(stage.Place("back"), "stat -c %h a b c"));
+        Assert.Equal(Old, File.GetLastWriteTimeUtc(stage.Place("back/c")));
+    }
+
+    [Fact]
+    public async Task A_file_is_refused_as_the_directory_to_restore_into()
+    {
+        using var stage = new BackupFixture("");
+        stage.Write("data/a", "1");
+        await stage.DayAsync();
+        stage.Write("back", "mine");
+
+        await stage.RunAsync(ExitCode.Usage, "restore", "one:a", "--to", "./back");
+
+        Assert.Equal("mine", stage.Read("back"));
+    }
+
     private static string Shell(string directory, string commands)
     {
         var start = new ProcessStartInfo("sh", ["-ec", commands])

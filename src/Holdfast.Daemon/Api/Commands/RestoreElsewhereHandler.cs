@@ -50,6 +50,8 @@ internal static class RestoreElsewhereHandler
 
     private static async Task<ElsewhereResult> ToDirectoryAsync(CommandCall call, RestoreRequest request, string store, string place, CancellationToken cancellation)
     {
+        if (Path.Exists(place) && !Directory.Exists(place))
+            throw new RestoreException($"{place} is a file; --to needs the directory to restore into");
         var made = new List<string>();
         for (var at = Path.GetFullPath(place); !Path.Exists(at); at = Path.GetDirectoryName(at)!) made.Add(at);
         Directory.CreateDirectory(place);
