@@ -15,7 +15,7 @@ public enum RunState : byte
     /// <summary>The run itself failed.</summary>
     Failed = 3,
 
-    /// <summary>A guard refused the plan; nothing was touched. It needs approval.</summary>
+    /// <summary>Some or all of the plan needs approval; the rest was applied. It needs approval.</summary>
     Refused = 4,
 
     /// <summary>Cancelled between two operations.</summary>

@@ -6,7 +6,7 @@ namespace Holdfast.Daemon.Jobs.Running;
 internal interface IJobKind
 {
     /// <summary>
-    /// Does the work of a run, or only plans it. It first calls <see cref="JobRun.BeginAsync"/> or
+    /// Does the work of a run, or only plans it. Before its work it calls <see cref="JobRun.BeginAsync"/> or
     /// <see cref="JobRun.LockDestinationAsync"/>. Errors and cancellations are left to the caller, which records them.
     /// </summary>
     /// <returns><see cref="JobRun.Record"/> with its state, counts and message.</returns>
