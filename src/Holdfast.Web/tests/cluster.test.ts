@@ -38,6 +38,20 @@ const found = {
     { job: "nightly", destination: "safe", part: 1, parts: 4, state: "running", node: "hub", details: "120 operations, 3.1 MB" },
     { job: "nightly", destination: "safe", part: 2, parts: 4, state: "waiting" },
   ],
+  balances: [
+    {
+      job: "merge",
+      table: "games",
+      counted: seen,
+      seen: 349,
+      merged: 312,
+      duplicates: 4,
+      rejected: 9,
+      removed: 5,
+      waiting: 19,
+      machines: [{ machine: "vast-7", rows: 19, reason: "selfplay.db is locked", since: seen, overdue: true }],
+    },
+  ],
   files_at_risk: 2,
   bytes_at_risk: 4096,
   jobs: [
@@ -73,6 +87,8 @@ describe("the cluster with its nodes and data at risk [C12]", () => {
     await page.getByRole("table", { name: "Nodes" }).getByText("<b>spot</b>").waitFor();
     await page.getByRole("table", { name: "Shares" }).getByText("1 of 1").waitFor();
     await page.getByRole("table", { name: "Shares" }).getByText("attic:copies is not connected").waitFor();
+    await page.getByRole("region", { name: "Balance of merge" }).getByText("349").waitFor();
+    await page.getByRole("table", { name: "Waiting for merge" }).getByText("selfplay.db is locked").waitFor();
     await dashboard().screenshot(`cluster-${scheme}-${screen}`);
     expect(await dashboard().overflows()).toBe(false);
     expect(await dashboard().accessibilityViolations()).toEqual([]);
