@@ -70,6 +70,9 @@ internal sealed class Sequence(SequenceFixture bench, IReadOnlyList<JobRules> jo
         // A backup fails as long as something of another type keeps it from saving a name.
         var isBlocked = job.KeepsVersions && source.Items.Any(item => item.Value.Sort != Sort.Special
             && after.Find(item.Key) is { } there && (there.Sort == Sort.Directory) != (item.Value.Sort == Sort.Directory));
+        // Every job fails as long as the source has files in the place of a disk that is away.
+        isBlocked |= source.Items.Any(item => item.Value.Sort != Sort.Directory
+            && bench.Away.Any(disk => item.Key == disk || Tree.IsBelow(item.Key, disk)));
         if (run.State != (reportsLoss ? RunState.Partial : RunState.Succeeded) && !(isBlocked && run.State == RunState.Partial))
             wrong.Add($"state: the run ended as {run.State}: {run.Message} [{Describe(notDone)}]");
         wrong.AddRange(_models[job].Check(source, bench.Away, before, after, Contents(bench.Trash(job)), bench.Theirs));
