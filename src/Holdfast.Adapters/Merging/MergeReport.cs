@@ -53,6 +53,9 @@ public sealed record MergeReport
     /// <summary>Rows that the application has deleted from the merged database.</summary>
     public long Removed { get; init; }
 
+    /// <summary>For a merged database: rows that were ever merged into any of them, lost ones included.</summary>
+    public long EverMerged { get; init; }
+
     /// <summary>Rows that are not merged because of the problem; null if they cannot be counted.</summary>
     public long? Waiting { get; init; }
 
@@ -98,6 +101,7 @@ public sealed record MergeReport
             json.WriteNumber("refused", Refused);
             json.WriteNumber("duplicates", Duplicates);
             json.WriteNumber("removed", Removed);
+            json.WriteNumber("ever_merged", EverMerged);
             if (Waiting is { } waiting) json.WriteNumber("waiting", waiting);
             json.WriteNumber("modified", Modified);
             json.WriteNumber("since", Since);
@@ -145,6 +149,7 @@ public sealed record MergeReport
                 Refused = root.GetProperty("refused").GetInt64(),
                 Duplicates = root.GetProperty("duplicates").GetInt64(),
                 Removed = root.GetProperty("removed").GetInt64(),
+                EverMerged = root.GetProperty("ever_merged").GetInt64(),
                 Waiting = root.TryGetProperty("waiting", out var waiting) ? waiting.GetInt64() : null,
                 Modified = root.GetProperty("modified").GetInt64(),
                 Since = root.GetProperty("since").GetInt64(),

@@ -51,6 +51,9 @@ public sealed class DatabaseMerger : IDisposable
     /// </summary>
     public string Generation => _notes.Id;
 
+    /// <summary>Counts the games that were ever merged by this rule, also those of a lost merged database.</summary>
+    public long CountEverMerged() => _notes.CountGames();
+
     /// <summary>Begins a run with all databases that the store has. The notes about its others are removed.</summary>
     public void Begin(IReadOnlySet<TreePath> paths)
     {
@@ -117,7 +120,7 @@ public sealed class DatabaseMerger : IDisposable
     {
         var states = _targets.Finish(_sourcesBeside, Time.GetUtcNow(), BetweenChecks);
         if (!_isPlan)
-            _notes.Save(_targets.Notes);
+            _notes.Save(_targets.Notes, _targets.Keys);
         return states;
     }
 
@@ -209,7 +212,11 @@ public sealed class DatabaseMerger : IDisposable
         var shared = database.ReadShared();
         var isComplete =
             isDue || (isScanned && !scan.IsSelective) || before is null || before.Shared.Except(shared).Any();
-        var history = new SourceHistory(before?.Duplicates ?? [], earlier);
+        var history = new SourceHistory(before?.Duplicates ?? [], earlier)
+        {
+            IsContinued = isContinued,
+            HasLostNewest = note?.Newest is not null && !isContinued,
+        };
         using var merger = new SourceMerger(database, _rule, _targets, history, note)
         {
             IsPlan = _isPlan,

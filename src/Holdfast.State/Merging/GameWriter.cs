@@ -120,9 +120,7 @@ internal sealed class GameWriter(Connection connection, ColumnMap map)
             else
             {
                 var values = change.Columns.Select(column =>
-                    map.SourceColumns[change.Table][column] is >= 0 and var own
-                        ? ValueOf(theirs, numbers, table, change.Theirs, own)
-                        : map.DefaultOf(change.Table, column)
+                    ValueOf(theirs, numbers, table, change.Theirs, map.SourceColumns[change.Table][column])
                 );
                 var set = string.Join(
                     ", ",

@@ -13,8 +13,8 @@ internal sealed record LedgerEntry(long First, long Origin, long? Hash, GameSize
 {
     private const int MaxOthers = 32;
 
-    /// <summary>Whether its database changed it after it was merged.</summary>
-    public bool IsCorrected { get; init; }
+    /// <summary>Whether its database had other values for it when it looked like an older copy of itself.</summary>
+    public bool IsDoubted { get; init; }
 
     /// <summary>Hashes of other recordings, which were outdated or less complete.</summary>
     public long[] Others { get; init; } = [];
@@ -48,6 +48,8 @@ internal sealed class Ledger(Connection connection, TableTree tree, string keyTa
     /// <summary>The name of the value that tells how often the database was changed before it got its ledger.</summary>
     public const string Adopted = "changes before the ledger";
 
+    // In the column "corrected". Other values have no effect.
+    private const long Doubted = 2;
     private const string Columns = "first, origin, hash, longest, total, filled, corrected, others";
     private readonly ArrayBufferWriter<byte> _buffer = new();
     private readonly string _layout = Fingerprint.LayoutOf(tree);
@@ -136,6 +138,43 @@ internal sealed class Ledger(Connection connection, TableTree tree, string keyTa
     public static void WriteValue(Connection connection, string subject, long value) =>
         connection.Prepare("REPLACE INTO holdfast_values VALUES (?1, ?2)").Bind(1, subject).Bind(2, value).Run();
 
+    /// <summary>Adds the hashes of the keys of all entries after a number to a list.</summary>
+    /// <returns>The number of the last entry.</returns>
+    public static long ListKeys(Connection connection, long after, List<long> keys)
+    {
+        var (arena, encoding) = (new Arena(), GameReader.EncodingOf(connection));
+        var rows = connection
+            .Prepare("SELECT rowid, subject FROM holdfast_ledger WHERE rowid > ?1 ORDER BY rowid")
+            .Bind(1, after);
+        while (rows.Step())
+        {
+            after = rows.Int64(0);
+            keys.Add((long)SqlValue.Read(rows, 1, arena, encoding).Hash);
+            arena.Clear();
+        }
+        return after;
+    }
+
+    /// <summary>The number of an entry. Later ones have higher numbers.</summary>
+    public long NumberOf(SqlValue key) => Find("SELECT rowid FROM holdfast_ledger WHERE subject = ?1", key).First();
+
+    /// <summary>The number of the last game that came from a source and is no longer in it; 0 for none.</summary>
+    public long FindLastLost(SourceDatabase source)
+    {
+        var (arena, encoding, lost) = (new Arena(), GameReader.EncodingOf(connection), 0L);
+        var rows = connection
+            .Prepare("SELECT rowid, subject FROM holdfast_ledger WHERE origin = ?1 ORDER BY rowid DESC")
+            .Bind(1, source.Origin);
+        while (lost == 0 && rows.Step())
+        {
+            if (source.Accepts(GameKey.Of(SqlValue.Read(rows, 1, arena, encoding))) is null)
+                lost = rows.Int64(0);
+            arena.Clear();
+        }
+        rows.Reset();
+        return lost;
+    }
+
     /// <summary>Whether the key table has a key.</summary>
     public bool IsPresent(SqlValue key) => Find(_exists, key).First() != 0;
 
@@ -151,7 +190,7 @@ internal sealed class Ledger(Connection connection, TableTree tree, string keyTa
             new GameSize(row.Int64(3), row.Int64(4), row.Int64(5))
         )
         {
-            IsCorrected = row.Int64(6) != 0,
+            IsDoubted = row.Int64(6) == Doubted,
             Others = MemoryMarshal.Cast<byte, long>(row.Bytes(7)).ToArray(),
         };
         row.Reset();
@@ -232,7 +271,7 @@ internal sealed class Ledger(Connection connection, TableTree tree, string keyTa
             .Bind(5, entry.Size.Longest)
             .Bind(6, entry.Size.Rows)
             .Bind(7, entry.Size.Values)
-            .Bind(8, entry.IsCorrected ? 1L : 0L)
+            .Bind(8, entry.IsDoubted ? Doubted : 0L)
             .Bind(9, MemoryMarshal.AsBytes(entry.Others.AsSpan()))
             .Run();
         if (merged is not null)

@@ -53,18 +53,22 @@ internal sealed record TargetNote(MergeMarker Marker)
 
     /// <summary>When it was last checked for damage.</summary>
     public DateTimeOffset Checked { get; init; }
+
+    /// <summary>The number of the last entry of its ledger at the end of a run.</summary>
+    public long LastEntry { get; init; }
 }
 
 /// <summary>
 /// Remembers the sources as they were, so that only what changed is read. It can be deleted at any time: the ledgers
-/// know what was merged, and all games are compared with them again.
+/// know what was merged, and all games are compared with them again. It also has the keys of all merged games, to
+/// count those that a lost merged database takes with it.
 /// </summary>
 internal sealed class MergeNotes : IDisposable
 {
     /// <summary>The name of the file.</summary>
     public const string Name = "notes.db";
 
-    private const long Version = 1;
+    private const long Version = 2;
 
     private const string Schema = """
         CREATE TABLE rule (text TEXT NOT NULL, id TEXT NOT NULL) STRICT;
@@ -76,6 +80,12 @@ internal sealed class MergeNotes : IDisposable
         CREATE TABLE left_out (path BLOB NOT NULL, name TEXT NOT NULL, rows INTEGER NOT NULL, reason TEXT NOT NULL, PRIMARY KEY (path, name)) STRICT, WITHOUT ROWID;
         CREATE TABLE target (name TEXT PRIMARY KEY, id TEXT NOT NULL, changes INTEGER NOT NULL, stamp TEXT NOT NULL, rows INTEGER NOT NULL,
             removed INTEGER NOT NULL, checked INTEGER NOT NULL) STRICT, WITHOUT ROWID;
+        """;
+
+    private const string Version2 = """
+        ALTER TABLE target ADD last_entry INTEGER NOT NULL DEFAULT 0;
+        CREATE TABLE game (hash INTEGER PRIMARY KEY) STRICT;
+        PRAGMA user_version = 2;
         """;
 
     private static readonly string[] OfSources = ["source", "hashes", "rejected", "left_out"];
@@ -102,10 +112,14 @@ internal sealed class MergeNotes : IDisposable
 
     public bool IsFor(MergeRule rule) => _connection.Column("SELECT text FROM rule") is [var text] && text == rule.Text;
 
-    /// <summary>Begins anew.</summary>
+    public long CountGames() => _connection.Scalar("SELECT count(*) FROM game");
+
+    /// <summary>Begins anew. The keys of merged games stay unless the rule has changed.</summary>
     public void Forget(MergeRule rule, string id)
     {
         using var transaction = _connection.Begin();
+        if (!IsFor(rule))
+            _connection.Execute("DELETE FROM game");
         _connection.Execute(
             string.Concat(OfSources.Concat(["rule", "target"]).Select(table => $"DELETE FROM {table};"))
         );
@@ -241,14 +255,18 @@ internal sealed class MergeNotes : IDisposable
                 Rows = rows.Int64(4),
                 Removed = rows.Int64(5),
                 Checked = DateTimeOffset.FromUnixTimeSeconds(rows.Int64(6)),
+                LastEntry = rows.Int64(7),
             };
         }
         return targets;
     }
 
-    public void Save(IReadOnlyDictionary<string, TargetNote> targets)
+    public void Save(IReadOnlyDictionary<string, TargetNote> targets, List<long> keys)
     {
         using var transaction = _connection.Begin();
+        keys.Sort();
+        foreach (var key in keys)
+            _connection.Prepare("INSERT OR IGNORE INTO game VALUES (?1)").Bind(1, key).Run();
         Write(targets);
         transaction.Commit();
     }
@@ -264,7 +282,9 @@ internal sealed class MergeNotes : IDisposable
             if (version > Version)
                 throw new MergeException("a newer version of Holdfast has merged here. Upgrade this one");
             connection.Execute(
-                version == 0 ? $"BEGIN; {Schema} PRAGMA user_version = 1; COMMIT" : "SELECT count(*) FROM source, rule"
+                version < Version
+                    ? $"BEGIN; {(version == 0 ? Schema : "")} {Version2} COMMIT"
+                    : "SELECT count(*) FROM source, rule"
             );
             connection.Execute("PRAGMA secure_delete = OFF");
             return new MergeNotes(connection);
@@ -280,7 +300,7 @@ internal sealed class MergeNotes : IDisposable
     {
         foreach (var (name, note) in targets)
             _connection
-                .Prepare("REPLACE INTO target VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7)")
+                .Prepare("REPLACE INTO target VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8)")
                 .Bind(1, name)
                 .Bind(2, note.Marker.Id)
                 .Bind(3, note.Marker.Changes)
@@ -288,6 +308,7 @@ internal sealed class MergeNotes : IDisposable
                 .Bind(5, note.Rows)
                 .Bind(6, note.Removed)
                 .Bind(7, note.Checked.ToUnixTimeSeconds())
+                .Bind(8, note.LastEntry)
                 .Run();
     }
 

@@ -17,6 +17,9 @@ internal sealed class MergeTargets(MergeRule rule, MergePlaces places, bool isPl
     /// <summary>What is known of each. The stamp is empty unless its counts were right when this run began.</summary>
     public Dictionary<string, TargetNote> Notes { get; } = new(StringComparer.Ordinal);
 
+    /// <summary>The hashes of keys in the ledgers that may be new, at the end of a run.</summary>
+    public List<long> Keys { get; } = [];
+
     /// <summary>
     /// What is damaged in a database; null for nothing. SQLite's check keeps others from writing a database without a
     /// log, so a large one gets it only if its pages do not form trees.
@@ -148,6 +151,8 @@ internal sealed class MergeTargets(MergeRule rule, MergePlaces places, bool isPl
             note is { Stamp.Length: > 0, Rows: > AlwaysCounted } && !isDue
                 ? (note.Rows + growth, note.Removed)
                 : Count(merged, marker, isBuilt);
+        // The application can renumber the ledger with VACUUM, so each check lists all of it.
+        var listed = isDue ? 0 : note?.LastEntry ?? 0;
         if (!isPlan)
             Notes[name] = new TargetNote(marker)
             {
@@ -155,6 +160,7 @@ internal sealed class MergeTargets(MergeRule rule, MergePlaces places, bool isPl
                 Rows = rows,
                 Removed = removed,
                 Checked = isDue || isBuilt ? now : note!.Checked,
+                LastEntry = marker.HasLedger ? Ledger.ListKeys(merged, listed, Keys) : 0,
             };
         return new MergedState(name)
         {

@@ -8,7 +8,17 @@ namespace Holdfast.State.Merging;
 /// For games that another database had first: the hashes of key and content when they were last read.
 /// </param>
 /// <param name="Earlier">What a version without a ledger merged; null for nothing.</param>
-internal sealed record SourceHistory(Dictionary<ulong, long> Duplicates, EarlierNotes? Earlier);
+internal sealed record SourceHistory(Dictionary<ulong, long> Duplicates, EarlierNotes? Earlier)
+{
+    /// <summary>Whether it is known to still have the game that was its newest in the last run.</summary>
+    public bool IsContinued { get; init; }
+
+    /// <summary>Whether it is known to lack that game.</summary>
+    public bool HasLostNewest { get; init; }
+
+    /// <summary>See <see cref="TargetNote.LastEntry"/>, for the merged database that is open.</summary>
+    public long LastEntry { get; init; }
+}
 
 /// <summary>A merged database that is open for the games of one source. Each batch is one transaction.</summary>
 internal sealed class MergedDatabase
@@ -23,6 +33,7 @@ internal sealed class MergedDatabase
     private readonly SharedRows _shared;
     private readonly bool _hasEarlierGames;
     private readonly Arena _arena = new();
+    private long? _lastLost;
 
     private MergedDatabase(
         Connection connection,
@@ -323,12 +334,13 @@ internal sealed class MergedDatabase
         next =
             differs ? next.WithOther(game.Hash)
             : isPresent && !_source.Exists(entry.Origin) ? next with { Origin = _source.Origin }
+            : entry.Origin == _source.Origin && !_source.IsEarlier ? next with { IsDoubted = false }
             : next;
         if (next != entry)
             Record(game, next, isBase: false);
     }
 
-    // Null if the merged recording stays. Among unrelated ones, the result does not depend on the order of merging.
+    // Null if the merged recording stays.
     private Succession? FindSuccession(Game game, LedgerEntry entry)
     {
         if (entry.Hash is not { } merged)
@@ -341,9 +353,21 @@ internal sealed class MergedDatabase
         if (!game.IsAccepted || entry.Others.Contains(game.Hash))
             return null;
         var order = _source.IsEarlier ? game.Size.CompareRows(entry.Size) : game.Size.Compare(entry.Size);
-        var winsTie =
-            !_source.IsEarlier && (!_source.Exists(entry.Origin) || (!entry.IsCorrected && game.Hash > merged));
-        return order > 0 || (order == 0 && winsTie) ? Succession.Replacement : null;
+        if (order != 0 || _source.IsEarlier)
+            return order > 0 ? Succession.Replacement : null;
+        return _source.Exists(entry.Origin) ? Succession.Rival : Succession.Replacement;
+    }
+
+    // An older copy lacks games that came after this one. A source that only deletes its oldest games does not.
+    private bool MayBeOutdated(Game game, LedgerEntry entry)
+    {
+        if (entry.IsDoubted)
+            return true;
+        if (_history.IsContinued)
+            return false;
+        var number = _ledger.NumberOf(game.Key);
+        return (_history.HasLostNewest && number <= _history.LastEntry)
+            || number < (_lastLost ??= _ledger.FindLastLost(_source));
     }
 
     private void DeferUnresolved(List<Game> added)
@@ -404,6 +428,29 @@ internal sealed class MergedDatabase
 
     private void Update(Game game, LedgerEntry entry, ThreeWayMerge merge, Succession succession, GameWriter writer)
     {
+        if (succession == Succession.Rival)
+        {
+            if (merge.Changes.Count == 0)
+                Record(game, entry.WithOther(game.Hash), isBase: false);
+            else
+                game.End(
+                    GameOutcome.Refused,
+                    "it was merged from another database, as complete but with other values; exclude the database that is wrong"
+                );
+            return;
+        }
+        var isCorrection = succession == Succession.Correction;
+        if (isCorrection && merge.Changes.Exists(change => change.Ours >= 0) && MayBeOutdated(game, entry))
+        {
+            game.End(
+                GameOutcome.Refused,
+                "it has changed, but its database has lost games and may be an older copy; restore the newer one, or make the change in the merged database too"
+            );
+            // Once the source has new games, the next run could not tell.
+            if (!entry.IsDoubted && entry.Origin == _source.Origin)
+                Record(game, entry with { IsDoubted = true }, isBase: false);
+            return;
+        }
         // A source that was restored or cleaned up must not shorten a game.
         if (merge.Shortened is { } table)
         {
@@ -422,7 +469,6 @@ internal sealed class MergedDatabase
         game.End(merge.Changes.Count > 0 ? GameOutcome.Updated : GameOutcome.Unchanged);
         if (!_isPlan)
             writer.Apply(game, merge);
-        var isCorrection = succession == Succession.Correction;
         var size = isCorrection && game.Size.CompareRows(entry.Size) < 0 ? entry.Size : game.Size;
         Record(
             game,
@@ -431,7 +477,7 @@ internal sealed class MergedDatabase
                 Origin = _source.Origin,
                 Hash = game.Hash,
                 Size = size,
-                IsCorrected = isCorrection,
+                IsDoubted = false,
             },
             isBase: true
         );

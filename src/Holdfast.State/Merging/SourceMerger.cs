@@ -187,7 +187,8 @@ internal sealed class SourceMerger(
             Close(_open.Keys.First());
         var connection = targets.Open(name);
         _open[name] = (connection, null, null);
-        var (merged, conflict) = MergedDatabase.Open(connection, source, rule, history, IsPlan, NewId);
+        var here = history with { LastEntry = targets.Notes.GetValueOrDefault(name)?.LastEntry ?? 0 };
+        var (merged, conflict) = MergedDatabase.Open(connection, source, rule, here, IsPlan, NewId);
         return _open[name] = (connection, merged, conflict);
     }
 

@@ -9,6 +9,9 @@ internal enum Succession
     /// <summary>It is another one that takes its place.</summary>
     Replacement,
 
+    /// <summary>It is another one that is just as complete, so nothing tells which is right.</summary>
+    Rival,
+
     /// <summary>What was merged is not known, and this has no more rows than the merged game.</summary>
     Unknown,
 
@@ -159,6 +162,8 @@ internal sealed class ThreeWayMerge
     {
         var table = _tables[at];
         var lost = new List<RowChange>();
+        // A source says nothing about a table that it does not have.
+        var hasTable = _map.SourceTables[at] >= 0;
         IsEdited |= table.Ours.Count != table.Base.Count;
         for (var row = 0; row < table.Base.Count; row++)
         {
@@ -169,11 +174,11 @@ internal sealed class ThreeWayMerge
             IsEdited |= isEdited;
             if (ours >= 0 && theirs >= 0 && FindUpdated(at, row, ours, theirs) is [_, ..] columns)
                 Changes.Add(new RowChange(at, ours, theirs, columns));
-            else if (ours >= 0 && theirs < 0 && !isEdited)
+            else if (ours >= 0 && theirs < 0 && !isEdited && hasTable)
                 lost.Add(new RowChange(at, ours, -1, []));
         }
         if (
-            _succession == Succession.Replacement
+            _succession is Succession.Replacement or Succession.Rival
             || (_succession == Succession.Correction && table.Theirs.Count >= table.Base.Count)
         )
             Changes.AddRange(lost);
@@ -207,14 +212,10 @@ internal sealed class ThreeWayMerge
             // Deleting a row is no edit of the references to it.
             if (Ours.Row(at, ourRow)[column].Type == SqlType.Dangling)
                 ours = before;
-            if (
-                ours != before
-                || theirs == before
-                || (_map.SourceColumns[at][column] < 0 && _succession != Succession.Replacement)
-            )
+            if (ours != before || theirs == before || _map.SourceColumns[at][column] < 0)
                 continue;
             if (
-                _succession is Succession.Correction or Succession.Replacement
+                _succession is Succession.Correction or Succession.Replacement or Succession.Rival
                 || IsBetter(_map.SourceDefaultOf(at, column).ShortHash)
             )
                 updated.Add(column);

@@ -152,7 +152,7 @@ internal sealed class MergeBalance(MergeRecord? before, TimeProvider time)
             one => _kept.Count > 0 ? one.Value : Trim(one.Value, _versions.GetValueOrDefault(one.Key) ?? []),
             StringComparer.Ordinal
         );
-        var most = Math.Max(before?.Most ?? 0, summary.Rows + summary.Removed);
+        var most = Math.Max(before?.Most ?? 0, summary.EverMerged);
         return new MergeRecord(
             MergeRecord.CurrentVersion,
             rule,

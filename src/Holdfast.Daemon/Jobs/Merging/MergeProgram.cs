@@ -105,7 +105,8 @@ public static class MergeProgram
                 listed++;
             }
         }
-        foreach (var merged in merger.Finish()) Say(output, ReportOf(merged).Write());
+        var (states, ever) = (merger.Finish(), merger.CountEverMerged());
+        foreach (var merged in states) Say(output, (ReportOf(merged) with { EverMerged = ever }).Write());
     }
 
     private static MergeSource Named(MergeRequest request, MergeSource source) => request.Fetched is { } fetched

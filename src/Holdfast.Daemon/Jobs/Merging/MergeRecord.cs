@@ -61,7 +61,7 @@ internal sealed partial class MergeRecordJson : JsonSerializerContext;
 /// <param name="Merged">Rows in the merged databases.</param>
 /// <param name="Removed">Rows that the application has deleted from them.</param>
 /// <param name="Most">
-/// The highest sum of these two so far. It falls only if a merged database is lost or rolled back.
+/// Rows that were ever merged. The sum of these two is lower only if a merged database is lost or rolled back.
 /// </param>
 /// <param name="Files">The files, by <see cref="KeyOf"/>.</param>
 /// <param name="Fetched">When the copies that are not on this machine were last read, by their directories.</param>

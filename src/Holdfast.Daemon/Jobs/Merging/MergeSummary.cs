@@ -25,6 +25,9 @@ internal sealed class MergeSummary(IReadOnlyList<MergeReport> reports)
     /// <summary>Number of rows that the application has deleted from them.</summary>
     public long Removed => Counted.Sum(report => report.Removed);
 
+    /// <summary>Number of rows that were ever merged, as far as that is known.</summary>
+    public long EverMerged => Counted.Select(report => report.EverMerged).Append(Rows + Removed).Max();
+
     /// <summary>Whether the rows of all merged databases are known.</summary>
     public bool IsCounted => Failed.Count == 0;
 

@@ -60,6 +60,7 @@ internal sealed class MergeFixture : IDisposable
         foreach (var source in sources.OrderByDescending(merger.Learn).ToList()) Results[source.Path.ToString()] = merger.Merge(source);
         var states = merger.Finish();
         Rows = states.Where(one => one.Rows is not null).ToDictionary(one => one.Name, one => one.Rows!.Value);
+        EverMerged = merger.CountEverMerged();
         Removed = states.Sum(one => one.Removed);
         Empty = [.. states.Select(one => one.Empty).OfType<EmptyRows>()];
         foreach (var built in states.Where(one => one.Temporary is not null)) File.Move(To(built.Temporary!), To(built.Name));
@@ -70,6 +71,8 @@ internal sealed class MergeFixture : IDisposable
 
     /// <summary>Games that the application has deleted, as the last run counted them.</summary>
     public long Removed { get; private set; }
+
+    public long EverMerged { get; private set; }
 
     /// <summary>Runs statements in a database, as an application would.</summary>
     public static void Execute(string file, string sql)

@@ -40,10 +40,15 @@ public sealed class MergePropertyTests
         foreach (var file in Directory.GetFiles(often.From(""))) File.Copy(file, once.From(Path.GetFileName(file)));
         once.Merge(names => names.OrderBy(_ => random.Next()));
 
-        Assert.Equal(once.Content(), often.Content());
+        Assert.Empty(often.Rejected);
+        Assert.Equal(InAllVersions(once), InAllVersions(often));
         Assert.Equal(known.Select(game => $"{game.Key} {game.Value}"), Games(often));
         Assert.Equal((0, 0), (often.Merge().Added, often.Merge().Replaced));
     }
+
+    // Rows in a table that the most complete recording lacks stay if they were merged before it.
+    private static string[] InAllVersions(MergeFixture lab) =>
+        [.. lab.Content().Split('\n').Where(line => line.Split(':')[0].Trim() is not ("choices" or "snapshots"))];
 
     private static void Play(Random random, MergeFixture lab, SortedDictionary<string, int> known)
     {
@@ -60,7 +65,9 @@ public sealed class MergePropertyTests
                     exists.Reset();
                     continue;
                 }
-                var game = new Game(id, random.Next(3, 9)) { Players = id[^1] % 2 + 2, Note = $"{random.Next(3)}-" };
+                // Equally long recordings agree; others would be refused.
+                var moves = random.Next(3, 9);
+                var game = new Game(id, moves) { Players = id[^1] % 2 + 2, Note = $"{moves % 3}-" };
                 database.Add(game);
                 known[id] = Math.Max(known.GetValueOrDefault(id), game.Moves);
             }

@@ -348,6 +348,100 @@ public sealed class MergedDatabaseTests : IDisposable
         Assert.Equal(["1 pending", "2 passed"], Query("SELECT game_id || ' ' || checked FROM games ORDER BY 1"));
     }
 
+    [Fact]
+    public void A_longer_recording_erases_nothing_for_which_its_database_has_no_column_or_table()
+    {
+        Source("a.db", $"{TwoGames} ALTER TABLE games ADD elo; UPDATE games SET elo = 1500");
+        Source("a.db", "CREATE TABLE notes (game_id TEXT, line); INSERT INTO notes VALUES ('1', 'analysis')");
+        _lab.Merge();
+
+        Source("b.db", $"{TwoGames} INSERT INTO moves (game_id, n) VALUES ('1', 3)");
+        _lab.Merge();
+        Source("b.db", "UPDATE games SET checked = 'passed' WHERE game_id = '1'");
+        _lab.Merge();
+
+        Assert.Equal(
+            ["1500 analysis passed"],
+            Query("SELECT elo || ' ' || line || ' ' || checked FROM games JOIN notes USING (game_id)")
+        );
+        Assert.Equal(["4"], Query("SELECT count(*) FROM moves"));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void New_games_do_not_hide_those_that_were_lost_with_a_merged_database(bool isRolledBack)
+    {
+        Source("a.db", TwoGames);
+        _lab.Merge();
+        File.Copy(_lab.To("all.db"), _lab.To("older"));
+        Source("b.db", $"{Schema} INSERT INTO games (game_id) VALUES ('3')");
+        _lab.Merge();
+
+        File.Delete(_lab.To("all.db"));
+        if (isRolledBack)
+            File.Move(_lab.To("older"), _lab.To("all.db"));
+        Source("b.db", "DELETE FROM games; INSERT INTO games (game_id) VALUES ('4'), ('5')");
+        _lab.Merge();
+
+        Assert.Equal((5, 4), (_lab.EverMerged, _lab.Rows["all.db"]));
+    }
+
+    [Theory]
+    [InlineData("hex", false)]
+    [InlineData("hex", true)]
+    [InlineData("square", false)]
+    public void An_older_copy_of_a_source_sets_no_value_back_until_that_is_accepted(string lostBoard, bool wasAway)
+    {
+        _lab.Rule = _lab.Rule with { Into = MergedName.Parse("{board}.db") };
+        Source("a.db", TwoGames);
+        File.Copy(_lab.From("a.db"), _lab.Notes("older"));
+        Source("a.db", "UPDATE games SET checked = 'passed' WHERE game_id = '1'");
+        Source("a.db", $"INSERT INTO games (game_id, board) VALUES ('3', '{lostBoard}')");
+        _lab.Merge();
+        File.Delete(_lab.From("a.db"));
+        if (wasAway)
+            _lab.Merge();
+
+        File.Move(_lab.Notes("older"), _lab.From("a.db"));
+        Source("a.db", "INSERT INTO games (game_id) VALUES ('4')");
+        Assert.Equal(1, _lab.Merge().Added);
+        _lab.Merge();
+
+        Assert.Matches("^a.db 1: .*older copy", Assert.Single(_lab.Rejected));
+        Assert.Equal(["passed"], _lab.Query("hex.db", "SELECT checked FROM games WHERE game_id = '1'"));
+        MergeFixture.Execute(_lab.To("hex.db"), "UPDATE games SET checked = 'pending'");
+        _lab.Merge();
+        Assert.Empty(_lab.Rejected);
+        Source("a.db", "UPDATE games SET checked = 'failed' WHERE game_id = '1'");
+        Assert.Equal(1, _lab.Merge().Replaced);
+    }
+
+    [Fact]
+    public void A_source_that_deletes_its_oldest_games_still_corrects_the_others()
+    {
+        Source("a.db", TwoGames);
+        _lab.Merge();
+
+        Source("a.db", "DELETE FROM games WHERE game_id = '1'; UPDATE games SET checked = 'passed'");
+        File.Delete(_lab.Notes("notes.db"));
+
+        Assert.Equal((1, 0), (_lab.Merge().Replaced, _lab.Rejected.Count));
+    }
+
+    [Fact]
+    public void Equally_complete_recordings_with_other_values_are_refused_until_the_merged_source_is_gone()
+    {
+        Source("a.db", TwoGames);
+        _lab.Merge();
+
+        Source("b.db", $"{TwoGames} UPDATE games SET checked = 'passed'");
+        Assert.Equal((0, 2), (_lab.Merge().Replaced, _lab.Rejected.Count));
+        File.Delete(_lab.From("a.db"));
+
+        Assert.Equal((2, 0), (_lab.Merge().Replaced, _lab.Rejected.Count));
+    }
+
     private void Source(string name, string sql) => MergeFixture.Execute(_lab.From(name), sql);
 
     private void Merged(string sql) => MergeFixture.Execute(_lab.To("all.db"), sql);

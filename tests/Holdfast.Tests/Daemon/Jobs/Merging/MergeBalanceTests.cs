@@ -97,6 +97,21 @@ public sealed class MergeBalanceTests
         );
     }
 
+    [Fact]
+    public void Games_that_were_lost_count_although_the_merged_database_has_grown()
+    {
+        var report = new MergeReport
+        {
+            Merged = "all.db",
+            Rows = 25,
+            EverMerged = 45,
+        };
+
+        var record = new MergeBalance(null, _time).End("rule", new MergeSummary([MergeReport.Read(report.Write())]));
+
+        Assert.Equal((25, 45), (record.Merged, record.Most));
+    }
+
     private MergeRecord Run(MergeRecord? before, Action<MergeBalance> work)
     {
         var balance = new MergeBalance(before, _time);
