@@ -228,6 +228,7 @@ internal sealed record Services
     {
         var restorer = request.IsServerVersion ? new Restorer(State, (name, _, token) => Stores.OpenAsOfAsync(name, request.At!.Value, token), Ids.Next, Time) : Restorer;
         var store = await restorer.OpenAsync(request.Store!, writable: false, cancellation, request.Retrieval);
+        if (request.At is null) store = NestedDeltas.AddTo(store, Config, Stores);
         if (request.At is not null || request.OmitsArchived || Config.Jobs.FirstOrDefault(job => job.KindInfo.RemovesSource && job.From == request.Store) is not { } archiving) return store;
         try { return new ArchivedFiles(store, await OpenArchiveAsync(archiving.To, request, cancellation)); }
         catch

@@ -1,0 +1,134 @@
+using Holdfast.Adapters.Files;
+using Holdfast.Adapters.Stores.S3;
+using Holdfast.Daemon.Cluster.Copying;
+using Holdfast.Daemon.Configuration;
+using Holdfast.Daemon.Jobs.Running;
+using Holdfast.Daemon.Jobs.StoreAccess;
+using Holdfast.Engine.Abstractions;
+using Holdfast.Engine.Model;
+using Holdfast.Tests.Adapters.Stores.S3;
+
+namespace Holdfast.Tests.Daemon.Cluster.Copying;
+
+/// <summary>Files of a cluster's copies in a bucket, read through the bucket's store without any state.</summary>
+[Trait("row", "C5")]
+public sealed class NestedDeltasTests : CopyFixture
+{
+    private const string Node = "spot.1f0c9a6b7d21";
+    private readonly S3Fixture _bucket = new();
+    private readonly byte[] _content = new byte[2_000_000];
+
+    [Theory]
+    [InlineData("lab", $"{Node}/games/a.db")]
+    [InlineData($"lab/{Node}", "games/a.db")]
+    public async Task A_file_with_deltas_has_its_newest_content(string prefix, string name)
+    {
+        await CopyTwiceAsync();
+
+        await using var store = await OpenAsync(prefix);
+        var listed = await store
+            .ListAsync(ListRequest.Everything, Cancellation)
+            .SingleAsync(entry => entry.IsFile, Cancellation);
+        var found = await store.StatAsync(TreePath.From(name), Cancellation);
+
+        Assert.Equal(_content.Length, listed.Size);
+        Assert.Equal(_content, await S3Fixture.ReadAsync(await store.OpenReadAsync(listed, Cancellation)));
+        Assert.Equal(_content, await S3Fixture.ReadAsync(await store.OpenReadAsync(found!, Cancellation)));
+    }
+
+    [Fact]
+    public async Task A_file_fails_by_its_name_if_the_marker_of_its_copy_is_damaged()
+    {
+        await CopyTwiceAsync();
+        foreach (var name in (string[])["marker", "marker.copy"])
+            _bucket.Server.Plant($"lab/{Node}/games/.holdfast/{name}", [1, 2, 3], new Dictionary<string, string>());
+
+        await using var store = await OpenAsync("lab");
+        var file = await store.StatAsync(TreePath.From($"{Node}/games/a.db"), Cancellation);
+
+        var failure = await Assert.ThrowsAsync<StoreException>(() => store.OpenReadAsync(file!, Cancellation).AsTask());
+        Assert.Equal(file!.Path, failure.Path);
+    }
+
+    private HoldfastConfig ConfigOf(string prefix) =>
+        Config with
+        {
+            Stores =
+            [
+                new StoreConfig
+                {
+                    Name = "cold",
+                    Kind = "s3",
+                    Network = _bucket.Options with { Prefix = prefix },
+                },
+            ],
+        };
+
+    private StoreOpener OpenerOf(HoldfastConfig config) =>
+        new(config, Time)
+        {
+            BlockLists = In("state/blocks"),
+            Adjust = settings =>
+                settings.Network is S3StoreOptions options
+                    ? settings with
+                    {
+                        Network = _bucket.Options with { Prefix = options.Prefix },
+                    }
+                    : settings,
+        };
+
+    private async Task<IStore> OpenAsync(string prefix)
+    {
+        var config = ConfigOf(prefix);
+        var stores = OpenerOf(config);
+        return NestedDeltas.AddTo(await stores.OpenAsync("cold", null, false, Cancellation), config, stores);
+    }
+
+    private async Task CopyTwiceAsync()
+    {
+        var (config, ids) = (ConfigOf("lab"), new RunIds(Time));
+        var runs = new CopyRuns(
+            config,
+            OpenerOf(config),
+            (own, stores, _) =>
+                new JobRunner(
+                    own,
+                    State,
+                    stores,
+                    new JobRequests(own, new SystemAccounts(), Time),
+                    ids,
+                    new LiveRuns(),
+                    Time
+                )
+        );
+        var copy = new HeldCopy
+        {
+            Node = "n1",
+            Share = "games",
+            Store = "cold",
+            Directory = $"{Node}/games",
+            Rule = "keep",
+        };
+        Directory.CreateDirectory(In("games"));
+        new Random(1).NextBytes(_content);
+        int[] sizes = [_content.Length - 1000, _content.Length];
+        foreach (var size in sizes)
+        {
+            Time.Advance(TimeSpan.FromMinutes(10));
+            await File.WriteAllBytesAsync(In("games/a.db"), _content.AsMemory(0, size), Cancellation);
+            File.SetLastWriteTimeUtc(In("games/a.db"), Time.GetUtcNow().UtcDateTime);
+            var run = await runs.RunAsync(
+                copy,
+                null,
+                "games",
+                token => new StoreOpener(Config, Time).OpenDirectoryAsync(In("games"), writable: false, token),
+                Scope.All,
+                _ => { },
+                (_, _) => new([]),
+                Cancellation
+            );
+            Assert.True(run.State == RunState.Succeeded, run.Message);
+        }
+        Assert.Equal(sizes[0], _bucket.Server.Contents[$"lab/{Node}/games/a.db"].Length);
+    }
+}
