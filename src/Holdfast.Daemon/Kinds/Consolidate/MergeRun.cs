@@ -141,7 +141,12 @@ internal sealed class MergeRun(
         {
             string[] present = [.. listed.Select(one => one.Name).Where(name => name != _job.From)];
             await MergeAbsentAsync(share, present, cancellation);
-            await MergeVersionsAsync(share, present, cancellation);
+            var files = listed.ToDictionary(
+                one => one.Name,
+                one => one.Files.ToLookup(file => file.Path),
+                StringComparer.Ordinal
+            );
+            await MergeVersionsAsync(share, present, files, cancellation);
         }
         return _isPlan ? await PlanAsync(cancellation) : await EndAsync(names, cancellation);
     }
@@ -290,7 +295,12 @@ internal sealed class MergeRun(
         _balance.Reach(copy.Directory, began);
     }
 
-    private async Task MergeVersionsAsync(string share, string[] present, CancellationToken cancellation)
+    private async Task MergeVersionsAsync(
+        string share,
+        string[] present,
+        Dictionary<string, ILookup<TreePath, Entry>> files,
+        CancellationToken cancellation
+    )
     {
         foreach (var known in await state.Stores.ListAsync(cancellation))
         {
@@ -305,9 +315,7 @@ internal sealed class MergeRun(
                 .Where(version => MergeRecord.MayBeMerged(_job, version))
                 .ToListAsync(cancellation);
             var (directory, outer) = ($"{node}/{tree}", config.FindStore(name)!);
-            versions.RemoveAll(version =>
-                _balance.HasVersion(MergeRecord.PathIn(directory, version.Path), version.Was!.Mtime)
-            );
+            versions = _balance.FindUnmerged(directory, versions, files[name]);
             var copy = outer with
             {
                 Name = known.Name,

@@ -70,6 +70,58 @@ public sealed class MergeBalanceTests
     }
 
     [Fact]
+    public void A_version_that_a_smaller_database_replaced_is_merged_once_although_the_database_seems_to_have_grown()
+    {
+        var report = new MergeReport
+        {
+            Database = Database,
+            Since = 10,
+            Modified = 20,
+        };
+        var record = Run(null, balance => balance.Add("copies", report, isCopy: true));
+        var now = new Entry
+        {
+            Path = Database,
+            Kind = EntryKind.File,
+            Size = 6000,
+            Mtime = 50,
+        };
+        List<TrashedVersion> versions = [Version(20, 5000), Version(30, 7000), Version(40, 9000)];
+        var unmerged = new List<long>();
+
+        for (var run = 0; run < 2; run++)
+            record = Run(
+                record,
+                balance =>
+                {
+                    balance.Add("copies", report with { Modified = now.Mtime }, isCopy: true);
+                    var found = balance.FindUnmerged(
+                        "spot.0123abcd/games",
+                        versions,
+                        Enumerable.Repeat(now, 1).ToLookup(file => file.Path)
+                    );
+                    unmerged.AddRange(found.Select(version => version.Was!.Mtime));
+                }
+            );
+
+        Assert.Equal(40, Assert.Single(unmerged));
+
+        TrashedVersion Version(long modified, long size) =>
+            new(
+                "run",
+                modified,
+                TreePath.From("a.db"),
+                TreePath.From("kept"),
+                now with
+                {
+                    Mtime = modified,
+                    Size = size,
+                },
+                default
+            );
+    }
+
+    [Fact]
     public void A_copy_that_cannot_be_reached_waits_only_if_it_may_have_changed_since_it_was_read()
     {
         var read = _time.GetUtcNow();
