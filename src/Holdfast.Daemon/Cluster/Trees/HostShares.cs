@@ -37,11 +37,14 @@ internal sealed class HostShares(HostShareServices services)
     private static readonly TimeSpan LookEvery = TimeSpan.FromSeconds(5);
     private readonly Dictionary<string, (ShareWatch Watch, CancellationTokenSource End, Task Running)> _running = new(StringComparer.Ordinal);
     private IReadOnlyList<InventoryHost> _hosts = [];
+    private ShareWatch[][] _byHost = [];
+    private IReadOnlyList<ShareWatch> _announced = [];
     private string? _seen;
     private string? _problem;
 
-    /// <summary>The directories that are shared now.</summary>
-    public IReadOnlyList<ShareWatch> Shares { get; private set; } = [];
+    /// <summary>The directories that are shared now. One that a host lacks drops out as soon as that is known.</summary>
+    public IReadOnlyList<ShareWatch> Shares =>
+        services.View() is { } view ? [.. _byHost.SelectMany(ofHost => Existing(ofHost, view))] : _announced;
 
     /// <summary>The machine that a store is on, named as for the data of the same host: both can be lost together. A configuration may name it otherwise than the file.</summary>
     public string? MachineOf(string? machine) => machine is null ? null : _hosts.FirstOrDefault(host => host.Runs(machine, [$"{machine}:0"]))?.Stores.Select(store => store.Network?.Machine).FirstOrDefault() ?? machine;
@@ -103,10 +106,11 @@ internal sealed class HostShares(HostShareServices services)
             // Each starts a process, and the node is not to wait for all of them before it reports.
             _running[key] = (watch, end, Task.Run(() => watch.RunAsync(end.Token), CancellationToken.None));
         }
-        var shares = hosts.SelectMany(host => Existing([.. host.Stores.Select(store => _running[KeyOf(store)].Watch)], view)).ToArray();
-        if (shares.SequenceEqual(Shares)) return;
-        Shares = shares;
-        services.Log.Info("cluster", "reading hosts over SSH", ("directories", Shares.Count), ("added", added.Length), ("removed", gone.Length));
+        _byHost = [.. hosts.Select(host => host.Stores.Select(store => _running[KeyOf(store)].Watch).ToArray())];
+        var shares = Shares;
+        if (shares.SequenceEqual(_announced)) return;
+        _announced = shares;
+        services.Log.Info("cluster", "reading hosts over SSH", ("directories", shares.Count), ("added", added.Length), ("removed", gone.Length));
         services.Changed();
     }
 
