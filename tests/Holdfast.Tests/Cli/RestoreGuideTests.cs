@@ -19,6 +19,7 @@ public sealed partial class RestoreGuideTests : IDisposable
     public static TheoryData<string, string> Commands => new()
     {
         { "holdfast restore /srv/photos/sub/b.txt", "data/sub/b.txt=22" },
+        { "holdfast restore /srv/photos/sub --at last", "data/sub/b.txt=22" },
         { "holdfast restore /srv/photos/sub/b.txt --at yesterday --force", "data/sub/b.txt=21" },
         { "holdfast restore /srv/photos/sub --at yesterday --exact", "data/sub/b.txt=21" },
         { "holdfast restore /srv/photos --at last", "data/sub/b.txt=22" },
