@@ -38,8 +38,12 @@ internal sealed record WaitingFile(TreePath Path, long Size, DateTimeOffset Sinc
 /// </summary>
 /// <param name="longest">How long a file of some size may wait.</param>
 /// <param name="distance">The shortest time between two copies of a file of some size.</param>
-internal sealed class ChangingFiles(Func<long, TimeSpan> longest, Func<long, TimeSpan> distance)
+/// <param name="interval">The shortest time between two copies of a file that keeps changing, whatever its size.</param>
+internal sealed class ChangingFiles(
+    Func<long, TimeSpan> longest, Func<long, TimeSpan> distance, TimeSpan interval = default)
 {
+    // A new file is often copied once before it is complete, so its second copy is prompt too.
+    private const int PromptCopies = 2;
     private const long MaxBytesPerSecond = 10_000_000;
     private const long MaxBytesPerMinute = 1_000_000_000;
     private const long MaxBytesPerHour = 50_000_000_000;
@@ -64,7 +68,9 @@ internal sealed class ChangingFiles(Func<long, TimeSpan> longest, Func<long, Tim
 
     /// <summary>Follows the files that a job copies.</summary>
     /// <param name="every">The longest time that a copy may be behind.</param>
-    public static ChangingFiles OfJob(TimeSpan every) => new(size => size < SmallSize && SmallWait < every ? SmallWait : every, MinDistance);
+    /// <param name="isRemote">Whether the copies go to a server, where each run costs requests.</param>
+    public static ChangingFiles OfJob(TimeSpan every, bool isRemote = false) =>
+        new(size => size < SmallSize && SmallWait < every ? SmallWait : every, MinDistance, isRemote ? every : default);
 
     /// <summary>Follows the files that other nodes of a cluster copy. The node may vanish at any time, so they wait for less than a minute.</summary>
     public static ChangingFiles OfShare() => new(size => LongestQuiet(size) is var quiet && quiet < SmallWait ? SmallWait : quiet < ShareWait ? quiet : ShareWait, MinDistanceOfShare);
@@ -112,7 +118,8 @@ internal sealed class ChangingFiles(Func<long, TimeSpan> longest, Func<long, Tim
     /// <summary>Takes the files that are due, and small ones: they may belong to the other changes of a run.</summary>
     public Scope TakeForRun(DateTimeOffset now) =>
         Take(
-            [.. _waiting.Where(file => file.Value.Size < SmallSize || DueOf(file.Key, file.Value) <= now)
+            [.. _waiting.Where(file => (file.Value.Size < SmallSize && !IsLimited(file.Key, file.Value))
+                    || DueOf(file.Key, file.Value) <= now)
                 .Select(file => file.Key)],
             now);
 
@@ -167,18 +174,31 @@ internal sealed class ChangingFiles(Func<long, TimeSpan> longest, Func<long, Tim
     }
 
     // If it becomes quiet, it is copied earlier.
-    private WaitingFile Describe(TreePath path, Change file) => new(path, file.Size, file.First, NotBefore(path, file.First + longest(file.Size)));
+    private WaitingFile Describe(TreePath path, Change file) => new(path, file.Size, file.First, NotBefore(path, file, file.First + longest(file.Size)));
 
     private DateTimeOffset DueOf(TreePath path, Change file)
     {
         Copy? last = _copied.TryGetValue(path, out var copy) ? copy : null;
         var quiet = last is { } busy && IsBusy(busy, file) ? QuietTime(file.Size, busy.InARow) : file.IsOpen ? ShortestQuiet : TimeSpan.Zero;
         var (whenQuiet, latest) = (file.Last + quiet, file.First + longest(file.Size));
-        return NotBefore(path, whenQuiet < latest ? whenQuiet : latest);
+        return NotBefore(path, file, whenQuiet < latest ? whenQuiet : latest);
     }
 
     // Copies of one file keep their distance, whatever else makes it due.
-    private DateTimeOffset NotBefore(TreePath path, DateTimeOffset due) => _copied.TryGetValue(path, out var last) && last.At + distance(last.Size) is var earliest && earliest > due ? earliest : due;
+    private DateTimeOffset NotBefore(TreePath path, Change file, DateTimeOffset due)
+    {
+        if (!_copied.TryGetValue(path, out var last)) return due;
+        var pause = distance(last.Size);
+        var earliest = last.At + (interval > pause && IsLimited(path, file) ? interval : pause);
+        return earliest > due ? earliest : due;
+    }
+
+    private bool IsLimited(TreePath path, Change file) => RecentCopies(path, file) >= PromptCopies;
+
+    // Copies since the file last stayed unchanged for a whole interval.
+    private int RecentCopies(TreePath path, Change file) =>
+        interval > TimeSpan.Zero && _copied.TryGetValue(path, out var last) && file.First - last.At < interval
+            ? last.Recent : 0;
 
     // It changed again soon after it was copied.
     private static bool IsBusy(Copy last, Change file) => file.First - last.At < LongestQuiet(file.Size);
@@ -203,7 +223,8 @@ internal sealed class ChangingFiles(Func<long, TimeSpan> longest, Func<long, Tim
 
     private void Remember(TreePath path, Change file, DateTimeOffset now)
     {
-        _copied[path] = new Copy(now, file.Size, _copied.TryGetValue(path, out var last) && IsBusy(last, file) ? last.InARow + 1 : 1);
+        _copied[path] = new Copy(now, file.Size, _copied.TryGetValue(path, out var last) && IsBusy(last, file) ? last.InARow + 1 : 1,
+            Math.Min(RecentCopies(path, file) + 1, PromptCopies));
         if (_copied.Count <= MaxRemembered) return;
         // A file that was copied long ago is like a new one when it changes again.
         foreach (var old in _copied.OrderBy(copy => copy.Value.At).Take(MaxRemembered / 2).ToArray()) _copied.Remove(old.Key);
@@ -218,5 +239,5 @@ internal sealed class ChangingFiles(Func<long, TimeSpan> longest, Func<long, Tim
 
     private readonly record struct Change(DateTimeOffset First, DateTimeOffset Last, long Size, bool IsOpen);
 
-    private readonly record struct Copy(DateTimeOffset At, long Size, int InARow);
+    private readonly record struct Copy(DateTimeOffset At, long Size, int InARow, int Recent);
 }

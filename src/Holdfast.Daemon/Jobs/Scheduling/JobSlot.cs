@@ -9,7 +9,8 @@ internal sealed class JobSlot(ScheduledJob job, DateTimeOffset since, JobHold ho
 {
     private const int MaxWaitingShown = 10;
     private readonly HashSet<string> _succeeded = new(StringComparer.Ordinal);
-    private readonly ChangingFiles? _changing = job.LongestWait is { } longest ? ChangingFiles.OfJob(longest) : null;
+    private readonly ChangingFiles? _changing = job.LongestWait is { } longest
+        ? ChangingFiles.OfJob(longest, job.RemoteStores.Contains(destination, StringComparer.Ordinal)) : null;
     private Scope? _afterScope;
     private DateTimeOffset? _afterReady;
     private (DateTimeOffset From, DateTimeOffset? Next)? _cron;

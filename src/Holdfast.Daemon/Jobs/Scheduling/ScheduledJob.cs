@@ -32,6 +32,9 @@ internal sealed record ScheduledJob
     /// <summary>How long a file that keeps changing may wait until it is quiet; null when files do not wait, because they are not copied.</summary>
     public TimeSpan? LongestWait { get; init; }
 
+    /// <summary>Destinations on servers. They get a file that keeps changing once per <see cref="LongestWait"/>.</summary>
+    public IReadOnlyList<string> RemoteStores { get; init; } = [];
+
     /// <summary>When it may start by itself.</summary>
     public TimeWindows Windows { get; init; } = new([], TimeZoneInfo.Utc);
 
