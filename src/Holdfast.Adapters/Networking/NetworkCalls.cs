@@ -24,6 +24,10 @@ internal readonly record struct Try(int Number)
 /// <param name="note">Told of what is tried again, for the log.</param>
 internal sealed class NetworkCalls(string store, NetworkRules rules, Func<Exception, Failure> classify, TimeProvider time, Random random, Action<string>? note)
 {
+    // Concurrency hides latency up to this rate, which is below what providers allow for one prefix.
+    private const int CallsPerSecond = 2000;
+    private readonly Lock _gate = new();
+    private TimeSpan? _shortest;
     private readonly RetryBudget _budget = new(rules);
     private readonly CircuitBreaker _breaker = new(rules, time);
     private readonly Throttle _throttle = new(time);
@@ -36,6 +40,12 @@ internal sealed class NetworkCalls(string store, NetworkRules rules, Func<Except
 
     /// <summary>How patient it is.</summary>
     public NetworkRules Rules => rules;
+
+    /// <summary>The number of concurrent calls that hides the latency, which is the time of the fastest call.</summary>
+    public int ConcurrencyBetween(int min, int max)
+    {
+        lock (_gate) return (int)Math.Clamp((_shortest?.TotalSeconds ?? 0) * CallsPerSecond, min, max);
+    }
 
     /// <summary>Makes a call, and tries again what is worth it.</summary>
     /// <param name="what">What is done, for notes.</param>
@@ -56,7 +66,10 @@ internal sealed class NetworkCalls(string store, NetworkRules rules, Func<Except
             try
             {
                 Interlocked.Increment(ref _tries);
+                var sent = time.GetTimestamp();
                 var result = await TryAsync(new Try(number), bytes, call, cancellation);
+                var took = time.GetElapsedTime(sent);
+                lock (_gate) _shortest = _shortest < took ? _shortest : took;
                 _breaker.Succeeded();
                 _budget.Earn();
                 return result;

@@ -12,7 +12,7 @@ internal abstract class NetworkStore<TOptions>(string name, TOptions options) : 
 
     public StoreFacts Facts { get; protected set; } = null!;
 
-    public int Parallel => options.Parallel;
+    public virtual int Parallel => options.Parallel;
 
     public virtual bool ListsEveryName => true;
 

@@ -16,7 +16,14 @@ public abstract record NetworkStoreOptions
     public abstract string Location { get; }
 
     /// <summary>Concurrent transfers; for S3, concurrent requests.</summary>
-    public int Parallel { get; init; } = 8;
+    public int Parallel
+    {
+        get;
+        init => (field, MaxParallel) = (value, value);
+    } = 8;
+
+    /// <summary>How far <see cref="Parallel"/> is raised for a distant server. Setting that one sets this too.</summary>
+    internal int MaxParallel { get; init; } = 8;
 
     /// <summary>Bytes per second to and from the store; null for no limit.</summary>
     public long? Bandwidth { get; init; }

@@ -31,16 +31,24 @@ internal abstract class ResumingReader(
     /// <summary>The response that the open content belongs to; disposed with it.</summary>
     protected HttpResponseMessage? Response { get; set; }
 
+    /// <summary>Fetches later parts of the file on further connections; null for none. Disposed with this.</summary>
+    public RangeReadAhead? Ahead { private get; init; }
+
     public sealed override async ValueTask<ContentBlock> ReadAsync(Memory<byte> buffer, CancellationToken cancellation)
     {
         while (!buffer.IsEmpty && _offset != size)
         {
+            if (Ahead is not null && await Ahead.ReadAsync(_offset, buffer, cancellation) is > 0 and var fetched)
+            {
+                await CloseAsync();
+                return await AcceptAsync(buffer[..fetched], cancellation);
+            }
             content ??= await OpenAsync(_offset, cancellation);
             int read;
             try
             {
                 read = await content.ReadAsync(
-                    buffer[..(int)Math.Min(buffer.Length, size - _offset ?? int.MaxValue)],
+                    buffer[..(int)Math.Min(buffer.Length, (Ahead?.Start ?? size) - _offset ?? int.MaxValue)],
                     rules.TryLimit,
                     time,
                     cancellation
@@ -55,14 +63,7 @@ internal abstract class ResumingReader(
                 continue;
             }
             if (read > 0)
-            {
-                (_offset, _attempts) = (_offset + read, 0);
-                Hash(buffer.Span[..read]);
-                if (_offset == size)
-                    await VerifyAsync(cancellation);
-                await bandwidth.TakeAsync(read, cancellation);
-                return new ContentBlock(read, 0);
-            }
+                return await AcceptAsync(buffer[..read], cancellation);
             if (size is null)
                 size = _offset;
             // Content that ends early without an error is a broken connection too.
@@ -76,6 +77,8 @@ internal abstract class ResumingReader(
 
     public override async ValueTask DisposeAsync()
     {
+        if (Ahead is not null)
+            await Ahead.DisposeAsync();
         await CloseAsync();
         await base.DisposeAsync();
     }
@@ -91,6 +94,16 @@ internal abstract class ResumingReader(
 
     /// <summary>Compares the hash of the complete content with that of the server.</summary>
     protected abstract ValueTask VerifyAsync(CancellationToken cancellation);
+
+    private async ValueTask<ContentBlock> AcceptAsync(Memory<byte> read, CancellationToken cancellation)
+    {
+        (_offset, _attempts) = (_offset + read.Length, 0);
+        Hash(read.Span);
+        if (_offset == size)
+            await VerifyAsync(cancellation);
+        await bandwidth.TakeAsync(read.Length, cancellation);
+        return new ContentBlock(read.Length, 0);
+    }
 
     private async ValueTask CloseAsync()
     {

@@ -12,12 +12,15 @@ public sealed class Transfer(TransferJob job)
     // Remote stores have many workers: together they must not be far ahead of the batch that new directories are published with.
     private const int FewOperations = 8;
     private const int ManyOperations = 32;
+    // Directories are created this many operations ahead, so that their files need not wait for them.
+    private const int DirectoriesAhead = 1000;
     // Content that was read may still be in the buffers of a remote destination.
     private const long MaxBuffered = 64 << 20;
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
     private readonly FileTransfer? _files = job.Source is null ? null : new FileTransfer(job);
     private readonly ClosedDirectories _closed = new();
     private readonly FullStore _full = new();
+    private readonly PendingDirectories _pending = new();
     // Others would wait for a file that comes over a network.
     private readonly IDirectoryStagingStore? _directories = job.FillsDirectories && job.Source?.GetCapability<IRemoteStore>() is null
         ? job.Destination.GetCapability<IDirectoryStagingStore>() : null;
@@ -36,26 +39,37 @@ public sealed class Transfer(TransferJob job)
         try
         {
             OperationKind? phase = null;
-            await using var workers = new Workers(job.Workers, job.IsRemote ? FewOperations : ManyOperations, IsShort, (operation, token) => ApplyInTurnAsync(operation, committer, token), stop);
+            await using var workers = new Workers(job.Workers, job.IsRemote ? FewOperations : ManyOperations, IsShort, (operation, token) => ApplyInTurnAsync(operation, committer, token), stop,
+                _hasOrder ? Workers.FewGroups : DirectoriesAhead);
+            await using var directories = new Workers(
+                _hasOrder ? 0 : job.Workers, 1, _ => false, (operation, token) => ApplyPendingAsync(operation, committer, token), stop);
             try
             {
                 await foreach (var operation in operations.WithCancellation(stop.Token))
                 {
                     if (phase is { } last && last != operation.Kind && !MayMix(last, operation.Kind))
                     {
+                        await directories.DrainAsync();
                         await workers.DrainAsync();
                         if (NeedsPublished(operation.Kind)) await committer.PublishAsync();
                     }
                     phase = operation.Kind;
                     if (IsOrdered(operation.Kind)) await ApplyAsync(operation, committer, stop.Token);
+                    else if (operation.Kind is OperationKind.MakeDirectory or OperationKind.RemoveDirectory)
+                    {
+                        _pending.Add(operation);
+                        await directories.AddAsync(operation);
+                    }
                     else await workers.AddAsync(operation);
                 }
+                await directories.DrainAsync();
                 await workers.DrainAsync();
             }
             catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
             {
                 // An error in a worker caused the cancellation, and is the one to report.
                 await workers.ThrowAsync();
+                await directories.ThrowAsync();
                 throw;
             }
         }
@@ -79,6 +93,13 @@ public sealed class Transfer(TransferJob job)
     {
         using var slot = _window is null ? null : await _window.EnterAsync(operation.Bytes, cancellation);
         await ApplyAsync(operation, committer, cancellation);
+    }
+
+    private async ValueTask ApplyPendingAsync(
+        Operation operation, BatchCommitter committer, CancellationToken cancellation)
+    {
+        await ApplyAsync(operation, committer, cancellation);
+        _pending.Complete(operation);
     }
 
     // While a large file is being copied, nothing else waits for it: neither files that are complete and have no names yet, nor new ones.
@@ -110,7 +131,8 @@ public sealed class Transfer(TransferJob job)
         job.IsRemote ? operation is { Kind: OperationKind.Create, CompareContent: false, Source.IsFile: true } && operation.Bytes <= _sizeGathered : operation.Bytes <= 1 << 20;
 
     // Parents before children, children before parents: these kinds depend on their own order.
-    private bool IsOrdered(OperationKind kind) => kind is OperationKind.MakeDirectory or OperationKind.RemoveDirectory || (kind == OperationKind.FinishDirectory && _hasOrder);
+    private bool IsOrdered(OperationKind kind) =>
+        _hasOrder && kind is OperationKind.MakeDirectory or OperationKind.RemoveDirectory or OperationKind.FinishDirectory;
 
     // A streamed plan creates each directory just before its entries, so nothing has to wait.
     private static bool MayMix(OperationKind last, OperationKind next) => Mixes(last) && Mixes(next);
@@ -121,6 +143,7 @@ public sealed class Transfer(TransferJob job)
 
     private async ValueTask ApplyAsync(Operation operation, BatchCommitter committer, CancellationToken cancellation)
     {
+        if (!_hasOrder) await _pending.WaitAsync(operation, cancellation);
         job.Progress.Current = operation.Path;
         try
         {

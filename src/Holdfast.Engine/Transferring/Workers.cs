@@ -9,9 +9,12 @@ namespace Holdfast.Engine.Transferring;
 /// </summary>
 internal sealed class Workers : IAsyncDisposable
 {
+    /// <summary>The usual length of the queue.</summary>
+    public const int FewGroups = 16;
+
     private readonly int _handful;
     private readonly Func<Operation, bool> _isShort;
-    private readonly Channel<List<Operation>> _queue = Channel.CreateBounded<List<Operation>>(16);
+    private readonly Channel<List<Operation>> _queue;
     private readonly CancellationTokenSource _stop;
     private readonly Task[] _tasks;
     private readonly SemaphoreSlim _ended = new(0);
@@ -24,8 +27,11 @@ internal sealed class Workers : IAsyncDisposable
     /// <param name="isShort">Whether an operation can wait for others.</param>
     /// <param name="apply">Applies an operation.</param>
     /// <param name="stop">Cancelled by the first error.</param>
-    public Workers(int count, int handful, Func<Operation, bool> isShort, Func<Operation, CancellationToken, ValueTask> apply, CancellationTokenSource stop)
+    /// <param name="queued">The number of groups that can wait.</param>
+    public Workers(int count, int handful, Func<Operation, bool> isShort, Func<Operation, CancellationToken, ValueTask> apply, CancellationTokenSource stop,
+        int queued = FewGroups)
     {
+        _queue = Channel.CreateBounded<List<Operation>>(queued);
         (_handful, _isShort) = (handful, isShort);
         _stop = stop;
         _tasks = new Task[count];

@@ -386,9 +386,11 @@ public sealed class FakeS3(TimeProvider time) : HttpMessageHandler
     {
         if (there.IsArchived && call.Method == HttpMethod.Get) return Fault(HttpStatusCode.Forbidden, "InvalidObjectState");
         var from = call.Header("Range") is { } range ? int.Parse(range["bytes=".Length..].Split('-')[0], CultureInfo.InvariantCulture) : 0;
+        var end = call.Header("Range")?.Split('-') is [_, { Length: > 0 } last]
+            ? Math.Min(there.Content.Length, int.Parse(last, CultureInfo.InvariantCulture) + 1) : there.Content.Length;
         var response = new HttpResponseMessage(from > 0 ? HttpStatusCode.PartialContent : HttpStatusCode.OK)
         {
-            Content = call.Method == HttpMethod.Head ? new EmptyContent(there.Content.Length) : new ByteArrayContent(there.Content, from, there.Content.Length - from),
+            Content = call.Method == HttpMethod.Head ? new EmptyContent(there.Content.Length) : new ByteArrayContent(there.Content, from, end - from),
         };
         response.Content.Headers.TryAddWithoutValidation("Last-Modified", there.Modified.ToString("R", CultureInfo.InvariantCulture));
         response.Headers.TryAddWithoutValidation("ETag", $"\"{there.ETag}\"");

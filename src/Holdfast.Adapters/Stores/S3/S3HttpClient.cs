@@ -29,7 +29,7 @@ internal sealed class S3HttpClient : IDisposable
         _address = S3Address.Of(options.Server, options.Bucket);
         _signature = new S3Signature(options.Server.Region);
         (_options, _tools) = (options, new AwsToolCredentials(options.Profile));
-        _http = new HttpMessageInvoker(options.Transport?.Invoke() ?? HttpConnections.Create(options.Parallel));
+        _http = new HttpMessageInvoker(options.Transport?.Invoke() ?? HttpConnections.Create(options.MaxParallel));
     }
 
     /// <summary>The time in the last answer; null if the server sends none.</summary>

@@ -28,14 +28,20 @@ internal sealed class S3RequestCosts(long partSize) : IRequestTable
     public RequestCount ToRead(PlanShare share)
     {
         ArgumentNullException.ThrowIfNull(share);
-        return new RequestCount(Gets: share.Parts <= 1 ? 1 : 2) * share.Operations;
+        return new RequestCount(Gets: Ranges(share) + (share.Parts <= 1 ? 0 : 1)) * share.Operations;
     }
 
     /// <inheritdoc/>
     public RequestCount ToReadBack(PlanShare share)
     {
         ArgumentNullException.ThrowIfNull(share);
-        return new RequestCount(Gets: share.Operations);
+        return new RequestCount(Gets: Ranges(share)) * share.Operations;
+    }
+
+    private static long Ranges(PlanShare share)
+    {
+        var ranges = ((share.Bytes / Math.Max(1, share.Operations)) - 1) / S3StoreOptions.DefaultRangeSize + 1;
+        return ranges > RangeReadAhead.FewRanges ? ranges : 1;
     }
 
     private static RequestCount One(PlanShare share) => share.Kind switch

@@ -16,11 +16,13 @@ internal sealed class S3Service : IDisposable
     private const long CopyPart = 1L << 30;
     private const long Mebi = 1L << 20;
     private const int CopyPartsAtOnce = 4;
+    private const int RangesAtOnce = 8;
     private readonly string _name;
     private readonly S3StoreOptions _options;
     private readonly S3HttpClient _wire;
     private readonly ObjectKeys _keys;
     private readonly SemaphoreSlim _inFlight;
+    private readonly SemaphoreSlim _rangeBuffers;
     private readonly TransferWindow _parts;
     private readonly PastObjects? _past;
 
@@ -39,7 +41,8 @@ internal sealed class S3Service : IDisposable
         (_sendsSha256, HonoursConditions) = (options.SendsChecksums && options.Server.Provider.HasChecksums, options.Server.Provider.HasConditions);
         Bandwidth = new Bandwidth(options.Bandwidth, options.Time);
         _wire = new S3HttpClient(options, Bandwidth);
-        _inFlight = new SemaphoreSlim(options.Parallel);
+        _inFlight = new SemaphoreSlim(options.MaxParallel);
+        _rangeBuffers = new SemaphoreSlim(Math.Min(RangesAtOnce, options.Parallel - 1));
         Calls = new NetworkCalls(name, options.Rules, S3Errors.Classify, options.Time, options.Random, options.Note);
         _parts = new TransferWindow(options.Time);
         _keys = new ObjectKeys(options.Prefix);
@@ -114,12 +117,41 @@ internal sealed class S3Service : IDisposable
         return await OpenVersionAsync(key, path, offset, etag, version, cancellation);
     }
 
-    private Task<(ObjectHead Head, Stream Content)?> OpenVersionAsync(string key, TreePath path, long offset, string? etag, string? version, CancellationToken cancellation) =>
+    /// <summary>Fetches ranges of a large object for its reader; null where one connection is enough.</summary>
+    public RangeReadAhead? ReadAhead(ObjectHead head, TreePath path) =>
+        _options.Bandwidth is null && head.Size > (long)RangeReadAhead.FewRanges * _options.RangeSize
+            ? new RangeReadAhead(head.Size, _options.RangeSize, _rangeBuffers,
+                (offset, buffer, token) => ReadRangeAsync(head, path, offset, buffer, token))
+            : null;
+
+    private async Task<int> ReadRangeAsync(
+        ObjectHead head, TreePath path, long offset, Memory<byte> buffer, CancellationToken cancellation)
+    {
+        using var slot = await _parts.EnterAsync(buffer.Length, cancellation);
+        var (end, version, filled) = (offset + buffer.Length, head.IsPinned ? head.Version : null, 0);
+        try
+        {
+            var opened = await OpenVersionAsync(head.Key, path, offset, head.ETag, version, cancellation, end);
+            await using var content = opened?.Content;
+            // The object has changed, or the server ignores ranges.
+            if (content is null || opened!.Value.Head.ETag != head.ETag || opened.Value.Head.Size != end) return 0;
+            for (var read = -1; read != 0 && filled < buffer.Length; filled += read)
+                read = await content.ReadAsync(buffer[filled..], _options.Rules.TryLimit, _options.Time, cancellation);
+        }
+        catch (Exception e) when (e is StoreException || S3Errors.Classify(e).Kind != FailureKind.Permanent)
+        {
+            // The reader requests the rest itself, and reports the error if it lasts.
+        }
+        return filled;
+    }
+
+    private Task<(ObjectHead Head, Stream Content)?> OpenVersionAsync(string key, TreePath path, long offset, string? etag, string? version, CancellationToken cancellation,
+        long? end = null) =>
         RetrievingAsync(key, version, path, () => CallAsync<(ObjectHead, Stream)?>("read", path, 0, async (_, token) =>
     {
         var request = new S3Request(HttpMethod.Get, key).WithHeader("if-match", etag is null ? null : Quoted(etag));
         if (version is not null) request.WithQuery("versionId", version);
-        if (offset > 0) request.WithHeader("range", $"bytes={offset.ToString(CultureInfo.InvariantCulture)}-");
+        if (offset > 0) request.WithHeader("range", FormattableString.Invariant($"bytes={offset}-{end - 1}"));
         try
         {
             var response = await _wire.SendAsync(request, token);
@@ -252,6 +284,7 @@ internal sealed class S3Service : IDisposable
         _wire.Dispose();
         Unfinished.Dispose();
         _inFlight.Dispose();
+        _rangeBuffers.Dispose();
     }
 
     /// <summary>Sends a request, and translates its errors.</summary>

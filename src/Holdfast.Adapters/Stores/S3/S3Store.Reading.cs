@@ -19,7 +19,7 @@ internal sealed partial class S3Store
         [EnumeratorCancellation] CancellationToken cancellation
     )
     {
-        var completer = new EntryCompleter(request.OmitsMetadata ? NameAsync : LookAsync, Options.Parallel);
+        var completer = new EntryCompleter(request.OmitsMetadata ? NameAsync : LookAsync, Parallel);
         var known = request.Known?.Invoke(cancellation);
         if (request.Scope.IsAll)
         {
@@ -79,7 +79,10 @@ internal sealed partial class S3Store
             ?? throw StoreErrors.NotFound(Name, path);
         var entry = ObjectMetadata.ToEntry(path, false, head.Size, head.ETag, head.Modified, head.Metadata);
         if (entry.IsFile)
-            return new S3Reader(_service, side, Name, head, entry, content, Options.Time);
+            return new S3Reader(_service, side, Name, head, entry, content, Options.Time)
+            {
+                Ahead = _service.ReadAhead(head, path),
+            };
         await content.DisposeAsync();
         throw StoreErrors.NotReadable(Name, path);
     }
@@ -198,7 +201,7 @@ internal sealed partial class S3Store
     private ValueTask<List<(Entry Entry, bool Deep)>> TopsAsync(ListRequest request, CancellationToken cancellation) =>
         ScopeEntries.ExamineAsync(
             request,
-            Options.Parallel,
+            Parallel,
             async (path, token) =>
             {
                 if (path.IsRoot)

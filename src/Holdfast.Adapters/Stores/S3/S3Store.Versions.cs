@@ -39,6 +39,9 @@ internal sealed partial class S3Store
     private S3Reader VersionReader(ObjectHead head, Stream content, TreePath version)
     {
         var entry = ObjectMetadata.ToEntry(version, false, head.Size, head.ETag, head.Modified, head.Metadata);
-        return new S3Reader(_service, new ObjectHashRecord(_service, _keys), Name, head, entry, content, Options.Time);
+        return new S3Reader(_service, new ObjectHashRecord(_service, _keys), Name, head, entry, content, Options.Time)
+        {
+            Ahead = _service.ReadAhead(head, version),
+        };
     }
 }

@@ -41,6 +41,8 @@ internal sealed partial class S3Store
 
     public bool AreIndependent => true;
 
+    public override int Parallel => _service.Calls.ConcurrencyBetween(Options.Parallel, Options.MaxParallel);
+
     public Retrieval? Retrieval
     {
         get => _service.Retrieval;

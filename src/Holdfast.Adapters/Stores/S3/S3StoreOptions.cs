@@ -7,7 +7,7 @@ namespace Holdfast.Adapters.Stores.S3;
 public sealed record S3StoreOptions : NetworkStoreOptions
 {
     /// <summary>The usual options.</summary>
-    public S3StoreOptions() => (Parallel, Lease) = (32, TimeSpan.FromMinutes(2));
+    public S3StoreOptions() => (Parallel, MaxParallel, Lease) = (32, 128, TimeSpan.FromMinutes(2));
 
     /// <summary>The bucket.</summary>
     public required string Bucket { get; init; }
@@ -65,6 +65,12 @@ public sealed record S3StoreOptions : NetworkStoreOptions
 
     /// <summary>The credentials; null for the default credential chain of AWS.</summary>
     internal S3Credentials? Credentials { get; init; }
+
+    /// <summary>Bytes of a range; large objects are read in several at a time.</summary>
+    internal int RangeSize { get; init; } = DefaultRangeSize;
+
+    /// <summary>The usual <see cref="RangeSize"/>.</summary>
+    internal const int DefaultRangeSize = 8 << 20;
 
     /// <summary>The largest object the server copies in one request.</summary>
     internal long LargestCopy { get; init; } = 5L << 30;
