@@ -4,11 +4,15 @@ namespace Holdfast.Bench;
 internal static class Pairs
 {
     /// <summary>Runs ours and theirs in turn, the order turned round each time, after one warm-up of each. A change is made once before each pair, so that both find the same to do.</summary>
-    public static void Run(string name, double goal, string peer, int pairs, Func<Cost> ours, Func<Cost> theirs, Action? change = null)
+    public static void Run(string name, double goal, string peer, int pairs, Func<Cost> ours, Func<Cost> theirs, Action? change = null,
+        bool warmsUp = true)
     {
-        change?.Invoke();
-        ours();
-        theirs();
+        if (warmsUp)
+        {
+            change?.Invoke();
+            ours();
+            theirs();
+        }
         var costs = new List<(Cost Ours, Cost Theirs)>();
         for (var i = 0; i < pairs; i++)
         {
