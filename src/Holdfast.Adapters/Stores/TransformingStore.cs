@@ -36,6 +36,9 @@ internal abstract class TransformingStore(IStore inner) : IStore, ILockingStore
 
     public bool AreIndependent => Inside<IDirectoryStore>().AreIndependent;
 
+    // Deltas depend on each other.
+    public int ParallelDrops => inner.Facts.HasChanges ? 1 : Inside<IVersionStore>().ParallelDrops;
+
     public virtual long SizeGathered => Inside<IStagingStore>().SizeGathered;
 
     protected IStore Inner => inner;

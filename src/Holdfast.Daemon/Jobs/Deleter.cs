@@ -170,11 +170,16 @@ internal sealed class Deleter(IStateDb state, IStore store, JobConfig job)
         await foreach (var chunk in CheckAsync(versions, cancellation).Where(one => !one.IsProtected).Chunk(Chunk))
         {
             TrashedVersion[] old = [.. chunk.Select(one => one.Version)];
-            foreach (var version in old)
-            {
-                freed += await kept.MeasureKeptAsync(version.Place, cancellation) ?? version.Was?.Size ?? 0;
-                await kept.DropKeptAsync(version.Place, cancellation);
-            }
+            await Parallel.ForEachAsync(
+                old,
+                new ParallelOptions { MaxDegreeOfParallelism = kept.ParallelDrops, CancellationToken = cancellation },
+                async (version, token) =>
+                {
+                    var size = await kept.MeasureKeptAsync(version.Place, token) ?? version.Was?.Size ?? 0;
+                    await kept.DropKeptAsync(version.Place, token);
+                    Interlocked.Add(ref freed, size);
+                }
+            );
             await state.Versions.ForgetAsync(old, cancellation);
             HasDeleted = true;
             if (run is not null)

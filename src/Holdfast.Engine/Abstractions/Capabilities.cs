@@ -219,6 +219,9 @@ public interface IDirectoryDeletingStore
 /// <summary>A trash with versions of files, which can be read and deleted one by one.</summary>
 public interface IVersionStore
 {
+    /// <summary>How many versions can be deleted at the same time.</summary>
+    int ParallelDrops => 1;
+
     /// <summary>The trash as a read-only store; null if it is missing or cannot be listed. It is closed with this store.</summary>
     IStore? ReadTrash() => null;
 

@@ -8,6 +8,8 @@ internal sealed partial class S3Store
 {
     private RemoteChains? _chains;
 
+    public int ParallelDrops => Parallel;
+
     public async ValueTask<IContentReader> OpenKeptAsync(TreePath trashPath, CancellationToken cancellation)
     {
         if (await _trash.OpenAsync(trashPath, cancellation) is var (head, content))
