@@ -111,7 +111,8 @@ internal sealed class PlanBuilder : IPlanSink
             MayPack = _request is { Scope.IsAll: true, IncludesSettled: false } && _missingMounts.Count == 0,
             LeavesOut = await CopiesAsync(cancellation),
         };
-        await using var scan = new PairScan(_state.Baselines, _pair, _request.Source, _request.Destination, listing, Counts, cancellation) { Skipped = SawDestination };
+        await using var scan = new PairScan(_state.Baselines, _pair, _request.Source, _request.Destination, listing, Counts, cancellation,
+            _request.TrustsRecords) { Skipped = SawDestination };
         await using var inspections = new InspectionQueue(_inspector);
         var differ = new Differ(new DiffOptions(_common, _request.IncludesSettled)
         {

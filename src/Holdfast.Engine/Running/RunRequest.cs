@@ -120,6 +120,9 @@ public sealed record RunRequest
     /// <summary>Whether a plan that can only add files, or only set permissions, may be applied while it is made.</summary>
     public bool MayStream { get; init; }
 
+    /// <summary>Whether the destination is taken to be as recorded, and is not listed.</summary>
+    public bool TrustsRecords { get; init; }
+
     /// <summary>Whether the destination keeps versions, so that files deleted from the source are expected there and no finding.</summary>
     public bool KeepsVersions { get; init; }
 

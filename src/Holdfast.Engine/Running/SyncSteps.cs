@@ -46,6 +46,8 @@ internal sealed class SyncSteps(
         if (request.Pairs)
             scope = await MissingParents.WidenAsync(state, pair, scope, cancellation);
         request = request with { Scope = scope };
+        if (log.Writer.FollowsOther || log.Writer.IsOutdated)
+            request = request with { TrustsRecords = false };
 
         var plan = new RunPlan(state, request, pair, time);
         _late = new LateFiles(state, request, pair, log, time);

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
 
@@ -54,13 +55,17 @@ internal sealed class PairScan : IAsyncDisposable
     /// <param name="listing">What is listed of both.</param>
     /// <param name="counts">Counts what is read.</param>
     /// <param name="cancellation">Cancels reading.</param>
-    public PairScan(IBaselines baselines, SyncPair? pair, IStore? source, IStore destination, ListRequest listing, ScanCounts counts, CancellationToken cancellation)
+    /// <param name="trustsRecords">Whether a full scan takes the entries of the destination from the records.</param>
+    public PairScan(IBaselines baselines, SyncPair? pair, IStore? source, IStore destination, ListRequest listing, ScanCounts counts, CancellationToken cancellation,
+        bool trustsRecords = false)
     {
         _counts = counts;
         var (isSameSource, isSameDestination) = (pair?.SourceFileSystem == source?.Facts.FileSystemId, pair?.DestinationFileSystem == destination.Facts.FileSystemId);
         listing = listing with { MayPack = listing.MayPack && pair is { Entries: > 0 } && isSameSource && isSameDestination };
         var ofSource = source?.ListAsync(isSameSource ? Knowing(row => row.Source) : listing, cancellation) ?? AsyncEnumerable.Empty<Entry>();
-        var ofDestination = destination.ListAsync(isSameDestination ? Knowing(row => row.Destination) : listing, cancellation);
+        var ofDestination = trustsRecords && listing.Scope.IsAll && pair is { Entries: > 0 } && isSameDestination
+            ? RecordedAsync(baselines, pair, source!, destination, listing.Filters, cancellation)
+            : destination.ListAsync(isSameDestination ? Knowing(row => row.Destination) : listing, cancellation);
         var isPacked = ofSource is GroupedListing<Entry> { IsPacked: true } && ofDestination is GroupedListing<Entry> { IsPacked: true };
         var recorded = pair is null ? AsyncEnumerable.Empty<BaselineEntry>() : isPacked ? baselines.ReadPackedAsync(pair, cancellation) : baselines.ReadAsync(pair, listing.Scope, cancellation);
         _baseline = new EntryStream<BaselineEntry>(recorded, Compare, "baseline", cancellation);
@@ -142,6 +147,21 @@ internal sealed class PairScan : IAsyncDisposable
         await using var first = _baseline;
         await using var second = _source;
         await using var third = _destination;
+    }
+
+    // What a listing of the destination returns if nobody else has changed it.
+    private static async IAsyncEnumerable<Entry> RecordedAsync(
+        IBaselines baselines, SyncPair pair, IStore source, IStore destination, FilterSet filters,
+        [EnumeratorCancellation] CancellationToken cancellation)
+    {
+        var common = Fidelity.Common(source.Facts.Fidelity, destination.Facts.Fidelity);
+        if (await destination.StatAsync(TreePath.Root, cancellation) is { } root) yield return root;
+        await foreach (var row in baselines.ReadAsync(pair, Scope.All, cancellation))
+        {
+            // An excluded file would otherwise seem to be deleted in the source.
+            var isIncluded = !row.Path.IsRoot && filters.DecideFromRoot(row.Path, row.IsDirectory).Included;
+            if (isIncluded && common.HasCopy(row.Kind)) yield return row.AsSeen(row.Destination);
+        }
     }
 
     private bool IsAtPacked => _baseline.Packed is not null || _source.Packed is not null || _destination.Packed is not null;

@@ -48,6 +48,9 @@ internal sealed record RunServices(
 /// <summary>Optional services of a <see cref="JobRunner"/>.</summary>
 internal sealed record RunnerOptions
 {
+    /// <summary>The number of entries from which a bucket is listed only once a day.</summary>
+    public int LargeBucket { get; init; } = 10_000;
+
     /// <summary>Returns what does the work of a kind of job.</summary>
     public Func<JobKind, IJobKind> Kinds { get; init; } = _ => new SyncJob();
 

@@ -36,7 +36,11 @@ internal sealed class SyncJob(Func<RunRequest, RunRequest>? adjust = null) : IJo
             return await new DividedRun(services, order).RunAsync(run, cancellation);
         }
         var request = await PrepareAsync(run, stores, null, cancellation);
-        return await SyncAsync(run, adjust?.Invoke(request) ?? request, cancellation);
+        var listing = new ListingSchedule(run, stores.Destination);
+        request = request with { TrustsRecords = await listing.MaySkipAsync(cancellation) };
+        var ended = await SyncAsync(run, adjust?.Invoke(request) ?? request, cancellation);
+        await listing.RecordAsync(ended, request.TrustsRecords);
+        return ended;
     }
 
     /// <summary>Opens the stores until the end of the run. The engine checks those that are not removable.</summary>

@@ -205,7 +205,7 @@ public sealed class S3LatencyTests
         _bucket.Between = server => new Interceptor(server, answer);
 
     /// <summary>Lets nobody continue until enough have arrived.</summary>
-    private sealed class Meeting(int count)
+    internal sealed class Meeting(int count)
     {
         private readonly TaskCompletionSource _met = new(TaskCreationOptions.RunContinuationsAsynchronously);
         private int _arrived;
@@ -218,7 +218,7 @@ public sealed class S3LatencyTests
         }
     }
 
-    private sealed class Interceptor(
+    internal sealed class Interceptor(
         HttpMessageHandler server,
         Func<HttpRequestMessage, Task<HttpResponseMessage?>> answer
     ) : DelegatingHandler(server)
