@@ -69,6 +69,9 @@ public abstract record NetworkStoreOptions
     /// <summary>Receives lines for the log, such as requests that are retried.</summary>
     internal Action<string>? Note { get; init; }
 
+    /// <summary>Called for each request that the server answers. Only for s3.</summary>
+    internal Action<RequestCount>? CountRequest { get; init; }
+
     /// <summary>Whether both may contain the same files.</summary>
     /// <param name="other">The options of another store of any kind.</param>
     public abstract bool Overlaps(NetworkStoreOptions? other);

@@ -34,6 +34,9 @@ public sealed record StoreSettings
     /// <summary>Receives lines for the log, such as requests that are retried.</summary>
     public Action<string>? Note { get; init; }
 
+    /// <summary>Counts the requests to the store; null for no count.</summary>
+    public RequestMeter? Meter { get; init; }
+
     /// <summary>Whether walks enter other file systems mounted inside.</summary>
     public MountRule Mounts { get; init; }
 
@@ -109,6 +112,7 @@ public sealed record StoreSettings
             Secrets = Secrets,
             SpillDirectory = TemporaryDirectory,
             Note = Note,
+            CountRequest = Meter is { } meter ? request => meter.Add(Name, request) : null,
             Time = time,
             Rules = TriesOnce ? Network.Rules with { MaxAttempts = 1 } : Network.Rules,
         });

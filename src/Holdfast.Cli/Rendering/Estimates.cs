@@ -44,7 +44,8 @@ internal static class Estimates
         }
     }
 
-    private static string Money(decimal amount, string? currency)
+    /// <summary>An amount with its currency.</summary>
+    public static string Money(decimal amount, string? currency)
     {
         var number = amount is > 0 and < Cent ? "less than 0.01" : amount.ToString("N2", CultureInfo.InvariantCulture);
         return currency is null ? number : $"{number} {currency}";

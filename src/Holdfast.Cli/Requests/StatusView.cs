@@ -21,6 +21,7 @@ internal sealed class StatusView(Screen screen, TimeProvider time, bool jobsOnly
         Head(status);
         if (status.Jobs.Count > 0) Jobs(status.Jobs);
         if (status.Stores.Count > 0) Stores(status.Stores);
+        if (status.Stores.Any(store => store.Requests is not null)) Requests(status.Stores);
         if (status.Runs.Count > 0) Runs(status.Runs);
         if (status.Findings.Count > 0) Findings(status);
     }
@@ -116,6 +117,20 @@ internal sealed class StatusView(Screen screen, TimeProvider time, bool jobsOnly
         {
             var free = store is { FreeBytes: { } bytes, SizeBytes: > 0 and { } size } ? $"{HumanFormat.Bytes(bytes)} ({100 * bytes / size} %)" : "-";
             grid.Add(store.Name, new Cell(StatusText.OfStore(store.State), StatusColors.OfCopy(store.State)), free, store.Message is null ? store.Location : $"{store.Location}: {store.Message}");
+        }
+        grid.Show(screen);
+        screen.Line();
+    }
+
+    private void Requests(IReadOnlyList<StoreRow> stores)
+    {
+        var grid = new Grid("requests to", "in the last", "write or list", "read", "delete", "cost per month");
+        foreach (var store in stores)
+        {
+            if (store.Requests is not { } sent) continue;
+            grid.Add(store.Name, HumanFormat.Time(Rounded(TimeSpan.FromSeconds(sent.Seconds))),
+                HumanFormat.Count(sent.Puts), HumanFormat.Count(sent.Gets), HumanFormat.Count(sent.Deletes),
+                sent.MonthlyCost is { } cost ? Estimates.Money(cost, sent.Currency) : "-");
         }
         grid.Show(screen);
         screen.Line();

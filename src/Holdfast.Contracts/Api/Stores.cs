@@ -29,6 +29,9 @@ public sealed record StoreDetail
     /// <summary>Minimum free space in percent; null when no job writes to it.</summary>
     public double? MinFreePercent { get; init; }
 
+    /// <summary>The daemon's recent requests to it; null where they are not counted.</summary>
+    public StoreRequests? Requests { get; init; }
+
     /// <summary>Whether it is removable.</summary>
     public required bool Removable { get; init; }
 

@@ -126,6 +126,31 @@ public sealed record StoreRow
 
     /// <summary>The disks that are used in turn for it, the one that was used last first; null for a store that is always the same.</summary>
     public IReadOnlyList<DiskRow>? Disks { get; init; }
+
+    /// <summary>The daemon's recent requests to it; null where they are not counted.</summary>
+    public StoreRequests? Requests { get; init; }
+}
+
+/// <summary>The requests that the daemon has sent to a store in the last day, or since it started.</summary>
+public sealed record StoreRequests
+{
+    /// <summary>The time in which they were sent, up to now.</summary>
+    public required long Seconds { get; init; }
+
+    /// <summary>Those that write, copy or list.</summary>
+    public required long Puts { get; init; }
+
+    /// <summary>Those that read.</summary>
+    public required long Gets { get; init; }
+
+    /// <summary>Those that delete, which cost nothing.</summary>
+    public required long Deletes { get; init; }
+
+    /// <summary>The cost of 30 days of requests at this rate; null without prices, and in the first hour.</summary>
+    public decimal? MonthlyCost { get; init; }
+
+    /// <summary>The currency of the cost; null if none is configured.</summary>
+    public string? Currency { get; init; }
 }
 
 /// <summary>One of several disks that are used in turn for one store.</summary>

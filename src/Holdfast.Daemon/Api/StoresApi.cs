@@ -83,6 +83,7 @@ internal sealed class StoresApi(ApiContext parts)
             Message = row?.Message,
             FreeBytes = row?.FreeBytes,
             SizeBytes = row?.SizeBytes,
+            Requests = row?.Requests,
             MinFreePercent = writers.Length == 0 ? null : writers.Max(job => job.Guards.MinFreePercent),
             Removable = store.Removable,
             ReadBy = [.. config.Jobs.Where(job => job.From == store.Name).Select(job => job.Name)],

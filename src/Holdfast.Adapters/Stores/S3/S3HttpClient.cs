@@ -45,6 +45,7 @@ internal sealed class S3HttpClient : IDisposable
         if (_options.BeforeChange is { } check && request.Method != HttpMethod.Get && request.Method != HttpMethod.Head) check();
         var keys = _options.IsAnonymous ? null : _options.Credentials ?? await _tools.GetAsync();
         var response = await SendAsync(request, keys, cancellation);
+        _options.CountRequest?.Invoke(request.Count);
         if (response.Headers.Date is { } date) Interlocked.Exchange(ref _serverTime, date.UtcTicks);
         if (response.IsSuccessStatusCode)
         {

@@ -2,6 +2,7 @@ using System.Security.Cryptography;
 using System.Text;
 using System.Xml;
 using System.Xml.Linq;
+using Holdfast.Engine.Model;
 
 namespace Holdfast.Adapters.Stores.S3;
 
@@ -53,6 +54,14 @@ internal sealed class S3Request(HttpMethod method, string key)
             : "s3:PutObject, s3:PutObjectTagging, s3:GetObject and s3:GetObjectTagging",
         _ => "s3:PutObject",
     };
+
+    /// <summary>The request in its price class. Listings cost as much as writes.</summary>
+    public RequestCount Count =>
+        method == HttpMethod.Delete || _query.ContainsKey("delete") ? new(Deletes: 1)
+        : method == HttpMethod.Put || method == HttpMethod.Post || IsListing ? new(Puts: 1)
+        : new(Gets: 1);
+
+    private bool IsListing => _query.ContainsKey("prefix") || _query.ContainsKey("uploadId");
 
     /// <summary>The escaped query parameters, sorted by name.</summary>
     public string Query => string.Join('&', _query.Select(pair => $"{S3Signature.Escaped(pair.Key)}={S3Signature.Escaped(pair.Value)}"));

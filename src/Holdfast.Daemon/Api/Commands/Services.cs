@@ -212,6 +212,7 @@ internal sealed record Services
     /// <summary>Reads the status.</summary>
     public StatusReader Status => new(Config, State, OpenAsync, Time, UnavailableStores)
     {
+        Meter = Stores.Meter,
         CheckMachine = cancellation => new CheckResults(Health(isDeep: false)).FindAsync(cancellation),
     };
 

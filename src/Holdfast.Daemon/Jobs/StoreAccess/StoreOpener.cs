@@ -34,6 +34,9 @@ public sealed class StoreOpener(HoldfastConfig config, TimeProvider time, string
     /// <summary>Stores that are not opened, so that their disks can be unmounted.</summary>
     public StoreReleases Releases { get; init; } = new(time);
 
+    /// <summary>Counts the requests to the stores.</summary>
+    public RequestMeter Meter { get; private init; } = new(time);
+
     /// <summary>A directory of ours for what is needed for a while; null for the system's.</summary>
     public string? Temporary { get; init; }
 
@@ -66,7 +69,7 @@ public sealed class StoreOpener(HoldfastConfig config, TimeProvider time, string
     internal StoreOpener For(HoldfastConfig other, IReadOnlyDictionary<string, Func<CancellationToken, ValueTask<IStore>>>? others = null) => For(other, others ?? Others, SshConnections);
 
     private StoreOpener For(HoldfastConfig other, IReadOnlyDictionary<string, Func<CancellationToken, ValueTask<IStore>>> others, SshConnections? connections) =>
-        new(other, time, holder, note, databases) { Releases = Releases, Temporary = Temporary, Lists = Lists, BlockLists = BlockLists, SshConnections = connections, ExpectsMounts = ExpectsMounts, Adjust = Adjust, Others = others };
+        new(other, time, holder, note, databases) { Releases = Releases, Meter = Meter, Temporary = Temporary, Lists = Lists, BlockLists = BlockLists, SshConnections = connections, ExpectsMounts = ExpectsMounts, Adjust = Adjust, Others = others };
 
     /// <summary>Opens the stores in the same way, but one of them to change only a part of it.</summary>
     /// <param name="part">Name of the part.</param>
@@ -74,6 +77,7 @@ public sealed class StoreOpener(HoldfastConfig config, TimeProvider time, string
     /// <param name="mayChange">Asked before each change whether it is still allowed.</param>
     internal StoreOpener ForPart(string part, string changed, Func<bool> mayChange) => new(config, time, holder, note, databases)
     {
+        Meter = Meter,
         Temporary = Temporary,
         Lists = Lists,
         BlockLists = BlockLists,
@@ -160,6 +164,7 @@ public sealed class StoreOpener(HoldfastConfig config, TimeProvider time, string
         Encrypt = store.Encrypt,
         Secrets = _secrets,
         Holder = holder,
+        Meter = Meter,
         Note = note is null ? null : text => note(store.Name, text),
         Writable = writable,
         WholeEvery = writable && store.IsRemote ? job?.WholeEvery : null,

@@ -1,3 +1,4 @@
+using Holdfast.Adapters.Networking;
 using Holdfast.Contracts.Commands;
 using Holdfast.Daemon.Cluster.Identity;
 using Holdfast.Daemon.Configuration;
@@ -46,6 +47,9 @@ internal sealed class StatusReader(
     /// <summary>Runs the checks of the machine, if no daemon keeps their results as findings.</summary>
     public Func<CancellationToken, Task<IReadOnlyList<HealthProblem>>>? CheckMachine { get; init; }
 
+    /// <summary>The requests of this process. They are shown if it is the daemon.</summary>
+    public RequestMeter? Meter { get; init; }
+
     /// <inheritdoc cref="ProblemCollector.CollectAsync"/>
     public async Task<StatusSnapshot> ReadAsync(DaemonStatus? daemon, bool isHeld, CancellationToken cancellation)
     {
@@ -64,7 +68,10 @@ internal sealed class StatusReader(
             problems = ProblemCollector.Sort([.. problems, .. await machine]);
         var storeRows = new List<StoreRow>();
         foreach (var store in examined)
-            storeRows.Add(await RowAsync(store, stores, cancellation));
+        {
+            var requests = daemon is null || Meter is null ? null : RequestUsage.Of(store.Store, Meter);
+            storeRows.Add(await RowAsync(store, stores, cancellation) with { Requests = requests });
+        }
         var active = findings.Where(one => one.IsActive(now)).ToArray();
         var activeFirst = active.Concat(findings.Where(one => !one.IsActive(now))).ToArray();
         var groups = FindingRows.Group(activeFirst, now);

@@ -2720,6 +2720,7 @@ export interface components {
             size_bytes?: null | number;
             /** Format: double */
             min_free_percent?: null | number;
+            requests?: null | components["schemas"]["StoreRequests"];
             removable: boolean;
             read_by: string[];
             changed_by: string[];
@@ -2738,6 +2739,19 @@ export interface components {
             monthly_cost?: null | number;
             currency?: null | string;
         };
+        StoreRequests: {
+            /** Format: int64 */
+            seconds: number;
+            /** Format: int64 */
+            puts: number;
+            /** Format: int64 */
+            gets: number;
+            /** Format: int64 */
+            deletes: number;
+            /** Format: double */
+            monthly_cost?: null | number;
+            currency?: null | string;
+        };
         StoreRow: {
             name: string;
             kind: string;
@@ -2751,6 +2765,7 @@ export interface components {
             /** Format: date-time */
             away_since?: null | string;
             disks?: null | components["schemas"]["DiskRow"][];
+            requests?: null | components["schemas"]["StoreRequests"];
         };
         StoreTest: {
             store: string;

@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
 import type { Estimate } from "../api/model";
-import { costOf, isRemote, requestsOf, timeOf, trafficOf } from "./estimates";
+import { costOf, isRemote, recentRequestsOf, requestCostOf, requestsOf, timeOf, trafficOf } from "./estimates";
 
 const nothing: Estimate = { type: "estimate", run: "r", earlier_runs: 0, stores: [] };
 const aws = { store: "aws", kind: "s3", bytes_up: 1_200_000_000, bytes_down: 0, requests: { puts: 1240, gets: 14, deletes: 0, calls: 0 } };
@@ -33,4 +33,11 @@ it("costs are shown where prices are configured", () => {
 it("a local disk has no estimate of its own", () => {
   expect(isRemote(aws)).toBe(true);
   expect(isRemote({ ...aws, kind: "local" })).toBe(false);
+});
+
+it("shows the recent requests of a store, and their cost once it is known", () => {
+  const requests = { seconds: 30, puts: 12, gets: 3, deletes: 0, currency: "EUR" };
+  expect(recentRequestsOf({ requests })).toBe("12 write or list, 3 read in the last 30 s");
+  expect(requestCostOf({ requests })).toBeUndefined();
+  expect(requestCostOf({ requests: { ...requests, monthly_cost: 0.648 } })).toBe("0.65 EUR per month");
 });

@@ -1,4 +1,4 @@
-import type { Estimate } from "../api/model";
+import type { Estimate, StoreDetail } from "../api/model";
 import { bytes, count, counted } from "./amounts";
 import { duration } from "./times";
 
@@ -22,10 +22,25 @@ export function trafficOf(store: Store): string {
 
 /** Requests to a store by price class; undefined for stores whose requests are not counted. */
 export function requestsOf(store: Store): string | undefined {
-  if (store.requests === undefined) return undefined;
-  const { puts, gets, deletes, calls } = store.requests;
+  return store.requests === undefined ? undefined : countsOf(store.requests);
+}
+
+function countsOf({ puts, gets, deletes, calls }: NonNullable<Store["requests"]>): string {
   const parts = [puts > 0 && `${count(puts)} write or list`, gets > 0 && `${count(gets)} read`, deletes > 0 && `${count(deletes)} delete`, calls > 0 && counted(calls, "API call")];
   return parts.filter((part) => part !== false).join(", ");
+}
+
+/** The daemon's recent requests to a store: "12 write or list, 30 read in the last 5 min". */
+export function recentRequestsOf({ requests }: Pick<StoreDetail, "requests">): string | undefined {
+  if (requests === undefined) return undefined;
+  const counts = countsOf({ ...requests, calls: 0 });
+  return `${counts === "" ? "none" : counts} in the last ${duration(requests.seconds * 1000)}`;
+}
+
+/** What a month of requests costs at their recent rate: "0.65 EUR per month". */
+export function requestCostOf({ requests }: Pick<StoreDetail, "requests">): string | undefined {
+  if (requests?.monthly_cost === undefined) return undefined;
+  return `${money(requests.monthly_cost, requests.currency)} per month`;
 }
 
 /** The cost of a plan at a store with configured prices: "0.02 EUR once, 1.50 EUR per month for added data". */

@@ -14,6 +14,7 @@ import { ErrorNotice } from "../../components/ErrorNotice";
 import layout from "../../components/layout.module.css";
 import { EntryButton } from "../../configuration/EntryButton";
 import { percent } from "../../formatting/amounts";
+import { recentRequestsOf, requestCostOf } from "../../formatting/estimates";
 import { parseMessage } from "../../formatting/messages";
 import { storeState } from "../../formatting/states";
 import { ConnectDialog } from "./ConnectDialog";
@@ -37,6 +38,8 @@ export function StoreCard({ store, connects }: { readonly store: StoreDetail; /*
             ["Read by", store.read_by.join(", ")],
             ["Written by", store.changed_by.join(", ")],
             ["Minimum free space", store.min_free_percent === undefined ? undefined : percent(store.min_free_percent)],
+            ["Requests", recentRequestsOf(store)],
+            ["Cost of requests", requestCostOf(store)],
             ["Removable", store.removable ? "yes" : undefined],
             ["Message", message === undefined ? undefined : <Message key="message" text={message} />],
           ]}
