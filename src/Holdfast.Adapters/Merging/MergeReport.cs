@@ -65,8 +65,14 @@ public sealed record MergeReport
     /// <summary>When the database was last modified, in nanoseconds since 1970.</summary>
     public long Modified { get; init; }
 
-    /// <summary>The time of modification since which it has grown without being replaced.</summary>
-    public long Since { get; init; }
+    /// <summary>Rejected rows of which an earlier state is merged.</summary>
+    public long RejectedChanges { get; init; }
+
+    /// <summary>Values that the merged database keeps aside because they were overwritten or contradicted.</summary>
+    public long Displaced { get; init; }
+
+    /// <summary>Those of them that were not simply corrected by their source.</summary>
+    public long Doubtful { get; init; }
 
     /// <summary>Whether the file has nothing to merge.</summary>
     public bool IsOther { get; init; }
@@ -104,7 +110,9 @@ public sealed record MergeReport
             json.WriteNumber("ever_merged", EverMerged);
             if (Waiting is { } waiting) json.WriteNumber("waiting", waiting);
             json.WriteNumber("modified", Modified);
-            json.WriteNumber("since", Since);
+            json.WriteNumber("rejected_changes", RejectedChanges);
+            json.WriteNumber("displaced", Displaced);
+            json.WriteNumber("doubtful", Doubtful);
             if (IsOther) json.WriteBoolean("other", true);
             if (Generation is not null) json.WriteString("generation", Generation);
             json.WriteStartArray("left_out");
@@ -152,7 +160,9 @@ public sealed record MergeReport
                 EverMerged = root.GetProperty("ever_merged").GetInt64(),
                 Waiting = root.TryGetProperty("waiting", out var waiting) ? waiting.GetInt64() : null,
                 Modified = root.GetProperty("modified").GetInt64(),
-                Since = root.GetProperty("since").GetInt64(),
+                RejectedChanges = root.GetProperty("rejected_changes").GetInt64(),
+                Displaced = root.GetProperty("displaced").GetInt64(),
+                Doubtful = root.GetProperty("doubtful").GetInt64(),
                 IsOther = root.TryGetProperty("other", out _),
                 Generation = Text("generation"),
                 LeftOut =

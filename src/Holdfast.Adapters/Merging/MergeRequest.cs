@@ -8,7 +8,7 @@ namespace Holdfast.Adapters.Merging;
 /// <summary>What the process that merges databases is asked: one line of JSON, then one line for each file, then an empty line.</summary>
 public sealed record MergeRequest
 {
-    private const int Version = 2;
+    private const int Version = 3;
 
     /// <summary>The directory with the databases.</summary>
     public required string From { get; init; }

@@ -81,12 +81,14 @@ internal sealed class ClusterView(Screen screen, TimeProvider time, bool isSumma
 
     private void Balance(ClusterBalanceRow row)
     {
-        var tone = row.Machines.Any(one => one.Overdue) ? Tone.Warning : Tone.Good;
+        var missing = row.Seen - row.Merged - row.Duplicates - row.Rejected - row.Removed - row.Waiting;
+        var tone = missing > 0 || row.Machines.Any(one => one.Overdue) ? Tone.Warning : Tone.Good;
         var uncounted = row.Machines.Any(one => one.Rows is null) ? ", and more that cannot be counted" : "";
         var text = $"{HumanFormat.Count(row.Seen)} {row.Table} seen = {HumanFormat.Count(row.Merged)} merged"
             + $" + {HumanFormat.Of(row.Duplicates, "duplicate")} + {HumanFormat.Count(row.Rejected)} rejected"
             + $" + {HumanFormat.Count(row.Removed)} removed by the application"
             + $" + {HumanFormat.Count(row.Waiting)} waiting{uncounted}"
+            + (missing > 0 ? $" + {HumanFormat.Count(missing)} missing" : "")
             + $" (job {row.Job}, {HumanFormat.Ago(row.Counted, time.GetUtcNow())})";
         screen.Line($"{screen.Paint("balance ", tone)} {Printable.Text(text)}");
         foreach (var one in isSummary ? row.Machines.Take(MaxLines) : row.Machines)

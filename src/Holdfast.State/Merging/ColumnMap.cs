@@ -188,7 +188,7 @@ internal sealed class ColumnMap
         value.Bind(probe, 1);
         probe.Run();
         _probed.Clear();
-        return ReadProbe(affinity, _probed).Hash == value.Hash;
+        return ReadProbe(affinity, _probed) is var kept && (kept.Type, kept.Hash) == (value.Type, value.Hash);
     }
 
     private SqlValue ReadProbe(Affinity affinity, Arena arena)

@@ -21,7 +21,6 @@ public sealed class DatabaseMerger : IDisposable
     private readonly MergeNotes _notes;
     private readonly MergeTargets _targets;
     private readonly List<Reference> _links = [];
-    private readonly HashSet<string> _sourcesBeside = new(StringComparer.Ordinal);
     private HashSet<long>? _origins;
 
     /// <summary>Prepares to merge.</summary>
@@ -36,7 +35,8 @@ public sealed class DatabaseMerger : IDisposable
     {
         ArgumentNullException.ThrowIfNull(places);
         (_rule, _places, _isPlan, _newId, _beat) = (rule, places, isPlan, newId, beat);
-        (_notes, _targets) = (MergeNotes.Open(places), new MergeTargets(rule, places, isPlan, newId));
+        _notes = MergeNotes.Open(places);
+        _targets = new MergeTargets(rule, places, isPlan, newId) { AddKey = _notes.AddKey };
         var isValid = _notes.IsFor(rule) && _targets.TryContinue(_notes.ReadTargets());
         if (!isValid && !isPlan)
             _notes.Forget(rule, newId());
@@ -80,7 +80,10 @@ public sealed class DatabaseMerger : IDisposable
     public long Learn(MergeSource source)
     {
         ArgumentNullException.ThrowIfNull(source);
-        if (IsSettled(source, FindNote(source)))
+        var note = FindNote(source);
+        if (source.IsBesideMerged && note is { IsOther: false })
+            _targets.Sources.Add(source.Path.ToString());
+        if (IsSettled(source, note))
             return 0;
         try
         {
@@ -92,6 +95,8 @@ public sealed class DatabaseMerger : IDisposable
                     )
                     .ToList()
             );
+            if (source.IsBesideMerged && newness != 0)
+                _targets.Sources.Add(source.Path.ToString());
             return newness;
         }
         catch (Exception failure) when (failure is StateException or MergeException { NeedsRecovery: false })
@@ -111,16 +116,16 @@ public sealed class DatabaseMerger : IDisposable
         var note = FindNote(source);
         var result = IsSettled(source, note) ? ResultOf(note!) : TryMerge(source, note);
         if (source.IsBesideMerged && !result.IsOther)
-            _sourcesBeside.Add(source.Path.ToString());
+            _targets.Sources.Add(source.Path.ToString());
         return result;
     }
 
     /// <summary>Ends a run. No source may be open: closing a file drops all locks of the process on it.</summary>
     public IReadOnlyList<MergedState> Finish()
     {
-        var states = _targets.Finish(_sourcesBeside, Time.GetUtcNow(), BetweenChecks);
+        var states = _targets.Finish(Time.GetUtcNow(), BetweenChecks);
         if (!_isPlan)
-            _notes.Save(_targets.Notes, _targets.Keys);
+            _notes.Save(_targets.Notes);
         return states;
     }
 
@@ -134,7 +139,6 @@ public sealed class DatabaseMerger : IDisposable
             Duplicates = note.Duplicates,
             Rejected = [.. note.Rejected.Values],
             LeftOut = note.LeftOut,
-            Since = note.Since,
         };
 
     private static bool IsUnchanged(MergeSource source, SourceNote? note) =>
@@ -196,17 +200,20 @@ public sealed class DatabaseMerger : IDisposable
 
     private MergeResult Merge(MergeSource source, SourceDatabase database, SourceNote? note)
     {
-        var before = note is null ? null : _notes.FindHashes(source.Path);
+        // Most pages of an earlier version are those of the state that was merged last.
+        var last = source.IsEarlier && _hasNotes ? _notes.Find(source.Path) : note;
+        var before = last is null ? null : _notes.FindHashes(source.Path);
         var earlier = note is null && !source.IsEarlier ? EarlierNotes.Read(_places, _rule, source, database) : null;
         var isContinued = note is null
             ? earlier?.IsContinued == true
             : note.Newest is { } newest && database.Accepts(newest) is not null;
         var (latest, scan) = (database.FindKey(), database.Scan(before?.Pages));
-        var isDue = note is null || (IsDue(note) && !(note.IsCompared && IsUnchanged(source, note)));
+        var isDue =
+            last is null || (note is not null && IsDue(note) && !(note.IsCompared && IsUnchanged(source, note)));
         var isScanned = isDue || !IsUnchanged(source, note);
         if (isScanned)
             scan.Run();
-        if ((note is null || (isScanned && scan.Hashes is null)) && FindDamage(source) is { } damage)
+        if ((last is null || (isScanned && scan.Hashes is null)) && FindDamage(source) is { } damage)
             throw new MergeException(damage);
         // A shared row that has changed its identity changes all games that refer to it.
         var shared = database.ReadShared();
@@ -217,32 +224,34 @@ public sealed class DatabaseMerger : IDisposable
             IsContinued = isContinued,
             HasLostNewest = note?.Newest is not null && !isContinued,
         };
-        using var merger = new SourceMerger(database, _rule, _targets, history, note)
+        using var merger = new SourceMerger(database, _rule, _targets, history, last)
         {
             IsPlan = _isPlan,
             NewId = _newId,
             Beat = _beat,
             Duplicates = isComplete ? [] : new(history.Duplicates),
         };
-        Enqueue(database, scan, isComplete ? null : note, merger.Rejected);
+        Enqueue(database, scan, isComplete ? null : note ?? new SourceNote(""), merger.Rejected);
         // Games that were added meanwhile may refer to new shared rows.
         database.ReadShared();
         merger.Run();
 
         var others = isComplete
             ? database.FindLeftOut(scan.Rows, merger.Read)
-            : note!.LeftOut.Where(rows => database.Tree.IndexOf(rows.Table) < database.Tree.Members);
+            : last!.LeftOut.Where(rows =>
+                database.Tree.IndexOf(rows.Table) < database.Tree.Members
+                && !database.Metadata.Any(one => one.Table.Name == rows.Table)
+            );
         database.CheckUnused();
         var next = new SourceNote(source.Stamp)
         {
-            Compared = isComplete ? Time.GetUtcNow() : note!.Compared,
-            IsCompared = isComplete || (!isScanned && note!.IsCompared),
-            Since = isContinued ? note?.Since ?? 0 : source.Modified,
+            Compared = isComplete ? Time.GetUtcNow() : last!.Compared,
+            IsCompared = isComplete || (!isScanned && last!.IsCompared),
             Newest = latest,
             Targets = [.. merger.Targets],
             Duplicates = merger.Duplicates.Count,
             Rejected = merger.Rejected,
-            LeftOut = [.. others, .. merger.Targets.Count > 0 ? merger.LeftOut.Values : database.AllShared],
+            LeftOut = [.. others, .. merger.LeftOut.Values, .. merger.Targets.Count > 0 ? [] : database.AllShared],
         };
         var result =
             merger.Failed.Count > 0

@@ -9,6 +9,9 @@ internal enum GameOutcome
     Added,
     Updated,
 
+    /// <summary>It can leave this merged database for the one that it belongs into now.</summary>
+    Leaving,
+
     /// <summary>The condition of the job does not hold.</summary>
     Excluded,
 
@@ -131,8 +134,14 @@ internal sealed class Game(TableRows[] tables, int index, SqlValue key)
     /// <summary>Whether another database had it first.</summary>
     public bool IsDuplicate { get; set; }
 
-    /// <summary>Whether it belonged into another merged database, where the application has deleted it.</summary>
-    public bool IsRemovedElsewhere { get; set; }
+    /// <summary>Whether an earlier state of it is merged and counted, whatever becomes of this one.</summary>
+    public bool IsMerged { get; set; }
+
+    /// <summary>Whether the merged database that it is compared with is not the one that it belongs into.</summary>
+    public bool IsMisplaced { get; set; }
+
+    /// <summary>Its entry in the merged database that it leaves; null if it does not move.</summary>
+    public LedgerEntry? Former { get; set; }
 
     public int Count(int table) => tables[table].Start(index + 1) - tables[table].Start(index);
 
@@ -154,5 +163,23 @@ internal sealed class Game(TableRows[] tables, int index, SqlValue key)
         return -1;
     }
 
+    /// <summary>Does something that maps its references to a merged database, and undoes that.</summary>
+    public static void Borrow(List<Game> games, Action work)
+    {
+        var saved = games.ConvertAll(game => (game.Obstacle, Rows: game.Rows.Select(game.Copy).ToList()));
+        work();
+        foreach (var (game, (obstacle, rows)) in games.Zip(saved))
+        {
+            game.Obstacle = obstacle;
+            foreach (var ((table, row), cells) in game.Rows.Zip(rows))
+                cells.CopyTo(game.Row(table, row));
+        }
+    }
+
     public void End(GameOutcome outcome, string? reason = null) => (Outcome, Reason) = (outcome, reason);
+
+    private IEnumerable<(int Table, int Row)> Rows =>
+        Enumerable.Range(0, tables.Length).SelectMany(at => Enumerable.Range(0, Count(at)).Select(row => (at, row)));
+
+    private SqlValue[] Copy((int Table, int Row) place) => Row(place.Table, place.Row).ToArray();
 }

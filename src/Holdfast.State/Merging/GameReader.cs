@@ -137,7 +137,7 @@ internal sealed class GameReader
                 foreach (var column in member.Content)
                 {
                     ref var cell = ref row[column];
-                    sum += cell.Hash * names[column];
+                    sum += (cell.Hash + (cell.IsRealZero ? 1UL : 0)) * names[column];
                     values += cell.IsNull ? 0 : 1;
                     if (cell.Type > SqlType.Blob)
                         game.Obstacle ??= Describe(member, column, cell);

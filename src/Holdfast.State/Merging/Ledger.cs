@@ -43,6 +43,8 @@ internal sealed class Ledger(Connection connection, TableTree tree, string keyTa
         "holdfast_layouts",
         "holdfast_shared",
         "holdfast_values",
+        ReplacedValues.Table,
+        MetadataRows.Table,
     };
 
     /// <summary>The name of the value that tells how often the database was changed before it got its ledger.</summary>
@@ -50,6 +52,8 @@ internal sealed class Ledger(Connection connection, TableTree tree, string keyTa
 
     // In the column "corrected". Other values have no effect.
     private const long Doubted = 2;
+    private const string LastEntry = "last entry";
+    private const string SharedTable = "shared table ";
     private const string Columns = "first, origin, hash, longest, total, filled, corrected, others";
     private readonly ArrayBufferWriter<byte> _buffer = new();
     private readonly string _layout = Fingerprint.LayoutOf(tree);
@@ -118,14 +122,32 @@ internal sealed class Ledger(Connection connection, TableTree tree, string keyTa
             .SelectMany(Fingerprint.ReadLayout)
             .Select(one => one.Table);
 
-    /// <summary>Enters the layout of the fingerprints of a source.</summary>
-    public static void AddLayout(Connection connection, TableTree source) =>
+    /// <exception cref="MergeException">A table into which rows were merged is gone.</exception>
+    public static void CheckTables(Connection connection)
+    {
+        var shared = connection.Column(
+            $"SELECT substr(subject, {SharedTable.Length + 1}) FROM holdfast_values WHERE subject LIKE '{SharedTable}%'"
+        );
+        var present = connection.Column("SELECT name FROM main.sqlite_schema WHERE type = 'table'");
+        var missing = ReadMembers(connection).Concat(shared).Except(present, StringComparer.OrdinalIgnoreCase);
+        if (missing.FirstOrDefault() is { } table)
+            throw new MergeException(
+                $"has lost its table {table}, into which rows were merged. If that is intended, create it again, empty"
+            );
+    }
+
+    /// <summary>Enters the layout of the fingerprints of a source, and its shared tables.</summary>
+    public static void AddLayout(Connection connection, TableTree source)
+    {
+        foreach (var name in source.Tables[source.Members..].Select(table => SharedTable + table.Shape.Name))
+            connection.Prepare("INSERT OR IGNORE INTO holdfast_values VALUES (?1, 1)").Bind(1, name).Run();
         connection
             .Prepare(
                 "INSERT INTO holdfast_layouts (names) SELECT ?1 WHERE ?1 NOT IN (SELECT names FROM holdfast_layouts)"
             )
             .Bind(1, Fingerprint.LayoutOf(source))
             .Run();
+    }
 
     public static long? ReadValue(Connection connection, string subject)
     {
@@ -138,9 +160,9 @@ internal sealed class Ledger(Connection connection, TableTree tree, string keyTa
     public static void WriteValue(Connection connection, string subject, long value) =>
         connection.Prepare("REPLACE INTO holdfast_values VALUES (?1, ?2)").Bind(1, subject).Bind(2, value).Run();
 
-    /// <summary>Adds the hashes of the keys of all entries after a number to a list.</summary>
+    /// <summary>Passes on the hashes of the keys of all entries after a number.</summary>
     /// <returns>The number of the last entry.</returns>
-    public static long ListKeys(Connection connection, long after, List<long> keys)
+    public static long ListKeys(Connection connection, long after, Action<long> add)
     {
         var (arena, encoding) = (new Arena(), GameReader.EncodingOf(connection));
         var rows = connection
@@ -149,7 +171,7 @@ internal sealed class Ledger(Connection connection, TableTree tree, string keyTa
         while (rows.Step())
         {
             after = rows.Int64(0);
-            keys.Add((long)SqlValue.Read(rows, 1, arena, encoding).Hash);
+            add((long)SqlValue.Read(rows, 1, arena, encoding).Hash);
             arena.Clear();
         }
         return after;
@@ -230,10 +252,11 @@ internal sealed class Ledger(Connection connection, TableTree tree, string keyTa
     public void Add(List<Game> games, long origin, Arena arena)
     {
         Writes++;
+        var last = LastNumber;
         var insert = new BulkInsert(
             connection,
-            "INSERT OR ROLLBACK INTO holdfast_ledger (subject, first, origin, hash, longest, total, filled, layout, fingerprint)",
-            9,
+            "INSERT OR ROLLBACK INTO holdfast_ledger (rowid, subject, first, origin, hash, longest, total, filled, layout, fingerprint)",
+            10,
             games.Count
         );
         foreach (var game in games)
@@ -248,6 +271,7 @@ internal sealed class Ledger(Connection connection, TableTree tree, string keyTa
                 game.Size.Values,
                 LayoutId,
             ];
+            insert.Add(SqlValue.Of(++last));
             insert.Add(game.Key);
             foreach (var number in numbers)
                 insert.Add(SqlValue.Of(number));
@@ -281,7 +305,15 @@ internal sealed class Ledger(Connection connection, TableTree tree, string keyTa
                 .Run();
     }
 
-    public void Remove(SqlValue key) => Writes += Find("DELETE FROM holdfast_ledger WHERE subject = ?1", key).Run();
+    public void Remove(SqlValue key)
+    {
+        WriteValue(connection, LastEntry, LastNumber);
+        Writes += Find("DELETE FROM holdfast_ledger WHERE subject = ?1", key).Run();
+    }
+
+    // New entries are recognized by their numbers, so that of a removed one is not used again.
+    private long LastNumber =>
+        Math.Max(connection.Scalar("SELECT max(rowid) FROM holdfast_ledger"), ReadValue(connection, LastEntry) ?? 0);
 
     private long LayoutId =>
         _layoutId != 0

@@ -18,9 +18,6 @@ internal sealed record SourceNote(string Stamp)
     /// <summary>Whether it has not changed since then.</summary>
     public bool IsCompared { get; init; }
 
-    /// <summary>See <see cref="MergeResult.Since"/>.</summary>
-    public long Since { get; init; }
-
     /// <summary>Its newest game. A database that has it is still the same one.</summary>
     public GameKey? Newest { get; init; }
 
@@ -68,7 +65,8 @@ internal sealed class MergeNotes : IDisposable
     /// <summary>The name of the file.</summary>
     public const string Name = "notes.db";
 
-    private const long Version = 2;
+    private const long Version = 3;
+    private const int MaxPendingKeys = 1 << 18;
 
     private const string Schema = """
         CREATE TABLE rule (text TEXT NOT NULL, id TEXT NOT NULL) STRICT;
@@ -85,11 +83,18 @@ internal sealed class MergeNotes : IDisposable
     private const string Version2 = """
         ALTER TABLE target ADD last_entry INTEGER NOT NULL DEFAULT 0;
         CREATE TABLE game (hash INTEGER PRIMARY KEY) STRICT;
-        PRAGMA user_version = 2;
+        """;
+
+    // Sources are opened once more, for their metadata.
+    private const string Version3 = """
+        ALTER TABLE source DROP COLUMN since;
+        UPDATE source SET stamp = '';
+        PRAGMA user_version = 3;
         """;
 
     private static readonly string[] OfSources = ["source", "hashes", "rejected", "left_out"];
     private readonly Connection _connection;
+    private readonly List<long> _keys = [];
 
     private MergeNotes(Connection connection) => _connection = connection;
 
@@ -148,7 +153,7 @@ internal sealed class MergeNotes : IDisposable
     {
         var row = Of(
             path,
-            "SELECT stamp, is_other, compared, is_compared, since, newest, targets, duplicates FROM source WHERE path = ?1"
+            "SELECT stamp, is_other, compared, is_compared, newest, targets, duplicates FROM source WHERE path = ?1"
         );
         if (!row.Step())
             return null;
@@ -166,10 +171,9 @@ internal sealed class MergeNotes : IDisposable
             IsOther = row.Int64(1) != 0,
             Compared = DateTimeOffset.FromUnixTimeSeconds(row.Int64(2)),
             IsCompared = row.Int64(3) != 0,
-            Since = row.Int64(4),
-            Newest = row.TextOrNull(5) is { } newest ? new GameKey("", newest) : null,
-            Targets = row.Text(6).Split('/', StringSplitOptions.RemoveEmptyEntries),
-            Duplicates = row.Int64(7),
+            Newest = row.TextOrNull(4) is { } newest ? new GameKey("", newest) : null,
+            Targets = row.Text(5).Split('/', StringSplitOptions.RemoveEmptyEntries),
+            Duplicates = row.Int64(6),
             Rejected = rejected,
             LeftOut = leftOut,
         };
@@ -204,16 +208,15 @@ internal sealed class MergeNotes : IDisposable
     {
         using var transaction = _connection.Begin();
         Delete(path);
-        Of(path, "INSERT INTO source VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10)")
+        Of(path, "INSERT INTO source VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9)")
             .Bind(2, store)
             .Bind(3, note.Stamp)
             .Bind(4, note.IsOther ? 1L : 0L)
             .Bind(5, note.Compared.ToUnixTimeSeconds())
             .Bind(6, note.IsCompared ? 1L : 0L)
-            .Bind(7, note.Since)
-            .Bind(8, note.Newest?.Stored)
-            .Bind(9, string.Join('/', note.Targets))
-            .Bind(10, note.Duplicates)
+            .Bind(7, note.Newest?.Stored)
+            .Bind(8, string.Join('/', note.Targets))
+            .Bind(9, note.Duplicates)
             .Run();
         foreach (var (key, rejection) in note.Rejected)
             Of(path, "REPLACE INTO rejected VALUES (?1, ?2, ?3, ?4, ?5)")
@@ -261,12 +264,22 @@ internal sealed class MergeNotes : IDisposable
         return targets;
     }
 
-    public void Save(IReadOnlyDictionary<string, TargetNote> targets, List<long> keys)
+    /// <summary>Enters the hash of the key of a merged game, at the latest with the merged databases.</summary>
+    public void AddKey(long key)
+    {
+        _keys.Add(key);
+        if (_keys.Count == MaxPendingKeys)
+            Save(new Dictionary<string, TargetNote>());
+    }
+
+    public void Save(IReadOnlyDictionary<string, TargetNote> targets)
     {
         using var transaction = _connection.Begin();
-        keys.Sort();
-        foreach (var key in keys)
-            _connection.Prepare("INSERT OR IGNORE INTO game VALUES (?1)").Bind(1, key).Run();
+        _keys.Sort();
+        var insert = _connection.Prepare("INSERT OR IGNORE INTO game VALUES (?1)");
+        foreach (var key in _keys)
+            insert.Bind(1, key).Run();
+        _keys.Clear();
         Write(targets);
         transaction.Commit();
     }
@@ -283,7 +296,7 @@ internal sealed class MergeNotes : IDisposable
                 throw new MergeException("a newer version of Holdfast has merged here. Upgrade this one");
             connection.Execute(
                 version < Version
-                    ? $"BEGIN; {(version == 0 ? Schema : "")} {Version2} COMMIT"
+                    ? $"BEGIN; {(version == 0 ? Schema : "")} {(version < 2 ? Version2 : "")} {Version3} COMMIT"
                     : "SELECT count(*) FROM source, rule"
             );
             connection.Execute("PRAGMA secure_delete = OFF");

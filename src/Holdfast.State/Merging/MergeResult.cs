@@ -88,11 +88,6 @@ public sealed record MergeResult
     /// <summary>Tables with rows that belong to no merged or rejected game.</summary>
     public IReadOnlyList<LeftOutRows> LeftOut { get; init; } = [];
 
-    /// <summary>
-    /// The <see cref="MergeSource.Modified"/> since which the database has grown without being replaced.
-    /// </summary>
-    public long Since { get; init; }
-
     /// <summary>Whether the database has no table to merge, or is a merged one.</summary>
     public bool IsOther { get; init; }
 
@@ -104,7 +99,11 @@ public sealed record MergeResult
 /// <param name="Key">Its key.</param>
 /// <param name="Reason">Why.</param>
 /// <param name="IsByRule">Whether the condition of the job excludes it.</param>
-public sealed record Rejection(string Key, string Reason, bool IsByRule);
+public sealed record Rejection(string Key, string Reason, bool IsByRule)
+{
+    /// <summary>Whether only a change of it is rejected, so that it counts as merged.</summary>
+    public bool IsMerged { get; init; }
+}
 
 /// <summary>Rows of a table that are not merged.</summary>
 /// <param name="Table">The table.</param>
@@ -124,6 +123,9 @@ public sealed record MergedState(string Name)
 
     /// <summary>Games that the application has deleted from it.</summary>
     public long Removed { get; init; }
+
+    /// <summary>Values that it keeps because they were overwritten, and those that were not simply corrected.</summary>
+    public (long All, long Doubtful) Replaced { get; init; }
 
     /// <summary>Recent games without content; null for none.</summary>
     public EmptyRows? Empty { get; init; }

@@ -12,13 +12,32 @@ internal sealed class MergeTargets(MergeRule rule, MergePlaces places, bool isPl
     private const long MaxLockedBytes = 32 << 20;
     private readonly Dictionary<string, string> _failed = new(StringComparer.Ordinal);
     private readonly Dictionary<string, long> _growth = new(StringComparer.Ordinal);
+    private readonly SortedSet<string> _opened = new(StringComparer.Ordinal);
     private readonly HashSet<string> _adopted = new(StringComparer.Ordinal);
 
     /// <summary>What is known of each. The stamp is empty unless its counts were right when this run began.</summary>
     public Dictionary<string, TargetNote> Notes { get; } = new(StringComparer.Ordinal);
 
-    /// <summary>The hashes of keys in the ledgers that may be new, at the end of a run.</summary>
-    public List<long> Keys { get; } = [];
+    /// <summary>Names in the directory that are known to be sources. They are not opened here.</summary>
+    public HashSet<string> Sources { get; } = new(StringComparer.Ordinal);
+
+    /// <summary>The keys that this run may have added to merged databases that are <see cref="IsNew"/>.</summary>
+    public KeyFilter Added { get; } = new();
+
+    /// <summary>Takes the hashes of keys in the ledgers that may be new, at the end of a run.</summary>
+    public required Action<long> AddKey { get; init; }
+
+    // Those of earlier runs, also of one that was interrupted. They may include files that are no merged databases.
+    private List<string> Earlier { get; } =
+    [
+        .. Directory
+            .EnumerateFiles(places.Directory)
+            .Select(file => Path.GetFileName(file))
+            .Select(file => file is ['.', _, .., '.', 'n', 'e', 'w'] ? file[1..^4] : file)
+            .Where(name => rule.Into.Matches(name) && MergedName.IsAllowed(name))
+            .Distinct()
+            .Order(StringComparer.Ordinal),
+    ];
 
     /// <summary>
     /// What is damaged in a database; null for nothing. SQLite's check keeps others from writing a database without a
@@ -59,6 +78,9 @@ internal sealed class MergeTargets(MergeRule rule, MergePlaces places, bool isPl
 
     public bool Exists(string name) => Has(FileOf(name));
 
+    /// <summary>Whether this run creates one.</summary>
+    public bool IsNew(string name) => !Earlier.Contains(name) && !Has(name);
+
     public string? ProblemOf(string name) => _failed.GetValueOrDefault(name);
 
     public void Fail(string name, string problem) => _failed.TryAdd(name, problem);
@@ -71,11 +93,55 @@ internal sealed class MergeTargets(MergeRule rule, MergePlaces places, bool isPl
     {
         if (_failed.TryGetValue(name, out var failure))
             throw new MergeException(failure);
+        Sources.Remove(name);
+        _opened.Add(name);
         var file = FileOf(name);
         return Connection.OpenForeign(
             isPlan && !Has(file) ? ":memory:" : MergePlaces.Uri(places.Directory, file, file == name ? "rw" : "rwc"),
             places.FileSystem
         );
+    }
+
+    /// <summary>The other merged databases that have games which belong into one.</summary>
+    /// <param name="name">The one.</param>
+    /// <param name="games">The games.</param>
+    /// <param name="known">Those into which the source of the games was merged.</param>
+    public IEnumerable<(string Name, List<Game> Games)> FindElsewhere(
+        string name,
+        List<Game> games,
+        IReadOnlyList<string> known
+    )
+    {
+        foreach (var other in Earlier.Union(_opened).Where(other => other != name).ToList())
+        {
+            var some = IsNew(other) ? games.FindAll(game => Added.MayHave(game.Key)) : games;
+            if (some.Count == 0)
+                continue;
+            // One that cannot be read keeps only the games of its own sources waiting.
+            var found = known.Contains(other) ? some : [];
+            TryRead(other, merged => found = FindIn(merged, other, some, known.Contains(other)));
+            if (found.Count > 0)
+                yield return (other, found);
+        }
+    }
+
+    /// <summary>Keeps the metadata of a source in one of its merged databases, unless any has it already.</summary>
+    /// <returns>The rows that none has.</returns>
+    public IEnumerable<LeftOutRows> KeepMetadata(SourceDatabase source, IEnumerable<string> own)
+    {
+        var rows = MetadataRows.Of(source);
+        string? home = null;
+        foreach (var name in own.Union(Earlier).Union(_opened).ToList().TakeWhile(_ => rows.Count > 0))
+            if (TryRead(name, merged => MetadataRows.RemoveKept(merged, rows)))
+                home ??= name;
+        if (rows.Count > 0 && home is not null && !isPlan)
+        {
+            using var merged = OpenExisting(FileOf(home));
+            MetadataRows.Keep(merged, rows);
+            return [];
+        }
+        return rows.GroupBy(row => row.Table.Name)
+            .Select(same => new LeftOutRows(same.Key, same.Count(), "no merged database has them yet"));
     }
 
     /// <summary>Notes what was written to one.</summary>
@@ -89,16 +155,15 @@ internal sealed class MergeTargets(MergeRule rule, MergePlaces places, bool isPl
     }
 
     /// <summary>Counts the games in all of them, and checks each for damage once in an interval.</summary>
-    /// <param name="sources">Names in the directory that are known to be sources.</param>
     /// <param name="now">The time.</param>
     /// <param name="interval">The time between two checks.</param>
-    public List<MergedState> Finish(IReadOnlySet<string> sources, DateTimeOffset now, TimeSpan interval)
+    public List<MergedState> Finish(DateTimeOffset now, TimeSpan interval)
     {
         var files = Directory.EnumerateFiles(places.Directory).Select(file => Path.GetFileName(file));
         var unknown = files.Where(name =>
             rule.Into.Matches(name)
             && MergedName.IsAllowed(name)
-            && !sources.Contains(name)
+            && !Sources.Contains(name)
             && !Notes.ContainsKey(name)
             && IsMarked(name)
         );
@@ -142,6 +207,8 @@ internal sealed class MergeTargets(MergeRule rule, MergePlaces places, bool isPl
         var (stamp, note) = (StampOf(file), Notes.GetValueOrDefault(name));
         using var merged = OpenExisting(file);
         var marker = MergeMarker.Read(merged) ?? throw new MergeException("was replaced by another program");
+        if (marker.HasLedger)
+            Ledger.CheckTables(merged);
         // What this run has just built needs no check.
         var isBuilt = file != name;
         var isDue = isPlan || (!isBuilt && (note is null || now - note.Checked >= interval || now < note.Checked));
@@ -160,13 +227,14 @@ internal sealed class MergeTargets(MergeRule rule, MergePlaces places, bool isPl
                 Rows = rows,
                 Removed = removed,
                 Checked = isDue || isBuilt ? now : note!.Checked,
-                LastEntry = marker.HasLedger ? Ledger.ListKeys(merged, listed, Keys) : 0,
+                LastEntry = marker.HasLedger ? Ledger.ListKeys(merged, listed, AddKey) : 0,
             };
         return new MergedState(name)
         {
             Temporary = isBuilt && !isPlan ? file : null,
             Rows = rows,
             Removed = removed,
+            Replaced = ReplacedValues.Count(merged),
             Empty = isPlan ? null : EmptyRows.Find(merged, rule, Math.Clamp(growth, MinChecked, MaxChecked)),
         };
     }
@@ -180,6 +248,53 @@ internal sealed class MergeTargets(MergeRule rule, MergePlaces places, bool isPl
             merged.Scalar($"SELECT count(*) FROM {table}"),
             marker.HasLedger && !isBuilt ? merged.Scalar(removed) : 0
         );
+    }
+
+    // Another job may have a merged database whose name fits this one's. Its games do not have that name.
+    private List<Game> FindIn(Connection merged, string name, List<Game> games, bool isKnown)
+    {
+        var (arena, encoding) = (new Arena(), GameReader.EncodingOf(merged));
+        var entry = merged.Prepare("SELECT 1 FROM holdfast_ledger WHERE subject = ?1");
+        return games.FindAll(game =>
+        {
+            game.Key.Bind(entry, 1);
+            return entry.First() != 0 && (isKnown || NameOf(game) == name);
+        });
+
+        string? NameOf(Game game)
+        {
+            var columns = string.Concat(rule.Into.Columns.Select(column => $", {TableShape.Quote(column)}"));
+            var row = merged.Prepare(
+                $"SELECT 0{columns} FROM main.{TableShape.Quote(rule.Table)} WHERE {TableShape.Quote(rule.Key)} = ?1"
+            );
+            game.Key.Bind(row, 1);
+            arena.Clear();
+            // The application has deleted it there.
+            if (!row.Step())
+                return name;
+            var values = rule.Into.Columns.Select((_, i) => SqlValue.Read(row, i + 1, arena, encoding).ToString());
+            return rule.Into.Format([.. values], out _);
+        }
+    }
+
+    // False for a file without a ledger. What is wrong with one that cannot be read is reported at the end of the run.
+    private bool TryRead(string name, Action<Connection> read)
+    {
+        if (!Exists(name) || Sources.Contains(name))
+            return false;
+        try
+        {
+            using var merged = OpenExisting(FileOf(name));
+            merged.Execute("BEGIN");
+            if (MergeMarker.Read(merged) is not { HasLedger: true })
+                return false;
+            read(merged);
+            return true;
+        }
+        catch (Exception failure) when (failure is StateException or MergeException)
+        {
+            return false;
+        }
     }
 
     private void AddLedger(string name)

@@ -18,12 +18,26 @@ internal sealed record SourceHistory(Dictionary<ulong, long> Duplicates, Earlier
 
     /// <summary>See <see cref="TargetNote.LastEntry"/>, for the merged database that is open.</summary>
     public long LastEntry { get; init; }
+
+    /// <summary>All keys that the open merged database may have; null if they are not known.</summary>
+    public KeyFilter? Keys { get; init; }
 }
 
 /// <summary>A merged database that is open for the games of one source. Each batch is one transaction.</summary>
 internal sealed class MergedDatabase
 {
+    public const string Immovable =
+        "it belongs into another merged database now, but was edited or may be referred to where it is; "
+        + $"undo that, or {Release}";
+
+    private const string Release = "delete the merged game and its row in holdfast_ledger";
+    private const string Reused =
+        $"another game was merged with its key; give it a key of its own, or {Release} to replace that";
+    private const string Reverted =
+        "it is as it was before a change, so its database may be an older copy; "
+        + "restore the newer one, or make the change in the merged database too";
     private readonly Connection _connection;
+    private readonly ReplacedValues _replaced;
     private readonly SourceDatabase _source;
     private readonly SourceHistory _history;
     private readonly bool _isPlan;
@@ -46,6 +60,7 @@ internal sealed class MergedDatabase
         (_connection, _source, _history, _isPlan) = (connection, source, history, isPlan);
         _map = new ColumnMap(connection, source.Tree, tree);
         _ledger = new Ledger(connection, source.Tree, $"{tree.Root.Quoted} WHERE {tree.KeyName}");
+        _replaced = new ReplacedValues(connection);
         _reader = new GameReader(connection, tree, "1");
         _shared = new SharedRows(connection, _map, source, isPlan);
         Marker = MergeMarker.Read(connection)!;
@@ -66,6 +81,11 @@ internal sealed class MergedDatabase
 
     /// <summary>Whether games were entered as deleted.</summary>
     public bool HasNewRemovals { get; private set; }
+
+    private bool AreGamesReferenced =>
+        _map.Target.Tables.Any(table =>
+            table.Numbers.Count(of => of == 0) > (table.Parent == 0 || table == _map.Target.Tables[0] ? 1 : 0)
+        );
 
     /// <summary>
     /// Gives a database the tables of a source and its shared rows, and makes it a merged one. A plan does that in a
@@ -89,6 +109,8 @@ internal sealed class MergedDatabase
         var hasGames = TableTree.Build(TableShape.ReadAll(connection), rule, []) is not null;
         if (marker is null && !hasGames && connection.Scalar("SELECT count(*) FROM main.sqlite_schema") > 0)
             throw new MergeException($"exists already and has no table {rule.Table}");
+        if (marker is { HasLedger: true })
+            Ledger.CheckTables(connection);
         if (schema.FindConflict() is { } conflict)
         {
             connection.Execute("ROLLBACK");
@@ -104,6 +126,7 @@ internal sealed class MergedDatabase
             schema.Extend();
         if (!isPlan)
         {
+            ReplacedValues.Create(connection);
             Ledger.AddLayout(connection, source.Tree);
             Ledger.AddReferences(connection, source.Tree);
         }
@@ -142,23 +165,8 @@ internal sealed class MergedDatabase
         Commit(games);
     }
 
-    /// <summary>
-    /// Of games that belong into another merged database, those that came here from their source before.
-    /// </summary>
-    public List<Game> FindMoved(List<Game> games)
-    {
-        List<Game> moved = [];
-        InTransaction(
-            isWriting: false,
-            () => moved = games.FindAll(game => _ledger.Find(game.Key)?.Origin == _source.Origin)
-        );
-        foreach (var game in moved)
-            game.IsRemovedElsewhere |= !_ledger.IsPresent(game.Key);
-        return moved.FindAll(game => !game.IsRemovedElsewhere);
-    }
-
     /// <summary>Deletes a game that is in another merged database now.</summary>
-    /// <returns>False if it stays, because the application has changed it or other rows may have its number.</returns>
+    /// <returns>False if it stays, because the application has changed it meanwhile.</returns>
     public bool Withdraw(Game game)
     {
         var isWithdrawn = false;
@@ -166,24 +174,21 @@ internal sealed class MergedDatabase
             !_isPlan,
             () =>
             {
-                var isReferenced = _map.Target.Tables.Any(table =>
-                    table.Numbers.Count(of => of == 0) > (table.Parent == 0 || table == _map.Target.Tables[0] ? 1 : 0)
+                if (_reader.Read([game.Key]) is not [{ } ours])
+                    return;
+                var merge = new ThreeWayMerge(
+                    _map,
+                    ours,
+                    game,
+                    _ledger.ReadFingerprint(game.Key),
+                    Succession.Replacement
                 );
-                if (
-                    isReferenced
-                    || _reader.Read([game.Key]) is not [{ } ours]
-                    || new ThreeWayMerge(
-                        _map,
-                        ours,
-                        game,
-                        _ledger.ReadFingerprint(game.Key),
-                        Succession.Correction
-                    ).IsEdited
-                )
+                if (merge.IsEdited)
                     return;
                 isWithdrawn = true;
                 if (_isPlan)
                     return;
+                KeepOverwritten(game, merge, game.Former!.Origin == _source.Origin);
                 new GameWriter(_connection, _map).Delete(ours);
                 _ledger.Remove(game.Key);
                 Growth--;
@@ -265,7 +270,9 @@ internal sealed class MergedDatabase
         foreach (var game in games)
         {
             game.End(GameOutcome.Unchanged);
-            var (entry, isPresent) = (_ledger.Find(game.Key), _ledger.IsPresent(game.Key));
+            var isUnknown = _history.Keys?.MayHave(game.Key) == false;
+            _history.Keys?.Add(game.Key);
+            var (entry, isPresent) = isUnknown ? default : (_ledger.Find(game.Key), _ledger.IsPresent(game.Key));
             if (entry is null && !isPresent)
                 DecideNew(game, added);
             else
@@ -278,6 +285,8 @@ internal sealed class MergedDatabase
             writer.Insert(added);
             _arena.Clear();
             _ledger.Add(added, _source.Origin, _arena);
+            foreach (var game in added.Where(game => game.Former is not null))
+                Record(game, Succeed(game.Former!, game), isBase: false);
             CheckGenerated(added, isNew: true);
         }
         if (changed.Count > 0)
@@ -288,8 +297,6 @@ internal sealed class MergedDatabase
 
     private void DecideNew(Game game, List<Game> added)
     {
-        if (game.IsRemovedElsewhere)
-            return;
         if (_hasEarlierGames && _history.Earlier!.HasMerged(game))
         {
             HasNewRemovals = true;
@@ -320,11 +327,22 @@ internal sealed class MergedDatabase
         // A database that was renamed takes the place of its former self.
         var next = _source.Exists(entry.First) ? entry : entry with { First = _source.Origin };
         game.IsDuplicate = next.First != _source.Origin;
+        game.IsMerged = !game.IsDuplicate;
         var differs = isPresent && entry.Hash != game.Hash;
-        if (differs && FindSuccession(game, entry) is { } succession)
+        if (entry.Hash != game.Hash && FindSuccession(game, entry) is { } succession)
         {
-            changed.Add((game, next, succession));
-            return;
+            var merged = _ledger.ReadFingerprint(game.Key);
+            if (merged is not null && ReusedKey.IsOtherGame(game, _source.Tree, merged))
+            {
+                game.IsMerged = false;
+                game.End(game.IsAccepted ? GameOutcome.Refused : GameOutcome.Excluded, Reused);
+                return;
+            }
+            if (isPresent)
+            {
+                changed.Add((game, next, succession));
+                return;
+            }
         }
         if (!game.IsAccepted && entry.Origin != _source.Origin)
         {
@@ -340,7 +358,7 @@ internal sealed class MergedDatabase
             Record(game, next, isBase: false);
     }
 
-    // Null if the merged recording stays.
+    // Null if there is nothing to compare.
     private Succession? FindSuccession(Game game, LedgerEntry entry)
     {
         if (entry.Hash is not { } merged)
@@ -354,7 +372,7 @@ internal sealed class MergedDatabase
             return null;
         var order = _source.IsEarlier ? game.Size.CompareRows(entry.Size) : game.Size.Compare(entry.Size);
         if (order != 0 || _source.IsEarlier)
-            return order > 0 ? Succession.Replacement : null;
+            return order > 0 ? Succession.Replacement : Succession.Lesser;
         return _source.Exists(entry.Origin) ? Succession.Rival : Succession.Replacement;
     }
 
@@ -428,15 +446,19 @@ internal sealed class MergedDatabase
 
     private void Update(Game game, LedgerEntry entry, ThreeWayMerge merge, Succession succession, GameWriter writer)
     {
+        if (succession == Succession.Lesser || (succession == Succession.Rival && merge.Changes.Count == 0))
+        {
+            if (!_isPlan && !_source.IsEarlier)
+                KeepContradicting(game, merge, merge.Changes.Concat(merge.Conflicts));
+            Record(game, entry.WithOther(game.Hash), isBase: false);
+            return;
+        }
         if (succession == Succession.Rival)
         {
-            if (merge.Changes.Count == 0)
-                Record(game, entry.WithOther(game.Hash), isBase: false);
-            else
-                game.End(
-                    GameOutcome.Refused,
-                    "it was merged from another database, as complete but with other values; exclude the database that is wrong"
-                );
+            game.End(
+                GameOutcome.Refused,
+                "it was merged from another database, as complete but with other values; exclude the database that is wrong"
+            );
             return;
         }
         var isCorrection = succession == Succession.Correction;
@@ -451,14 +473,25 @@ internal sealed class MergedDatabase
                 Record(game, entry with { IsDoubted = true }, isBase: false);
             return;
         }
-        // A source that was restored or cleaned up must not shorten a game.
+        if (isCorrection && entry.Others.Contains(game.Hash) && merge.Changes.Exists(change => change.Ours >= 0))
+        {
+            game.End(GameOutcome.Refused, Reverted);
+            return;
+        }
         if (merge.Shortened is { } table)
         {
-            if (merge.Changes.Count > 0)
-                game.End(
-                    game.IsAccepted ? GameOutcome.Refused : GameOutcome.Excluded,
-                    $"it has changed and lost rows in {table}; delete them in the merged database to accept that"
-                );
+            game.End(
+                game.IsAccepted ? GameOutcome.Refused : GameOutcome.Excluded,
+                $"it has lost its last rows in {table}; delete them in the merged database to accept that"
+            );
+            return;
+        }
+        if (game.IsMisplaced && succession is Succession.Correction or Succession.Replacement)
+        {
+            // The game stays whole in one place, because edits and references cannot move with it.
+            var canLeave = !merge.IsEdited && !AreGamesReferenced;
+            game.End(canLeave ? GameOutcome.Leaving : GameOutcome.Refused, canLeave ? null : Immovable);
+            game.Former = entry.WithOther(entry.Hash);
             return;
         }
         if ((_map.FindObstacle(game) ?? (merge.Changes.Count > 0 ? game.Obstacle : null)) is { } obstacle)
@@ -468,19 +501,56 @@ internal sealed class MergedDatabase
         }
         game.End(merge.Changes.Count > 0 ? GameOutcome.Updated : GameOutcome.Unchanged);
         if (!_isPlan)
+        {
+            KeepOverwritten(game, merge, succession != Succession.Replacement);
+            KeepContradicting(game, merge, merge.Conflicts);
             writer.Apply(game, merge);
+        }
         var size = isCorrection && game.Size.CompareRows(entry.Size) < 0 ? entry.Size : game.Size;
-        Record(
-            game,
-            entry.WithOther(entry.Hash) with
+        Record(game, Succeed(entry.WithOther(entry.Hash), game) with { Size = size }, isBase: true);
+    }
+
+    private LedgerEntry Succeed(LedgerEntry entry, Game game) =>
+        entry with
+        {
+            Origin = _source.Origin,
+            Hash = game.Hash,
+            Size = game.Size,
+            IsDoubted = false,
+        };
+
+    private void KeepOverwritten(Game game, ThreeWayMerge merge, bool isCorrection)
+    {
+        foreach (var (at, row, theirs, columns) in merge.Changes.Where(change => change.Ours >= 0))
+        {
+            var table = _map.Target.Tables[at];
+            foreach (var column in theirs < 0 ? table.Content : columns)
             {
-                Origin = _source.Origin,
-                Hash = game.Hash,
-                Size = size,
-                IsDoubted = false,
-            },
-            isBase: true
-        );
+                var value = merge.Ours.Row(at, row)[column];
+                if (theirs >= 0 && value.Hash == _map.SourceDefaultOf(at, column).Hash)
+                    continue;
+                var cause =
+                    !isCorrection ? Displacement.Replaced
+                    : theirs < 0 || merge.ValueOf(at, theirs, column).IsNull ? Displacement.Deleted
+                    : Displacement.Corrected;
+                _replaced.Add(game.Key, table.Shape, row, column, value, cause);
+            }
+        }
+    }
+
+    // Values of a recording that are not merged.
+    private void KeepContradicting(Game game, ThreeWayMerge merge, IEnumerable<RowChange> changes)
+    {
+        foreach (var (at, ours, row, columns) in changes.Where(change => change.Theirs >= 0))
+        {
+            var table = _map.Target.Tables[at];
+            foreach (var column in (ours < 0 ? table.Content : columns).Where(one => _map.SourceColumns[at][one] >= 0))
+            {
+                var value = merge.ValueOf(at, row, column);
+                if (value.Hash != _map.SourceDefaultOf(at, column).Hash)
+                    _replaced.Add(game.Key, table.Shape, row, column, value, Displacement.Contradicted);
+            }
+        }
     }
 
     private void Record(Game game, LedgerEntry entry, bool isBase)

@@ -301,6 +301,15 @@ internal sealed class SharedRows(Connection connection, ColumnMap map, SourceDat
             return true;
         var shape = map.Target.Tables[map.Tables[table]].Shape;
         var set = string.Join(", ", updated.Select(column => $"{Quote(map.TargetColumn(table, column)!.Name)} = ?"));
+        foreach (var column in isPlan ? [] : updated)
+            new ReplacedValues(connection).Add(
+                where[0].Value,
+                member.Shape,
+                0,
+                column,
+                ours[column],
+                row[column].IsNull ? Displacement.Deleted : Displacement.Corrected
+            );
         if (isPlan)
             CountUnmerged(table, "they have changed");
         else

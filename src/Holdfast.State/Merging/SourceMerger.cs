@@ -79,6 +79,8 @@ internal sealed class SourceMerger(
             Merge(source.Read(1, _deferred.Count));
         }
         Dispose();
+        foreach (var rows in targets.KeepMetadata(source, Targets))
+            LeftOut[rows.Table] = rows;
     }
 
     public void Dispose()
@@ -131,26 +133,33 @@ internal sealed class SourceMerger(
     {
         Beat();
         // A change of a column in the name moves a game. It is added first, so that it is never missing.
-        var moved = new List<(string From, List<Game> Games)>();
-        foreach (var other in note?.Targets.Where(other => other != name) ?? [])
-            Write(other, [], merged => moved.Add((other, merged.FindMoved(games))));
-        var isWritten = Write(name, games, merged => merged.Merge(games));
-        if (!isWritten)
+        var leaving = new List<(string From, Game Game)>();
+        foreach (var (other, found) in targets.FindElsewhere(name, games, note?.Targets ?? []))
+        {
+            var isCompared = false;
+            found.ForEach(game => game.IsMisplaced = true);
+            Game.Borrow(found, () => isCompared = Write(other, found, merged => merged.Merge(found)));
+            found.ForEach(game => game.IsMisplaced = false);
+            var staying = found.FindAll(game => !isCompared || game.Outcome != GameOutcome.Leaving);
+            leaving.AddRange(found.Except(staying).Select(game => (other, game)));
+            games = [.. games.Except(staying)];
+            if (!isCompared)
+                continue;
+            Targets.Add(other);
+            staying.ForEach(Count);
+        }
+        if (games.Count == 0 || !Write(name, games, merged => merged.Merge(games)))
             return;
         Targets.Add(name);
-        foreach (var (from, some) in moved)
-        foreach (var game in some.Where(game => game.Outcome <= GameOutcome.Updated))
-            Write(from, [], merged => Withdraw(game, merged, from));
+        foreach (var (from, game) in leaving.Where(one => one.Game.Outcome <= GameOutcome.Updated))
+            Write(from, [], merged => Withdraw(game, merged));
         games.ForEach(Count);
     }
 
-    private static void Withdraw(Game game, MergedDatabase merged, string name)
+    private static void Withdraw(Game game, MergedDatabase merged)
     {
         if (!merged.Withdraw(game))
-            game.End(
-                GameOutcome.Refused,
-                $"an earlier state of it stays in {name}, where it was edited or is referred to; delete it there"
-            );
+            game.End(GameOutcome.Refused, MergedDatabase.Immovable);
     }
 
     // Returns false if the games are rejected or waiting instead.
@@ -187,7 +196,11 @@ internal sealed class SourceMerger(
             Close(_open.Keys.First());
         var connection = targets.Open(name);
         _open[name] = (connection, null, null);
-        var here = history with { LastEntry = targets.Notes.GetValueOrDefault(name)?.LastEntry ?? 0 };
+        var here = history with
+        {
+            LastEntry = targets.Notes.GetValueOrDefault(name)?.LastEntry ?? 0,
+            Keys = targets.IsNew(name) ? targets.Added : null,
+        };
         var (merged, conflict) = MergedDatabase.Open(connection, source, rule, here, IsPlan, NewId);
         return _open[name] = (connection, merged, conflict);
     }
@@ -219,7 +232,9 @@ internal sealed class SourceMerger(
             Rejected.Remove(key);
         else
             Rejected[key] =
-                game.Outcome == GameOutcome.Excluded ? ByRule(key) : new Rejection(key.Text, game.Reason!, false);
+                game.Outcome == GameOutcome.Excluded
+                    ? ByRule(key)
+                    : new Rejection(key.Text, game.Reason!, false) { IsMerged = game.IsMerged };
         if (game.Outcome == GameOutcome.Deferred)
             _deferred.Add(key);
     }

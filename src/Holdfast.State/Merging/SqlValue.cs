@@ -52,6 +52,9 @@ internal readonly unsafe struct SqlValue
 
     public bool IsNull => Type == SqlType.Null;
 
+    /// <summary>Whether it is 0.0, which has the <see cref="Hash"/> of the integer 0.</summary>
+    public bool IsRealZero => Type == SqlType.Real && Number == 0;
+
     public ReadOnlySpan<byte> Bytes => new((void*)Number, _length);
 
     public static SqlValue Of(long number) => new(SqlType.Integer, number, 0, Mix((ulong)number + Golden));

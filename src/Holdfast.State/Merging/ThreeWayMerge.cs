@@ -12,6 +12,9 @@ internal enum Succession
     /// <summary>It is another one that is just as complete, so nothing tells which is right.</summary>
     Rival,
 
+    /// <summary>It is another one that is less complete, or an earlier state. It changes nothing.</summary>
+    Lesser,
+
     /// <summary>What was merged is not known, and this has no more rows than the merged game.</summary>
     Unknown,
 
@@ -60,10 +63,13 @@ internal sealed class ThreeWayMerge
 
     public List<RowChange> Changes { get; } = [];
 
+    /// <summary>Rows that both sides have added with other values. Ours stay.</summary>
+    public List<RowChange> Conflicts { get; } = [];
+
     /// <summary>Whether the application has changed the game.</summary>
     public bool IsEdited { get; private set; }
 
-    /// <summary>A table in which a correction lacks some, but not all, of the merged rows; null for none.</summary>
+    /// <summary>A table in which a correction lacks the last rows, as an older copy would; null for none.</summary>
     public string? Shortened { get; private set; }
 
     /// <summary>
@@ -111,14 +117,20 @@ internal sealed class ThreeWayMerge
             identity ?? [.. Enumerable.Range(0, columns.Length)]
         );
         foreach (var (i, other) in same.Index().Where(one => one.Item >= 0))
-            aligned.OursOfTheirs[theirNew[i]] = ourNew[other];
+        {
+            var (ourRow, theirRow) = (ourNew[other], theirNew[i]);
+            aligned.OursOfTheirs[theirRow] = ourRow;
+            int[] differing = [.. columns.Where((_, n) => plainOurs[ourRow][n] != plainTheirs[theirRow][n])];
+            if (differing.Length > 0)
+                Conflicts.Add(new RowChange(at, ourRow, theirRow, differing));
+        }
         return aligned;
     }
 
     private static List<uint[]> Hashes(int count, Func<int, uint[]> row) => [.. Enumerable.Range(0, count).Select(row)];
 
-    // A column that a source lacks has its default.
-    private SqlValue ValueOf(int table, int row, int column) =>
+    /// <summary>A value of their game. A column that a source lacks has its default.</summary>
+    public SqlValue ValueOf(int table, int row, int column) =>
         _map.SourceColumns[table][column] is >= 0 and var own
             ? _theirs.Row(_map.SourceTables[table], row)[own]
             : _map.DefaultOf(table, column);
@@ -183,7 +195,11 @@ internal sealed class ThreeWayMerge
         )
             Changes.AddRange(lost);
         else if (_succession == Succession.Correction && table.Theirs.Count > 0 && lost.Count > 0)
-            Shortened ??= _map.Target.Tables[at].Shape.Name;
+        {
+            if (table.InTheirs[^1] < 0)
+                Shortened ??= _map.Target.Tables[at].Shape.Name;
+            Changes.AddRange(lost);
+        }
         if (_succession != Succession.Unknown || table.Ours.Count == 0)
             Changes.AddRange(
                 Enumerable
@@ -212,10 +228,12 @@ internal sealed class ThreeWayMerge
             // Deleting a row is no edit of the references to it.
             if (Ours.Row(at, ourRow)[column].Type == SqlType.Dangling)
                 ours = before;
-            if (ours != before || theirs == before || _map.SourceColumns[at][column] < 0)
+            if (ours != before || _map.SourceColumns[at][column] < 0)
+                continue;
+            if (theirs == before && Ours.Row(at, ourRow)[column].IsRealZero == ValueOf(at, theirRow, column).IsRealZero)
                 continue;
             if (
-                _succession is Succession.Correction or Succession.Replacement or Succession.Rival
+                _succession is not (Succession.Unknown or Succession.UnknownAndLonger)
                 || IsBetter(_map.SourceDefaultOf(at, column).ShortHash)
             )
                 updated.Add(column);

@@ -71,10 +71,8 @@ internal sealed class MergeBalance(MergeRecord? before, TimeProvider time)
         var (path, isMerged) = (report.Database!.Value, report.Problem is null || report.IsForeign);
         var known = Find(path);
         var hasRows = !report.IsOther && !report.IsForeign;
-        var since =
-            hasRows ? report.Since
-            : known is { IsOther: true } ? known.Modified
-            : report.Modified;
+        // Nothing in a database proves that it has all games of the versions before it, so each is read.
+        var since = !hasRows && known is { IsOther: true } ? known.Modified : report.Modified;
         MergedSpan[] spans =
         [
             .. (known?.Merged ?? []).Where(span => !isMerged || span.From < since || span.Until > report.Modified),
@@ -88,49 +86,21 @@ internal sealed class MergeBalance(MergeRecord? before, TimeProvider time)
             IsOther = !hasRows,
             IsOpen = !isMerged || report.Refused > 0,
             Duplicates = report.Duplicates,
-            Rejected = report.Rejected,
+            Rejected = report.Rejected - report.RejectedChanges,
         };
         if (!isMerged)
             Wait(path, isCopy, report.Waiting, report.Problem!);
     }
 
-    /// <summary>Notes that versions exist, and returns those that need merging.</summary>
-    /// <param name="directory">The directory of the copy.</param>
-    /// <param name="versions">Its versions, by path and then age, the oldest first.</param>
-    /// <param name="files">The files of the store around it, by their paths.</param>
-    public List<TrashedVersion> FindUnmerged(
-        string directory,
-        List<TrashedVersion> versions,
-        ILookup<TreePath, Entry> files
-    )
-    {
-        var unmerged = new List<TrashedVersion>();
-        for (var i = 0; i < versions.Count; i++)
-        {
-            var (version, path) = (versions[i], MergeRecord.PathIn(directory, versions[i].Path));
-            var isLast = i + 1 == versions.Count || versions[i + 1].Path != version.Path;
-            var next = isLast ? files[path].FirstOrDefault() : versions[i + 1].Was;
-            if (!HasVersion(path, version.Was!.Mtime, hasShrunk: next?.Size < version.Was.Size))
-                unmerged.Add(version);
-        }
-        return unmerged;
-    }
-
     /// <summary>Notes that a version exists.</summary>
-    /// <param name="path">The file.</param>
-    /// <param name="modified">When the version was last modified.</param>
-    /// <param name="hasShrunk">Whether the next state of the file is smaller.</param>
     /// <returns>Whether it needs no merging.</returns>
-    public bool HasVersion(TreePath path, long modified, bool hasShrunk = false)
+    public bool HasVersion(TreePath path, long modified)
     {
         var key = MergeRecord.KeyOf(path);
         _versions.TryAdd(key, []);
         _versions[key].Add(modified);
         if (!_files.ContainsKey(key) && Find(path) is { } gone)
             _files[key] = gone with { Duplicates = 0, Rejected = 0 };
-        // A database that was rolled back passes for a grown one if it has the newest game of the last run.
-        if (hasShrunk && modified > _known.GetValueOrDefault(key)?.Modified)
-            return false;
         return Find(path)?.Covers(modified) == true;
     }
 

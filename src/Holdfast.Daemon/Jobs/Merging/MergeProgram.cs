@@ -122,7 +122,7 @@ public static class MergeProgram
         Refused = result.Rejected.Count(row => !row.IsByRule),
         Waiting = result.Waiting,
         LeftOut = [.. result.LeftOut.Select(rows => (rows.Table, rows.Rows, rows.Reason))],
-        Since = result.Since,
+        RejectedChanges = result.Rejected.Count(row => row.IsMerged),
         IsOther = result.IsOther,
         Problem = result.Problem,
     };
@@ -133,6 +133,8 @@ public static class MergeProgram
         Temporary = merged.Temporary,
         Rows = merged.Rows,
         Removed = merged.Removed,
+        Displaced = merged.Replaced.All,
+        Doubtful = merged.Replaced.Doubtful,
         Table = merged.Empty?.Table,
         Empty = merged.Empty?.Count ?? 0,
         Checked = merged.Empty?.Checked ?? 0,

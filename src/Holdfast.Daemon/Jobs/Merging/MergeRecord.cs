@@ -14,7 +14,7 @@ internal sealed record MergedSpan(long From, long Until);
 /// <summary>A file that may be a database, as the last run left it.</summary>
 /// <param name="Place">The store that it was read from, or the directory of the copy that was fetched.</param>
 /// <param name="Modified">When it was last modified.</param>
-/// <param name="Merged">Its versions that need no merging: they were merged, or a later state of them was.</param>
+/// <param name="Merged">Its versions that need no merging: they were read, or have nothing to merge.</param>
 internal sealed record FileRecord(string Place, long Modified, IReadOnlyList<MergedSpan> Merged)
 {
     public bool IsOther { get; init; }
@@ -176,7 +176,8 @@ internal sealed record MergeRecord(
             Job = job.Name,
             Table = RuleOf(job).Table,
             Counted = Counted,
-            Seen = Merged + duplicates + rejected + Removed + waiting,
+            // The keys of merged rows are counted apart from the merged databases, so rows that these lose are missed.
+            Seen = Math.Max(Most, Merged + Removed) + duplicates + rejected + waiting,
             Merged = Merged,
             Duplicates = duplicates,
             Rejected = rejected,

@@ -92,6 +92,15 @@ internal sealed class MergeSummary(IReadOnlyList<MergeReport> reports)
         }
     }
 
+    private static Finding DescribeDisplaced(MergeReport merged) => new(
+        merged.Doubtful > 0 ? "values-replaced" : "values-corrected",
+        merged.Doubtful > 0 ? Severity.Warning : Severity.Info,
+        TreePath.From(merged.Merged!),
+        merged.Doubtful > 0
+            ? $"has {HumanFormat.Of(merged.Doubtful, "value")} that a source deleted or another recording contradicts"
+            : $"has {HumanFormat.Of(merged.Displaced, "earlier value")} that sources have corrected",
+        "see its table holdfast_replaced, and delete the rows there that you do not need");
+
     private static bool IsFailure(MergeReport report) => report is { Problem: not null, IsForeign: false };
 
     /// <summary>Merged databases in which more rows lack their content than applications can be writing just now.</summary>
@@ -104,6 +113,7 @@ internal sealed class MergeSummary(IReadOnlyList<MergeReport> reports)
     public IEnumerable<Finding> MergedFindings =>
     [
         .. IncompleteFindings,
+        .. Counted.Where(merged => merged.Displaced > 0).Select(DescribeDisplaced),
         .. Failed.Select(merged => new Finding(
             "merged-database", Severity.Error, TreePath.From(merged.Merged!), merged.Problem!,
             "correct the file, restore it from a copy, or move it away; the next run merges what the sources still have")),

@@ -14,7 +14,7 @@ namespace Holdfast.Daemon.Kinds.Consolidate;
 
 /// <summary>
 /// One run of a job that merges databases: those in local stores, then those that are only elsewhere in the cluster,
-/// then the versions of those that were replaced before they were merged.
+/// then the versions of copies that no run has read.
 /// </summary>
 internal sealed class MergeRun(
     HoldfastConfig config,
@@ -141,12 +141,7 @@ internal sealed class MergeRun(
         {
             string[] present = [.. listed.Select(one => one.Name).Where(name => name != _job.From)];
             await MergeAbsentAsync(share, present, cancellation);
-            var files = listed.ToDictionary(
-                one => one.Name,
-                one => one.Files.ToLookup(file => file.Path),
-                StringComparer.Ordinal
-            );
-            await MergeVersionsAsync(share, present, files, cancellation);
+            await MergeVersionsAsync(share, present, cancellation);
         }
         return _isPlan ? await PlanAsync(cancellation) : await EndAsync(names, cancellation);
     }
@@ -295,12 +290,7 @@ internal sealed class MergeRun(
         _balance.Reach(copy.Directory, began);
     }
 
-    private async Task MergeVersionsAsync(
-        string share,
-        string[] present,
-        Dictionary<string, ILookup<TreePath, Entry>> files,
-        CancellationToken cancellation
-    )
+    private async Task MergeVersionsAsync(string share, string[] present, CancellationToken cancellation)
     {
         foreach (var known in await state.Stores.ListAsync(cancellation))
         {
@@ -315,7 +305,7 @@ internal sealed class MergeRun(
                 .Where(version => MergeRecord.MayBeMerged(_job, version))
                 .ToListAsync(cancellation);
             var (directory, outer) = ($"{node}/{tree}", config.FindStore(name)!);
-            versions = _balance.FindUnmerged(directory, versions, files[name]);
+            versions.RemoveAll(one => _balance.HasVersion(MergeRecord.PathIn(directory, one.Path), one.Was!.Mtime));
             var copy = outer with
             {
                 Name = known.Name,

@@ -149,7 +149,7 @@ public sealed class MergedDatabaseTests : IDisposable
         Source("a.db", "DELETE FROM moves WHERE n = 2; UPDATE games SET checked = 'cut' WHERE game_id = '1'");
         _lab.Merge();
         Assert.StartsWith(
-            "a.db 1: it has changed and lost rows in moves",
+            "a.db 1: it has lost its last rows in moves",
             Assert.Single(_lab.Rejected),
             StringComparison.Ordinal
         );
@@ -441,6 +441,168 @@ public sealed class MergedDatabaseTests : IDisposable
 
         Assert.Equal((2, 0), (_lab.Merge().Replaced, _lab.Rejected.Count));
     }
+
+    [Theory]
+    [InlineData("a.db", 4, "hex", "")]
+    [InlineData("a.db", 4, "square", "")]
+    [InlineData("a.db", 4, "hex", "DELETE FROM games")]
+    [InlineData("b.db", 3, "hex", "")]
+    [InlineData("b.db", 4, "square", "")]
+    [InlineData("b.db", 6, "hex", "")]
+    public void Another_game_with_a_merged_key_is_refused_by_name(string file, int moves, string board, string edit)
+    {
+        _lab.Rule = _lab.Rule with { Into = MergedName.Parse("{board}.db") };
+        Source("a.db", GameOf("first", 4, "hex"));
+        _lab.Merge();
+        MergeFixture.Execute(_lab.To("hex.db"), edit);
+        var merged = _lab.Content();
+        File.Delete(_lab.From("a.db"));
+
+        Source(file, GameOf("second", moves, board));
+        _lab.Merge();
+
+        Assert.Matches("1: another game was merged with its key", Assert.Single(_lab.Rejected));
+        Assert.Equal(merged, _lab.Content());
+    }
+
+    [Fact]
+    public void New_scores_for_all_moves_of_a_game_are_a_correction_and_the_earlier_values_are_kept()
+    {
+        Source("a.db", GameOf("first", 4, "hex") + "UPDATE moves SET score = n");
+        _lab.Merge();
+
+        Source("a.db", "UPDATE games SET checked = 'again'; UPDATE moves SET score = n + 0.5");
+
+        Assert.Equal((1, 0), (_lab.Merge().Replaced, _lab.Rejected.Count));
+        Assert.Equal(
+            ["checked first corrected", .. Enumerable.Range(1, 4).Select(n => $"score {n}.0 corrected")],
+            Replaced()
+        );
+    }
+
+    [Theory]
+    [InlineData(3, "move b contradicted")]
+    [InlineData(5, "move first2 replaced")]
+    public void Of_two_recordings_that_contradict_each_other_no_value_is_lost(int moves, string kept)
+    {
+        Source("a.db", GameOf("first", 4, "hex"));
+        _lab.Merge();
+
+        Source("b.db", GameOf("first", moves, "hex") + "UPDATE moves SET move = 'b' WHERE n = 2");
+        _lab.Merge();
+        File.Delete(_lab.Notes("notes.db"));
+        _lab.Merge();
+
+        Assert.Equal([kept], Replaced());
+    }
+
+    [Fact]
+    public void A_row_that_a_source_deletes_from_the_middle_of_a_game_is_deleted_and_its_values_are_kept()
+    {
+        Source("a.db", GameOf("first", 3, "hex"));
+        _lab.Merge();
+
+        Source("a.db", "DELETE FROM moves WHERE n = 2");
+        _lab.Merge();
+
+        Assert.Equal(["1", "3"], Query("SELECT n FROM moves ORDER BY 1"));
+        Assert.Equal(["move first2 deleted", "n 2 deleted"], Replaced());
+    }
+
+    [Theory]
+    [InlineData("checked = 'passed'")]
+    [InlineData("checked = 'passed', board = 'square'")]
+    public void An_older_copy_that_lacks_no_game_sets_no_value_back(string change)
+    {
+        _lab.Rule = _lab.Rule with { Into = MergedName.Parse("{board}.db") };
+        Source("a.db", TwoGames);
+        _lab.Merge();
+        File.Copy(_lab.From("a.db"), _lab.Notes("older"));
+        Source("a.db", $"UPDATE games SET {change} WHERE game_id = '1'");
+        _lab.Merge();
+        var merged = _lab.Content();
+
+        File.Move(_lab.Notes("older"), _lab.From("a.db"), overwrite: true);
+        _lab.Merge();
+
+        Assert.Matches("^a.db 1: .*older copy", Assert.Single(_lab.Rejected));
+        Assert.Equal(merged, _lab.Content());
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void An_edited_game_whose_board_is_corrected_stays_in_one_merged_database(bool areNotesLost)
+    {
+        _lab.Rule = _lab.Rule with { Into = MergedName.Parse("{board}.db") };
+        Source("a.db", TwoGames);
+        _lab.Merge();
+        MergeFixture.Execute(_lab.To("hex.db"), "UPDATE games SET checked = 'failed' WHERE game_id = '1'");
+        if (areNotesLost)
+            File.Delete(_lab.Notes("notes.db"));
+
+        Source("a.db", "UPDATE games SET board = 'square'");
+        _lab.Merge();
+
+        Assert.Equal(new Dictionary<string, long> { ["hex.db"] = 1, ["square.db"] = 1 }, _lab.Rows);
+        Assert.Matches("^a.db 1: it belongs into another", Assert.Single(_lab.Rejected));
+    }
+
+    [Theory]
+    [InlineData("")]
+    [InlineData("INSERT INTO games (game_id) VALUES ('3')")]
+    public void A_table_that_was_dropped_is_reported_until_it_exists_again(string played)
+    {
+        Source("a.db", TwoGames);
+        _lab.Merge();
+        Merged("ALTER TABLE moves RENAME TO plies");
+
+        Source("a.db", played);
+        _lab.Merge();
+        Assert.StartsWith("has lost its table moves", _lab.FailedTargets["all.db"], StringComparison.Ordinal);
+        Merged("ALTER TABLE plies RENAME TO moves");
+        _lab.Merge();
+
+        Assert.Empty(_lab.FailedTargets);
+    }
+
+    [Fact]
+    public void Rows_of_a_metadata_table_count_as_merged_only_when_a_merged_database_keeps_them()
+    {
+        Source("a.db", $"{TwoGames} CREATE TABLE settings (name, value); INSERT INTO settings VALUES ('seed', 1)");
+        _lab.Merge();
+        Source("a.db", "UPDATE settings SET value = 2");
+
+        _lab.Merge(isPlan: true);
+        Assert.Equal("settings", Assert.Single(_lab.Results["a.db"].LeftOut).Table);
+        _lab.Merge();
+        File.Delete(_lab.Notes("notes.db"));
+        _lab.Merge(isPlan: true);
+
+        Assert.Empty(_lab.Results["a.db"].LeftOut);
+        Assert.Equal(["1", "2"], Query("SELECT value FROM holdfast_metadata WHERE column = 'value' ORDER BY 1"));
+    }
+
+    [Fact]
+    public void A_change_from_an_integer_zero_to_a_real_one_arrives()
+    {
+        Source("a.db", "CREATE TABLE games (game_id TEXT PRIMARY KEY, score); INSERT INTO games VALUES ('1', 0)");
+        _lab.Merge();
+
+        Source("a.db", "UPDATE games SET score = 0.0");
+        _lab.Merge();
+
+        Assert.Equal(["real"], Query("SELECT typeof(score) FROM games"));
+    }
+
+    private static string GameOf(string name, int moves, string board) =>
+        $"{Schema} INSERT INTO games VALUES ('1', '{board}', '{name}');"
+        + string.Concat(
+            Enumerable.Range(1, moves).Select(n => $"INSERT INTO moves VALUES ('1', {n}, '{name}{n}', NULL);")
+        );
+
+    private IReadOnlyList<string> Replaced() =>
+        Query("SELECT column || ' ' || value || ' ' || kind FROM holdfast_replaced ORDER BY 1");
 
     private void Source(string name, string sql) => MergeFixture.Execute(_lab.From(name), sql);
 

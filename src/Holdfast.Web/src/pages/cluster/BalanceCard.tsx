@@ -11,6 +11,8 @@ import css from "./BalanceCard.module.css";
 /** What became of all rows that a merging job has seen, and which machines have rows that wait. */
 export function BalanceCard({ balance }: { readonly balance: ClusterBalance }): ReactNode {
   const { job, table, counted, machines } = balance;
+  const missing =
+    balance.seen - balance.merged - balance.duplicates - balance.rejected - balance.removed - balance.waiting;
   const terms = [
     [`${table} seen`, balance.seen],
     ["= merged", balance.merged],
@@ -18,6 +20,7 @@ export function BalanceCard({ balance }: { readonly balance: ClusterBalance }): 
     ["+ rejected", balance.rejected],
     ["+ removed by the application", balance.removed],
     ["+ waiting", balance.waiting],
+    ...(missing > 0 ? [["+ missing", missing] as const] : []),
   ] as const;
   const age = (
     <span className={layout.faint}>

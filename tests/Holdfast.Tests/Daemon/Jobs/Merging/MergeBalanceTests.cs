@@ -34,91 +34,61 @@ public sealed class MergeBalanceTests
     }
 
     [Fact]
-    public void Only_versions_between_the_last_run_and_a_replacement_need_merging()
+    public void Each_version_needs_merging_until_it_was_read_without_a_problem()
     {
-        var first = Run(
-            null,
-            balance =>
-                balance.Add(
-                    "copies",
-                    new MergeReport
-                    {
-                        Database = Database,
-                        Since = 10,
-                        Modified = 20,
-                    },
-                    isCopy: true
-                )
-        );
-
-        var second = new MergeBalance(first, _time);
-        second.Add(
-            "copies",
-            new MergeReport
-            {
-                Database = Database,
-                Since = 40,
-                Modified = 50,
-            },
-            isCopy: true
-        );
-
-        Assert.Equal(
-            [true, false, true],
-            ((long[])[15, 30, 45]).Select(modified => second.HasVersion(Database, modified))
-        );
-    }
-
-    [Fact]
-    public void A_version_that_a_smaller_database_replaced_is_merged_once_although_the_database_seems_to_have_grown()
-    {
-        var report = new MergeReport
-        {
-            Database = Database,
-            Since = 10,
-            Modified = 20,
-        };
+        var report = new MergeReport { Database = Database, Modified = 20 };
         var record = Run(null, balance => balance.Add("copies", report, isCopy: true));
-        var now = new Entry
-        {
-            Path = Database,
-            Kind = EntryKind.File,
-            Size = 6000,
-            Mtime = 50,
-        };
-        List<TrashedVersion> versions = [Version(20, 5000), Version(30, 7000), Version(40, 9000)];
-        var unmerged = new List<long>();
+        var read = new List<long>();
 
-        for (var run = 0; run < 2; run++)
+        foreach (var problem in (string?[])["is locked", null, null])
             record = Run(
                 record,
                 balance =>
                 {
-                    balance.Add("copies", report with { Modified = now.Mtime }, isCopy: true);
-                    var found = balance.FindUnmerged(
-                        "spot.0123abcd/games",
-                        versions,
-                        Enumerable.Repeat(now, 1).ToLookup(file => file.Path)
-                    );
-                    unmerged.AddRange(found.Select(version => version.Was!.Mtime));
+                    balance.Add("copies", report with { Modified = 50 }, isCopy: true);
+                    foreach (var time in ((long[])[20, 30]).Where(time => !balance.HasVersion(Database, time)))
+                    {
+                        read.Add(time);
+                        balance.AddVersion(new FetchedFile(Database, time, true), report with { Problem = problem });
+                    }
                 }
             );
 
-        Assert.Equal(40, Assert.Single(unmerged));
+        Assert.Equal([30, 30], read);
+    }
 
-        TrashedVersion Version(long modified, long size) =>
-            new(
-                "run",
-                modified,
-                TreePath.From("a.db"),
-                TreePath.From("kept"),
-                now with
-                {
-                    Mtime = modified,
-                    Size = size,
-                },
-                default
-            );
+    [Fact]
+    public void A_merged_game_whose_change_is_rejected_counts_once()
+    {
+        var report = new MergeReport
+        {
+            Database = Database,
+            Rejected = 3,
+            RejectedChanges = 2,
+        };
+
+        var record = Run(null, balance => balance.Add("copies", MergeReport.Read(report.Write()), isCopy: true));
+
+        Assert.Equal(1, record.Files.Values.Sum(file => file.Rejected));
+    }
+
+    [Theory]
+    [InlineData(0, Severity.Info)]
+    [InlineData(1, Severity.Warning)]
+    public void Overwritten_values_give_a_finding(long doubtful, Severity severity)
+    {
+        var report = new MergeReport
+        {
+            Merged = "all.db",
+            Rows = 1,
+            Displaced = 2,
+            Doubtful = doubtful,
+        };
+
+        Assert.Equal(
+            severity,
+            Assert.Single(new MergeSummary([MergeReport.Read(report.Write())]).MergedFindings).Severity
+        );
     }
 
     [Fact]

@@ -1,0 +1,64 @@
+namespace Holdfast.State.Merging;
+
+/// <summary>Tells another game with the same key from another state or recording of the merged one.</summary>
+internal static class ReusedKey
+{
+    // Fewer different values can be placeholders that are filled in later.
+    private const int MinVariety = 3;
+
+    /// <summary>
+    /// A correction changes some rows, or one kind of value. Another game has mostly other values in a varied column,
+    /// differs in a second table too, and shares no column of varied text, such as the moves, with the merged one.
+    /// </summary>
+    public static bool IsOtherGame(
+        Game game,
+        TableTree tree,
+        List<(string Table, string[] Columns, List<uint[]> Rows)> merged
+    )
+    {
+        var (differing, isVaried) = (new HashSet<int>(), false);
+        foreach (var (name, columns, rows) in merged)
+        {
+            if (tree.IndexOf(name) is not (>= 0 and var at) || at >= tree.Members)
+                continue;
+            var table = tree.Tables[at];
+            var places = Array.ConvertAll(columns, table.Shape.IndexOf);
+            int[] identity = [.. Enumerable.Range(0, places.Length).Where(i => table.Identity.Contains(places[i]))];
+            var theirs = new List<uint[]>();
+            for (var row = 0; row < game.Count(at); row++)
+                theirs.Add(Array.ConvertAll(places, place => place < 0 ? 0 : game.Row(at, row)[place].ShortHash));
+            foreach (var (i, place) in places.Index())
+            {
+                if (place < 0 || table.Numbers[place] >= 0 || identity.Contains(i) || theirs.Count == 0)
+                    continue;
+                var (before, after) = (ValuesOf(rows, i, identity), ValuesOf(theirs, i, identity));
+                var (fewer, common) = (Math.Min(before.Count, after.Count), before.Count(after.Contains));
+                var isDifferent = common * 2 < fewer;
+                var isSameText = common == fewer && game.Row(at, 0)[place].Type is SqlType.Text or SqlType.Blob;
+                if (!isDifferent && !isSameText)
+                    continue;
+                var variety = Math.Min(ValuesOf(rows, i, []).Count, ValuesOf(theirs, i, []).Count);
+                if (isSameText && variety >= MinVariety && variety * 2 > Math.Min(rows.Count, theirs.Count))
+                    return false;
+                if (isDifferent)
+                    differing.Add(at);
+                isVaried |= isDifferent && variety >= MinVariety;
+            }
+        }
+        return isVaried && differing.Count > 1;
+    }
+
+    // The values of a column other than NULL, each combined with the key of its row.
+    private static HashSet<ulong> ValuesOf(List<uint[]> rows, int column, int[] identity)
+    {
+        var values = new HashSet<ulong>();
+        foreach (var row in rows.Where(row => row[column] != 0))
+        {
+            ulong hash = row[column];
+            foreach (var part in identity)
+                hash = SqlValue.Mix(hash) + row[part];
+            values.Add(hash);
+        }
+        return values;
+    }
+}
