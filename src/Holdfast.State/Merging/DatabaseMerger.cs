@@ -11,6 +11,7 @@ namespace Holdfast.State.Merging;
 /// </summary>
 public sealed class DatabaseMerger : IDisposable
 {
+    private const long MaxGarbage = 16 << 20;
     private static readonly TimeSpan BetweenChecks = TimeSpan.FromDays(1);
     private readonly MergeRule _rule;
     private readonly MergePlaces _places;
@@ -22,6 +23,7 @@ public sealed class DatabaseMerger : IDisposable
     private readonly MergeTargets _targets;
     private readonly List<Reference> _links = [];
     private HashSet<long>? _origins;
+    private long _allocated = GC.GetTotalAllocatedBytes();
 
     /// <summary>Prepares to merge.</summary>
     /// <param name="rule">What is merged.</param>
@@ -115,6 +117,12 @@ public sealed class DatabaseMerger : IDisposable
         ArgumentNullException.ThrowIfNull(source);
         var note = FindNote(source);
         var result = IsSettled(source, note) ? ResultOf(note!) : TryMerge(source, note);
+        // Batches take few but large arrays, so the collector would let those of many sources pile up.
+        if (GC.GetTotalAllocatedBytes() - _allocated > MaxGarbage)
+        {
+            GC.Collect();
+            _allocated = GC.GetTotalAllocatedBytes();
+        }
         if (source.IsBesideMerged && !result.IsOther)
             _targets.Sources.Add(source.Path.ToString());
         return result;

@@ -65,6 +65,9 @@ internal sealed class GameWriter(Connection connection, ColumnMap map)
         if (map.Source.Tables[0].OwnNumber >= 0)
             foreach (var (game, own) in games.Zip(numbers))
                 _newGames[game.Key.Hash] = own[0][0]!.Value;
+        // In the order of keys, each page of an index is changed once. Games and numbered rows keep their order.
+        int[] byKey = [.. Enumerable.Range(0, games.Count)];
+        Array.Sort(games.Select((game, i) => (game.Key.SortPrefix, i)).ToArray(), byKey);
         // A trigger may demand that what belongs to a row is there before it.
         for (var table = map.Source.Members - 1; table >= 0; table--)
         {
@@ -72,8 +75,10 @@ internal sealed class GameWriter(Connection connection, ColumnMap map)
                 continue;
             var (columns, mapped) = (map.Inserted(table), map.Source.Tables[table].Numbers);
             var insert = new BulkInsert(connection, map.InsertInto(table, mayRollBack: true), columns.Length, count);
-            for (var i = 0; i < games.Count; i++)
+            var isSorted = table > 0 && map.Source.Tables[table].OwnNumber < 0;
+            for (var at = 0; at < games.Count; at++)
             {
+                var i = isSorted ? byKey[at] : at;
                 for (var row = 0; row < games[i].Count(table); row++)
                 {
                     var cells = games[i].Row(table, row);

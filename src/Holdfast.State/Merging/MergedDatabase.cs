@@ -102,7 +102,7 @@ internal sealed class MergedDatabase
     )
     {
         connection.Execute(
-            "PRAGMA main.synchronous = FULL; PRAGMA main.cache_size = -65536; PRAGMA foreign_keys = OFF; PRAGMA temp.journal_mode = MEMORY"
+            "PRAGMA main.synchronous = FULL; PRAGMA foreign_keys = OFF; PRAGMA temp.journal_mode = MEMORY"
         );
         connection.Execute(isPlan ? "BEGIN" : "BEGIN IMMEDIATE");
         var (marker, schema) = (MergeMarker.Read(connection), new MergedSchema(connection, source));

@@ -15,6 +15,7 @@ internal sealed partial class SourceDatabase : IDisposable
     private readonly MergeSource _source;
     private readonly MergeRule _rule;
     private readonly Arena _arena = new();
+    private readonly Arena _key = new();
     private readonly HashSet<TableShape> _filled;
     private readonly List<(string Type, string Table, string Sql)> _schema = [];
 
@@ -111,7 +112,7 @@ internal sealed partial class SourceDatabase : IDisposable
         try
         {
             connection.Execute(
-                "PRAGMA temp.cache_size = -65536; PRAGMA temp.journal_mode = OFF; PRAGMA main.cache_size = -8192"
+                "PRAGMA temp.cache_size = -8192; PRAGMA temp.journal_mode = OFF; PRAGMA main.cache_size = -4096"
             );
             return opened = ReadTree(connection, rule, known) is { } tree
                 ? new SourceDatabase(connection, tree, source, rule) { Origin = origin, Exists = exists }
@@ -259,7 +260,8 @@ internal sealed partial class SourceDatabase : IDisposable
     public bool? Accepts(GameKey key)
     {
         var row = _connection.Prepare($"SELECT {Condition} FROM {Tree.Root.Quoted} WHERE {Tree.KeyName} = ?1");
-        key.ToValue(_arena).Bind(row, 1);
+        _key.Clear();
+        key.ToValue(_key).Bind(row, 1);
         bool? holds = row.Step() ? row.Int64(0) != 0 : null;
         row.Reset();
         return holds;

@@ -15,7 +15,8 @@ internal sealed class SourceMerger(
 {
     private const int FirstBatch = 250;
     private const int MaxBatch = 50_000;
-    private const long BatchBytes = 32 << 20;
+    private const long BatchBytes = 20 << 20;
+    private const int CacheKiB = 48 << 10;
     private const int MaxOpen = 16;
     private readonly Dictionary<string, (Connection Connection, MergedDatabase? Database, string? Conflict)> _open =
         new(StringComparer.Ordinal);
@@ -196,6 +197,8 @@ internal sealed class SourceMerger(
             Close(_open.Keys.First());
         var connection = targets.Open(name);
         _open[name] = (connection, null, null);
+        foreach (var open in _open.Values)
+            open.Connection.Execute(FormattableString.Invariant($"PRAGMA main.cache_size = -{CacheKiB / _open.Count}"));
         var here = history with
         {
             LastEntry = targets.Notes.GetValueOrDefault(name)?.LastEntry ?? 0,

@@ -57,6 +57,19 @@ internal readonly unsafe struct SqlValue
 
     public ReadOnlySpan<byte> Bytes => new((void*)Number, _length);
 
+    /// <summary>A number that sorts roughly as an index sorts values of this type.</summary>
+    public UInt128 SortPrefix
+    {
+        get
+        {
+            if (Type is not (SqlType.Text or SqlType.Blob))
+                return (ulong)Number;
+            Span<byte> start = stackalloc byte[16];
+            Bytes[..Math.Min(_length, start.Length)].CopyTo(start);
+            return System.Buffers.Binary.BinaryPrimitives.ReadUInt128BigEndian(start);
+        }
+    }
+
     public static SqlValue Of(long number) => new(SqlType.Integer, number, 0, Mix((ulong)number + Golden));
 
     public static SqlValue OfReal(long bits) => new(SqlType.Real, bits, 0, Mix(Mix((ulong)bits) + Golden));

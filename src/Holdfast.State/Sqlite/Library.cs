@@ -39,6 +39,9 @@ internal static class Library
         NativeLibrary.SetDllImportResolver(provider, (string library, Assembly _, DllImportSearchPath? _) => library == "e_sqlite3" ? handle : 0);
         raw.SetProvider(new SQLite3Provider_e_sqlite3());
         raw.FreezeProvider();
+        // Statistics of memory cost a lock for each allocation. If SQLite is in use already, it refuses and keeps them.
+        const int memoryStatistics = 9;
+        _ = Native.sqlite3_config(memoryStatistics, 0);
         return Check(raw.sqlite3_libversion_number());
     }
 }

@@ -74,6 +74,10 @@ internal static unsafe partial class Native
     [LibraryImport(Name)]
     public static partial int sqlite3_file_control(nint database, nint schema, int operation, nint* value);
 
+    // Variadic as well.
+    [LibraryImport(Name)]
+    public static partial int sqlite3_config(int option, int value);
+
     [LibraryImport(Name)]
     public static partial int sqlite3_step(nint statement);
 
