@@ -370,7 +370,8 @@ internal sealed class MergedDatabase
             return Succession.Correction;
         if (!game.IsAccepted || entry.Others.Contains(game.Hash))
             return null;
-        var order = _source.IsEarlier ? game.Size.CompareRows(entry.Size) : game.Size.Compare(entry.Size);
+        // A game in progress may have more rows in small tables than the finished one.
+        var order = _source.IsEarlier ? game.Size.Longest.CompareTo(entry.Size.Longest) : game.Size.Compare(entry.Size);
         if (order != 0 || _source.IsEarlier)
             return order > 0 ? Succession.Replacement : Succession.Lesser;
         return _source.Exists(entry.Origin) ? Succession.Rival : Succession.Replacement;

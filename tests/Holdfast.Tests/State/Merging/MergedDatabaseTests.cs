@@ -331,6 +331,10 @@ public sealed class MergedDatabaseTests : IDisposable
         );
         _lab.Merge();
         MergeFixture.Execute(_lab.Notes("version"), TwoGames);
+        MergeFixture.Execute(
+            _lab.Notes("version"),
+            "CREATE TABLE running (game_id TEXT); INSERT INTO running VALUES ('2')"
+        );
 
         using (
             var merger = new DatabaseMerger(
