@@ -3,6 +3,7 @@ using Holdfast.Adapters.Stores.Compressed;
 using Holdfast.Adapters.Stores.Encrypted;
 using Holdfast.Adapters.Stores.GoogleDrive;
 using Holdfast.Adapters.Stores.Incremental;
+using Holdfast.Adapters.Stores.Joined;
 using Holdfast.Adapters.Stores.Local;
 using Holdfast.Adapters.Stores.Memory;
 using Holdfast.Adapters.Stores.Peer;
@@ -53,4 +54,11 @@ public static class StoreCatalog
     /// <summary>Opens a tree of another node of the cluster, for reading alone.</summary>
     /// <exception cref="StoreException">The node cannot be reached, or does not have the tree.</exception>
     public static async ValueTask<IStore> OpenPeerAsync(PeerStoreOptions options, CancellationToken cancellation) => await PeerStore.OpenAsync(options, cancellation);
+
+    /// <summary>Opens the stores of a list as one tree; the caller disposes it.</summary>
+    /// <param name="name">The name of the list.</param>
+    /// <param name="location">Where its stores are, for people.</param>
+    /// <param name="open">Opens one of them.</param>
+    public static ValueTask<IStore> JoinAsync(string name, string location, Func<string, ValueTask<IStore>> open) =>
+        JoinedStore.OpenAsync(name, location, open);
 }

@@ -70,6 +70,7 @@ public sealed class SyncEngine(IStateDb state, TimeProvider time)
         async Task<RunRecord> WorkAsync()
         {
             await lifecycle.BeginAsync(cancellation);
+            request.FailUnknownSources();
             var doubt = request.CheckStores();
             if (doubt is { MayBeApproved: false })
                 return lifecycle.Run.Refused(doubt);

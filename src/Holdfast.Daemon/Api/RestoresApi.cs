@@ -87,7 +87,12 @@ internal static class RestoresApi
         List<OperationRow> changes = [],
             skipped = [.. left.Select(finding => SkippedStep(finding.Path, finding.Message))],
             compared = [];
-        await foreach (var outcome in services.State.Runs.OutcomesAsync(plan.Id, cancellation))
+        var outcomes = ended
+            .Runs.Where(run => run.Destination != plan.Destination)
+            .Append(plan)
+            .ToAsyncEnumerable()
+            .SelectMany(run => services.State.Runs.OutcomesAsync(run.Id, cancellation));
+        await foreach (var outcome in outcomes)
         {
             var operation = outcome.Operation;
             if (
@@ -112,8 +117,29 @@ internal static class RestoresApi
         }
     }
 
-    /// <summary>Restores from the named copy and, where that fails, from the others. Only plans it if <paramref name="begun"/> is null.</summary>
+    // A list of sources is restored store by store.
     private static async Task<(Ended Ended, IReadOnlyList<Finding> Left)> CopyAsync(
+        Services services,
+        RestoreRequest request,
+        string to,
+        RunBegun? begun,
+        CancellationToken cancellation
+    )
+    {
+        var (runs, problems, left, isDone) = (new List<RunRecord>(), new List<string>(), new List<Finding>(), true);
+        foreach (var (part, store) in request.ForStoresOf(to))
+        {
+            var ((made, hasSucceeded, told), found) = await CopyToStoreAsync(services, part, store, begun, cancellation);
+            runs.AddRange(made);
+            problems.AddRange(told);
+            left.AddRange(found);
+            isDone &= hasSucceeded;
+        }
+        return (new Ended(runs, isDone, problems), left);
+    }
+
+    /// <summary>Restores from the named copy and, where that fails, from the others. Only plans it if <paramref name="begun"/> is null.</summary>
+    private static async Task<(Ended Ended, IReadOnlyList<Finding> Left)> CopyToStoreAsync(
         Services services,
         RestoreRequest request,
         string to,

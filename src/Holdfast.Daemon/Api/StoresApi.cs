@@ -86,7 +86,7 @@ internal sealed class StoresApi(ApiContext parts)
             Requests = row?.Requests,
             MinFreePercent = writers.Length == 0 ? null : writers.Max(job => job.Guards.MinFreePercent),
             Removable = store.Removable,
-            ReadBy = [.. config.Jobs.Where(job => job.From == store.Name).Select(job => job.Name)],
+            ReadBy = [.. config.Jobs.Where(job => job.Sources.Contains(store.Name)).Select(job => job.Name)],
             ChangedBy =
             [
                 .. config

@@ -77,7 +77,12 @@ public sealed record HoldfastConfig
     internal SettingsMap Settings { get; init; } = new();
 
     /// <summary>The store of a name, or null.</summary>
-    public StoreConfig? FindStore(string name) => Stores.FirstOrDefault(store => store.Name == name);
+    public StoreConfig? FindStore(string name) => Stores.FirstOrDefault(store => store.Name == name) ?? FindList(name);
+
+    // A store that cannot be watched is saved by the schedule, so by default the others are too.
+    private StoreConfig? FindList(string name) => SourceList.Is(name) && Jobs.Any(job => job.From == name)
+        ? new StoreConfig { Name = name, Kind = StoreConfig.ListKind, Watch = SourceList.StoresOf(name).All(one => FindStore(one) is { Watch: true }) }
+        : null;
 
     /// <summary>Whether a job writes files to a store.</summary>
     public bool IsDestination(string store) => Jobs.Any(job => job.To.Contains(store) && job.Needs(store));

@@ -15,8 +15,11 @@ public sealed record JobConfig
     /// <summary>Its kind.</summary>
     public required JobKind Kind { get; init; }
 
-    /// <summary>Name of the store it reads.</summary>
+    /// <summary>Name of the store it reads, or of a <see cref="SourceList"/>.</summary>
     public string? From { get; init; }
+
+    /// <summary>Names of the stores it reads.</summary>
+    public IReadOnlyList<string> Sources => SourceList.StoresOf(From);
 
     /// <summary>Names of the stores it writes or compares with.</summary>
     public IReadOnlyList<string> To { get; init; } = [];

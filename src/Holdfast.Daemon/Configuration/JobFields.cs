@@ -66,7 +66,7 @@ internal static class JobFields
     public static FieldTable All { get; } = WithKinds(
     [
         new("kind", Kinds, "Kind of the job.") { RequiredBy = ["*"] },
-        Of.Value("from", new NameShape("store"), "Store to read from; for distribute the share, which can be on any nodes.", (job, from) => job with { From = from }),
+        Of.Value("from", new SourcesShape(), "Store to read from, or a list of stores, each of which gets a directory of its name; for distribute the share, which can be on any nodes.", (job, from) => job with { From = from }),
         Of.Values("to", new DestinationShape(), "Stores to write to, or to compare with; for distribute also role:NAME for all nodes with a role or label.", (job, to) => job with { To = to }),
         Of.Value("store", new NameShape("store"), "Store to work on.", (job, store) => job with { Store = store }),
         Of.Value("owner", new OwnerShape(), "Owner of all files: user and group, by name or number; an omitted part is not changed.", (job, owner) => job with { Owner = owner }) with { Kinds = Permitting, DefaultInWords = "owners are not changed" },

@@ -1,3 +1,5 @@
+using Holdfast.Engine.Model;
+
 namespace Holdfast.Daemon.Configuration;
 
 /// <summary>Reports errors in one section of a configuration, such as a job.</summary>
@@ -24,7 +26,7 @@ internal sealed class SectionCheck(
     /// <summary>The values of a field with one or several names.</summary>
     public IEnumerable<(string Name, Origin Place)> NamesOf(string field) =>
         settings.Find(path + field) is { Value: string name } one
-            ? [(field == "from" ? From ?? name : name, one.Origin)]
+            ? SourceList.StoresOf(field == "from" ? From ?? name : name).Select(each => (each, one.Origin))
             : settings.Items(path + field).Select(item => ((string)item.Value, item.Origin));
 
     /// <summary>Reports an error at a field, or at the section if the field is not set.</summary>

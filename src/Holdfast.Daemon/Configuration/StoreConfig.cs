@@ -27,6 +27,9 @@ public sealed record StoreConfig
     /// <summary>Name of the kind whose stores are only in memory.</summary>
     internal const string MemoryKind = "memory";
 
+    /// <summary>Name of the kind of a <see cref="SourceList"/>.</summary>
+    internal const string ListKind = "list";
+
     /// <summary>Its name.</summary>
     public required string Name { get; init; }
 
@@ -61,7 +64,7 @@ public sealed record StoreConfig
     public bool IsLocal => Kind == LocalKind;
 
     /// <summary>Whether it is behind a network.</summary>
-    public bool IsRemote => Kind is not (LocalKind or MemoryKind);
+    public bool IsRemote => Kind is not (LocalKind or MemoryKind or ListKind);
 
     /// <summary>Where it is, for people; null for kinds that are nowhere.</summary>
     public string? Location => Path ?? Network?.Location;

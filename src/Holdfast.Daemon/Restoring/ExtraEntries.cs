@@ -151,7 +151,7 @@ internal sealed class ExtraEntries(
             return false;
         if (_kept is { } directory && there.Path.IsBelow(directory))
             return false;
-        var path = request.KeepsPath ? there.Path : request.Path.Parent.Child(there.Path.Bytes);
+        var path = request.Base.Child(there.Path.Bytes);
         var isBackup = there.IsDirectory && backup != 0 && there.Inode == backup;
         if (
             !IsSavedBy(selections)

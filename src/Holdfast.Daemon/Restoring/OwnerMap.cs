@@ -138,7 +138,16 @@ internal sealed class OwnerMap
                 .Select(same => same.Aggregate((left, right) => left with { Allowed = left.Allowed & right.Allowed }))
         );
 
-    private string Absolute(TreePath path) => $"{_recorded.Location.TrimEnd('/')}/{path}";
+    // The location of a list has those of its stores, in the same order.
+    private string Absolute(TreePath path) =>
+        SourceList.Is(_recorded.Location)
+        && SourceList
+            .StoresOf(_recorded.Source)
+            .Zip(SourceList.StoresOf(_recorded.Location))
+            .FirstOrDefault(one => one.First == TreePath.Show(path.Top))
+            is (_, { } location)
+            ? $"{location.TrimEnd('/')}/{SourceList.Within(path)}"
+            : $"{_recorded.Location.TrimEnd('/')}/{path}";
 
     private bool KeepsNumbers(TreePath path)
     {
@@ -186,8 +195,7 @@ internal sealed class OwnerMap
     {
         if (path != request.Path && !path.IsBelow(request.Path))
             return false;
-        var top = request.KeepsPath ? TreePath.Root : request.Path.Parent;
-        var name = top.IsRoot ? path : TreePath.Trusted(path.Bytes[(top.Bytes.Length + 1)..].ToArray());
+        var name = request.Outside(path);
         if (request.Chosen is { } chosen && !name.AndAbove().Any(chosen.Contains))
             return false;
         // The file of the running system stays, unless it is overwritten.

@@ -22,6 +22,9 @@ internal sealed class RecordedNames
     /// <summary>The path of the source on its machine.</summary>
     public string Location { get; private set; } = "";
 
+    /// <summary>The name of that source.</summary>
+    public string Source { get; private set; } = "";
+
     /// <summary>The names of all times.</summary>
     public IEnumerable<NamedAccount> All =>
         _names.Values.SelectMany(names => names).Select(one => one.Named).Distinct();
@@ -41,7 +44,7 @@ internal sealed class RecordedNames
                 if (top.Row.Extra?.Names is not { } names)
                     continue;
                 if (recorded.Location.Length == 0 || top.Since <= (part.Found?.Snapshot.Number ?? long.MaxValue))
-                    recorded.Location = names.Location;
+                    (recorded.Location, recorded.Source) = (names.Location, part.Copy.Source);
                 foreach (var (account, name) in names.Names)
                     recorded.Add(part.Copy.Pair, top.Since, new NamedAccount(account, name));
             }

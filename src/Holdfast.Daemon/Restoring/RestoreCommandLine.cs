@@ -14,10 +14,11 @@ internal static class RestoreCommandLine
     /// <param name="isOfBackup">Whether the first is named by its location.</param>
     public static string Of(RestoreRequest request, IStore from, StoreFacts to, bool isOfBackup)
     {
+        var path = request is { IsWhole: true, Top.IsRoot: false } ? $"{request.Path}/." : request.Path.ToString();
         List<string> words =
-            isOfBackup ? ["--backup", from.Facts.Location, request.Path.ToString(), "--to", to.Name]
-            : request.KeepsPath ? [$"{to.Name}:{request.Path}", "--from", from.Facts.Name]
-            : [$"{from.Facts.Name}:{request.Path}", "--to", to.Name];
+            isOfBackup ? ["--backup", from.Facts.Location, path, "--to", to.Name]
+            : request.KeepsPath ? [$"{to.Name}:{request.Outside(request.Path)}", "--from", from.Facts.Name]
+            : [$"{from.Facts.Name}:{path}", "--to", to.Name];
         if (isOfBackup && from.GetCapability<IEncryptedStore>() is not null)
             words.AddRange("--key", "KEY_FILE");
         if (request.Snapshot is { } snapshot && snapshot.StoreUuid == from.Facts.Uuid)

@@ -88,13 +88,14 @@ internal sealed class RestoreElsewhere(IStateDb state, IStateDb record, Func<str
         ArgumentNullException.ThrowIfNull(request);
         if (request.WantsLatest) request = await WithLatestAsync(request, from.Facts, cancellation);
         var changed = new ConcurrentQueue<TreePath>();
-        var getsAbove = request.KeepsPath || (request.Path.IsRoot && (request.IsNewPlace || request.IsExact));
+        var getsAbove = request.KeepsPath || (request.IsWhole && (request.IsNewPlace || request.IsExact));
         var newer = await AbsentSnapshots.CheckAsync(
             Disks ?? state, state, from.Facts, request, mayBeOlder: !request.IsExact, cancellation);
         var saved = await SnapshotStore.OpenAsync(from, state, request, request.TakesChanged ? changed.Enqueue : null, cancellation);
         var owners = await OwnerMap.OpenAsync(state, saved.Tree, request, to, cancellation);
-        var past = new RestoredView(saved, request) { Owners = owners, IncludesTop = request.Path.IsRoot, Target = getsAbove ? null : await TopAsync(to, cancellation) };
-        if (!await HasAnyAsync(past, cancellation) && !(request is { Path.IsRoot: true, At: not null, Only: null }))
+        var past = new RestoredView(saved, request) { Owners = owners, IncludesTop = request.IsWhole, Target = getsAbove ? null : await TopAsync(to, cancellation) };
+        if (!await HasAnyAsync(past, cancellation) && !(request is { Path.IsRoot: true, At: not null, Only: null })
+            && !(request is { IsWhole: true, Top.IsRoot: false, Only: null } && await saved.Tree.FindAsync(request.Top, cancellation) is not null))
             throw newer is null ? Nothing(request)
                 : new RestoreException($"{request.Store}:{request.Path}: not found; {newer.Message}; {newer.Advice}");
         var top = past.Outside(request.Path);
@@ -214,7 +215,7 @@ internal sealed class RestoreElsewhere(IStateDb state, IStateDb record, Func<str
         var common = Fidelity.Common(past.Facts.Fidelity, to.Facts.Fidelity);
         var isOwnTop = request.IsExact || (request.KeepsPath && (request.Force || await IsEmptyAsync(to, cancellation)));
         var earlier = mark is null ? [] : await RestoreMark.ReadAsync(to, cancellation);
-        var takesTop = request.Path.IsRoot && (request.IsNewPlace || isOwnTop || earlier.Exists(one => one.TakesTop));
+        var takesTop = request.IsWhole && (request.IsNewPlace || isOwnTop || earlier.Exists(one => one.TakesTop));
         if (mark is not null)
             mark = mark with { Started = earlier.Append(mark).Min(one => one.Started), TakesTop = takesTop };
         var finished = earlier.FindAll(one => mark!.Covers(one));
@@ -351,6 +352,7 @@ internal sealed class RestoreElsewhere(IStateDb state, IStateDb record, Func<str
         // For each group of hard links that are no regular files: the inode that it keeps.
         private readonly Dictionary<ulong, ulong> _groups = [];
         private readonly HashSet<ulong> _taken = [];
+        private readonly TreePath _top = request.Outside(request.Path);
         private TreePath? _blocked;
 
         public ExtraEntries? Extra { get; init; }
@@ -422,7 +424,7 @@ internal sealed class RestoreElsewhere(IStateDb state, IStateDb record, Func<str
         private bool Stays(Change change, IPlanSink sink)
         {
             // Directories above what is restored are not part of it, and of some the copy knows the name alone.
-            var isPart = !request.KeepsPath || request.Path.IsRoot || change.Path == request.Path || change.Path.IsBelow(request.Path);
+            var isPart = !request.KeepsPath || request.IsWhole || change.Path == _top || change.Path.IsBelow(_top);
             if (!isPart || change.Source is { Mtime: 0, Ctime: 0 }) return true;
             if ((change.Path.IsRoot && takesTop) || request.Created.Contains(change.Path) || unfinished.Has(change.Destination!)) return false;
             // Made by a restore to this directory that was interrupted before it set the mode.

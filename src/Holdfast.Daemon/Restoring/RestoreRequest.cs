@@ -15,6 +15,39 @@ public sealed record RestoreRequest
     /// <summary>The name that is brought back, with what lies below it.</summary>
     public TreePath Path { get; init; }
 
+    /// <summary>The directory that was the top of the source: one of a <see cref="SourceList"/>, or the root.</summary>
+    public TreePath Top { get; init; }
+
+    /// <summary>Whether a whole source is restored, whose content gets no directory of its own.</summary>
+    internal bool IsWhole => Path == Top;
+
+    /// <summary>The directory that the place of the restore stands for.</summary>
+    internal TreePath Base => KeepsPath || IsWhole ? Top : Path.Parent;
+
+    /// <summary>The name that a path gets at the place of the restore.</summary>
+    internal TreePath Outside(TreePath path) =>
+        Base.IsRoot ? path : path == Base ? TreePath.Root : TreePath.Trusted(path.Bytes[(Base.Bytes.Length + 1)..].ToArray());
+
+    /// <summary>The restores that put it back into a source: one for each store of a list that it touches.</summary>
+    internal IEnumerable<(RestoreRequest Request, string Store)> ForStoresOf(string source)
+    {
+        if (!SourceList.Is(source)) return [(this, source)];
+        var parts = (
+            from name in SourceList.StoresOf(source)
+            let top = TreePath.From(name)
+            where Path.IsRoot || Path == top || Path.IsBelow(top)
+            let chosen = Chosen?.Where(path => path == top || path.IsBelow(top)).Select(SourceList.Within).ToList()
+            where chosen is not { Count: 0 }
+            select (this with
+            {
+                Top = top,
+                Path = Path.IsRoot ? top : Path,
+                Chosen = chosen?.Contains(TreePath.Root) == false ? chosen : null,
+            }, name)).ToList();
+        return parts.Count > 0 ? parts
+            : throw new RestoreException($"{Path} is in none of the sources {source}; restore it to another place with --to");
+    }
+
     /// <summary>As it stood at this moment; null for the newest version the trash keeps.</summary>
     public DateTimeOffset? At { get; init; }
 

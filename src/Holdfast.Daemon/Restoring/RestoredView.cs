@@ -14,7 +14,7 @@ internal sealed class RestoredView(SnapshotStore past, RestoreRequest request)
         IRecordedHashStore,
         IMetadataStore
 {
-    private readonly TreePath _base = request.KeepsPath ? TreePath.Root : request.Path.Parent;
+    private readonly TreePath _base = request.Base;
     private readonly HashSet<TreePath>? _only = request.Only?.SelectMany(path => path.AndAbove()).ToHashSet();
     private readonly HashSet<TreePath>? _chosen = request.Chosen?.ToHashSet();
     private readonly HashSet<TreePath> _aboveChosen =
@@ -72,8 +72,7 @@ internal sealed class RestoredView(SnapshotStore past, RestoreRequest request)
     public IReadOnlyCollection<TreePath> Missing => _missing;
 
     /// <summary>The name in this view of a path of the store.</summary>
-    public TreePath Outside(TreePath path) =>
-        _base.IsRoot ? path : TreePath.Trusted(path.Bytes[(_base.Bytes.Length + 1)..].ToArray());
+    public TreePath Outside(TreePath path) => request.Outside(path);
 
     /// <summary>Those of some directories below which the past has nothing, such as <c>proc</c> or the backup's disk.</summary>
     public async ValueTask<HashSet<TreePath>> WithoutEntriesAsync(
@@ -107,7 +106,7 @@ internal sealed class RestoredView(SnapshotStore past, RestoreRequest request)
         var scope = Scope.Of([new ScopeItem(request.Path, true)]);
         await foreach (var entry in past.ListAsync(scope, willOpen: !listing.IsForTotals, cancellation))
         {
-            if (entry.Path.IsRoot ? !IncludesTop : entry.Path != request.Path && !entry.Path.IsBelow(request.Path))
+            if (entry.Path == request.Top ? !IncludesTop : entry.Path != request.Path && !entry.Path.IsBelow(request.Path))
                 continue;
             while (open.TryPeek(out var last) && !entry.Path.IsBelow(last))
                 open.Pop();
@@ -204,7 +203,7 @@ internal sealed class RestoredView(SnapshotStore past, RestoreRequest request)
     public ValueTask DisposeAsync() => past.DisposeAsync();
 
     /// <summary>The path in the store of a name in this view.</summary>
-    public TreePath Inside(TreePath path) => _base.IsRoot ? path : _base.Child(path.Bytes);
+    public TreePath Inside(TreePath path) => _base.IsRoot ? path : SourceList.Join(_base, path);
 
     private void NoteUnreadable(TreePath path) => _unreadable[path] = Inside(path);
 
@@ -228,8 +227,8 @@ internal sealed class RestoredView(SnapshotStore past, RestoreRequest request)
     // Null if the entry is not selected.
     private async ValueTask<Entry?> ShowAsync(Entry entry, ListRequest listing, CancellationToken cancellation)
     {
-        if (entry.Path.IsRoot)
-            return await WithOwnersAsync(entry, cancellation);
+        if (entry.Path == request.Top)
+            return await WithOwnersAsync(entry, cancellation) with { Path = TreePath.Root };
         var path = Outside(entry.Path);
         var isChosen =
             _chosen is null
@@ -275,7 +274,7 @@ internal sealed class RestoredView(SnapshotStore past, RestoreRequest request)
     // The directories that are left behind, with the access that they gave at that time.
     private async IAsyncEnumerable<Entry> AboveAsync([EnumeratorCancellation] CancellationToken cancellation)
     {
-        foreach (var path in request.Path.Parent.AndAbove().Append(TreePath.Root))
+        foreach (var path in (request.IsWhole ? request.Top : request.Path.Parent).AndAbove().Append(TreePath.Root))
         {
             if (await past.StatAsync(path, cancellation) is { IsDirectory: true } directory)
                 yield return await WithOwnersAsync(

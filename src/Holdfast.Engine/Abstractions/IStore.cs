@@ -80,6 +80,9 @@ public sealed record ListRequest(Scope Scope, FilterSet Filters)
     /// <summary>Whether the caller only counts entries and adds up their sizes, and opens none of them.</summary>
     public bool IsForTotals { get; init; }
 
+    /// <summary>Whether the caller asks <see cref="IJoinedStore"/> which stores failed, so that the listing can continue with the others.</summary>
+    public bool AsksForFailures { get; init; }
+
     /// <summary>Whether unchanged files can be returned packed, which saves creating an entry for each.</summary>
     public bool MayPack { get; init; }
 

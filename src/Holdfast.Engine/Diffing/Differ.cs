@@ -10,6 +10,9 @@ public sealed record DiffOptions(Fidelity Common, bool IncludesSettled = false)
     /// <summary>Directories of the source on which a file system was mounted that is away: they and all below them are unknown.</summary>
     public IReadOnlyList<TreePath> MissingMounts { get; init; } = [];
 
+    /// <summary>Whether the listing of the source has ended early where a path is; null if it never does.</summary>
+    public Func<TreePath, bool>? HasFailed { get; init; }
+
     /// <summary>Selects records that come out although both sides are as agreed; null for none.</summary>
     public Func<BaselineEntry, bool>? IsUnchecked { get; init; }
 }
@@ -67,7 +70,8 @@ public sealed class Differ(DiffOptions options)
         if (_destinationGap is { } destinationGap && !path.IsBelow(destinationGap)) _destinationGap = null;
 
         if (_sourceGap is null && s is null && isDirectory && LostAndFound.MayBe(path, b?.Source.Mode)) _sourceGap = path;
-        var isSourceUnknown = IsMissing(path, isGone: s is null && isDirectory);
+        var isSourceUnknown = IsMissing(path, isGone: s is null && isDirectory)
+            || (s is null && options.HasFailed?.Invoke(path) == true);
         var sourceState = isSourceUnknown ? SideState.Unknown : State(b, s, _sourceGap is not null, isSource: true);
         var destinationState = b is not null && !options.Common.HasCopy(b.Kind)
             ? d is null ? SideState.Same : State(null, d, false, isSource: false)

@@ -69,6 +69,21 @@ public sealed class FilterRule
         return new FilterRule(text, origin, include, pattern);
     }
 
+    /// <summary>Excludes what is in a directory, which Holdfast leaves out by itself.</summary>
+    /// <param name="directory">Its path from the top, with a slash before it.</param>
+    /// <param name="why">The reason, for people.</param>
+    public static FilterRule OfContent(string directory, string why)
+    {
+        var pattern = string.Concat(directory.Select(one => one is '*' or '?' or '[' or '\\' ? $"\\{one}" : $"{one}")) + "/*";
+        return new FilterRule($"- {pattern}", why, false, Encoding.UTF8.GetBytes(pattern))
+        {
+            LeftOut = TreePath.From(directory[1..]),
+        };
+    }
+
+    /// <summary>The directory of a rule that <see cref="OfContent"/> has made; null for others.</summary>
+    public TreePath? LeftOut { get; private init; }
+
     /// <summary>Excludes what is in other parts of a tree, see <see cref="DirectoryParts"/>. It must be the first rule.</summary>
     /// <param name="part">Number of the part, from 1 on.</param>
     /// <param name="parts">Number of parts.</param>

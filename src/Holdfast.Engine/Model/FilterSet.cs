@@ -12,6 +12,7 @@ public readonly record struct FilterDecision(bool Included, FilterRule? Rule);
 public sealed class FilterSet
 {
     private readonly FilterRule[] _rules;
+    private TreePath _directory;
 
     /// <summary>Makes a set of rules in their order.</summary>
     public FilterSet(IEnumerable<FilterRule> rules) => _rules = [.. rules];
@@ -29,12 +30,16 @@ public sealed class FilterSet
     public FilterDecision Decide(TreePath path, bool isDirectory)
     {
         if (path.IsRoot) return new FilterDecision(true, null);
+        if (!_directory.IsRoot) path = _directory.Child(path.Bytes);
         foreach (var rule in _rules)
         {
             if (rule.Matches(path.Bytes, isDirectory)) return new FilterDecision(rule.IsInclude, rule);
         }
         return new FilterDecision(true, null);
     }
+
+    /// <summary>The same rules for a store that is a directory of the tree which they are written for.</summary>
+    public FilterSet Within(TreePath directory) => new(_rules) { _directory = directory };
 
     /// <summary>Decides on a name and on every directory above it: the first exclusion from the top decides.</summary>
     public FilterDecision DecideFromRoot(TreePath path, bool isDirectory)

@@ -177,6 +177,8 @@ public sealed class MirrorPlanner(MirrorRules rules, Fidelity common) : IPlanner
         var parts = isElsewhere ? MetadataParts.None : isNew ? MetadataDiff.All(common) : MetadataDiff.OfDirectory(change, common);
         // A directory that is there only because something lies in it bears no time.
         if (source is { Mtime: 0, Ctime: 0 }) parts &= ~MetadataParts.Mtime;
+        // The top of several sources has no owner or mode that the destination could take.
+        if (source is { IsVirtual: true, Path.IsRoot: true }) parts = MetadataParts.None;
         if (change.Destination is not null) parts = Settable(change, parts, sink);
         _directories.Enter(change, parts, isNew, change.Destination is null ? MetadataParts.None : MetadataDiff.WhenTouched(source, change.Destination, common));
     }

@@ -110,6 +110,7 @@ internal sealed class PlanBuilder : IPlanSink
             IsBasisOfChanges = _request.Source is null && AppliesWhileListing,
             MayPack = _request is { Scope.IsAll: true, IncludesSettled: false } && _missingMounts.Count == 0,
             LeavesOut = await CopiesAsync(cancellation),
+            AsksForFailures = true,
         };
         await using var scan = new PairScan(_state.Baselines, _pair, _request.Source, _request.Destination, listing, Counts, cancellation,
             _request.TrustsRecords) { Skipped = SawDestination };
@@ -117,6 +118,7 @@ internal sealed class PlanBuilder : IPlanSink
         var differ = new Differ(new DiffOptions(_common, _request.IncludesSettled)
         {
             MissingMounts = _missingMounts,
+            HasFailed = _request.Joined is { } joined ? joined.HasFailed : null,
             IsUnchecked = _inspector.IsUnchecked,
         });
         if (_request.KeepsVersions) _acknowledgedLosses = await FindAcknowledgedLossesAsync(cancellation);
@@ -143,10 +145,27 @@ internal sealed class PlanBuilder : IPlanSink
         while (await inspections.NextAsync(all: true) is { } next) Decide(next.Of, next.Inspection);
         await RecordCheckedAsync(cancellation);
         _request.Planner.Finish(this);
+        ReportSources();
         if (await IsSourceEmptyAsync(cancellation)) Report(EmptySource.Finding(_request.Source!.Facts.Name, _request.Filters, _request.MayBeEmpty));
         _sourceNames?.Report(this);
         await _unsaved.ReportAsync(this, cancellation);
         yield return await TakeChunkAsync(cancellation);
+    }
+
+    private void ReportSources()
+    {
+        foreach (var failure in _request.Joined?.Failures ?? [])
+        {
+            _isSourceUnknown = true;
+            Counts.Unexamined++;
+            var advice = failure.Advice ?? "what was saved of it is kept, and the other sources are saved";
+            var message = $"this source was not saved: {failure.Cause}";
+            Report(new Finding("source-failed", Severity.Error, TreePath.From(failure.Store), message, advice) { IsUnsaved = true });
+        }
+        foreach (var rule in _request is { PlanOnly: true } ? _request.Filters.Rules : [])
+        {
+            if (rule.LeftOut is { } path) Report(new Finding("left-out", Severity.Info, path, $"its content is left out: {rule.Origin}"));
+        }
     }
 
     // The destinations of the job, which may be mounted inside the source as well.

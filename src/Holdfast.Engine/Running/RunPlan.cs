@@ -212,13 +212,22 @@ internal sealed class RunPlan(IStateDb state, RunRequest request, SyncPair? pair
             missing = [];
         }
         var mounts = pair is null ? [] : await state.Baselines.MountsAsync(pair, cancellation);
-        _builder = new PlanBuilder(state, request, pair, _inspector, _stored.TopLevels, missing, new SourceFileSystems(mounts.Select(mount => mount.Path))) { AppliesWhileListing = Streams };
+        var fileSystems = new SourceFileSystems(mounts.Select(mount => mount.Path)) { Former = await FindFormerSourceAsync(cancellation) };
+        _builder = new PlanBuilder(state, request, pair, _inspector, _stored.TopLevels, missing, fileSystems) { AppliesWhileListing = Streams };
         await foreach (var chunk in _builder.BuildAsync(cancellation))
         {
             _marked.AddRange(chunk.Where(operation => operation.Kind is OperationKind.Create or OperationKind.Replace)
                 .Select(operation => RestoreMark.DirectoryOf(operation.Path)).OfType<TreePath>());
             yield return chunk;
         }
+    }
+
+    // The top directory records the location of its source, until the end of the run that changes it.
+    private async ValueTask<TreePath?> FindFormerSourceAsync(CancellationToken cancellation)
+    {
+        if (pair is null || request.Joined is not { } joined) return null;
+        var top = await state.Baselines.ReadAsync(pair, Scope.Of([new ScopeItem(TreePath.Root, false)]), cancellation).FirstOrDefaultAsync(cancellation);
+        return joined.Available.FirstOrDefault(one => one.Location == top?.Extra?.Names?.Location) is { } former ? TreePath.From(former.Name) : null;
     }
 
     // Where the size of the source's file system leaves it open, names and sizes are read, which costs one more scan of the source. Files that the destination has already are counted too: the estimate is never too low.

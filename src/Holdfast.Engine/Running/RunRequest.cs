@@ -42,6 +42,9 @@ public sealed record RunRequest
     /// <summary>The stores that are used.</summary>
     internal IReadOnlyList<IStore> Stores => Source is null ? [Destination] : [Source, Destination];
 
+    /// <summary>The stores of a source that has several; null for other sources.</summary>
+    internal IJoinedStore? Joined => Source?.GetCapability<IJoinedStore>();
+
     /// <summary>What both stores can represent.</summary>
     public Fidelity CommonFidelity => Source is null ? Destination.Facts.Fidelity : Fidelity.Common(Source.Facts.Fidelity, Destination.Facts.Fidelity);
 
@@ -179,13 +182,27 @@ public sealed record RunRequest
 
     /// <summary>Why one of the stores may be another one than before; null if both are the known ones.</summary>
     internal Refusal? CheckStores() =>
-        Stores.Select(store => Before.Check(store.Facts)).FirstOrDefault(refusal => refusal is not null);
+        Stores.Select(store => Before.Check(store.Facts)).FirstOrDefault(refusal => refusal is not null)
+        ?? Joined?.Available.Select(Before.Check).FirstOrDefault(refusal => refusal is { MayBeApproved: true });
+
+    /// <summary>Of several sources, gives up those in whose place something else is, such as an empty mount point.</summary>
+    internal void FailUnknownSources()
+    {
+        foreach (var facts in Joined?.Available ?? [])
+        {
+            if (Before.Check(facts) is not { MayBeApproved: false, Message: var message }) continue;
+            Joined!.Fail(new StoreException(facts.Name, TreePath.Root, StoreFault.Refused, message[$"{facts.Name}: ".Length..]));
+        }
+    }
 
     /// <summary>Records the identity of a store, unless the run only plans.</summary>
     internal async Task SaveStoreAsync(IStateDb state, IStore store, TimeProvider time, CancellationToken cancellation)
     {
         if (PlanOnly) return;
-        await state.Stores.SaveAsync(KnownStore.Of(store.Facts, time.GetUtcNow()), cancellation);
-        if (StoreNames.Count > 0) await state.Stores.FollowAsync(store.Facts, StoreNames, cancellation);
+        foreach (var facts in store.GetCapability<IJoinedStore>()?.Available ?? [store.Facts])
+        {
+            await state.Stores.SaveAsync(KnownStore.Of(facts, time.GetUtcNow()), cancellation);
+            if (StoreNames.Count > 0) await state.Stores.FollowAsync(facts, StoreNames, cancellation);
+        }
     }
 }

@@ -12,8 +12,11 @@ public sealed record MissingMount(TreePath Path, string Reason)
     /// <param name="run">The run that found it missing.</param>
     public Finding ToFinding(string run) => new(
         MissingMounts.Finding, Severity.Warning, Path,
-        $"mount missing: {Reason}; its copies are kept, and nothing below it is changed",
-        Remedy(run));
+        $"{(IsSource ? "source" : "mount")} missing: {Reason}; its copies are kept, and nothing below it is changed",
+        IsSource ? $"mount or restore it; if that is intended: holdfast approve {run}" : Remedy(run)) { IsUnsaved = IsSource };
+
+    /// <summary>Whether it is one of several sources.</summary>
+    public bool IsSource { get; init; }
 
     /// <summary>What to do about it.</summary>
     /// <param name="run">The run that found it missing.</param>
@@ -43,10 +46,19 @@ public static class MissingMounts
         ArgumentNullException.ThrowIfNull(state);
         ArgumentNullException.ThrowIfNull(filters);
         if (source?.GetCapability<IMountStore>() is not { } mounts) return [];
-        var missing = new List<MissingMount>();
+        var (missing, joined) = (new List<MissingMount>(), source.GetCapability<IJoinedStore>());
         foreach (var known in await state.Baselines.MountsAsync(pair, cancellation))
         {
             if (missing.Exists(above => known.Path.IsBelow(above.Path)) || !filters.DecideFromRoot(known.Path, true).Included) continue;
+            if (joined is not null && known.Path.Depth == 1)
+            {
+                var cause = await mounts.FileSystemAtAsync(known.Path, cancellation) is null ? "it is no longer among the sources of the job"
+                    : await HasLostAllAsync(state, source, pair, known.Path, cancellation) ? "it is empty, but had files at the last run"
+                    : null;
+                if (cause is not null) missing.Add(new MissingMount(known.Path, cause) { IsSource = true });
+                continue;
+            }
+            if (joined?.HasFailed(known.Path) == true) continue;
             string? found;
             try { found = await mounts.FileSystemAtAsync(known.Path, cancellation); }
             catch (StoreException e) when (e.Fault != StoreFault.Unavailable)
@@ -61,6 +73,15 @@ public static class MissingMounts
             if (reason is not null) missing.Add(new MissingMount(known.Path, reason));
         }
         return missing;
+    }
+
+    private static async ValueTask<bool> HasLostAllAsync(IStateDb state, IStore source, SyncPair pair, TreePath path, CancellationToken cancellation)
+    {
+        var below = Scope.Of([new ScopeItem(path, true)]);
+        var entries = source.ListAsync(new ListRequest(below, FilterSet.Empty) { AsksForFailures = true }, cancellation);
+        return !await entries.AnyAsync(entry => !entry.IsDirectory || entry.Unlisted is not null, cancellation)
+            && !source.GetCapability<IJoinedStore>()!.HasFailed(path)
+            && await state.Baselines.ReadAsync(pair, below, cancellation).AnyAsync(row => !row.IsDirectory && row.GoneAt == 0, cancellation);
     }
 
     private static bool IsLasting(string id) => id.StartsWith(LastingId, StringComparison.Ordinal);

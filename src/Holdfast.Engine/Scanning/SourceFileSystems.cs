@@ -8,6 +8,12 @@ internal sealed class SourceFileSystems(IEnumerable<TreePath> mounts)
 {
     private readonly List<TreePath> _mounts = [.. mounts];
 
+    /// <summary>
+    /// The directory of a source that has the file system which the whole tree had before, if the job has got further
+    /// sources since. Its files keep their numbers, and so their copies are renamed.
+    /// </summary>
+    public TreePath? Former { get; init; }
+
     /// <summary>Adds a directory on which a file system is mounted.</summary>
     public void Add(TreePath mount)
     {
@@ -22,6 +28,7 @@ internal sealed class SourceFileSystems(IEnumerable<TreePath> mounts)
         {
             if (path.IsBelow(_mounts[i]) && (deepest < 0 || _mounts[i].IsBelow(_mounts[deepest]))) deepest = i;
         }
+        if (deepest >= 0 && _mounts[deepest] == Former) return 0;
         // Spread over all bits, so that it can be combined with an inode number.
         return (ulong)(deepest + 1) * 0x9E37_79B9_7F4A_7C15;
     }

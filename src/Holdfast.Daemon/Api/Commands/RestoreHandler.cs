@@ -5,6 +5,7 @@ using Holdfast.Daemon.Jobs;
 using Holdfast.Daemon.Jobs.Running;
 using Holdfast.Daemon.Restoring;
 using Holdfast.Engine.Abstractions;
+using Holdfast.Engine.Model;
 using Holdfast.Formatting;
 
 namespace Holdfast.Daemon.Api.Commands;
@@ -21,6 +22,7 @@ internal static class RestoreHandler
         var (request, from) = await WithMomentAsync(call, Request(call), cancellation);
         await using var lost = call.Option("to") is null && request.Store is { } where ? await services.CreateLostAsync(where, cancellation) : null;
         if (lost is not null) request = request with { IsNewPlace = true };
+        if (await IsContentOfSourceAsync(call, request, cancellation)) request = request with { Top = request.Path };
         if (from is not null)
         {
             if (request.Store is null) throw new UsageException("restore: --from requires a path; it cannot be combined with --run");
@@ -35,6 +37,12 @@ internal static class RestoreHandler
         if (request.Updates) throw new UsageException("restore: --update requires the path of a source, or --to");
         return await FromTrashAsync(call, request, cancellation);
     }
+
+    // One of several sources, by its own name or as DIRECTORY/. of a copy.
+    private static async Task<bool> IsContentOfSourceAsync(CommandCall call, RestoreRequest request, CancellationToken cancellation) =>
+        request is { Path.Depth: 1, Store: { } store } && call.Option("to") is not null
+        && (SourceList.Is(store) || (call.Request.Args is [var text, ..] && text.EndsWith("/.", StringComparison.Ordinal)
+            && (await call.Services.State.Versions.CopiesAsync(store, cancellation)).Any(copy => SourceList.Is(copy.Source))));
 
     /// <summary>Restores from the trash of the store itself.</summary>
     public static async Task<ExitCode> FromTrashAsync(CommandCall call, RestoreRequest request, CancellationToken cancellation)

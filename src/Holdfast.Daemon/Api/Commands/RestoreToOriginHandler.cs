@@ -54,6 +54,8 @@ internal static class RestoreToOriginHandler
         var named = new FoundCopy(store, request.At);
         request = request with { OmitsArchived = call.Option("from") is not null };
         if (request.OmitsArchived) return await FromAsync([named], isChosen: true);
+        if (SourceList.Is(store) && await CopiesAsync(call, request, store, cancellation) is { Count: > 0 } saved)
+            return await FromAsync(saved, isChosen: false);
         if (!finder.IsSource(store)) return await FromAsync([named, .. finder.Siblings(store).Where(other => other != place).Select(other => new FoundCopy(other, request.At))], isChosen: true);
         var isThere = request.At is null && await IsThereAsync(call, store, request.Path, cancellation) && !await HasLostFilesAsync(call, store, request.Path, cancellation);
         var copies = (await CopiesAsync(call, request, store, cancellation)).Where(copy => copy.Store != place).ToList();
@@ -97,7 +99,25 @@ internal static class RestoreToOriginHandler
     }
 
     /// <summary>Restores to where it was.</summary>
-    public static Task<ExitCode> RunAsync(CommandCall call, RestoreRequest request, IReadOnlyList<FoundCopy> copies, CancellationToken cancellation) =>
+    public static async Task<ExitCode> RunAsync(CommandCall call, RestoreRequest request, IReadOnlyList<FoundCopy> copies, CancellationToken cancellation)
+    {
+        var (parts, exit) = (request.ForStoresOf(request.Store!).ToList(), ExitCode.Done);
+        foreach (var (part, store) in parts)
+        {
+            try
+            {
+                if (await ToSourceAsync(call, part with { Store = store }, copies, cancellation) is not ExitCode.Done and var other) exit = other;
+            }
+            catch (Exception e) when (parts.Count > 1 && e is StoreException or RestoreException)
+            {
+                await call.Sink.ErrorAsync($"{store} was not restored: {e.Message}", cancellation);
+                exit = ExitCode.Failed;
+            }
+        }
+        return exit;
+    }
+
+    private static Task<ExitCode> ToSourceAsync(CommandCall call, RestoreRequest request, IReadOnlyList<FoundCopy> copies, CancellationToken cancellation) =>
         RestoreFromCopies.RunAsync(call.Services, message => call.Sink.OutputAsync(message, cancellation).AsTask(), request with { KeepsPath = true }, copies, call.Option("from") is not null, wanted => RestoreElsewhereHandler.ToStoreAsync(call, wanted, request.Store!, cancellation),
-            (files, stores) => call.Services.IntactVersions.DescribeAsync(files, stores, request.Moment ?? Moment.Latest, (holder, path) => IntactVersions.ToOrigin(request.Store!, holder, path, request.Force), cancellation), cancellation);
+            (files, stores) => call.Services.IntactVersions.DescribeAsync(files, stores, request.Moment ?? Moment.Latest, (holder, path) => IntactVersions.ToOrigin(request.Store!, holder, (request with { KeepsPath = true }).Outside(path), request.Force), cancellation), cancellation);
 }

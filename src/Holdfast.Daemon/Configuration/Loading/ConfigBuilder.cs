@@ -1,3 +1,4 @@
+using Holdfast.Adapters.Files;
 using Holdfast.Engine.Model;
 
 namespace Holdfast.Daemon.Configuration.Loading;
@@ -6,7 +7,7 @@ namespace Holdfast.Daemon.Configuration.Loading;
 /// Makes records of settings. Stores and jobs whose kind is unknown are left out; other fields that could not be read
 /// have their record's own default, so that validation can go on; such a configuration is never handed out.
 /// </summary>
-internal sealed class ConfigBuilder(SettingsMap settings, string file, string stateDirectory, Func<JobFilters, FilterSet> filters)
+internal sealed class ConfigBuilder(SettingsMap settings, string file, string stateDirectory, Func<JobFilters, FilterSet> filters, IPathResolver paths)
 {
     /// <summary>Builds the configuration.</summary>
     public HoldfastConfig Build()
@@ -20,16 +21,21 @@ internal sealed class ConfigBuilder(SettingsMap settings, string file, string st
     {
         var at = $"jobs.{job.Name}.";
         var store = config.FindStore(job.From ?? job.Store ?? "");
-        return filters(new JobFilters(at, settings.Items(at + "filters"), settings.Items(at + "filter-from"), settings.Items(at + "exclude"), store?.Path)
+        var own = filters(new JobFilters(at, settings.Items(at + "filters"), settings.Items(at + "filter-from"), settings.Items(at + "exclude"), store?.Path)
         {
             Included = settings.Items(at + "include"),
+            Sources = SourceList.Is(job.From) ? [.. job.Sources.Select(name => (name, config.FindStore(name)?.Path))] : [],
         });
+        return new InnerDirectories(config, paths).RulesOf(job).ToList() is { Count: > 0 } inner ? new FilterSet([.. inner, .. own.Rules]) : own;
     }
 }
 
 /// <summary>The filters a job names: rules, files of rules, and names that stay out before all of them; and the path of the store they are for.</summary>
 internal sealed record JobFilters(string At, IReadOnlyList<SettingItem> Rules, IReadOnlyList<SettingItem> Files, IReadOnlyList<SettingItem> Excluded, string? Root)
 {
+    /// <summary>The stores and their paths, if the job has a list of them.</summary>
+    public IReadOnlyList<(string Name, string? Root)> Sources { get; init; } = [];
+
     /// <summary>Patterns of the only files that take part; none for all.</summary>
     public IReadOnlyList<SettingItem> Included { get; init; } = [];
 }

@@ -29,7 +29,7 @@ public static class ConfigLoader
         overrides.Defaults(sources.StateDirectory, outside, top);
 
         var filters = new FilterLoader(errors, warnings, (path, field, origin) => ConfigFileReader.Read(sources.Paths, sources.IsPrivileged, path, field, origin, errors), new PatternPaths(sources.Environment.GetValueOrDefault("HOME"), sources.Paths));
-        var config = new ConfigBuilder(settings, file, sources.StateDirectory, filters.Load).Build();
+        var config = new ConfigBuilder(settings, file, sources.StateDirectory, filters.Load, sources.Paths).Build();
         new ReferenceValidator(settings, config, errors, warnings).Check(sources);
         new PermissionValidator(settings, config, errors, warnings).Check(sources.Accounts);
         new ServerValidator(settings, config.Server, errors).Check();

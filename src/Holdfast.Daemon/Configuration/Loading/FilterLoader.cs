@@ -6,6 +6,7 @@ namespace Holdfast.Daemon.Configuration.Loading;
 internal sealed class FilterLoader(List<ConfigError> errors, List<ConfigError> warnings, Func<string, string, Origin, byte[]?> read, PatternPaths paths)
 {
     private readonly List<(FilterRule Rule, Origin Place, string Field)> _meant = [];
+    private IReadOnlyList<(string Name, string? Root)> _sources = [];
 
     /// <summary>Warnings about include rules without effect: what they name is not copied.</summary>
     public List<ConfigError> Unreachable { get; } = [];
@@ -13,6 +14,7 @@ internal sealed class FilterLoader(List<ConfigError> errors, List<ConfigError> w
     /// <summary>The rules in their order; what cannot be read is told.</summary>
     public FilterSet Load(JobFilters filters)
     {
+        _sources = filters.Sources;
         var rules = filters.Excluded.SelectMany(item => Parse($"- {item.Value}", item.Origin, filters.At + "exclude", filters.Root))
             .Concat(filters.Rules.SelectMany(item => Parse((string)item.Value, item.Origin, filters.At + "filters", filters.Root))).ToList();
         foreach (var item in filters.Files)
@@ -27,6 +29,8 @@ internal sealed class FilterLoader(List<ConfigError> errors, List<ConfigError> w
         }
         if (filters.Included is [var first, ..])
             rules.AddRange([FilterRule.Parse("+ */", $"{first.Origin}"), FilterRule.Parse("- *", $"{first.Origin}")]);
+        // No pattern leaves out a whole source.
+        if (rules.Count > 0) rules.InsertRange(0, _sources.Select(source => FilterRule.Parse($"+ /{source.Name}/", "from")));
         var set = rules.Count == 0 ? FilterSet.Empty : new FilterSet(rules);
         CheckIncludes(set);
         return set;
@@ -57,6 +61,8 @@ internal sealed class FilterLoader(List<ConfigError> errors, List<ConfigError> w
     {
         var rules = new List<FilterRule> { FilterRule.Parse(text, place.ToString()) };
         var (sign, pattern) = text is ['+' or '-', ' ', ..] ? (text[..2], text[2..]) : ("", text);
+        if (_sources.Count > 0 && ForSources(pattern) is { Count: > 0 } each)
+            return each.ConvertAll(one => FilterRule.Parse(sign + one, place.ToString()));
         var meant = paths.FromRoot(pattern, root);
         if (paths.MatchesNothing(meant, root)) warnings.Add(new ConfigError(place, field, $"'{Shorten.Text(pattern)}'", "a pattern from the top of the store, such as /private", "it matches nothing"));
         else
@@ -66,6 +72,13 @@ internal sealed class FilterLoader(List<ConfigError> errors, List<ConfigError> w
         }
         return rules;
     }
+
+    // A pattern from the top applies to each source as it would to that source alone, unless it begins with the name of one.
+    private List<string> ForSources(string pattern) =>
+        _sources.Any(source => pattern.StartsWith($"/{source.Name}/", StringComparison.Ordinal) && pattern.Length > source.Name.Length + 2)
+            ? []
+            : [.. _sources.SelectMany(source => new[] { pattern, paths.FromRoot(pattern, source.Root) }.Distinct()
+                .Where(one => one.StartsWith('/')).Select(one => $"/{source.Name}{one}"))];
 
     private List<FilterRule> Lines(string file, byte[] bytes, string field, string? root)
     {

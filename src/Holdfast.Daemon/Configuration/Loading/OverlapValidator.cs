@@ -9,6 +9,7 @@ namespace Holdfast.Daemon.Configuration.Loading;
 /// </summary>
 internal sealed class OverlapValidator(HoldfastConfig config, IPathResolver paths, List<ConfigError> errors, List<ConfigError> warnings)
 {
+    private readonly InnerDirectories _inner = new(config, paths);
     private readonly Dictionary<string, ResolvedPath> _resolved = new(StringComparer.Ordinal);
 
     /// <summary>Reports overlaps: errors for those that are refused, warnings for those that may be intended.</summary>
@@ -19,18 +20,26 @@ internal sealed class OverlapValidator(HoldfastConfig config, IPathResolver path
         Writers();
         Mutual();
         Nested();
-        foreach (var store in config.Stores.Where(store => store.Path is not null)) Ours(store);
+        foreach (var store in config.Stores.Where(store => store.Path is not null && !IsSavedSystem(store))) Ours(store);
     }
+
+    // The root directory, if jobs only read it.
+    private bool IsSavedSystem(StoreConfig store) =>
+        _inner.IsSystem(store) && store.Share is null && store.Receive is null && config.Jobs.All(job => !job.Needs(store.Name)
+            && (!job.Sources.Contains(store.Name) || job.Kind is JobKind.Backup or JobKind.Mirror or JobKind.Copy or JobKind.Verify));
 
     private void Pairs(JobConfig job)
     {
-        var stores = job.To.Select(name => (Field: "to", Store: config.FindStore(name))).Prepend((Field: "from", Store: config.FindStore(job.From ?? job.Store ?? "")))
-            .Where(pair => pair.Store is not null).ToArray();
-        for (var i = 0; i < stores.Length; i++)
+        var stores = job.To.Select(name => (Field: "to", Store: config.FindStore(name)))
+            .Where(pair => pair.Store is not null).ToList();
+        stores.InsertRange(0, SourceList.StoresOf(job.From ?? job.Store).Select(name => (Field: "from", Store: config.FindStore(name))).Where(pair => pair.Store is not null));
+        for (var i = 0; i < stores.Count; i++)
         {
-            for (var j = i + 1; j < stores.Length; j++)
+            for (var j = i + 1; j < stores.Count; j++)
             {
                 if (Relation(stores[i].Store!, stores[j].Store!) is not { } relation) continue;
+                // The job leaves these out of the source around them.
+                if (stores[j].Field == "from" || (stores[i].Field == "from" && IsSavedSystem(stores[i].Store!) && !_inner.IsSystem(stores[j].Store!))) continue;
                 if (stores[i].Store == stores[j].Store && stores[i].Field == "to") continue; // reported as a duplicate name
                 var field = $"jobs.{job.Name}.to";
                 var place = config.OriginOf(field) ?? job.Place;
@@ -59,8 +68,9 @@ internal sealed class OverlapValidator(HoldfastConfig config, IPathResolver path
     // Two jobs that copy in both directions would undo each other's changes.
     private void Mutual()
     {
-        var pairs = config.Jobs.Where(job => job.WritesDestinations && config.FindStore(job.From ?? "") is not null)
-            .SelectMany(job => job.To.Distinct().Select(name => (Job: job, From: config.FindStore(job.From!)!, To: config.FindStore(name))))
+        var pairs = config.Jobs.Where(job => job.WritesDestinations)
+            .SelectMany(job => job.Sources.Select(config.FindStore).OfType<StoreConfig>().Where(from => !IsSavedSystem(from))
+                .SelectMany(from => job.To.Distinct().Select(name => (Job: job, From: from, To: config.FindStore(name)))))
             .Where(pair => pair.To is not null && Relation(pair.From, pair.To) is null).ToArray();
         for (var i = 0; i < pairs.Length; i++)
         {
@@ -136,7 +146,7 @@ internal sealed class OverlapValidator(HoldfastConfig config, IPathResolver path
 
     private bool IsLeftOut(string path, StoreConfig store)
     {
-        var jobs = config.Jobs.Where(job => job.From == store.Name || job.Store == store.Name || job.To.Contains(store.Name)).ToArray();
+        var jobs = config.Jobs.Where(job => job.Sources.Contains(store.Name) || job.Store == store.Name || job.To.Contains(store.Name)).ToArray();
         return jobs.Length > 0 && Below(path, Resolve(store.Path!).Path) is { } inside && Array.TrueForAll(jobs, job => !job.Filters.DecideFromRoot(inside, false).Included);
     }
 

@@ -1,5 +1,6 @@
 using Holdfast.Adapters.Stores.GoogleDrive;
 using Holdfast.Adapters.Stores.S3;
+using Holdfast.Engine.Model;
 
 namespace Holdfast.Daemon.Configuration.Loading;
 
@@ -29,6 +30,8 @@ internal sealed class ReferenceValidator(SettingsMap settings, HoldfastConfig co
             // Stores that hold copies are on any nodes of the cluster.
             if (job.KindInfo.Effect != JobEffect.ReplicatesShares && !isOfCluster) check.Known("stores", "to");
             check.Known("jobs", "after");
+            if (SourceList.Is(job.From) && (job.Kind is not (JobKind.Backup or JobKind.Mirror or JobKind.Copy or JobKind.Verify) || job.Parts > 1))
+                check.Error("from", "a list", "one store", "lists are for backup, mirror, copy and verify jobs without 'parts'");
             Destinations(job, at);
             Schedule(job, at, sources);
             if (job.MinSize > job.MaxSize) check.Contradiction("min-size", "max-size");

@@ -56,7 +56,10 @@ internal sealed class SectionReader(string file, ParseContext context, SettingsM
 
     private object? ReadScalar(ScalarShape shape, string path, YamlPiece piece)
     {
-        var read = piece is YamlScalar { IsNothing: false } scalar ? shape.Parse(scalar.Text, context) : null;
+        var read = piece is YamlScalar { IsNothing: false } scalar ? shape.Parse(scalar.Text, context)
+            : piece is YamlSequence list && shape is SourcesShape
+                ? shape.Parse(SourceList.NameOf(list.Items.Select(item => (item as YamlScalar)?.Text ?? "")), context)
+            : null;
         if (read is not null) return read;
         settings.Break(path);
         var advice = piece switch

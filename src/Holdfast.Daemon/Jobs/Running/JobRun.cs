@@ -200,7 +200,7 @@ internal sealed class JobRun(RunServices services, RunOrder order)
     // The run is interrupted when one of its stores is released, and continues when the store is back.
     private async Task<RunRecord> WorkAsync(CancellationToken cancellation)
     {
-        using var use = services.Stores.Releases.Use([Record.Source, Record.Destination], cancellation);
+        using var use = services.Stores.Releases.Use([.. SourceList.StoresOf(Record.Source), Record.Destination], cancellation);
         var (kind, token) = (services.Options.Kinds(Job.Kind), use.Cancellation);
         try
         {

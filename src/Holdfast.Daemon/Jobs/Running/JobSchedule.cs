@@ -45,7 +45,7 @@ internal static class JobSchedule
         Zone = config.TimeZone,
         After = job.After,
         // Destinations are not watched, since most changes there are made by the job itself; rescans find the others.
-        Watches = !job.IsReadOnly && config.Watches(job) ? [(job.From ?? job.Store)!] : [],
+        Watches = !job.IsReadOnly && config.Watches(job) ? WatchesOf(job) : [],
         Windows = new TimeWindows([.. job.Windows.Select(WindowShape.Read).OfType<TimeWindow>()], config.TimeZone),
         Rescan = job.Rescan,
         Settle = job.Settle,
@@ -57,6 +57,10 @@ internal static class JobSchedule
         Backoff = job.Backoff,
         MaxAttempts = job.MaxAttempts,
         Mutates = job.IsReadOnly ? [] : [.. JobRequests.DestinationsOf(job).Union(job.To, StringComparer.Ordinal)],
-        Reads = job.KindInfo.Effect is JobEffect.ReplicatesShares or JobEffect.DistributesSets ? [] : job.IsReadOnly ? [job.From ?? job.Store!, .. job.To] : job.From is null ? [] : [job.From],
+        Reads = job.KindInfo.Effect is JobEffect.ReplicatesShares or JobEffect.DistributesSets ? [] : job.IsReadOnly ? [.. SourceList.StoresOf(job.From ?? job.Store), .. job.To] : job.Sources,
     };
+
+    // Each store of a list has its own watcher, so that one which is away does not hide the changes of the others.
+    private static string[] WatchesOf(JobConfig job) =>
+        SourceList.Is(job.From) ? [.. job.Sources.Select(name => SourceList.NameOf([name]))] : [(job.From ?? job.Store)!];
 }

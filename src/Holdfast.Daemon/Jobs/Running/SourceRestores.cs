@@ -108,6 +108,8 @@ internal sealed class SourceRestores(StoreOpener stores, IStore source, TimeProv
         // A restore gives its target a marker, so most servers need not be asked.
         if (IsLocal || StoreFacts.IsMarker(source.Facts.Uuid))
             yield return (null, TreePath.Root);
+        foreach (var listed in source.GetCapability<IJoinedStore>()?.Available.Where(one => one.Kind == "local") ?? [])
+            yield return (listed.Location, TreePath.Root);
         if (!IsLocal)
             yield break;
         var top = Path.TrimEndingDirectorySeparator(Path.GetFullPath(source.Facts.Location));

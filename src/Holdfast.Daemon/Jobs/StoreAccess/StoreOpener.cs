@@ -134,14 +134,20 @@ public sealed class StoreOpener(HoldfastConfig config, TimeProvider time, string
     {
         if (Others.TryGetValue(name, out var open)) return await open(cancellation);
         var store = config.FindStore(name) ?? throw new JobException($"there is no store '{name}' in {config.File}");
+        if (store.Kind == StoreConfig.ListKind)
+        {
+            var location = SourceList.NameOf(SourceList.StoresOf(name).Select(one => config.FindStore(one)?.Location ?? one));
+            return Throttled(await StoreCatalog.JoinAsync(name, location, one => OpenAsync(one, job, false, captures, cancellation)));
+        }
         Releases.Check(name);
         var settings = SettingsOf(store, job, writable) with
         {
             Databases = store.Databases == DatabaseRule.Whole ? captures : null,
-            IsSource = captures is not null || job?.From == name,
+            IsSource = captures is not null || job?.Sources.Contains(name) == true,
         };
-        var opened = await StoreCatalog.OpenAsync(Adjusted(settings), time, cancellation);
-        return !writable && job?.From == name && job.Bandwidth.Count > 0 ? new ThrottledStore(opened, new BandwidthLimiter([.. job.Bandwidth.Select(BandwidthShape.Read).OfType<BandwidthLimit>()], config.TimeZone, time)) : opened;
+        return Throttled(await StoreCatalog.OpenAsync(Adjusted(settings), time, cancellation));
+
+        IStore Throttled(IStore opened) => !writable && job?.From == name && job.Bandwidth.Count > 0 ? new ThrottledStore(opened, new BandwidthLimiter([.. job.Bandwidth.Select(BandwidthShape.Read).OfType<BandwidthLimit>()], config.TimeZone, time)) : opened;
     }
 
     private StoreSettings Adjusted(StoreSettings settings)
@@ -182,7 +188,7 @@ public sealed class StoreOpener(HoldfastConfig config, TimeProvider time, string
     private string[] OtherDisks(string store) =>
     [
         "/", config.StateDirectory,
-        .. config.Jobs.Where(job => job.To.Contains(store)).Select(job => job.From is { } from ? config.FindStore(from) : null).OfType<StoreConfig>()
+        .. config.Jobs.Where(job => job.To.Contains(store)).SelectMany(job => job.Sources).Select(config.FindStore).OfType<StoreConfig>()
             .Where(source => !source.Removable).Select(source => source.Path).OfType<string>(),
     ];
 

@@ -9,9 +9,19 @@ namespace Holdfast.Daemon.Jobs.StoreAccess;
 internal sealed class StoreWatches(HoldfastConfig config, StoreOpener stores) : IWatchSource
 {
     /// <inheritdoc/>
-    public ValueTask<IStoreWatcher?> OpenAsync(string store, CancellationToken cancellation) =>
+    public async ValueTask<IStoreWatcher?> OpenAsync(string store, CancellationToken cancellation)
+    {
+        if (!SourceList.Is(store)) return await OpenAsync(store, FiltersOf(store), cancellation);
+        var name = SourceList.StoresOf(store).Single();
+        var directory = TreePath.From(name);
+        var jobs = config.Jobs.Where(job => SourceList.Is(job.From) && job.Sources.Contains(name) && config.Watches(job)).ToList();
+        var filters = jobs is [var only] ? only.Filters.Within(directory) : FilterSet.Empty;
+        return await OpenAsync(name, filters, cancellation) is { } watcher ? new ListedWatcher(watcher, directory) : null;
+    }
+
+    private ValueTask<IStoreWatcher?> OpenAsync(string store, FilterSet filters, CancellationToken cancellation) =>
         OwningWatcher.OpenAsync(stores.Releases, store, token => stores.OpenAsync(store, null, writable: false, token),
-            async opened => opened.GetCapability<IWatchingStore>() is { } watching ? await watching.WatchAsync(FiltersOf(store), cancellation) : null, cancellation);
+            async opened => opened.GetCapability<IWatchingStore>() is { } watching ? await watching.WatchAsync(filters, cancellation) : null, cancellation);
 
     // Jobs of one store may filter differently; a watcher may leave out only what no job wants, which is known when there is one job.
     private FilterSet FiltersOf(string store)

@@ -58,7 +58,7 @@ internal static class StoreHealthChecks
                 ? FindStore(context, key.Value)
                 : null;
             var copies = config
-                .Jobs.Where(job => job.From == holder?.Name && job.WritesDestinations)
+                .Jobs.Where(job => job.Sources.Contains(holder?.Name) && job.WritesDestinations)
                 .SelectMany(job => job.To)
                 .ToArray();
             if (holder?.Encrypt is not null)

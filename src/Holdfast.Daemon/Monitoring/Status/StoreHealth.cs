@@ -65,7 +65,7 @@ internal sealed record StoreHealth(StoreConfig Store, StoreException? Error, Abs
         if (Capacity is null || DiskLevel.Of(Capacity, DiskLevel.MinOf(config, name), before) is not { } severity)
             return null;
         // A full source blocks no run.
-        if (config.Jobs.Any(job => job.From == name) && !config.Jobs.Any(job => job.Needs(name)))
+        if (config.Jobs.Any(job => job.Sources.Contains(name)) && !config.Jobs.Any(job => job.Needs(name)))
             severity = Severity.Warning;
         var message =
             DiskLevel.Text(Capacity) + (severity == Severity.Error ? "; runs that need space are blocked" : "");
