@@ -101,6 +101,8 @@ public static class ConfigInit
 
             """);
         Store(text, answers.FromName, answers.FromStore ?? [new("kind", "local"), new("path", answers.From!)]);
+        if (answers is { FromStore: null, HasCopies: true, IsBackup: true })
+            text.Append("    # exclude-caches: true   # leaves out caches; for waste baskets, give the job: exclude: [.local/share/Trash]\n");
         if (answers.ToStore is { } fields) Store(text, answers.ToName, fields);
         else if (answers.To is not null) Store(text, answers.ToName, [new("kind", "local"), new("path", answers.To)]);
         var keepsRight = answers.Owner is not null || answers.Directories is not null || answers.Files is not null;

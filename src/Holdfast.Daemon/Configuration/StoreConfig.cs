@@ -75,6 +75,12 @@ public sealed record StoreConfig
     /// <summary>How databases in it are read that somebody is at work on.</summary>
     public DatabaseRule Databases { get; init; }
 
+    /// <summary>Whether jobs that copy it leave out the content of directories with a <c>CACHEDIR.TAG</c>.</summary>
+    public bool ExcludesCaches { get; init; }
+
+    /// <summary>Names of the files in it whose patterns such jobs leave out.</summary>
+    public IReadOnlyList<string> IgnoreFiles { get; init; } = [];
+
     /// <summary>Whether changes in it are watched for.</summary>
     public bool Watch { get; init; }
 

@@ -56,6 +56,8 @@ internal static class StoreFields
             Kinds = [.. StoreCatalog.Kinds.Where(kind => kind.CanWatch).Select(kind => kind.Name)],
         },
         Of.Choice("mounts", new ChoiceShape("skip", "include"), "Include other file systems mounted inside the directory, or skip them with a finding.", store => store.Mounts, (store, rule) => store with { Mounts = rule }) with { Kinds = Local },
+        Of.Value("exclude-caches", new SwitchShape(), "Leave out the content of directories that have a CACHEDIR.TAG.", store => store.ExcludesCaches, (store, isOn) => store with { ExcludesCaches = isOn }) with { Kinds = Local },
+        Of.Values("ignore-files", new TextShape("the name of a file, without a directory") { IsValid = RuleFile.IsName }, "Names of files, in any directory, with patterns to leave out, written as in a .gitignore.", (store, names) => store with { IgnoreFiles = names }) with { Kinds = Local, DefaultInWords = "none" },
         Of.Choice("databases", new ChoiceShape("whole", "as-files"), "How to read SQLite databases in use: as a consistent snapshot (whole), or as plain files (as-files).", store => store.Databases, (store, rule) => store with { Databases = rule }) with { Kinds = Shared },
         Of.Section("encrypt", Encrypt, "Encrypt files before they leave this machine.", _ => new EncryptedStoreOptions(), (store, options) => store with { Encrypt = options.Keys.Count == 0 ? null : options }),
         Of.Section("prices", Prices, "Prices of the provider, to estimate the cost of plans.", _ => new PricesConfig(), (store, prices) => store with { Prices = prices.HasAny ? prices : null }) with { Kinds = Paid },

@@ -24,12 +24,13 @@ internal sealed class ExtraEntries(
 )
 {
     // A snapshot that is not exact can lack files that were there. They are older than it is.
-    // One that is reconstructed does not tell what its job left out.
+    // One that is reconstructed does not tell what its job left out, nor does one whose source had files with rules.
     private readonly long _olderStay = tree
         .Parts.Select(part => part.Found?.Snapshot)
         .Where(snapshot =>
             snapshot is { IsComplete: false } or { IsChanging: true } or { IsDoubtful: true }
             || (snapshot is { IsReconstructed: true } && request.Selections.Count == 0)
+            || (snapshot is not null && selections.Exists(one => one.Filters.Rules.Any(rule => rule.File is not null)))
         )
         .Select(snapshot => (snapshot!.Time - DateTimeOffset.UnixEpoch).Ticks * 100)
         .DefaultIfEmpty(long.MinValue)

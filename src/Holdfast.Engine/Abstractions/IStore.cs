@@ -83,6 +83,9 @@ public sealed record ListRequest(Scope Scope, FilterSet Filters)
     /// <summary>Whether the caller asks <see cref="IJoinedStore"/> which stores failed, so that the listing can continue with the others.</summary>
     public bool AsksForFailures { get; init; }
 
+    /// <summary>Takes warnings about files with filter rules, from any thread; null for nobody.</summary>
+    public Action<Finding>? Warn { get; init; }
+
     /// <summary>Whether unchanged files can be returned packed, which saves creating an entry for each.</summary>
     public bool MayPack { get; init; }
 

@@ -60,6 +60,7 @@ public sealed class FilterRule
     /// <exception cref="FormatException">The rule cannot be read; the message says why.</exception>
     public static FilterRule Parse(string text, string origin)
     {
+        if (RuleFile.Parse(text) is { } file) return OfFile(file, origin);
         var body = text;
         var include = text.StartsWith("+ ", StringComparison.Ordinal);
         if (include || text.StartsWith("- ", StringComparison.Ordinal)) body = text[2..];
@@ -81,6 +82,12 @@ public sealed class FilterRule
         };
     }
 
+    /// <summary>Stands for the rules in the files of a name, in any directory of a source.</summary>
+    public static FilterRule OfFile(RuleFile file, string origin) => new(file.Text, origin, false, []) { File = file };
+
+    /// <summary>The files that it stands for; null for a pattern.</summary>
+    public RuleFile? File { get; private init; }
+
     /// <summary>The directory of a rule that <see cref="OfContent"/> has made; null for others.</summary>
     public TreePath? LeftOut { get; private init; }
 
@@ -92,6 +99,7 @@ public sealed class FilterRule
     /// <summary>Whether the rule matches a name.</summary>
     public bool Matches(ReadOnlySpan<byte> path, bool isDirectory)
     {
+        if (File is not null) return false;
         if (_parts > 0) return !DirectoryParts.Has(_part, _parts, path, isDirectory);
         if (_isForDirectories && !isDirectory) return false;
         if (_isForLastComponent) return MatchesText(path[(path.LastIndexOf((byte)'/') + 1)..]);

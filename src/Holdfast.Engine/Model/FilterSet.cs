@@ -13,6 +13,7 @@ public sealed class FilterSet
 {
     private readonly FilterRule[] _rules;
     private TreePath _directory;
+    private Func<RuleFile, TreePath, bool, FilterRule?>? _findInFiles;
 
     /// <summary>Makes a set of rules in their order.</summary>
     public FilterSet(IEnumerable<FilterRule> rules) => _rules = [.. rules];
@@ -30,16 +31,23 @@ public sealed class FilterSet
     public FilterDecision Decide(TreePath path, bool isDirectory)
     {
         if (path.IsRoot) return new FilterDecision(true, null);
-        if (!_directory.IsRoot) path = _directory.Child(path.Bytes);
+        var whole = _directory.IsRoot ? path : _directory.Child(path.Bytes);
         foreach (var rule in _rules)
         {
-            if (rule.Matches(path.Bytes, isDirectory)) return new FilterDecision(rule.IsInclude, rule);
+            if (rule.Matches(whole.Bytes, isDirectory)) return new FilterDecision(rule.IsInclude, rule);
+            // An exception in an ignore file is only one from the ignore files.
+            if (rule.File is { } file && _findInFiles?.Invoke(file, path, isDirectory) is { } found
+                && (!found.IsInclude || file.Syntax == RuleSyntax.Rsync)) return new FilterDecision(found.IsInclude, found);
         }
         return new FilterDecision(true, null);
     }
 
     /// <summary>The same rules for a store that is a directory of the tree which they are written for.</summary>
     public FilterSet Within(TreePath directory) => new(_rules) { _directory = directory };
+
+    /// <summary>The same rules with those of the files in a store.</summary>
+    /// <param name="find">Finds the rule in such files that matches a name, which may be a directory.</param>
+    public FilterSet With(Func<RuleFile, TreePath, bool, FilterRule?> find) => new(_rules) { _directory = _directory, _findInFiles = find };
 
     /// <summary>Decides on a name and on every directory above it: the first exclusion from the top decides.</summary>
     public FilterDecision DecideFromRoot(TreePath path, bool isDirectory)

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Runtime.CompilerServices;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Diffing;
@@ -42,6 +43,7 @@ internal sealed class PlanBuilder : IPlanSink
     private readonly List<BaselineChange> _unchanged = [];
     private readonly List<BaselineChange> _checked = [];
     private readonly Dictionary<string, int> _reported = new(StringComparer.Ordinal);
+    private readonly ConcurrentDictionary<TreePath, Finding> _warnings = new();
     private HashSet<TreePath> _acknowledgedLosses = [];
     private long _unchangedBytes;
     private bool _isSourceUnknown;
@@ -111,6 +113,7 @@ internal sealed class PlanBuilder : IPlanSink
             MayPack = _request is { Scope.IsAll: true, IncludesSettled: false } && _missingMounts.Count == 0,
             LeavesOut = await CopiesAsync(cancellation),
             AsksForFailures = true,
+            Warn = warning => _warnings.TryAdd(warning.Path, warning),
         };
         await using var scan = new PairScan(_state.Baselines, _pair, _request.Source, _request.Destination, listing, Counts, cancellation,
             _request.TrustsRecords) { Skipped = SawDestination };
@@ -146,6 +149,7 @@ internal sealed class PlanBuilder : IPlanSink
         await RecordCheckedAsync(cancellation);
         _request.Planner.Finish(this);
         ReportSources();
+        foreach (var warning in _warnings.Values) Report(warning);
         if (await IsSourceEmptyAsync(cancellation)) Report(EmptySource.Finding(_request.Source!.Facts.Name, _request.Filters, _request.MayBeEmpty));
         _sourceNames?.Report(this);
         await _unsaved.ReportAsync(this, cancellation);

@@ -280,6 +280,9 @@ internal sealed class JoinedStore : IStore, IJoinedStore, IMountStore, IMetadata
                     ? token => known(token).Where(entry => Has(entry.Path)).Select(Inside)
                     : null,
                 WantsXattrs = request.WantsXattrs is { } wants ? entry => wants(Outside(entry)) : null,
+                Warn = request.Warn is { } warn
+                    ? one => warn(one with { Path = SourceList.Join(Directory, one.Path) })
+                    : null,
                 MayPack = request is { MayPack: true, Scope.IsAll: true },
             };
         }

@@ -18,6 +18,7 @@ internal sealed class LocalKind() : StoreKind("local", "a directory or disk of t
         {
             Writable = settings.Writable,
             Mounts = settings.Mounts,
+            IsSource = settings.IsSource,
             Databases = settings.Databases,
             OwnDirectories = settings.OwnDirectories,
             OtherDisks = settings.OtherDisks,

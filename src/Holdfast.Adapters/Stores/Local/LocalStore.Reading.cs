@@ -18,6 +18,9 @@ public sealed partial class LocalStore
     public IAsyncEnumerable<Entry> ListAsync(ListRequest request, CancellationToken cancellation)
     {
         ArgumentNullException.ThrowIfNull(request);
+        // The copies of files with rules say nothing about a destination.
+        if (_options.IsSource && request.Filters.Rules.Any(rule => rule.File is not null))
+            request = request with { Filters = request.Filters.With(new DirectoryRules(_tree.Root, _tree.Name, request.Warn).Find) };
         var groups = WalkAsync(request, cancellation);
         return new GroupedListing<Entry>(_databases is null ? groups : _databases.Pairing.PairAsync(groups, request, cancellation), cancellation) { IsPacked = Packs(request) };
     }

@@ -13,6 +13,9 @@ public sealed record LocalStoreOptions
     /// <summary>Whether to enter other file systems that are mounted inside the tree.</summary>
     public MountRule Mounts { get; init; }
 
+    /// <summary>Whether a job reads it as its source.</summary>
+    public bool IsSource { get; init; }
+
     /// <summary>Number of directories that are listed in advance, 0 to 16; 0 for none.</summary>
     public int Workers { get; init; } = 2;
 

@@ -60,6 +60,14 @@ internal sealed class FilterLoader(List<ConfigError> errors, List<ConfigError> w
     private List<FilterRule> Parse(string text, Origin place, string field, string? root)
     {
         var rules = new List<FilterRule> { FilterRule.Parse(text, place.ToString()) };
+        if (rules[0].File is not null)
+        {
+            if (root is null && _sources.All(source => source.Root is null))
+                warnings.Add(new ConfigError(place, field, $"'{Shorten.Text(text)}'", "a local source", "files with rules are not read from other stores"));
+            return rules;
+        }
+        if (RuleFile.IsOtherRule(text))
+            warnings.Add(new ConfigError(place, field, $"'{Shorten.Text(text)}'", "'+ PATTERN', '- PATTERN' or 'dir-merge NAME'", "other rules of rsync are not understood; this is taken as a name to exclude"));
         var (sign, pattern) = text is ['+' or '-', ' ', ..] ? (text[..2], text[2..]) : ("", text);
         if (_sources.Count > 0 && ForSources(pattern) is { Count: > 0 } each)
             return each.ConvertAll(one => FilterRule.Parse(sign + one, place.ToString()));

@@ -17,6 +17,10 @@ internal sealed class InnerDirectories(HoldfastConfig config, IPathResolver path
         var sources = job.Sources.Select(config.FindStore).OfType<StoreConfig>().Where(one => one.Path is not null);
         foreach (var source in sources)
         {
+            if (source.ExcludesCaches)
+                yield return FilterRule.OfFile(new(RuleFile.CacheTag, RuleSyntax.Cache, source.Name), "exclude-caches");
+            foreach (var name in source.IgnoreFiles)
+                yield return FilterRule.OfFile(new(name, RuleSyntax.Git, source.Name), "ignore-files");
             var inner = sources.Select(other => (other.Path, $"it is saved as the source '{other.Name}'"));
             var top = SourceList.Is(job.From) ? $"/{source.Name}" : "";
             foreach (var (path, why) in IsSystem(source) ? inner.Concat(OwnOf(job)) : inner)

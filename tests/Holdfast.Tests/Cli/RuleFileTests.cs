@@ -1,0 +1,40 @@
+using Holdfast.Contracts;
+
+namespace Holdfast.Tests.Cli;
+
+/// <summary>Files in a source that say what is left out.</summary>
+public sealed class RuleFileTests : IDisposable
+{
+    private readonly BackupFixture _backup = new("");
+
+    public void Dispose() => _backup.Dispose();
+
+    [Fact]
+    public async Task Caches_and_what_the_files_of_a_directory_exclude_are_left_out()
+    {
+        File.WriteAllText(
+            _backup.Place("holdfast.yaml"),
+            $$"""
+            stores:
+              data: { kind: local, path: {{_backup.Place("data")}}, exclude-caches: true, ignore-files: [.ignore] }
+              one: { kind: local, path: {{_backup.Place("one")}} }
+            jobs:
+              backup: { kind: backup, from: [data], to: one, filters: ["dir-merge .rules"] }
+            """
+        );
+        _backup.Write("data/cache/CACHEDIR.TAG", "Signature: 8a477f597d28d172789f06886806bc55");
+        _backup.Write("data/other/CACHEDIR.TAG", "no signature");
+        _backup.Write("data/u/.ignore", "*.log\n!keep.log\n/top\na/**/b\n[open\n");
+        _backup.Write("data/u/d/.ignore", "!own.log\n");
+        _backup.Write("data/v/.rules", "+ x.key\n- *.key\n");
+        string[] kept = ["other/f", "u/d/own.log", "u/d/top", "u/keep.log", "v/x.key", "x.log"];
+        string[] left = ["cache/d/f", "u/a/b", "u/a/c/b", "u/d/x.log", "u/top", "v/d/y.key"];
+        foreach (var path in kept.Concat(left))
+            _backup.Write($"data/{path}", "");
+
+        await _backup.DayAsync();
+
+        Assert.Equal(kept.Select(path => $"{path}="), _backup.Tree("one/data").Where(file => file.EndsWith('=')));
+        Assert.Contains("line 5", await _backup.RunAsync((ExitCode?)null, "findings"), StringComparison.Ordinal);
+    }
+}
