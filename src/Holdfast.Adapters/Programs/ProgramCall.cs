@@ -20,6 +20,9 @@ public sealed record ProgramCall
     /// <summary>Numbers of the user it runs as and of its group, which takes root; null for our own. In either case it can gain no rights.</summary>
     public (int User, int Group)? Identity { get; init; }
 
+    /// <summary>Whether it keeps the capabilities of root, if it runs as root.</summary>
+    public bool IsPrivileged { get; init; }
+
     /// <summary>How long it may take; then all of its process group is ended, and five seconds later killed.</summary>
     public required TimeSpan Timeout { get; init; }
 

@@ -70,8 +70,9 @@ public static class ProgramRunner
             RedirectStandardOutput = true, RedirectStandardError = true, UseShellExecute = false, WorkingDirectory = "/" };
         var seconds = Math.Max(0.01, call.Timeout.TotalSeconds).ToString("0.###", CultureInfo.InvariantCulture);
         foreach (var word in (string[])["--kill-after=5", seconds, SetPriv, "--no-new-privs", "--inh-caps=-all", "--ambient-caps=-all"]) start.ArgumentList.Add(word);
+        if (call is { Identity: not null } and not { Identity.User: 0, IsPrivileged: true }) start.ArgumentList.Add("--bounding-set=-all");
         if (call.Identity is var (user, group))
-            foreach (var word in (string[])["--bounding-set=-all", Text($"--reuid={user}"), Text($"--regid={group}"), "--init-groups"]) start.ArgumentList.Add(word);
+            foreach (var word in (string[])[Text($"--reuid={user}"), Text($"--regid={group}"), "--init-groups"]) start.ArgumentList.Add(word);
         start.ArgumentList.Add("--");
         start.ArgumentList.Add(call.Path);
         foreach (var argument in call.Arguments) start.ArgumentList.Add(argument);

@@ -95,6 +95,28 @@ public sealed class SeveralSourcesTests : IDisposable
         Assert.Equal([$"{top[1..]}/a-b/d/f=of a-b"], _backup.Tree("one"));
     }
 
+    [Fact]
+    public async Task Hooks_surround_the_runs_of_destinations_that_start_together_in_pairs()
+    {
+        var log = _backup.Place("log");
+        var user = Environment.UserName;
+        _backup.Write("data/f", "data");
+        _backup.Configure(
+            "",
+            jobs: $$"""
+            hooks:
+              make: { on: before, user: {{user}}, required: true, command: [/bin/mkdir, {{log}}] }
+              drop: { on: after, user: {{user}}, command: [/bin/rmdir, {{log}}] }
+            """
+        );
+
+        await _backup.DayAsync();
+
+        Assert.Equal(["f=data"], _backup.Tree("one"));
+        Assert.Equal(["f=data"], _backup.Tree("two"));
+        Assert.False(Path.Exists(log));
+    }
+
     private void Configure(string from) =>
         File.WriteAllText(
             _backup.Place("holdfast.yaml"),

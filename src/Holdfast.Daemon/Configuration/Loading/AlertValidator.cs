@@ -29,6 +29,8 @@ internal sealed class AlertValidator(SettingsMap settings, HoldfastConfig config
             errors.Add(new ConfigError(hook.Place, at.TrimEnd('.'), hook.Url is null ? "neither 'command' nor 'url'" : "'command' with 'url'", "one of the two"));
         if (hook.Command.Count > 0 && !Path.IsPathRooted(hook.Command[0]))
             errors.Add(new ConfigError(settings.Items(at + "command")[0].Origin, at + "command", $"'{Shorten.Text(hook.Command[0])}'", "the full path of a program", "programs are not looked up in PATH"));
+        if (hook.IsPrivileged && hook.User is not ("root" or "0"))
+            errors.Add(new ConfigError(settings.Find(at + "privileged")!.Origin, at + "privileged", $"'privileged' on a hook of the user {hook.User}", "'user: root'"));
         if (hook.Required && !hook.On.Contains("before"))
             errors.Add(new ConfigError(settings.Find(at + "required")!.Origin, at + "required", "'required' on a hook that is not called before runs", "'on: before'"));
         if (hook.Command.Count > 0 && sources.Accounts is not null && settings.Find(at + "user") is { } user && sources.IsPrivileged && sources.Accounts.UserId(hook.User) is null)

@@ -42,6 +42,7 @@ internal sealed class HookCaller(IPathResolver paths, IAccounts accounts, Secret
         var resolved = paths.Resolve(hook.Command[0]);
         if (resolved.End is not { Kind: PathStepKind.File }) return Failed($"{hook.Command[0]}: {resolved.Trouble ?? "program not found"}");
         if (ProgramTrust.Problem(resolved, self.User) is { } problem) return Failed($"not run: {problem}");
+        if (hook.IsPrivileged && !self.IsRoot) return Failed("not run: it is privileged, and Holdfast does not run as root");
         (int, int)? identity = null;
         if (self.IsRoot)
         {
@@ -50,7 +51,7 @@ internal sealed class HookCaller(IPathResolver paths, IAccounts accounts, Secret
         }
         var facts = new Dictionary<string, string>(call.Facts, StringComparer.Ordinal) { ["HOLDFAST_HOOK"] = hook.Name, ["HOLDFAST_ON"] = call.On };
         var result = await ProgramRunner.RunAsync(
-            new ProgramCall { Path = hook.Command[0], Arguments = [.. hook.Command.Skip(1)], Input = call.Json, Environment = facts, Identity = identity, Timeout = hook.Timeout }, time, cancellation);
+            new ProgramCall { Path = hook.Command[0], Arguments = [.. hook.Command.Skip(1)], Input = call.Json, Environment = facts, Identity = identity, IsPrivileged = hook.IsPrivileged, Timeout = hook.Timeout }, time, cancellation);
         return new HookResult(result.Succeeded, result.ExitCode, result.Summary, $"{result.Output}{result.Errors}".Trim());
     }
 

@@ -37,6 +37,12 @@ internal sealed class JobRun(RunServices services, RunOrder order)
     /// <summary>A run that followed this one and needs attention. It is the result in place of this one.</summary>
     public RunRecord? FollowUp { get; set; }
 
+    // Hooks of a job with a removable destination may mount it, so each run calls them.
+    private SharedHooks? Shared =>
+        services.Options.Hooks?.HasBefore(Job) == true && !StorePresence.RemovableOf(services.Config, Job.To).Any()
+            ? order.Source?.Hooks
+            : null;
+
     /// <summary>Makes the run.</summary>
     /// <returns>How it ended. Errors of stores and of the configuration are recorded in it.</returns>
     public static async Task<RunRecord> RunAsync(RunServices services, RunOrder order, CancellationToken cancellation)
@@ -165,7 +171,7 @@ internal sealed class JobRun(RunServices services, RunOrder order)
         }
         finally
         {
-            if (hooks is not null && await hooks.AfterAsync(Job, result) is { } problem)
+            if (hooks is not null && await (Shared?.AfterAsync(hooks, Job, result) ?? hooks.AfterAsync(Job, result)) is { } problem)
                 result = await AddHookErrorAsync(result, problem);
             if (report is not null)
                 await report.EndAsync(result);
@@ -178,7 +184,10 @@ internal sealed class JobRun(RunServices services, RunOrder order)
         {
             // Hooks may mount the stores, so they are called before the stores are opened.
             if (hooks is not null)
-                await hooks.BeforeAsync(Job, Record, cancellation);
+                await (
+                    Shared?.BeforeAsync(hooks, Job, Record, cancellation)
+                    ?? hooks.BeforeAsync(Job, Record, cancellation)
+                );
             var ended = await WorkAsync(cancellation);
             return FollowUp ?? ended;
         }

@@ -19,6 +19,9 @@ internal sealed class SharedSource(JobConfig job, int parties, RunServices servi
     private int _taken;
     private int _left = parties;
 
+    /// <summary>The hooks that prepare it.</summary>
+    public SharedHooks Hooks { get; } = new();
+
     /// <summary>The share of one destination. Each destination must take and dispose one.</summary>
     public SourceShare Take() => new(this, Interlocked.Increment(ref _taken) - 1);
 
@@ -62,6 +65,9 @@ internal sealed class SharedSource(JobConfig job, int parties, RunServices servi
 internal sealed class SourceShare(SharedSource source, int party) : IAsyncDisposable
 {
     private int _disposed;
+
+    /// <summary>The hooks that prepare the source.</summary>
+    public SharedHooks Hooks => source.Hooks;
 
     /// <summary>Opens the source; null when it must be opened for this destination alone.</summary>
     public ValueTask<(IStore Store, StoresBefore Before)?> OpenAsync(CancellationToken cancellation) => source.OpenAsync(party, cancellation);

@@ -41,6 +41,15 @@ public sealed class ProgramRunnerTests
     private static void IsPipe(string path) => Assert.StartsWith("pipe:", path, StringComparison.Ordinal);
 
     [Fact]
+    public async Task Only_a_privileged_program_of_root_keeps_its_capabilities()
+    {
+        Assert.SkipUnless(Environment.IsPrivilegedProcess, "needs root");
+        var call = Sh("grep -q 'CapEff:.0*$' /proc/self/status") with { Identity = (0, 0) };
+        Assert.True((await ProgramRunner.RunAsync(call, TimeProvider.System, Cancellation)).Succeeded);
+        Assert.Equal(1, (await ProgramRunner.RunAsync(call with { IsPrivileged = true }, TimeProvider.System, Cancellation)).ExitCode);
+    }
+
+    [Fact]
     public async Task As_root_a_program_runs_as_the_user_it_is_given_to_and_without_any_capability()
     {
         Assert.SkipUnless(Environment.IsPrivilegedProcess, "needs root");
