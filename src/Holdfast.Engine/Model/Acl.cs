@@ -18,6 +18,12 @@ public static class Acl
     /// <summary>Length of a list that has only owner, group and others, and so says no more than the mode.</summary>
     public const int MinimalLength = VersionBytes + (3 * EntryBytes);
 
+    /// <summary>
+    /// Whether a mode switches the list off, as that of an upload which is created with mode 600. Another mode then takes
+    /// nothing from anybody, and the entries of the list apply again.
+    /// </summary>
+    public static bool IsMasked(int mode) => ((mode >> 3) & 7) == 0;
+
     /// <summary>Whether an extended attribute is one of the two lists.</summary>
     public static bool IsName(string name) => name is Access or Default;
 

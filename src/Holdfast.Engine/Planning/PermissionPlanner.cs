@@ -77,7 +77,7 @@ public sealed class PermissionPlanner(PermissionRules rules, Fidelity fidelity) 
         }
         if (!wrong.HasFlag(MetadataParts.Mode)) return wrong;
         if (fidelity.IsForeign(entry)) PlannerFindings.Foreign(entry, Severity.Warning, sink);
-        else if (rules.Acl == AclRule.Skip && entry.Xattrs is { HasAcl: true }) PlannerFindings.Acl(entry, "refused", sink);
+        else if (rules.Acl == AclRule.Skip && entry.Xattrs is { HasAcl: true } && !Acl.IsMasked(entry.Mode)) PlannerFindings.Acl(entry, "refused", sink);
         else return wrong;
         return wrong & ~MetadataParts.Mode;
     }

@@ -18,7 +18,7 @@ internal sealed class MetadataKeeper(LocalTree tree)
         if (tree.IsUntouchable(expected)) throw tree.Refused(expected.Path, "special files are never changed");
         if ((stat.Attributes & (StatXFlags.Immutable | StatXFlags.AppendOnly)) != 0) throw tree.Refused(expected.Path, "immutable: it has the attribute +i or +a (see chattr)");
         if (!found.IsDirectory) _names.Require(held, found);
-        if (metadata.Parts.HasFlag(MetadataParts.Mode) && acl == AclRule.Skip && metadata.Mode != found.Mode && !metadata.Parts.HasFlag(MetadataParts.Acl)
+        if (metadata.Parts.HasFlag(MetadataParts.Mode) && acl == AclRule.Skip && !Acl.IsMasked(found.Mode) && metadata.Mode != found.Mode && !metadata.Parts.HasFlag(MetadataParts.Acl)
             && found.Kind != EntryKind.Symlink && !IsKnownWithoutAcl(expected, found) && _xattrs.HasAcl(held, found.IsDirectory))
         {
             throw tree.Refused(expected.Path, "acl: it has an access control list, whose mask a change of mode would rewrite");

@@ -57,7 +57,7 @@ public sealed class PermissionPlannerTests
     [InlineData("", AclRule.Skip, "Mode", "")]
     public void What_cannot_be_put_right_is_not_planned_but_told_with_the_remedy(string obstacle, AclRule acl, string parts, string code)
     {
-        var entry = new Entry { Path = TreePath.From("d"), Kind = EntryKind.Directory, Mode = Convert.ToInt32("700", 8), Uid = 5, IsImmutable = obstacle == "immutable", Xattrs = Xattrs.None with { HasAcl = obstacle == "list" } };
+        var entry = new Entry { Path = TreePath.From("d"), Kind = EntryKind.Directory, Mode = Convert.ToInt32("750", 8), Uid = 5, IsImmutable = obstacle == "immutable", Xattrs = Xattrs.None with { HasAcl = obstacle == "list" } };
         var change = new Change { Path = entry.Path, IsDirectory = true, Destination = entry, SourceState = SideState.Absent, DestinationState = SideState.Added };
         var planner = new PermissionPlanner(Lab with { Acl = acl }, Fidelity.Full with { MetadataOwner = obstacle == "foreign" ? 1000 : null });
 
@@ -67,6 +67,18 @@ public sealed class PermissionPlannerTests
         Assert.Equal(parts, string.Join(' ', plan.Operations.Select(operation => operation.Metadata!.Parts)));
         Assert.Equal(code, string.Join(' ', plan.Findings.Select(finding => finding.Code)));
         Assert.All(plan.Findings, finding => Assert.NotNull(finding.Advice));
+    }
+
+    [Fact]
+    public void An_upload_whose_mode_switches_its_access_control_list_off_gets_the_mode_of_the_job()
+    {
+        var entry = new Entry { Path = TreePath.From("f"), Kind = EntryKind.File, Mode = Modes.O600, Xattrs = Xattrs.None with { HasAcl = true } };
+        var change = new Change { Path = entry.Path, IsDirectory = false, Destination = entry, SourceState = SideState.Absent, DestinationState = SideState.Added };
+
+        var plan = TextTree.Plan(new PermissionPlanner(Lab, Fidelity.Full), [change]);
+
+        Assert.True(Assert.Single(plan.Operations).Metadata!.Parts.HasFlag(MetadataParts.Mode));
+        Assert.Empty(plan.Findings);
     }
 
     private static string Touched(string tree) => string.Join(' ', Plan(tree).Operations.Select(o => o.Path));
