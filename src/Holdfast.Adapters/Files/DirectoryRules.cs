@@ -50,7 +50,10 @@ internal sealed class DirectoryRules(TreeRoot root, string store, Action<Finding
         if (number < 0)
             return [];
         using var opened = new Descriptor(root.Calls, number);
-        if (root.Calls.StatX(number, [], At.EmptyPath, EntryStat.Mask, out var stat) < 0 || stat.Type != FileType.Regular)
+        if (
+            root.Calls.StatX(number, [], At.EmptyPath, EntryStat.Mask, out var stat) < 0
+            || stat.Type != FileType.Regular
+        )
             return [];
         var (content, length) = (new byte[MaxSize + 1], 0);
         int read;
@@ -61,7 +64,11 @@ internal sealed class DirectoryRules(TreeRoot root, string store, Action<Finding
             length += read;
         }
         if (length <= MaxSize)
-            return file.Read(content.AsSpan(0, length), $"{store}:{path}", line => Warn($"line {line} is not understood, and is ignored"));
+            return file.Read(
+                content.AsSpan(0, length),
+                $"{store}:{path}",
+                line => Warn($"line {line} is not understood, and is ignored")
+            );
         Warn("it is larger than 64 KiB, and is ignored");
         return [];
 

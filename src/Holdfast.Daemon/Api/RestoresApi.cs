@@ -129,7 +129,13 @@ internal static class RestoresApi
         var (runs, problems, left, isDone) = (new List<RunRecord>(), new List<string>(), new List<Finding>(), true);
         foreach (var (part, store) in request.ForStoresOf(to))
         {
-            var ((made, hasSucceeded, told), found) = await CopyToStoreAsync(services, part, store, begun, cancellation);
+            var ((made, hasSucceeded, told), found) = await CopyToStoreAsync(
+                services,
+                part,
+                store,
+                begun,
+                cancellation
+            );
             runs.AddRange(made);
             problems.AddRange(told);
             left.AddRange(found);

@@ -106,7 +106,11 @@ internal sealed class RestoredView(SnapshotStore past, RestoreRequest request)
         var scope = Scope.Of([new ScopeItem(request.Path, true)]);
         await foreach (var entry in past.ListAsync(scope, willOpen: !listing.IsForTotals, cancellation))
         {
-            if (entry.Path == request.Top ? !IncludesTop : entry.Path != request.Path && !entry.Path.IsBelow(request.Path))
+            if (
+                entry.Path == request.Top
+                    ? !IncludesTop
+                    : entry.Path != request.Path && !entry.Path.IsBelow(request.Path)
+            )
                 continue;
             while (open.TryPeek(out var last) && !entry.Path.IsBelow(last))
                 open.Pop();

@@ -56,8 +56,42 @@ public sealed record RuleFile(string Name, RuleSyntax Syntax, string? Store = nu
         || (
             line.Split(' ', 2) is [var word, _]
             && (
-                word is ['+' or '-' or ':', _, ..] and not [_, not (',' or '!' or '/' or 'C' or 's' or 'r' or 'p' or 'x' or '+' or '-' or 'n' or 'e' or 'w'), ..]
-                || word.Split(',')[0] is ":" or "." or "merge" or "dir-merge" or "include" or "exclude" or "hide" or "show" or "protect" or "risk" or "H" or "S" or "P" or "R"
+                word
+                    is ['+' or '-' or ':', _, ..]
+                        and not [
+                            _,
+                            not (
+                                ','
+                                or '!'
+                                or '/'
+                                or 'C'
+                                or 's'
+                                or 'r'
+                                or 'p'
+                                or 'x'
+                                or '+'
+                                or '-'
+                                or 'n'
+                                or 'e'
+                                or 'w'
+                            ),
+                            ..,
+                        ]
+                || word.Split(',')[0]
+                    is ":"
+                        or "."
+                        or "merge"
+                        or "dir-merge"
+                        or "include"
+                        or "exclude"
+                        or "hide"
+                        or "show"
+                        or "protect"
+                        or "risk"
+                        or "H"
+                        or "S"
+                        or "P"
+                        or "R"
             )
         );
 
@@ -106,7 +140,10 @@ public sealed record RuleFile(string Name, RuleSyntax Syntax, string? Store = nu
             pattern += " ";
         // Patterns without wildcards have no escapes.
         if (!pattern.AsSpan().ContainsAny("*?["))
-            pattern = string.Join('\\', pattern.Split(@"\\").Select(part => part.Replace(@"\", "", StringComparison.Ordinal)));
+            pattern = string.Join(
+                '\\',
+                pattern.Split(@"\\").Select(part => part.Replace(@"\", "", StringComparison.Ordinal))
+            );
         if (pattern.TrimEnd('/').Contains('/', StringComparison.Ordinal) && pattern[0] != '/')
             pattern = "/" + pattern;
         // Two stars between slashes also match no directory at all.

@@ -24,7 +24,15 @@ public sealed class SeveralSourcesTests : IDisposable
         Assert.Equal(["a-b/d/f=of a-b", "a/f=of a"], _backup.Tree("one"));
 
         await _backup.RunAsync(ExitCode.Done, "restore", "a-b:.", "--to", _backup.Place("back"));
-        await _backup.RunAsync(ExitCode.Done, "restore", "--backup", _backup.Place("one"), "a/.", "--to", _backup.Place("new"));
+        await _backup.RunAsync(
+            ExitCode.Done,
+            "restore",
+            "--backup",
+            _backup.Place("one"),
+            "a/.",
+            "--to",
+            _backup.Place("new")
+        );
         File.Delete(_backup.Place("a/f"));
         Directory.Delete(_backup.Place("a-b/d"), recursive: true);
         await _backup.RunAsync(ExitCode.Done, "restore", _backup.Place("a/f"));
@@ -52,7 +60,17 @@ public sealed class SeveralSourcesTests : IDisposable
         await _backup.RunAsync(ExitCode.Failed, "run", "backup");
 
         // The exit code says that the snapshot is not of one moment.
-        await _backup.RunAsync(ExitCode.Failed, "restore", "--backup", _backup.Place("one"), ".", "--at", "2", "--to", _backup.Place("back"));
+        await _backup.RunAsync(
+            ExitCode.Failed,
+            "restore",
+            "--backup",
+            _backup.Place("one"),
+            ".",
+            "--at",
+            "2",
+            "--to",
+            _backup.Place("back")
+        );
         Assert.Equal(["a-b/d/f=of a-b", "a/f=newer of a"], _backup.Tree("back"));
     }
 
@@ -85,7 +103,9 @@ public sealed class SeveralSourcesTests : IDisposable
                 kind: backup
                 from: system
                 to: one
-                filters: [{{string.Concat(above.Select(path => $"\"+ {path}/\", "))}}"+ {{top}}/a-b/***", "+ {{top}}/one/***", "- *"]
+                filters: [{{string.Concat(
+                above.Select(path => $"\"+ {path}/\", ")
+            )}}"+ {{top}}/a-b/***", "+ {{top}}/one/***", "- *"]
             """
         );
 

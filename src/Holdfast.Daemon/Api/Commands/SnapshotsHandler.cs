@@ -18,7 +18,9 @@ internal static class SnapshotsHandler
             call.Option("store") is null
             && call.Request.Args is [var name]
             && call.Services.Config.FindStore(name) is not null
-                ? new StorePaths(call.Services.Config, call.Services.Paths).AsSaved(new StorePath(name, TreePath.Root)).Store
+                ? new StorePaths(call.Services.Config, call.Services.Paths)
+                    .AsSaved(new StorePath(name, TreePath.Root))
+                    .Store
                 : call.Path().Store;
         var limit = DefaultLimit;
         if (

@@ -171,7 +171,10 @@ internal sealed class JobRun(RunServices services, RunOrder order)
         }
         finally
         {
-            if (hooks is not null && await (Shared?.AfterAsync(hooks, Job, result) ?? hooks.AfterAsync(Job, result)) is { } problem)
+            if (
+                hooks is not null
+                && await (Shared?.AfterAsync(hooks, Job, result) ?? hooks.AfterAsync(Job, result)) is { } problem
+            )
                 result = await AddHookErrorAsync(result, problem);
             if (report is not null)
                 await report.EndAsync(result);
@@ -209,7 +212,10 @@ internal sealed class JobRun(RunServices services, RunOrder order)
     // The run is interrupted when one of its stores is released, and continues when the store is back.
     private async Task<RunRecord> WorkAsync(CancellationToken cancellation)
     {
-        using var use = services.Stores.Releases.Use([.. SourceList.StoresOf(Record.Source), Record.Destination], cancellation);
+        using var use = services.Stores.Releases.Use(
+            [.. SourceList.StoresOf(Record.Source), Record.Destination],
+            cancellation
+        );
         var (kind, token) = (services.Options.Kinds(Job.Kind), use.Cancellation);
         try
         {

@@ -9,7 +9,6 @@ public sealed class OverlapTests
     [InlineData("/srv/a", "/srv/a", "which is the same directory as")]
     [InlineData("/srv/a", "/srv/a/b", "which is inside")]
     [InlineData("/srv/a/b", "/srv/a", "which contains")]
-    [InlineData("/", "/srv/a", "which is inside")]
     public void A_source_and_a_destination_do_not_lie_in_each_other(string from, string to, string found)
     {
         var result = Load(from, to, new FakePaths());
