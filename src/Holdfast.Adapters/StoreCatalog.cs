@@ -1,5 +1,7 @@
+using Holdfast.Adapters.Dumps;
 using Holdfast.Adapters.Stores;
 using Holdfast.Adapters.Stores.Compressed;
+using Holdfast.Adapters.Stores.Dumps;
 using Holdfast.Adapters.Stores.Encrypted;
 using Holdfast.Adapters.Stores.GoogleDrive;
 using Holdfast.Adapters.Stores.Incremental;
@@ -21,7 +23,8 @@ public static class StoreCatalog
     public static IContentFingerprint Fingerprint() => new ObjectFingerprint(ObjectMetadata.NumberOf);
 
     /// <summary>All kinds of stores, in the order in which they are listed.</summary>
-    public static IReadOnlyList<StoreKind> Kinds { get; } = [new LocalKind(), new MemoryKind(), new S3Kind(), new SftpKind(), new GoogleDriveKind(), new RcloneKind()];
+    public static IReadOnlyList<StoreKind> Kinds { get; } = [new LocalKind(), new MemoryKind(), new S3Kind(), new SftpKind(), new GoogleDriveKind(), new RcloneKind(),
+        new DatabaseKind(DatabaseEngine.Postgres), new DatabaseKind(DatabaseEngine.MySql), new CommandKind()];
 
     /// <summary>The kind with a name, or null.</summary>
     public static StoreKind? Find(string name) => Kinds.FirstOrDefault(kind => kind.Name == name);
@@ -50,6 +53,9 @@ public static class StoreCatalog
         }
         return settings.Compresses || store.Facts.HasCompressed ? new CompressedStore(store, settings.Compresses, settings.TemporaryDirectory) : store;
     }
+
+    /// <summary>The server behind a store of kind <c>postgres</c> or <c>mysql</c>; null for other stores.</summary>
+    public static DatabaseServer? ServerOf(IStore store) => store.GetCapability<DumpStore>()?.Source as DatabaseServer;
 
     /// <summary>Opens a tree of another node of the cluster, for reading alone.</summary>
     /// <exception cref="StoreException">The node cannot be reached, or does not have the tree.</exception>

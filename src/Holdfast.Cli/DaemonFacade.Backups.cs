@@ -40,6 +40,9 @@ internal sealed partial class DaemonFacade
                 backup.Keys,
                 backup.PassphraseFile
             );
+            // The server into which dumps are loaded comes from the configuration.
+            if (request.Options.GetValueOrDefault("to") is [not '/', ..] to && Load().Config?.FindStore(to) is { Dumps: not null } server)
+                usable = usable with { Stores = [.. usable.Stores, server] };
             await using var process = HoldfastProcess.Open(
                 usable,
                 writes: true,

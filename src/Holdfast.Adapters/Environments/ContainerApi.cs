@@ -77,6 +77,18 @@ public sealed class ContainerApi : IDisposable
         return await _api.RequestAsync(HttpMethod.Get, $"exec/{id}/json", null, json => json.GetProperty("ExitCode").GetInt32(), cancellation);
     }
 
+    /// <summary>Prepares a command in a running container, with its input and output attached.</summary>
+    /// <returns>The id by which it is started.</returns>
+    internal Task<string> CreateExecAsync(string container, JsonObject call, CancellationToken cancellation) =>
+        _api.RequestAsync(HttpMethod.Post, $"{Path(container)}/exec", call.ToJsonString(),
+            json => json.GetProperty("Id").GetString()!, cancellation);
+
+    /// <summary>The exit code of such a command; null while it runs.</summary>
+    internal Task<int?> FindExitCodeAsync(string exec, CancellationToken cancellation) =>
+        _api.RequestAsync(HttpMethod.Get, $"exec/{exec}/json", null,
+            json => json.GetProperty("Running").GetBoolean() ? (int?)null : json.GetProperty("ExitCode").GetInt32(),
+            cancellation);
+
     /// <inheritdoc/>
     public void Dispose() => _api.Dispose();
 

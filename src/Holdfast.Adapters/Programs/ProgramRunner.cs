@@ -76,12 +76,18 @@ public static class ProgramRunner
         start.ArgumentList.Add("--");
         start.ArgumentList.Add(call.Path);
         foreach (var argument in call.Arguments) start.ArgumentList.Add(argument);
+        SetEnvironment(start, call.Environment);
+        return start;
+    }
+
+    /// <summary>Gives a program a plain PATH, HOME and LANG and some variables, and nothing of ours.</summary>
+    internal static void SetEnvironment(ProcessStartInfo start, IReadOnlyDictionary<string, string> variables)
+    {
         start.Environment.Clear();
         start.Environment["PATH"] = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
         start.Environment["HOME"] = "/";
         start.Environment["LANG"] = "C.UTF-8";
-        foreach (var (name, value) in call.Environment) start.Environment[name] = value;
-        return start;
+        foreach (var (name, value) in variables) start.Environment[name] = value;
     }
 
     private static async Task WriteAsync(Process process, string input, CancellationToken cancellation)

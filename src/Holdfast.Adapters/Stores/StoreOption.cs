@@ -71,6 +71,9 @@ public sealed record ChoiceValue(params IReadOnlyList<string> Choices) : OptionV
 /// <param name="Choices">The words.</param>
 public sealed record ChoicesValue(params IReadOnlyList<string> Choices) : OptionValue;
 
+/// <summary>The full path of a program, then its arguments.</summary>
+public sealed record CommandValue : OptionValue;
+
 /// <summary>A <see cref="Secret"/>.</summary>
 /// <param name="MayBeInline">Whether the configuration may contain the secret itself.</param>
 public sealed record SecretValue(bool MayBeInline) : OptionValue;

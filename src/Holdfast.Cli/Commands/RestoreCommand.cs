@@ -35,7 +35,7 @@ internal static class RestoreCommand
         {
             var (isPath, id) = (path.IsGiven(parse), parse.GetValue(run));
             if (isPath == (id is not null)) throw new CommandException(ExitCode.Usage, "restore: pass either a path or --run ID");
-            if (path.IsBackup(parse) && Place(parse.GetValue(to), globals.Context) is not ['/', ..])
+            if (path.IsBackup(parse) && parse.GetValue(to) is null)
                 throw new CommandException(ExitCode.Usage, "restore: --backup requires a directory to restore to, such as: --to ./back");
             var isBrief = !parse.GetValue(verbose) && !parse.GetValue(dryRun) && !parse.GetValue(globals.Json);
             var request = RequestForms.Request(CommandNames.Restore).With(parse, exact, everything).With("brief", isBrief).With(parse, numeric, update)

@@ -19,7 +19,11 @@ internal static class ProgramSettings
         var changed = Find(after).Where(setting => !known.TryGetValue(setting.Key, out var old) || !IsSame(old.Value, setting.Value.Value)).Select(setting => Refuse(setting.Key, setting.Value.Origin, after));
         // A hook is compared as a whole: without one of its settings it may run for all jobs, or as another user.
         var hooks = after.Settings.Names(Hooks).Where(hook => !IsSame(HookOf(before, hook.Name), HookOf(after, hook.Name))).Select(hook => Refuse($"{Hooks}.{hook.Name}", hook.Origin, after));
-        return [.. changed, .. hooks];
+        // So is a store whose files programs print: its host decides where its password goes.
+        var dumps = after.Stores.Where(store => store.Dumps is not null)
+            .Where(store => !IsSame(SectionOf(before, $"stores.{store.Name}"), SectionOf(after, $"stores.{store.Name}")))
+            .Select(store => Refuse($"stores.{store.Name}", store.Place, after));
+        return [.. changed, .. hooks, .. dumps];
     }
 
     private static Dictionary<string, Setting> Find(HoldfastConfig config) => All(config).Where(one => RunsProgram(one.Path, one.Setting)).ToDictionary(one => one.Path, one => one.Setting, StringComparer.Ordinal);
@@ -31,7 +35,10 @@ internal static class ProgramSettings
         && ((setting.Field.NamesProgram && setting.Origin.Kind != OriginKind.Default) || Values(setting.Value).Any(value => value is Secret { Place: SecretPlace.Command }));
 
     private static (string Path, object Value)[] HookOf(HoldfastConfig config, string name) =>
-        [.. All(config).Where(one => one.Path.StartsWith($"{Hooks}.{name}.", StringComparison.Ordinal)).SelectMany(one => Values(one.Setting.Value), (one, value) => (one.Path, value))];
+        SectionOf(config, $"{Hooks}.{name}");
+
+    private static (string Path, object Value)[] SectionOf(HoldfastConfig config, string section) =>
+        [.. All(config).Where(one => one.Path.StartsWith($"{section}.", StringComparison.Ordinal)).SelectMany(one => Values(one.Setting.Value), (one, value) => (one.Path, value))];
 
     private static bool IsSame(object left, object right) => Values(left).SequenceEqual(Values(right));
 

@@ -1,5 +1,6 @@
 using Holdfast.Adapters;
 using Holdfast.Adapters.Stores;
+using Holdfast.Adapters.Stores.Dumps;
 using Holdfast.Adapters.Stores.GoogleDrive;
 using Holdfast.Adapters.Stores.Rclone;
 using Holdfast.Adapters.Stores.S3;
@@ -50,6 +51,9 @@ public sealed record StoreConfig
 
     /// <summary>The options of a Google Drive; null for other kinds.</summary>
     public DriveStoreOptions? Drive => Network as DriveStoreOptions;
+
+    /// <summary>The options of a store whose files programs print; null for other kinds.</summary>
+    public DumpStoreOptions? Dumps => Network as DumpStoreOptions;
 
     /// <summary>How what it keeps is encrypted; null for not.</summary>
     public EncryptedStoreOptions? Encrypt { get; init; }

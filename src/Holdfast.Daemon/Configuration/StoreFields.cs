@@ -144,6 +144,7 @@ internal static class StoreFields
         DurationValue duration => new DurationShape(duration.Min),
         ChoiceValue choice => new ChoiceShape([.. choice.Choices]) { Aliases = choice.Aliases },
         ChoicesValue choices => new ListShape(new ChoiceShape([.. choices.Choices])),
+        CommandValue => new ListShape(new TextShape("the full path of a program, then its arguments")),
         SecretValue secret => new SecretShape(secret.MayBeInline),
         _ => throw new ArgumentException($"no field for options of type {value.GetType().Name}", nameof(value)),
     };

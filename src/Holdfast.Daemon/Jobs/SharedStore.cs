@@ -13,7 +13,8 @@ internal sealed class SharedStore(IStore inner, SharedReads reads, int party)
     /// <inheritdoc/>
     public override async ValueTask<IContentReader> OpenReadAsync(Entry expected, CancellationToken cancellation)
     {
-        var content = reads.Join(expected, party);
+        // A destination that fell behind could not go on with another dump.
+        var content = expected.IsGenerated ? null : reads.Join(expected, party);
         if (content is null) return await Inner.OpenReadAsync(expected, cancellation);
         try { await content.OpenAsync(token => Inner.OpenReadAsync(expected, token), cancellation); }
         catch

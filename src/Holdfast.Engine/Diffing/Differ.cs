@@ -126,7 +126,7 @@ public sealed class Differ(DiffOptions options)
             EntryKind.Symlink or EntryKind.Special => !entry.Target.Span.SequenceEqual(b.Target.Span),
             _ => false,
         };
-        if (content) return SideState.Content;
+        if (content || entry.IsGenerated) return SideState.Content;
         if (!SameOwnerAndMode(stamp, entry) || entry.Mtime != stamp.Mtime) return SideState.Metadata;
         // Earlier versions recorded the number of names only for regular files.
         var lacksLinks = entry.Links > b.Links && entry.Kind is EntryKind.Symlink or EntryKind.Special;

@@ -37,6 +37,12 @@ public sealed record Entry
     /// <summary>Whether nobody knows the size before the content is read (a document that is made when it is asked for); <see cref="Size"/> is what it last was, or 0.</summary>
     public bool IsSizeUnknown { get; init; }
 
+    /// <summary>
+    /// Whether a program makes the content anew for each reader, as for a dump. Size and time then say nothing about
+    /// it, and two readers may get different bytes.
+    /// </summary>
+    public bool IsGenerated { get; init; }
+
     /// <summary>Bytes the store really keeps for it, when known (a sparse file keeps fewer than <see cref="Size"/>); -1 when not.</summary>
     public long Allocated { get; init; } = -1;
 

@@ -23,7 +23,8 @@ public static class FileTimes
 
     /// <summary>Whether an entry was changed after one moment and until another.</summary>
     public static bool HasChanged(Entry? entry, DateTimeOffset after, DateTimeOffset until) =>
-        entry is not null && LastChange(entry) > Nanoseconds(after) && LastChange(entry) < Nanoseconds(until) + Skew;
+        entry is { IsGenerated: false } && LastChange(entry) > Nanoseconds(after)
+        && LastChange(entry) < Nanoseconds(until) + Skew;
 
     private static long Nanoseconds(DateTimeOffset time) => (time - DateTimeOffset.UnixEpoch).Ticks * 100;
 }

@@ -202,7 +202,7 @@ public sealed class MirrorPlanner(MirrorRules rules, Fidelity common) : IPlanner
         var (source, destination) = (change.Source!, change.Destination!);
         var sameKind = source.Kind == destination.Kind;
         var sameLink = sameKind && !source.IsFile && source.Target.Span.SequenceEqual(destination.Target.Span);
-        var sameSize = sameKind && source.IsFile && source.Size == destination.Size;
+        var sameSize = sameKind && source is { IsFile: true, IsGenerated: false } && source.Size == destination.Size;
         var sameTime = sameSize && common.SameMtime(source.Mtime, destination.Mtime);
         // A backup never leaves new content unsaved: what stands there becomes a version, whoever put it there.
         var saves = rules.IsBackup && (change.SourceState == SideState.Added || change.Baseline is { GoneAt: > 0 } || ContentMayDiffer(change));
@@ -351,7 +351,8 @@ public sealed class MirrorPlanner(MirrorRules rules, Fidelity common) : IPlanner
         && (rules.Check == CheckRule.Strict || row.IsRacy || row.Source.Ctime != change.Source.Ctime || row.Source.Inode != change.Source.Inode);
 
     private static bool ComparesFirst(Change change) =>
-        !HasOtherLinks(change) && !change.IsSourceRead && change.Source!.IsFile && change.Baseline is { Kind: EntryKind.File, Hash: not null } b && b.Size == change.Source.Size;
+        !HasOtherLinks(change) && !change.IsSourceRead && change.Source is { IsFile: true, IsGenerated: false }
+        && change.Baseline is { Kind: EntryKind.File, Hash: not null } b && b.Size == change.Source.Size;
 
     private static bool HasOtherLinks(Change change) => change.Destination!.Links > 1 && (change.HardLinks != HardLinkState.AsInSource || !IsOurLink(change));
 

@@ -69,7 +69,7 @@ public sealed class VerifyPlanner(int slices, int slice, IReadOnlySet<TreePath> 
     // A log grows all the time: that its copy is shorter is as it should be, as long as the log still begins with it.
     private static bool HasGrown(Change change) =>
         change is { SourceState: SideState.Content, DestinationState: SideState.Same or SideState.Suspect, Source.IsFile: true, Destination.IsFile: true, Baseline: { Kind: EntryKind.File, Hash: not null } b }
-        && change.Source.Inode == b.Source.Inode && change.Source.Size > b.Size;
+        && !change.Source.IsGenerated && change.Source.Inode == b.Source.Inode && change.Source.Size > b.Size;
 
     private string? Why(Change change) =>
         slices > 0 && SliceOf(change.Path) == slice ? "read on schedule"
@@ -93,7 +93,7 @@ public sealed class VerifyPlanner(int slices, int slice, IReadOnlySet<TreePath> 
         }
         // Directories change when archived files leave them.
         var isExpected = change.SourceState == SideState.Removed ? IsKept(change, change.Baseline) : rules.IsArchive && change.IsDirectory;
-        var source = isExpected ? null : Words(change.SourceState);
+        var source = isExpected || change.Source is { IsGenerated: true } ? null : Words(change.SourceState);
         var destination = Words(change.DestinationState);
         if (source is null && destination is null) return null;
         // People go on working after a run: only what happened to the copy is a reason for a warning.

@@ -24,6 +24,7 @@ public static class EntryJson
         if (entry.Kind != like.Kind) writer.WriteString(JsonNames.Kind, JsonNames.Of(entry.Kind));
         if (entry.Size != like.Size) writer.WriteNumber(JsonNames.Size, entry.Size);
         if (entry.IsSizeUnknown != like.IsSizeUnknown) writer.WriteBoolean(JsonNames.SizeUnknown, entry.IsSizeUnknown);
+        if (entry.IsGenerated != like.IsGenerated) writer.WriteBoolean("generated"u8, entry.IsGenerated);
         if (entry.Allocated != like.Allocated) writer.WriteNumber(JsonNames.Allocated, entry.Allocated);
         if (entry.Mtime != like.Mtime) WriteTime(writer, JsonNames.Mtime, entry.Mtime);
         if (entry.Ctime != like.Ctime) WriteTime(writer, JsonNames.Ctime, entry.Ctime);
@@ -52,7 +53,7 @@ public static class EntryJson
         like ??= Plain;
         var (kind, size, allocated, mtime, ctime) = (like.Kind, like.Size, like.Allocated, like.Mtime, like.Ctime);
         var (mode, uid, gid, inode, links) = (like.Mode, like.Uid, like.Gid, like.Inode, like.Links);
-        var btime = like.Btime;
+        var (btime, generated) = (like.Btime, like.IsGenerated);
         var (target, xattrs, mountPoint, unlisted, sizeUnknown) = (TargetField.Of(like.Kind, like.Target, like.Headers), like.Xattrs, like.IsMountPoint, like.Unlisted, like.IsSizeUnknown);
         ReadStart(ref reader);
         while (ReadProperty(ref reader))
@@ -63,6 +64,7 @@ public static class EntryJson
             else if (reader.ValueTextEquals("inode"u8)) inode = ReadUInt64(ref reader);
             else if (reader.ValueTextEquals("size"u8)) size = ReadInt64(ref reader);
             else if (reader.ValueTextEquals("size_unknown"u8)) sizeUnknown = ReadBoolean(ref reader);
+            else if (reader.ValueTextEquals("generated"u8)) generated = ReadBoolean(ref reader);
             else if (reader.ValueTextEquals("allocated"u8)) allocated = ReadInt64(ref reader);
             else if (reader.ValueTextEquals("mode"u8)) mode = ReadMode(ref reader);
             else if (reader.ValueTextEquals("uid"u8)) uid = ReadInt32(ref reader);
@@ -82,6 +84,7 @@ public static class EntryJson
         {
             Path = path, Kind = kind, Size = size, Allocated = allocated, Mtime = mtime, Ctime = ctime, Btime = btime, Mode = mode, Uid = uid, Gid = gid,
             Inode = inode, Links = links, Target = TargetField.Target(kind, target), Headers = TargetField.Headers(kind, target), Xattrs = xattrs, IsMountPoint = mountPoint, Unlisted = unlisted, IsSizeUnknown = sizeUnknown,
+            IsGenerated = generated,
         };
     }
 

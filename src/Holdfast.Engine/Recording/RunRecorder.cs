@@ -152,7 +152,8 @@ public sealed class RunRecorder(IStateDb state, RunRecord run, SyncPair? pair, b
             OutcomeKind.Changed => Tally with { Changed = Tally.Changed + 1 },
             _ => Tally with { Skipped = Tally.Skipped + 1 },
         };
-        if (outcome is { Operation.Kind: OperationKind.Replace, TrashPath: not null }) Replaced++;
+        if (outcome is { Operation.Kind: OperationKind.Replace, TrashPath: not null, SourceRead: not { IsGenerated: true } })
+            Replaced++;
         if (outcome is { Kind: OutcomeKind.Done, Operation: { Kind: OperationKind.Create, Baseline: not null } }) _missing++;
         if (outcome is { Operation.Kind: OperationKind.Replace, HadContent: true }) _recognized = Recognize(_recognized, outcome.Operation);
         if (outcome.TrashPath is { } trash) _trashed += TrashedSize(outcome, trash);

@@ -129,7 +129,7 @@ internal sealed class ChangeInspector(RunRequest request, Fidelity common, TimeP
         if (change is not { Source.IsFile: true, Destination: { IsFile: true } copy, Baseline: { } row }) return false;
         if (row.Kind != EntryKind.File || copy.Size >= row.Size) return false;
         if (row.IsCutShort(copy)) return true;
-        if (!request.KeepsVersions) return false;
+        if (!request.KeepsVersions || change.Source.IsGenerated) return false;
         await using var source = await _source!.OpenReadAsync(change.Source, cancellation);
         var start = new PrefixReader(source, copy.Size);
         var expected = await ContentComparer.HashAllAsync(start, HashKind.Sha256, request.Progress, cancellation);

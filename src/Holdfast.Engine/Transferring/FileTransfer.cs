@@ -30,6 +30,7 @@ internal sealed class FileTransfer(TransferJob job)
     {
         var source = operation.Source!;
         if (!source.IsFile) return (await StageLinkAsync(operation, source, directory, cancellation), null);
+        if (source.IsGenerated) return await StageGeneratedAsync(operation, directory, cancellation);
         var known = HashToMeet(operation);
         var (same, compared) = operation.CompareContent && known is null ? await CompareAsync(operation, cancellation) : default;
         if (same is not null) return (null, same);
@@ -60,6 +61,29 @@ internal sealed class FileTransfer(TransferJob job)
                 return (null, new Outcome(operation, OutcomeKind.Failed, message) { Advice = Advice });
             }
         }
+    }
+
+    /// <summary>Stages content that can be read only once. Its size, and whether it is new, are known at its end.</summary>
+    private async ValueTask<(StagedOperation?, Outcome?)> StageGeneratedAsync(
+        Operation operation, IStagedDirectory? directory, CancellationToken cancellation)
+    {
+        var known = operation is { Destination: not null, Baseline: { IsDamaged: false } row } && !IsForeign(operation)
+            ? row.Hash : null;
+        await using var reader = await _source.OpenReadAsync(operation.Source!, cancellation);
+        var isStaged = job.Destination.GetCapability<IStagingStore>() is not null;
+        await using var content = new GeneratedContent(reader, isStaged ? null : known);
+        var wanted = reader.Entry with { IsSizeUnknown = false, IsGenerated = false };
+        try
+        {
+            var write = await StageAsync(operation, wanted, content, directory, cancellation);
+            if (known is null || !known.Equals(write.Hash)) return (new(operation, write, content.Read), null);
+            await write.DisposeAsync();
+        }
+        catch (IOException) when (content.IsKnown) { /* the write was abandoned on purpose */ }
+        // With its recorded time it is no new state either.
+        var same = content.Read with { Mtime = operation.Baseline!.Source.Mtime };
+        var kept = new Outcome(operation, OutcomeKind.Done, null, operation.Destination, known);
+        return (null, kept with { SourceRead = same, Before = operation.Destination, HadContent = true });
     }
 
     /// <summary>

@@ -16,7 +16,8 @@ internal sealed class FullStore
     public Outcome OutcomeOf(Operation operation, string message)
     {
         // Of what takes no room for content nothing follows for other files.
-        if (operation is { Obstacle: null, Kind: OperationKind.Create or OperationKind.Replace }) Note(operation.Bytes);
+        if (operation is { Obstacle: null, Kind: OperationKind.Create or OperationKind.Replace }
+            && operation.Source is not { IsGenerated: true }) Note(operation.Bytes);
         return Failed(operation, message);
     }
 

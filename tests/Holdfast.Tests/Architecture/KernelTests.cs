@@ -36,9 +36,10 @@ public sealed partial class KernelTests
 
     [Fact]
     public void Only_the_state_writes_sql() => SourceModel.Holds(
-        "SQL is written in Holdfast.State and nowhere else.",
+        "SQL is written in Holdfast.State; that for the servers which are dumped, in Adapters/Dumps.",
         SourceModel.Assemblies.Where(assembly => assembly.Key != "Holdfast.State")
             .SelectMany(assembly => assembly.Value.MainModule.GetTypes())
+            .Where(type => Outermost(type).Namespace != "Holdfast.Adapters.Dumps")
             .SelectMany(Texts)
             .Where(text => LooksLikeSql(text.Text))
             .Select(text => $"{text.Type} says: {text.Text}"));

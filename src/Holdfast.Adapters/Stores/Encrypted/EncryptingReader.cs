@@ -32,6 +32,7 @@ internal sealed class EncryptingReader : IContentReader
         var size = content?.Entry.Size ?? 0;
         _content = content;
         Entry = entry with { Size = EncryptionFormat.EncryptedSize(size), Allocated = -1, IsSizeUnknown = content?.Entry.IsSizeUnknown ?? false };
+        if (content is { Entry.IsGenerated: true }) Entry = Entry with { IsGenerated = true };
         _hasher = new ContentHasher(content is null ? HashKind.Sha256 : ContentHasher.KindFor(content.Entry));
         _blocks = new BlockReader(content, _hasher);
         // One byte more than whole chunks, to see whether another chunk follows.

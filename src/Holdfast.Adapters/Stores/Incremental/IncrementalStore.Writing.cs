@@ -112,8 +112,8 @@ internal sealed partial class IncrementalStore : IStagingStore, IIncrementalStor
     private bool IsListed(WriteRequest request) =>
         _options.WholeEvery is not null
         && request.Wanted.IsFile
-        && request.Content?.Entry is { IsSizeUnknown: false } content
-        && content.Size >= _options.MinSize;
+        && request.Content?.Entry is { } content
+        && (content.IsGenerated || (!content.IsSizeUnknown && content.Size >= _options.MinSize));
 
     private async ValueTask<ChangesStage> StageChangesAsync(
         WriteRequest request,

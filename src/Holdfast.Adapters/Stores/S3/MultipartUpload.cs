@@ -24,6 +24,9 @@ internal sealed class MultipartUpload(S3Service service, ObjectKeys keys, S3Stor
     private Dictionary<int, ListedPart> _there = [];
     private bool _isResumed;
 
+    /// <summary>Whether the content may be that of an interrupted upload.</summary>
+    public bool MayResume { get; init; } = true;
+
     /// <summary>Sends all parts.</summary>
     /// <param name="parts">The content.</param>
     /// <param name="size">Its expected size.</param>
@@ -133,7 +136,7 @@ internal sealed class MultipartUpload(S3Service service, ObjectKeys keys, S3Stor
     {
         while (await service.Unfinished.FindAsync(key, cancellation) is { } found)
         {
-            if (await service.PartsAsync(key, path, found, cancellation) is { Count: > 0 } there && CanBeOurs(there, partSize, size))
+            if (MayResume && await service.PartsAsync(key, path, found, cancellation) is { Count: > 0 } there && CanBeOurs(there, partSize, size))
             {
                 (_upload, _there, _isResumed) = (found, there, true);
                 return;

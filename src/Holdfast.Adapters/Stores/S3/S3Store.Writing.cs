@@ -22,6 +22,9 @@ internal sealed partial class S3Store
             return await WriteLinkAsync(request, place, cancellation);
         using var parts = new ContentParts(request.Content);
         var size = request.Content?.Entry.Size ?? 0;
+        // The size of such content is an estimate.
+        if (size <= Options.PartSize && request.Content is { Entry.IsGenerated: true })
+            size = 0;
         return size <= Options.PartSize
             ? await WriteSmallAsync(request, place, parts, (int)size, cancellation)
             : await WriteLargeAsync(request, place, parts, size, null, cancellation);
@@ -109,7 +112,10 @@ internal sealed partial class S3Store
         CancellationToken cancellation
     )
     {
-        var upload = new MultipartUpload(_service, _keys, Options, _memory, request.Wanted.Path, place.Key);
+        var upload = new MultipartUpload(_service, _keys, Options, _memory, request.Wanted.Path, place.Key)
+        {
+            MayResume = request.Content is not { Entry.IsGenerated: true },
+        };
         var words = ObjectMetadata.Of(request.Wanted);
         words[ObjectMetadata.Upload] = Options.NewId().ToString("N");
         var (sent, length) = await upload.SendAsync(parts, size, begun, words, cancellation);

@@ -20,6 +20,10 @@ internal static class RestoreHandler
     {
         var services = call.Services;
         var (request, from) = await WithMomentAsync(call, Request(call), cancellation);
+        if (call.Option("to") is { } target && services.Config.FindStore(target) is { Dumps: not null })
+            return await LoadHandler.RunAsync(call, request with { Store = from ?? request.Store }, target, cancellation);
+        if (call.Has("backup") && call.Option("to") is not ['/', ..])
+            throw new UsageException("restore: --backup requires a directory to restore to, such as: --to ./back");
         await using var lost = call.Option("to") is null && request.Store is { } where ? await services.CreateLostAsync(where, cancellation) : null;
         if (lost is not null) request = request with { IsNewPlace = true };
         if (await IsContentOfSourceAsync(call, request, cancellation)) request = request with { Top = request.Path };

@@ -5,6 +5,7 @@ using Holdfast.Daemon.Cluster.Agent;
 using Holdfast.Daemon.Cluster.Archiving;
 using Holdfast.Daemon.Cluster.Copying;
 using Holdfast.Daemon.Configuration;
+using Holdfast.Daemon.Configuration.Compose;
 using Holdfast.Daemon.Configuration.Loading;
 using Holdfast.Daemon.Environments;
 using Holdfast.Daemon.Environments.Platform;
@@ -153,6 +154,8 @@ internal sealed record Services
         // A process that can check the state holds its lock itself.
         IsStateHeld = Integrity is null && IsStateHeld,
         DataPaths = Config.Platform.IsConfigured ? async cancellation => (await Platform.CompareAsync(cancellation)).Table : null,
+        FindUnprotected = Config.Jobs.Any(job => job.Kind == JobKind.Backup)
+            ? cancellation => Coverage.FindAsync(Config, Environments.OpenContainers, Paths, cancellation) : null,
         IsPrivileged = Environment.IsPrivilegedProcess,
         IsDeep = isDeep,
     };

@@ -17,6 +17,7 @@ internal sealed class ReferenceValidator(SettingsMap settings, HoldfastConfig co
             if (store.S3 is null) Uncounted(store, $"stores.{store.Name}.prices.");
             if (store.Encrypt is null) Unencrypted($"stores.{store.Name}.encrypt.");
             Share(store, $"stores.{store.Name}.");
+            if (store.Dumps is not null) Dumped(store, $"stores.{store.Name}.");
         }
         foreach (var job in config.Jobs)
         {
@@ -37,6 +38,7 @@ internal sealed class ReferenceValidator(SettingsMap settings, HoldfastConfig co
             if (job.MinSize > job.MaxSize) check.Contradiction("min-size", "max-size");
             if (job.MinAge > job.MaxAge) check.Contradiction("min-age", "max-age");
             Whole(job, at);
+            Dumps(job, check);
             if (job.Parts > 1) Divided(job, at);
             job.KindInfo.Validate?.Invoke(job, check);
         }
@@ -45,6 +47,28 @@ internal sealed class ReferenceValidator(SettingsMap settings, HoldfastConfig co
         else if (config.Datasets.IsAnonymous && !settings.IsBroken("datasets.store"))
             errors.Add(new ConfigError(settings.Find("datasets.anonymous")!.Origin, "datasets.store", "nothing", "the store that holds the datasets"));
         Circles();
+    }
+
+    private void Dumped(StoreConfig store, string at)
+    {
+        var check = new SectionCheck(at, store.Place, settings, config, errors, warnings);
+        if (store.Encrypt is not null)
+            check.Error("encrypt", $"a store of kind {store.Kind}", "a destination", "encrypt the store that gets the dumps");
+        if (settings.Items(at + "command").Select(item => (string)item.Value).FirstOrDefault() is { } program and not ['/', ..])
+            check.Error("command", $"'{program}'", "the full path of a program, then its arguments");
+    }
+
+    private void Dumps(JobConfig job, SectionCheck check)
+    {
+        foreach (var field in job.Kind is JobKind.Backup or JobKind.Verify ? ["to", "store"] : new[] { "from", "to", "store" })
+        {
+            foreach (var (name, place) in check.NamesOf(field))
+            {
+                if (config.FindStore(name) is not { Dumps: not null } store) continue;
+                const string Advice = "such a store can only be the source of a job of kind backup";
+                check.Error(field, $"'{name}', a store of kind {store.Kind}", "a store of files", Advice, store.Place, place);
+            }
+        }
     }
 
     private void Bucket(S3StoreOptions s3, string at, Origin place)

@@ -1,4 +1,5 @@
 using Holdfast.Daemon.Configuration;
+using Holdfast.Daemon.Configuration.Compose;
 using Holdfast.Engine.Model;
 using Holdfast.Formatting;
 

@@ -1,5 +1,6 @@
 using Holdfast.Adapters.Environments;
 using Holdfast.Daemon.Configuration;
+using Holdfast.Daemon.Configuration.Compose;
 
 namespace Holdfast.Daemon.Environments.Platform;
 

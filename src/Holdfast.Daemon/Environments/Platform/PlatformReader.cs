@@ -2,6 +2,7 @@ using System.Text;
 using Holdfast.Adapters.Environments;
 using Holdfast.Adapters.Files;
 using Holdfast.Daemon.Configuration;
+using Holdfast.Daemon.Configuration.Compose;
 
 namespace Holdfast.Daemon.Environments.Platform;
 

@@ -27,6 +27,7 @@ internal static class ProblemCodes
     public const string EnvironmentSource = "environment-source";
     public const string Datasets = "datasets";
     public const string DataPath = "data-path";
+    public const string Unprotected = "unprotected";
     public const string ConfigFile = "config-file";
     public const string Kernel = "kernel";
     public const string ClockWentBack = "clock-went-back";

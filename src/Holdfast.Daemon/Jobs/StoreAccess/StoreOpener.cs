@@ -3,6 +3,7 @@ using Holdfast.Adapters.Captures;
 using Holdfast.Adapters.Files;
 using Holdfast.Adapters.Networking;
 using Holdfast.Adapters.Stores;
+using Holdfast.Adapters.Stores.Dumps;
 using Holdfast.Adapters.Stores.GoogleDrive;
 using Holdfast.Adapters.Stores.Rclone;
 using Holdfast.Daemon.Configuration;
@@ -165,6 +166,7 @@ public sealed class StoreOpener(HoldfastConfig config, TimeProvider time, string
         {
             DriveStoreOptions drive => OnThisMachine(store.Name, drive, job),
             RcloneStoreOptions rclone => OnThisMachine(store.Name, rclone),
+            CommandStoreOptions command => Trusted(store.Name, command),
             var network => network,
         },
         Encrypt = store.Encrypt,
@@ -195,6 +197,14 @@ public sealed class StoreOpener(HoldfastConfig config, TimeProvider time, string
     // A job that wants a full scan at shorter intervals wants one after a restart as well.
     private DriveStoreOptions OnThisMachine(string name, DriveStoreOptions drive, JobConfig? job) =>
         drive with { Grant = cancellation => _grants.ReadAsync(name, cancellation), KeepIn = Lists, KeptLasts = job?.Rescan ?? drive.KeptLasts };
+
+    private CommandStoreOptions Trusted(string name, CommandStoreOptions command)
+    {
+        var program = new SystemPathResolver().Resolve(command.Command[0]);
+        var problem = !program.Exists ? "not found" : config.IsPrivileged ? ProgramTrust.Problem(program, 0) : null;
+        return problem is null ? command
+            : throw new StoreException(name, TreePath.Root, StoreFault.Unavailable, $"cannot run {command.Command[0]}: {problem}");
+    }
 
     private RcloneStoreOptions OnThisMachine(string name, RcloneStoreOptions rclone)
     {

@@ -63,6 +63,7 @@ internal sealed class RestoreDrillJob(IStateDb state, CopyChecks copies, TimePro
         using var place = ScratchDirectory.Make(TemporaryDirectory.Of(config), $"drill-{job.Name}");
         var outcomes = await RestoreAsync(records, stores, run, store, sample, place, progress, cancellation);
         outcomes.AddRange(await ReadVersionsAsync(records, store, pair, versions, outcomes.Count, cancellation));
+        outcomes.AddRange(await DumpDrill.RunAsync(drill, writer, records, store, outcomes.Count, cancellation));
         await state.Runs.CommitAsync(run.Id, null, outcomes, [], cancellation);
         return await ReportAsync(job, run, outcomes, cancellation);
     }

@@ -1,6 +1,7 @@
 using System.Globalization;
 using Holdfast.Adapters.Files;
 using Holdfast.Daemon.Configuration;
+using Holdfast.Daemon.Configuration.Compose;
 
 namespace Holdfast.Daemon.Legacy.DataSync;
 
@@ -103,9 +104,11 @@ public static class DataSyncImport
         // Beside other backups in that directory, which are left alone.
         var backups = lab?.Backups is { } place ? Path.Combine(place, "users") : null;
         if (lab is not null) ReportPlatform(lab, settings, backups, lines);
+        var unprotected = FindUnprotected(request, lab, backups is not null, lines);
         if (settings.Cleanup && !DataSyncYaml.HasOrphans(lab)) lines.Add(new ImportedLine(0, "", "data of deleted users is kept, because nothing here tells which users exist; see docs/guides/environments.md", true));
         var mail = lab is null ? null : LabMail.Find(request, lab, (text, needsALook) => lines.Add(new ImportedLine(0, "", text, needsALook)));
         var plan = new DataSyncPlan(request.File, settings, from) { Legacy = to, Owner = owner, Reports = hasReports ? reports : null, Lab = lab, Backups = backups, Mail = mail };
+        plan = plan with { Unprotected = unprotected };
         return new DataSyncResult(DataSyncYaml.Write(plan), lines, errors)
         {
             Active = old.Count,
@@ -122,6 +125,26 @@ public static class DataSyncImport
         return [.. results.Select(result => result.Problem is { } problem
             ? new ImportedLine(0, "", $"not disabled: {result.Sync.State}: {problem}. Disable it with: {result.Sync.Disable}", true)
             : new ImportedLine(0, "", $"disabled: {result.Sync.State}{(result.Sync.Enable is { } enable ? $". To enable it again: {enable}" : "")}"))];
+    }
+
+    private static IReadOnlyList<UnprotectedData> FindUnprotected(
+        DataSyncRequest request, LabFiles? lab, bool hasUsers, List<ImportedLine> lines)
+    {
+        if (lab?.Compose is not { } file || request.Machine.Read(file) is not { } text) return [];
+        try
+        {
+            var containers = Coverage.ContainersOf(new ComposeReader(lab.Text).Read([(file, text)]));
+            var coverage = new Coverage(path => hasUsers && Coverage.IsIn(path, lab.Users), _ => false);
+            var found = coverage.Find(containers, [], lab.Socket, request.Paths);
+            const string Hint = "The configuration has the lines to add";
+            lines.AddRange(found.Select(data => new ImportedLine(0, "", $"no backup covers {data.What}. {Hint}", true)));
+            return found;
+        }
+        catch (ConfigException e)
+        {
+            lines.Add(new ImportedLine(0, "", $"not known which volumes have no backup: {e.Errors[0]}", true));
+            return [];
+        }
     }
 
     private static void ReportPlatform(LabFiles lab, DataSyncSettings settings, string? backups, List<ImportedLine> lines)

@@ -30,6 +30,7 @@ internal static class Doctor
         new("legacy-sync", ProblemCodes.LegacySync, Periodic, MachineChecks.LegacySync),
         new("datasets", ProblemCodes.Datasets, Daily, PlatformChecks.DatasetsAsync),
         new("data-path", ProblemCodes.DataPath, Daily, PlatformChecks.DataPathAsync),
+        new("coverage", ProblemCodes.Unprotected, Daily, PlatformChecks.CoverageAsync),
         new("cluster", null, DoctorOnly, (_, _) => { }),
         new("hooks", null, DoctorOnly, (_, _) => { }),
         new("notifications", null, DoctorOnly, MachineChecks.NotificationsAsync),

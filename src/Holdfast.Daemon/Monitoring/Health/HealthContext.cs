@@ -2,6 +2,7 @@ using Holdfast.Adapters.Environments;
 using Holdfast.Adapters.Files;
 using Holdfast.Contracts.Commands;
 using Holdfast.Daemon.Configuration;
+using Holdfast.Daemon.Configuration.Compose;
 using Holdfast.Daemon.Environments.Platform;
 using Holdfast.Daemon.Jobs.Running;
 using Holdfast.Daemon.Jobs.StoreAccess;
@@ -68,6 +69,9 @@ internal sealed record HealthContext
 
     /// <summary>Compares the places that name the directory of a platform's data; null without a platform.</summary>
     public Func<CancellationToken, Task<DataPathTable>>? DataPaths { get; init; }
+
+    /// <summary>Finds data of containers that no backup covers; null where no container runtime is configured.</summary>
+    public Func<CancellationToken, Task<IReadOnlyList<UnprotectedData>>>? FindUnprotected { get; init; }
 
     /// <summary>Whether this process is the superuser or the service.</summary>
     public bool IsPrivileged { get; init; }

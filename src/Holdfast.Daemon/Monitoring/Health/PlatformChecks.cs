@@ -112,6 +112,26 @@ internal static class PlatformChecks
             );
     }
 
+    /// <summary>Does a backup cover each database, volume and writable directory of the running containers?</summary>
+    public static async Task CoverageAsync(HealthContext context, CheckReport report, CancellationToken cancellation)
+    {
+        if (context.FindUnprotected is not { } find)
+            return;
+        try
+        {
+            foreach (var data in await find(cancellation))
+                report.Warning(
+                    data.Name,
+                    $"no backup covers {data.What}",
+                    $"add the store '{data.Line}', and a backup job with 'from: {data.Name}'"
+                );
+        }
+        catch (EnvironmentException e)
+        {
+            report.Warning(null, $"not known what has no backup: {e.Message}", "check that the container runtime runs");
+        }
+    }
+
     private static string? FindDifference(Dictionary<string, long> stored, Dictionary<string, long> listed)
     {
         if (listed.Keys.Except(stored.Keys).Min(StringComparer.Ordinal) is { } missing)

@@ -8,6 +8,7 @@ using Holdfast.Contracts;
 using Holdfast.Contracts.Commands;
 using Holdfast.Contracts.Events;
 using Holdfast.Daemon.Configuration;
+using Holdfast.Daemon.Configuration.Compose;
 using Holdfast.Daemon.Configuration.Loading;
 using Holdfast.Daemon.Environments.Platform;
 using Holdfast.Daemon.Jobs;
@@ -23,6 +24,7 @@ using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Cluster;
 using Holdfast.Engine.Model;
 using Holdfast.Tests.Daemon.Configuration;
+
 using static Holdfast.Daemon.Jobs.Problems.ProblemCodes;
 
 namespace Holdfast.Tests.Daemon.Monitoring;
@@ -395,6 +397,10 @@ public sealed class ProblemViewsTests : IAsyncDisposable
             case ProblemCodes.DataPath:
                 var table = new DataPathTable { Rows = [new("production.env:2", "/other", Severity.Error, "differs")] };
                 _machine = context => context with { DataPaths = _ => Task.FromResult(table) };
+                break;
+            case ProblemCodes.Unprotected:
+                IReadOnlyList<UnprotectedData> volumes = [new("models", "the volume models", "kind: local")];
+                _machine = context => context with { FindUnprotected = _ => Task.FromResult(volumes) };
                 break;
             case ProblemCodes.Datasets:
                 _config.Config = config with { Datasets = new("lab", "datasets", false) };

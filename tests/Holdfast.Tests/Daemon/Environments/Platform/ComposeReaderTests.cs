@@ -1,5 +1,5 @@
 using Holdfast.Daemon.Configuration;
-using Holdfast.Daemon.Environments.Platform;
+using Holdfast.Daemon.Configuration.Compose;
 
 namespace Holdfast.Tests.Daemon.Environments.Platform;
 

@@ -1,5 +1,6 @@
 using Holdfast.Adapters.Environments;
 using Holdfast.Daemon.Configuration;
+using Holdfast.Daemon.Configuration.Compose;
 using Holdfast.Daemon.Environments.Platform;
 using Holdfast.Engine.Model;
 

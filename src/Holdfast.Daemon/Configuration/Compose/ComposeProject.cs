@@ -1,6 +1,4 @@
-using Holdfast.Daemon.Configuration;
-
-namespace Holdfast.Daemon.Environments.Platform;
+namespace Holdfast.Daemon.Configuration.Compose;
 
 /// <summary>What compose files say of data: which service sees which directories and volumes.</summary>
 internal sealed record ComposeProject
@@ -26,6 +24,9 @@ internal sealed record ComposeService(string Name, Origin Place)
 {
     /// <summary>The name of its container; null when Docker Compose chooses one.</summary>
     public string? Container { get; init; }
+
+    /// <summary>Its image; null when it is built.</summary>
+    public string? Image { get; init; }
 
     /// <summary>Its variables.</summary>
     public IReadOnlyDictionary<string, ComposeVariable> Environment { get; init; } = new Dictionary<string, ComposeVariable>();

@@ -1,7 +1,6 @@
-using Holdfast.Daemon.Configuration;
 using Holdfast.Daemon.Configuration.Loading;
 
-namespace Holdfast.Daemon.Environments.Platform;
+namespace Holdfast.Daemon.Configuration.Compose;
 
 /// <summary>Reads compose files as Docker Compose merges them: a later file changes what the earlier ones say. Of what they say, only volumes and variables count here.</summary>
 /// <param name="find">The value of a variable; null when it is not set.</param>
@@ -44,6 +43,7 @@ internal sealed class ComposeReader(Func<string, string?> find)
             _services[name] = before with
             {
                 Container = Text(service, "container_name") ?? before.Container,
+                Image = Text(service, "image") ?? before.Image,
                 Environment = Merged(before.Environment, Variables(Find(service, "environment"), file)),
                 EnvironmentFiles = [.. before.EnvironmentFiles, .. Items(Find(service, "env_file")).Select(item => item is YamlMapping ? Text(item, "path") : Text(item)).OfType<string>().Select(path => Path.GetFullPath(path, directory))],
                 // A later mount at the same place takes the place of the earlier one.

@@ -1,0 +1,207 @@
+using System.Globalization;
+using System.Text;
+using Holdfast.Adapters.Environments;
+using Holdfast.Adapters.Files;
+using Holdfast.Adapters.Programs;
+using Holdfast.Engine.Abstractions;
+
+namespace Holdfast.Adapters.Dumps;
+
+/// <summary>
+/// A database server, reached through its own client programs on this machine or in its container. All methods throw
+/// <see cref="ProgramException"/> if one of them fails.
+/// </summary>
+public abstract class DatabaseServer : DumpSource
+{
+    private static readonly string[] Sockets = ["/run/docker.sock", "/run/podman/podman.sock"];
+
+    private protected DatabaseServer(ServerAccess options) => Options = options;
+
+    /// <summary>The name of its kind of store.</summary>
+    public string Kind => Options.Kind;
+
+    /// <summary>Whether roles are loaded before the databases, or after them.</summary>
+    public bool NeedsRolesFirst => Kind == "postgres";
+
+    private protected ServerAccess Options { get; }
+
+    private string Socket =>
+        Options.Socket ?? Array.Find(Sockets, socket => new SystemPathResolver().Resolve(socket).Exists) ?? Sockets[0];
+
+    /// <summary>Whether a database exists and has anything in it.</summary>
+    public abstract Task<bool> HasContentAsync(string database, CancellationToken cancellation);
+
+    /// <summary>Creates a database from its dump, in place of an existing one.</summary>
+    public abstract Task LoadAsync(string database, IContentReader dump, CancellationToken cancellation);
+
+    /// <summary>Creates the roles of a dump that the server lacks. Existing ones stay as they are.</summary>
+    public abstract Task LoadRolesAsync(IContentReader dump, CancellationToken cancellation);
+
+    /// <summary>Compares the numbers of rows with a manifest, and describes each difference.</summary>
+    public async Task<IReadOnlyList<string>> CompareAsync(DumpManifest manifest, CancellationToken cancellation)
+    {
+        var tables = manifest.Rows.ToArray();
+        var counts = await QueryAsync(
+            manifest.Database,
+            string.Concat(tables.Select(table => CountOf(table.Key))),
+            cancellation
+        );
+        return
+        [
+            .. tables
+                .Select((table, i) => (table, Found: counts.ElementAtOrDefault(i)))
+                .Where(one => one.Found != one.table.Value.ToString(CultureInfo.InvariantCulture))
+                .Select(one => $"{one.table.Key} has {one.Found} rows instead of {one.table.Value}"),
+        ];
+    }
+
+    /// <summary>Starts an empty server of the same version, which listens only on a private socket, for some work.</summary>
+    public async Task UseScratchAsync(Func<DatabaseServer, Task> work, CancellationToken cancellation)
+    {
+        // It ends and is removed when its input closes, also if Holdfast is killed.
+        var (start, stop) = ScratchScript;
+        var script = $$"""
+            d=$(mktemp -d /var/tmp/holdfast-drill.XXXXXX) || exit 1
+            trap '{ {{stop}}; } >/dev/null 2>&1; rm -rf "$d"' EXIT
+            trap 'exit 1' HUP INT TERM PIPE
+            { {{start}}; } </dev/null >"$d/log" 2>&1 || { tail -n 3 "$d/log" >&2; exit 1; }
+            echo "$d"
+            cat >/dev/null
+            """;
+        using var program = await StartAsync(["/bin/sh", "-c", script], [], Kind, cancellation);
+        try
+        {
+            var directory = await program.ReadLineAsync(cancellation);
+            if (directory is not null)
+                await work(At(directory));
+        }
+        finally
+        {
+            program.CloseInput();
+            await program.SucceedAsync(CancellationToken.None);
+        }
+    }
+
+    internal override async Task<IReadOnlyDictionary<string, long>> ListAsync(CancellationToken cancellation)
+    {
+        var files = new Dictionary<string, long> { [DumpManifest.RolesFile] = 0 };
+        foreach (var row in await QueryAsync(null, ListQuery, cancellation))
+        {
+            if (row.Split(' ') is not [var name, var size])
+                throw new ProgramException($"unexpected answer to the list of databases: {row}");
+            files[DumpManifest.FileOf(FromHex(name))] = long.Parse(size, CultureInfo.InvariantCulture);
+        }
+        return files;
+    }
+
+    internal override Task<(StreamingProgram Program, DumpCheck Check)> StartAsync(
+        string file,
+        long lastSize,
+        CancellationToken cancellation
+    ) => StartDumpAsync(file == DumpManifest.RolesFile ? null : DumpManifest.DatabaseOf(file), cancellation);
+
+    /// <summary>Selects the name of each database in hexadecimal, a space, and its size.</summary>
+    private protected abstract string ListQuery { get; }
+
+    /// <summary>Shell commands that start and stop a server in the directory <c>$d</c>.</summary>
+    private protected abstract (string Start, string Stop) ScratchScript { get; }
+
+    private protected static string FromHex(string text) => Encoding.UTF8.GetString(Convert.FromHexString(text));
+
+    private protected static string ToHex(string text) => Convert.ToHexString(Encoding.UTF8.GetBytes(text));
+
+    /// <summary>The scratch server in a directory.</summary>
+    private protected abstract DatabaseServer At(string directory);
+
+    private protected abstract string CountOf(string table);
+
+    private protected abstract Task<(StreamingProgram Program, DumpCheck Check)> StartDumpAsync(
+        string? database,
+        CancellationToken cancellation
+    );
+
+    /// <summary>Starts the client that reads SQL, and ends at the first error.</summary>
+    private protected abstract Task<StreamingProgram> StartClientAsync(
+        string? database,
+        CancellationToken cancellation
+    );
+
+    private protected async Task<string[]> QueryAsync(string? database, string sql, CancellationToken cancellation)
+    {
+        using var client = await StartClientAsync(database, cancellation);
+        var output = await client.ExchangeAsync(
+            token => client.WriteAsync(Encoding.UTF8.GetBytes(sql + "\n"), token),
+            cancellation
+        );
+        return output.Split('\n', StringSplitOptions.RemoveEmptyEntries);
+    }
+
+    private protected async Task FeedAsync(string? database, IContentReader dump, CancellationToken cancellation)
+    {
+        using var client = await StartClientAsync(database, cancellation);
+        // Building an index takes any time, and prints nothing.
+        client.Patience = Timeout.InfiniteTimeSpan;
+        await client.ExchangeAsync(CopyAsync, cancellation);
+
+        async Task CopyAsync(CancellationToken token)
+        {
+            var buffer = new byte[256 << 10];
+            while (await dump.ReadAsync(buffer, token) is { IsEnd: false } block)
+                await client.WriteAsync(buffer.AsMemory(0, block.Length), token);
+        }
+    }
+
+    private protected static async Task<string[]> ReadLinesAsync(IContentReader dump, CancellationToken cancellation)
+    {
+        using var text = new MemoryStream();
+        var buffer = new byte[64 << 10];
+        while (await dump.ReadAsync(buffer, cancellation) is { IsEnd: false } block)
+            text.Write(buffer, 0, block.Length);
+        return Encoding.UTF8.GetString(text.ToArray()).Split('\n');
+    }
+
+    /// <summary>The first of some variables that the container was created with; null if it has none.</summary>
+    private protected async Task<string?> FindVariableAsync(string[] names, CancellationToken cancellation)
+    {
+        if (Options.Container is not { } container)
+            return null;
+        using var api = new ContainerApi(Socket, Options.StallTimeout, Options.Time);
+        try
+        {
+            foreach (var name in names)
+            {
+                if (await api.FindVariableAsync(container, name, cancellation) is { Length: > 0 } value)
+                    return value;
+            }
+            return null;
+        }
+        catch (EnvironmentException e)
+        {
+            throw new ProgramException($"container {container}: {e.Message}");
+        }
+    }
+
+    /// <summary>Starts a program where the server is.</summary>
+    /// <param name="command">The program and its arguments.</param>
+    /// <param name="variables">Its environment; those without a value are left out.</param>
+    /// <param name="account">The account that it runs as, if that exists and Holdfast is root; null for ours.</param>
+    /// <param name="cancellation">Cancels the call.</param>
+    private protected async Task<StreamingProgram> StartAsync(
+        string[] command,
+        (string Name, string? Value)[] variables,
+        string? account,
+        CancellationToken cancellation
+    )
+    {
+        var call = new StreamingCall(command, Options.StallTimeout, Options.Time)
+        {
+            Environment = variables
+                .Where(one => one.Value is not null)
+                .ToDictionary(one => one.Name, one => one.Value!),
+            Account = account,
+        };
+        return Options.Container is { } container
+            ? await ContainerProgram.StartAsync(Socket, container, call, cancellation)
+            : new LocalProgram(call);
+    }
+}

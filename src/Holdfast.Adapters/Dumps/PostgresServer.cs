@@ -1,0 +1,138 @@
+using System.Globalization;
+using System.Security.Cryptography;
+using System.Text;
+using System.Text.RegularExpressions;
+using Holdfast.Adapters.Programs;
+using Holdfast.Engine.Abstractions;
+
+namespace Holdfast.Adapters.Dumps;
+
+/// <summary>PostgreSQL. Names go through the environment: as arguments, those with <c>=</c> would be connection strings.</summary>
+internal sealed partial class PostgresServer(ServerAccess options, string? password) : DatabaseServer(options)
+{
+    // Always there, and never dumped or replaced.
+    private const string Maintenance = "template1";
+
+    private protected override string ListQuery =>
+        "select encode(convert_to(datname, 'UTF8'), 'hex') || ' ' || "
+        + "case when has_database_privilege(oid, 'connect') then coalesce(pg_database_size(oid), 0) else 0 end "
+        + $"from pg_database where datallowconn and datconnlimit <> -2 and datname not in ('template0', '{Maintenance}');";
+
+    private protected override (string Start, string Stop) ScratchScript =>
+        (
+            """
+            PATH=$PATH:$(printf '%s\n' /usr/lib/postgresql/*/bin | sort -V | tail -n 1)
+            initdb -D "$d/data" -U holdfast_drill -A trust -E UTF8 -N && pg_ctl -D "$d/data" -w start -o "-k $d -p 5432 -c listen_addresses= -c fsync=off"
+            """,
+            """pg_ctl -D "$d/data" -w -m immediate stop"""
+        );
+
+    public override async Task<bool> HasContentAsync(string database, CancellationToken cancellation)
+    {
+        // Lower numbers are those of built-in objects.
+        const string Query =
+            "select 1 from pg_class where oid >= 16384 union all select 1 from pg_proc where oid >= 16384 "
+            + "union all select 1 from pg_type where oid >= 16384 union all select 1 from pg_largeobject_metadata limit 1;";
+        return await ExistsAsync(database, cancellation)
+            && (await QueryAsync(database, Query, cancellation)).Length > 0;
+    }
+
+    // CREATE DATABASE cannot be part of a transaction, so the former database waits under another name.
+    public override async Task LoadAsync(string database, IContentReader dump, CancellationToken cancellation)
+    {
+        var former = $"holdfast_replaced_{Options.NewId():N}";
+        var exists = await ExistsAsync(database, cancellation);
+        if (exists)
+            await QueryAsync(
+                null,
+                $"{Disconnect(database)} alter database {Quote(database)} rename to {former};",
+                cancellation
+            );
+        try
+        {
+            await FeedAsync(null, dump, cancellation);
+        }
+        catch
+        {
+            var back = exists ? $"alter database {former} rename to {Quote(database)};" : "";
+            await QueryAsync(
+                null,
+                $"{Disconnect(database)} drop database if exists {Quote(database)}; {back}",
+                CancellationToken.None
+            );
+            throw;
+        }
+        if (exists)
+            await QueryAsync(null, $"alter database {former} is_template false; drop database {former};", cancellation);
+    }
+
+    public override async Task LoadRolesAsync(IContentReader dump, CancellationToken cancellation)
+    {
+        var existing = (await QueryAsync(null, "select quote_ident(rolname) from pg_roles;", cancellation)).ToHashSet();
+        var lines = (await ReadLinesAsync(dump, cancellation)).Where(line =>
+            Role().Match(line) is not { Success: true } role || !existing.Contains(role.Groups[1].Value)
+        );
+        await QueryAsync(null, $"begin;\n{string.Join('\n', lines)}\ncommit;", cancellation);
+    }
+
+    private protected override DatabaseServer At(string directory) =>
+        new PostgresServer(Options with { Host = directory, Port = 5432, User = "holdfast_drill" }, null);
+
+    private protected override string CountOf(string table) => $"select count(*) from only {table};\n";
+
+    private protected override async Task<(StreamingProgram Program, DumpCheck Check)> StartDumpAsync(
+        string? database,
+        CancellationToken cancellation
+    )
+    {
+        // Newer programs write a random key into each dump, unless they get one; no two dumps would be equal.
+        const string Script =
+            """ "$0" --help | grep -q -e --restrict-key && set -- "--restrict-key=$KEY" "$@"; exec "$0" "$@" """;
+        string[] command = ["/bin/sh", "-c", Script, database is null ? "pg_dumpall" : "pg_dump", "--no-password"];
+        if (database is not null)
+            command = [.. command, "--create", "--no-tablespaces"];
+        else if (await QueryAsync(null, "show is_superuser;", cancellation) is ["on"])
+            command = [.. command, "--roles-only"];
+        else
+            command = [.. command, "--roles-only", "--no-role-passwords"];
+        return (await RunAsync(command, database, cancellation), new PostgresDumpCheck(database));
+    }
+
+    private protected override Task<StreamingProgram> StartClientAsync(
+        string? database,
+        CancellationToken cancellation
+    ) => RunAsync(["psql", "-XqAtw", "-v", "ON_ERROR_STOP=1", "-v", "VERBOSITY=terse"], database, cancellation);
+
+    private static string Quote(string name) => $"\"{name.Replace("\"", "\"\"", StringComparison.Ordinal)}\"";
+
+    private static string Text(string name) => $"convert_from(decode('{ToHex(name)}', 'hex'), 'UTF8')";
+
+    private static string Disconnect(string database) =>
+        $"select pg_terminate_backend(pid) from pg_stat_activity where datname = {Text(database)};";
+
+    [GeneratedRegex("""^(?:CREATE|ALTER) ROLE ((?:"[^"]*"|[^" ;])+)(?:;| WITH )""")]
+    private static partial Regex Role();
+
+    private async Task<bool> ExistsAsync(string database, CancellationToken cancellation) =>
+        (await QueryAsync(null, $"select 1 from pg_database where datname = {Text(database)};", cancellation)).Length
+        > 0;
+
+    private async Task<StreamingProgram> RunAsync(string[] command, string? database, CancellationToken cancellation)
+    {
+        var user = Options.User ?? await FindVariableAsync(["POSTGRES_USER"], cancellation) ?? "postgres";
+        var key = SHA256.HashData(Encoding.UTF8.GetBytes($"restrict {Options.KeySeed} {database}"));
+        (string, string?)[] variables =
+        [
+            ("PGHOST", Options.Host),
+            ("PGPORT", Options.Port?.ToString(CultureInfo.InvariantCulture)),
+            ("PGUSER", user),
+            ("PGPASSWORD", password ?? await FindVariableAsync(["POSTGRES_PASSWORD"], cancellation)),
+            ("PGDATABASE", database ?? Maintenance),
+            ("PGCLIENTENCODING", command[0] == "psql" ? "UTF8" : null),
+            ("KEY", Convert.ToHexString(key)),
+        ];
+        // On a socket the server usually admits the system's account of the same name.
+        var isPeer = password is null && Options is { Container: null, Host: null or ['/', ..] };
+        return await StartAsync(command, variables, isPeer ? user : null, cancellation);
+    }
+}

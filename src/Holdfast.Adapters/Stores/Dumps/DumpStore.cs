@@ -1,0 +1,174 @@
+using System.Runtime.CompilerServices;
+using System.Text;
+using Holdfast.Adapters.Dumps;
+using Holdfast.Adapters.Files;
+using Holdfast.Adapters.Programs;
+using Holdfast.Engine.Abstractions;
+using Holdfast.Engine.Model;
+
+namespace Holdfast.Adapters.Stores.Dumps;
+
+/// <summary>
+/// A read-only store whose files are what programs print. Reading a file starts its program, and reaches the end only
+/// if the program succeeded, so that no destination publishes a bad dump.
+/// </summary>
+internal sealed class DumpStore(StoreSettings settings, DumpStoreOptions options, DumpSource source) : IStore
+{
+    private const string Advice = "the last good dump is kept; correct the cause, and run the job again";
+    private readonly long _opened = (options.Time.GetUtcNow() - DateTimeOffset.UnixEpoch).Ticks * 100;
+
+    public DumpSource Source => source;
+
+    public StoreFacts Facts { get; } =
+        new(
+            settings.Name,
+            settings.Kind,
+            StoreFacts.UnmarkedPrefix + options.Location,
+            options.Location,
+            new Fidelity
+            {
+                Mode = true,
+                MtimeGrain = 1,
+                CaseSensitive = true,
+            },
+            false,
+            options.Location
+        );
+
+    // Dumps contain everything that the server protects, so only their owner may read them.
+    private static Entry Root =>
+        new()
+        {
+            Path = TreePath.Root,
+            Kind = EntryKind.Directory,
+            Mode = Modes.O700,
+            Uid = Ownership.CurrentUser,
+            Gid = Ownership.CurrentUser,
+        };
+
+    public async IAsyncEnumerable<Entry> ListAsync(
+        ListRequest request,
+        [EnumeratorCancellation] CancellationToken cancellation
+    )
+    {
+        var files = await FilesAsync(cancellation);
+        var known = request.Known is null
+            ? []
+            : await request
+                .Known(cancellation)
+                .Where(one => one.IsFile)
+                .ToDictionaryAsync(one => one.Path, one => one.Size, cancellationToken: cancellation);
+        foreach (var entry in files.Prepend(Root))
+        {
+            cancellation.ThrowIfCancellationRequested();
+            if (
+                request.Scope.Items?.Any(item => item.Path == entry.Path) != false
+                && request.Filters.DecideFromRoot(entry.Path, entry.IsDirectory).Included
+            )
+                yield return entry with
+                {
+                    Size = known.GetValueOrDefault(entry.Path, entry.Size),
+                };
+        }
+    }
+
+    public async ValueTask<Entry?> StatAsync(TreePath path, CancellationToken cancellation) =>
+        path.IsRoot ? Root : (await FilesAsync(cancellation)).Find(file => file.Path == path);
+
+    public async ValueTask<IContentReader> OpenReadAsync(Entry expected, CancellationToken cancellation)
+    {
+        try
+        {
+            var (program, check) = await source.StartAsync(
+                Encoding.UTF8.GetString(expected.Path.Bytes),
+                expected.Size,
+                cancellation
+            );
+            return new Reader(this, FileOf(expected.Path, expected.Size), program, check);
+        }
+        catch (ProgramException e)
+        {
+            throw Failed(expected.Path, e);
+        }
+    }
+
+    public ValueTask<Written> WriteAsync(WriteRequest request, CancellationToken cancellation) =>
+        throw ReadOnly(request.Wanted.Path);
+
+    public ValueTask DeleteAsync(Entry expected, CancellationToken cancellation) => throw ReadOnly(expected.Path);
+
+    public ValueTask DisposeAsync() => ValueTask.CompletedTask;
+
+    private async Task<List<Entry>> FilesAsync(CancellationToken cancellation)
+    {
+        try
+        {
+            var files = (await source.ListAsync(cancellation))
+                .Select(file => FileOf(TreePath.From(file.Key), file.Value))
+                .ToList();
+            files.Sort(CanonicalOrder.Compare);
+            return files;
+        }
+        catch (ProgramException e)
+        {
+            throw new StoreException(Facts.Name, TreePath.Root, StoreFault.Unavailable, e.Message, e);
+        }
+    }
+
+    private Entry FileOf(TreePath path, long size) =>
+        Root with
+        {
+            Path = path,
+            Kind = EntryKind.File,
+            Mode = Modes.O600,
+            Size = size,
+            Mtime = _opened,
+            IsSizeUnknown = true,
+            IsGenerated = true,
+        };
+
+    private StoreException ReadOnly(TreePath path) =>
+        new(Facts.Name, path, StoreFault.Denied, $"{Facts.Kind} stores can only be read");
+
+    private StoreException Failed(TreePath path, ProgramException cause) =>
+        new(Facts.Name, path, StoreFault.Other, cause.Message, cause) { Advice = Advice };
+
+    private sealed class Reader(DumpStore store, Entry entry, StreamingProgram program, DumpCheck check)
+        : ContentReader(entry)
+    {
+        private ReadOnlyMemory<byte>? _trailer;
+        private StoreException? _failure;
+
+        public override async ValueTask<ContentBlock> ReadAsync(Memory<byte> buffer, CancellationToken cancellation)
+        {
+            if (_failure is not null)
+                throw _failure;
+            if (_trailer is null)
+            {
+                try
+                {
+                    if (await program.ReadAsync(buffer, cancellation) is > 0 and var read)
+                    {
+                        check.Take(buffer.Span[..read]);
+                        return new ContentBlock(read, 0);
+                    }
+                    _trailer = Encoding.UTF8.GetBytes(check.Finish(await program.SucceedAsync(cancellation)));
+                }
+                catch (ProgramException e)
+                {
+                    throw _failure = store.Failed(Entry.Path, e);
+                }
+            }
+            var length = Math.Min(buffer.Length, _trailer.Value.Length);
+            _trailer.Value[..length].CopyTo(buffer);
+            _trailer = _trailer.Value[length..];
+            return new ContentBlock(length, 0);
+        }
+
+        public override ValueTask DisposeAsync()
+        {
+            program.Dispose();
+            return base.DisposeAsync();
+        }
+    }
+}

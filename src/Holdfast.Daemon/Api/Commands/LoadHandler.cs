@@ -1,0 +1,99 @@
+using Holdfast.Adapters;
+using Holdfast.Adapters.Programs;
+using Holdfast.Contracts;
+using Holdfast.Daemon.Restoring;
+using Holdfast.Formatting;
+
+namespace Holdfast.Daemon.Api.Commands;
+
+/// <summary>Restores to a database server. All dumps are checked before the first one is loaded.</summary>
+internal static class LoadHandler
+{
+    public static async Task<ExitCode> RunAsync(
+        CommandCall call,
+        RestoreRequest request,
+        string target,
+        CancellationToken cancellation
+    )
+    {
+        var services = call.Services;
+        if (request.Store is not { } holder || services.Config.FindStore(holder) is { Dumps: not null })
+            throw new UsageException(
+                $"restore: name the dumps in a backup, as in: holdfast restore disk:NAME --to {target}"
+            );
+        await using var store = await services.Stores.OpenAsync(target, null, writable: false, cancellation);
+        var server =
+            StoreCatalog.ServerOf(store)
+            ?? throw new UsageException(
+                $"restore: a store of kind {store.Facts.Kind} cannot be written; restore to a directory"
+            );
+        await using var catalogs = call.Has("backup") ? null : await services.CatalogsOfAsync(holder, cancellation);
+        var records = catalogs?.State ?? services.State;
+        // Without a moment, dumps of dropped databases would come back too.
+        if (request.At is null)
+            request = request.Of(
+                (await new SnapshotNames(records, holder).FindAsync(SnapshotNames.Last, cancellation)).Moment
+            );
+        request = request with { ExpectsAll = true };
+        await using var past = await SnapshotStore.OpenAsync(
+            await services.OpenCopyAsync(request, cancellation),
+            records,
+            request,
+            null,
+            cancellation
+        );
+        var saved = new SavedDumps(past);
+        var found = await saved.FindAsync(request.Path, cancellation);
+        if (found.Count == 0)
+            throw new RestoreException(
+                $"{holder}:{request.Path}: no dump found; 'holdfast ls' lists what the backup has"
+            );
+        var (dumps, exit) = (new List<SavedDump>(), ExitCode.Done);
+        try
+        {
+            foreach (var entry in SavedDumps.InOrder(found, server))
+            {
+                var dump = await saved.CheckAsync(entry, server, cancellation);
+                if (
+                    !request.Force
+                    && dump.Manifest.Database is { } name
+                    && await server.HasContentAsync(name, cancellation)
+                )
+                    throw new ProgramException($"database '{name}' has content; use --force to replace it");
+                dumps.Add(dump);
+            }
+        }
+        catch (ProgramException e)
+        {
+            await call.Sink.ErrorAsync($"{target}: nothing was changed: {e.Message}", cancellation);
+            return ExitCode.Failed;
+        }
+        return await services.Gate.ReserveAsync([target], LoadAsync, cancellation);
+
+        async Task<ExitCode> LoadAsync(CancellationToken token)
+        {
+            foreach (var dump in dumps)
+            {
+                var (_, name, rows) = dump.Manifest;
+                var what = name is null
+                    ? "the missing roles"
+                    : $"database '{name}' ({HumanFormat.Of(rows.Count, "table")}, {HumanFormat.Of(rows.Values.Sum(), "row")})";
+                try
+                {
+                    if (!call.Has("dry-run"))
+                        await saved.LoadAsync(dump, server, token);
+                    await call.Sink.OutputAsync(
+                        $"{(call.Has("dry-run") ? "Would load" : "Loaded")} {what} into {target}",
+                        token
+                    );
+                }
+                catch (ProgramException e)
+                {
+                    await call.Sink.ErrorAsync($"{target}: could not load {what}: {e.Message}", token);
+                    exit = ExitCode.Failed;
+                }
+            }
+            return exit;
+        }
+    }
+}

@@ -1,0 +1,87 @@
+using Holdfast.Adapters;
+using Holdfast.Adapters.Dumps;
+using Holdfast.Adapters.Programs;
+using Holdfast.Adapters.Stores.Dumps;
+using Holdfast.Daemon.Configuration;
+using Holdfast.Daemon.Jobs.Running;
+using Holdfast.Daemon.Restoring;
+using Holdfast.Engine.Abstractions;
+using Holdfast.Engine.Model;
+
+namespace Holdfast.Daemon.Kinds.RestoreDrill;
+
+/// <summary>Loads the dumps of a backup into scratch servers, and compares the numbers of rows with their manifests.</summary>
+internal static class DumpDrill
+{
+    public static async Task<List<Outcome>> RunAsync(
+        JobRun drill,
+        JobConfig writer,
+        IStateDb records,
+        IStore store,
+        int seq,
+        CancellationToken cancellation
+    )
+    {
+        var outcomes = new List<Outcome>();
+        foreach (var (name, directory) in SourcesOf(writer))
+        {
+            if (drill.Services.Config.FindStore(name)?.Dumps is not DatabaseStoreOptions)
+                continue;
+            await using var source = await drill.Services.Stores.OpenAsync(name, null, writable: false, cancellation);
+            // Not disposed: that would close the store, which belongs to the run.
+            var saved = new SavedDumps(
+                await SnapshotStore.OpenAsync(store, records, new RestoreRequest(), null, cancellation)
+            );
+            var dumps = (await saved.FindAsync(directory, cancellation)).Where(entry => entry.Saved is { GoneAt: 0 });
+            try
+            {
+                await StoreCatalog.ServerOf(source)!.UseScratchAsync(LoadAllAsync, cancellation);
+            }
+            catch (ProgramException e)
+            {
+                Add(
+                    new Entry { Path = directory, Kind = EntryKind.Directory },
+                    $"the scratch server for {name} failed: {e.Message}"
+                );
+            }
+
+            async Task LoadAllAsync(DatabaseServer scratch)
+            {
+                foreach (var entry in SavedDumps.InOrder(dumps, scratch))
+                {
+                    try
+                    {
+                        await saved.LoadAsync(
+                            await saved.CheckAsync(entry, scratch, cancellation),
+                            scratch,
+                            cancellation
+                        );
+                        Add(entry, null);
+                    }
+                    catch (Exception e)
+                        when (e is ProgramException or StoreException { Fault: not StoreFault.Unavailable })
+                    {
+                        Add(entry, $"the dump could not be loaded: {e.Message}");
+                    }
+                }
+            }
+        }
+        return outcomes;
+
+        void Add(Entry dump, string? problem)
+        {
+            var load = new Operation
+            {
+                Seq = ++seq,
+                Kind = OperationKind.Check,
+                Path = dump.Path,
+                Destination = dump,
+                Reason = "load and count rows",
+            };
+            outcomes.Add(new Outcome(load, problem is null ? OutcomeKind.Done : OutcomeKind.Failed, problem));
+        }
+    }
+
+    private static IEnumerable<(string Name, TreePath Directory)> SourcesOf(JobConfig writer) =>
+        [(writer.From!, TreePath.Root)];
+}

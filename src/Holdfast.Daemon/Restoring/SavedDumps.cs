@@ -1,0 +1,63 @@
+using Holdfast.Adapters.Dumps;
+using Holdfast.Adapters.Programs;
+using Holdfast.Engine.Model;
+
+namespace Holdfast.Daemon.Restoring;
+
+/// <summary>A dump in a backup. It was read to its end, and had its recorded hash.</summary>
+internal sealed record SavedDump(Entry Entry, DumpManifest Manifest);
+
+/// <summary>Finds dumps in a snapshot, and loads them into a server.</summary>
+internal sealed class SavedDumps(SnapshotStore past)
+{
+    /// <summary>The dump at a path, which may lack its ending, or all that are directly in that directory.</summary>
+    public async Task<List<Entry>> FindAsync(TreePath path, CancellationToken cancellation)
+    {
+        var scope = Scope.Of([new ScopeItem(path, true)]);
+        var found = await past.ListAsync(scope, willOpen: false, cancellation)
+            .Where(entry =>
+                entry.IsFile && (entry.Path == path || entry.Path.Parent == path) && entry.Path.Name.EndsWith(".sql"u8)
+            )
+            .ToListAsync(cancellation);
+        if (found.Count > 0 || path.IsRoot)
+            return found;
+        var file = TreePath.From(DumpManifest.FileOf(System.Text.Encoding.UTF8.GetString(path.Name)));
+        return await past.StatAsync(path.Parent.Child(file.Bytes), cancellation) is { IsFile: true } one ? [one] : [];
+    }
+
+    /// <summary>Reads a dump, and so checks its hash.</summary>
+    /// <exception cref="ProgramException">It is no dump for this server.</exception>
+    public async Task<SavedDump> CheckAsync(Entry entry, DatabaseServer server, CancellationToken cancellation)
+    {
+        await using var content = await past.OpenReadAsync(entry.Path, cancellation);
+        return await DumpManifest.ReadAsync(content, cancellation) is { } manifest && manifest.Kind == server.Kind
+            ? new SavedDump(entry, manifest)
+            : throw new ProgramException($"{entry.Path} is not a dump of a store of kind {server.Kind}");
+    }
+
+    /// <summary>Loads a dump, and compares the numbers of rows with its manifest.</summary>
+    /// <exception cref="ProgramException">It was not loaded, or rows are missing.</exception>
+    public async Task LoadAsync(SavedDump dump, DatabaseServer server, CancellationToken cancellation)
+    {
+        await using var content = await past.OpenReadAsync(dump.Entry.Path, cancellation);
+        if (dump.Manifest.Database is not { } database)
+        {
+            await server.LoadRolesAsync(content, cancellation);
+            return;
+        }
+        await server.LoadAsync(database, content, cancellation);
+        if (await server.CompareAsync(dump.Manifest, cancellation) is { Count: > 0 } differences)
+            throw new ProgramException(
+                $"it differs from its manifest after loading: {string.Join(", ", differences.Take(5))}"
+            );
+    }
+
+    /// <summary>
+    /// Sorts dumps for loading. Roles of PostgreSQL own databases, while grants of MySQL need their tables.
+    /// </summary>
+    public static IEnumerable<Entry> InOrder(IEnumerable<Entry> dumps, DatabaseServer server) =>
+        dumps.OrderBy(entry => IsRoles(entry) != server.NeedsRolesFirst);
+
+    private static bool IsRoles(Entry entry) =>
+        entry.Path.Name.SequenceEqual(TreePath.From(DumpManifest.RolesFile).Bytes);
+}
