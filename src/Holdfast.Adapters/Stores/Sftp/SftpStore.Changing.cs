@@ -103,7 +103,18 @@ internal sealed partial class SftpStore
         );
     }
 
-    public async ValueTask<TreePath> DiscardAsync(Entry expected, string run, CancellationToken cancellation)
+    public ValueTask<TreePath> DiscardAsync(Entry expected, string run, CancellationToken cancellation) =>
+        DiscardAsync(expected, run, isWhole: !expected.IsDirectory, cancellation);
+
+    public ValueTask<TreePath> DiscardWholeAsync(Entry expected, string run, CancellationToken cancellation) =>
+        DiscardAsync(expected, run, isWhole: true, cancellation);
+
+    private async ValueTask<TreePath> DiscardAsync(
+        Entry expected,
+        string run,
+        bool isWhole,
+        CancellationToken cancellation
+    )
     {
         CheckChange(expected.Path);
         return await _service.CallAsync(
@@ -119,35 +130,13 @@ internal sealed partial class SftpStore
                 )
                     return done;
                 await ExpectAsync(session, expected, token);
-                if (!expected.IsDirectory)
+                if (isWhole)
                     return await _trash.TakeAsync(session, expected.Path, run, token);
                 if ((await session.ListAsync(_places.Of(expected.Path), token)).Count > 0)
                     throw StoreErrors.NotEmpty(Name, expected.Path);
                 var kept = await _trash.KeepDirectoryAsync(session, expected, run, token);
                 await RemoveAsync(session, expected, token);
                 return kept;
-            },
-            cancellation
-        );
-    }
-
-    public async ValueTask<TreePath> DiscardWholeAsync(Entry expected, string run, CancellationToken cancellation)
-    {
-        CheckChange(expected.Path);
-        return await _service.CallAsync(
-            "discard",
-            expected.Path,
-            0,
-            async (session, number, token) =>
-            {
-                if (
-                    number.MayHaveBeenDone
-                    && await LookAsync(session, expected.Path, token) is null
-                    && await FindAsync(session, run, expected, token) is { } done
-                )
-                    return done;
-                await ExpectAsync(session, expected, token);
-                return await _trash.TakeAsync(session, expected.Path, run, token);
             },
             cancellation
         );
