@@ -99,8 +99,8 @@ internal sealed class SftpSession(SftpConnection connection, SftpMetadata metada
     public async ValueTask LearnAsync(CancellationToken cancellation)
     {
         if (!Knows(Extensions.Limits)) return;
-        using var reply = (await connection.SendAsync(new PacketWriter(PacketKind.Extended).Text(Extensions.Limits), cancellation)).Expect(PacketKind.ExtendedReply);
-        Learn(reply.Body);
+        using var reply = await AskAsync(new PacketWriter(PacketKind.Extended).Text(Extensions.Limits), cancellation);
+        if (reply is not null) Learn(reply.Body);
     }
 
     /// <summary>Returns the absolute path of a path.</summary>
@@ -276,9 +276,9 @@ internal sealed class SftpSession(SftpConnection connection, SftpMetadata metada
     public async ValueTask<(Capacity Room, ulong Id)?> RoomAsync(ReadOnlyMemory<byte> path, CancellationToken cancellation)
     {
         if (!Knows(Extensions.StatVfs)) return null;
-        using var reply = (await connection.SendAsync(new PacketWriter(PacketKind.Extended).Text(Extensions.StatVfs).Text(path.Span), cancellation))
-            .Expect(PacketKind.ExtendedReply);
-        return Room(reply.Body);
+        var request = new PacketWriter(PacketKind.Extended).Text(Extensions.StatVfs).Text(path.Span);
+        using var reply = await AskAsync(request, cancellation);
+        return reply is null ? null : Room(reply.Body);
     }
 
     /// <inheritdoc/>
@@ -292,6 +292,17 @@ internal sealed class SftpSession(SftpConnection connection, SftpMetadata metada
             syncs && Knows(Extensions.FSync) ? PostSync(handle) : null,
             connection.PostAsync(new PacketWriter(PacketKind.FStat).Text(handle.Value)),
             connection.PostAsync(Closing(handle)), then);
+    }
+
+    // Servers announce extensions that their storage or their rules then refuse. Null in that case.
+    private async ValueTask<SftpReply?> AskAsync(PacketWriter extension, CancellationToken cancellation)
+    {
+        var reply = await connection.SendAsync(extension, cancellation);
+        try { return reply.Expect(PacketKind.ExtendedReply); }
+        catch (SftpStatusException e) when (e.Code is StatusCode.Unsupported or StatusCode.PermissionDenied)
+        {
+            return null;
+        }
     }
 
     private PacketWriter Closing(SftpHandle handle)

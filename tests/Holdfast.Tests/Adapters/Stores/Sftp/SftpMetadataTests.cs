@@ -42,6 +42,17 @@ public sealed class SftpMetadataTests
     }
 
     [Fact]
+    public async Task A_server_that_refuses_to_tell_what_it_announces_is_used_without_that()
+    {
+        var bench = SftpFixture.Of("sftp");
+        bench.Server.Denied = [SftpAct.StatVfs, SftpAct.Limits];
+        await using var store = await bench.OpenAsync();
+        await using var held = await store.TryLockAsync(Cancellation);
+        Assert.NotNull(held);
+        Assert.Null(store.GetCapability<ICapacityStore>());
+    }
+
+    [Fact]
     public async Task Links_are_followed_only_where_a_mode_cannot_be_set_otherwise()
     {
         foreach (var (kind, follows) in new[] { ("sftp", false), ("sftp-chroot", true) })
