@@ -25,7 +25,7 @@ internal sealed class DriveException(HttpStatusCode status, string reason, strin
 /// <summary>Interprets errors of the server and the network.</summary>
 internal static class DriveErrors
 {
-    private static readonly HashSet<string> Throttles = new(StringComparer.Ordinal) { "userRateLimitExceeded", "rateLimitExceeded" };
+    private static readonly HashSet<string> Throttles = new(StringComparer.Ordinal) { "userRateLimitExceeded", "rateLimitExceeded", SlowDown };
     private static readonly HashSet<string> FullReasons = new(StringComparer.Ordinal) { "storageQuotaExceeded", "teamDriveFileLimitExceeded", "activeItemCreationLimitExceeded" };
 
     // Errors that concern everything until the next day or until somebody changes the account.
@@ -40,6 +40,9 @@ internal static class DriveErrors
 
     /// <summary>Not a reason of the server: it has refused all uploads for some minutes because of their rate.</summary>
     public const string DailyUploads = "dailyUploads";
+
+    // Not a reason of the server: its web page about automated queries, which passes after a pause.
+    private const string SlowDown = "automatedQueries";
 
     /// <summary>The reason for refusing to download a file that Google has flagged.</summary>
     public const string Abusive = "cannotDownloadAbusiveFile";
@@ -64,9 +67,12 @@ internal static class DriveErrors
     public static async Task<DriveException> ReadAsync(HttpResponseMessage response, CancellationToken cancellation)
     {
         var (reason, message) = ("", $"HTTP {(int)response.StatusCode}");
+        var body = await response.Content.ReadAsByteArrayAsync(cancellation);
+        if (body.AsSpan().IndexOf("automated queries"u8) >= 0)
+            (reason, message) = (SlowDown, "Google asks this network to send fewer requests: lower 'rate' if it recurs");
         try
         {
-            using var json = JsonDocument.Parse(await response.Content.ReadAsByteArrayAsync(cancellation));
+            using var json = JsonDocument.Parse(body);
             if (json.RootElement.TryGetProperty("error", out var error) && error.ValueKind == JsonValueKind.Object)
             {
                 message = error.TryGetProperty("message", out var words) ? words.GetString() ?? message : message;

@@ -72,12 +72,13 @@ internal sealed class DriveReader(
             return ValueTask.CompletedTask;
         var read = Convert.ToHexStringLower(_hash.GetHashAndReset());
         _isProven = read == (file.Sha256 ?? file.Md5);
-        if (!_isProven)
+        if (!_isProven && !service.AcceptsWrongHashes)
             throw new StoreException(
                 Store,
                 Entry.Path,
                 StoreFault.Transient,
                 "the received content does not match the server's hash: the file changed while it was read, or the transfer was damaged"
+                    + ". If it recurs, Google's hash is wrong: to copy the file as it is, set accept-wrong-hashes: true"
             );
         return ValueTask.CompletedTask;
     }

@@ -40,6 +40,9 @@ internal sealed partial class DriveService(DriveHttp http, DriveStoreOptions opt
     /// <summary>Sends requests.</summary>
     public DriveHttp Http => http;
 
+    /// <inheritdoc cref="DriveStoreOptions.AcceptsWrongHashes"/>
+    public bool AcceptsWrongHashes => options.AcceptsWrongHashes;
+
     /// <summary>Returns a file by its id.</summary>
     public Task<DriveFile> GetAsync(string id, TreePath path, CancellationToken cancellation) =>
         http.RequestAsync("look at", path, () => NewRequest(HttpMethod.Get, $"files/{Escaped(id)}?{Everywhere}&fields={Escaped(DriveFile.Fields)}"), DriveFile.Read, cancellation);

@@ -32,6 +32,9 @@ public sealed record DriveStoreOptions : NetworkStoreOptions
     /// <summary>Whether files that Google has flagged as malware or spam are downloaded.</summary>
     public bool AcknowledgesAbuse { get; init; }
 
+    /// <summary>Whether files are copied whose content does not have the hash that Google reports.</summary>
+    public bool AcceptsWrongHashes { get; init; }
+
     /// <summary>Export formats of documents by file extension, the preferred ones first.</summary>
     public IReadOnlyList<string> Exports { get; init; } = ["docx", "xlsx", "pptx", "svg", "pdf", "json", "mp4"];
 
