@@ -41,7 +41,10 @@ internal sealed partial class DaemonFacade
                 backup.PassphraseFile
             );
             // The server into which dumps are loaded comes from the configuration.
-            if (request.Options.GetValueOrDefault("to") is [not '/', ..] to && Load().Config?.FindStore(to) is { Dumps: not null } server)
+            if (
+                request.Options.GetValueOrDefault("to") is [not '/', ..] to
+                && Load().Config?.FindStore(to) is { Dumps: not null } server
+            )
                 usable = usable with { Stores = [.. usable.Stores, server] };
             await using var process = HoldfastProcess.Open(
                 usable,

@@ -41,7 +41,9 @@ internal static class RunSummary
             Add(tally.Metadata, $"{(tally.Metadata == 1 ? "permission or time" : "permissions or times")} {(isPlan ? "to correct" : "corrected")}");
             Add(tally.Adopts, "already identical");
             Add(tally.Checks, isPlan ? "to verify" : "verified");
-            if (parts.Count == 0) parts.Add("nothing to do");
+            if (parts.Count == 0) parts.Add(HasFinished(run) ? "nothing to do" : "nothing was changed");
         }
     }
+
+    private static bool HasFinished(RunRow run) => run.State is "succeeded" or "planned" or "running";
 }
