@@ -138,6 +138,8 @@ internal sealed class RestoreElsewhere(IStateDb state, IStateDb record, Func<str
                 .. SnapshotFindings.Of(saved.Tree, request, past.Deleted, await saved.Tree.FindLatestAsync(cancellation),
                     isFile: await saved.Tree.FindAsync(request.Path, cancellation) is { Row.IsDirectory: false }),
                 .. await SnapshotFindings.OfUnfinishedRunAsync(saved.Tree, request, from, state, time, cancellation),
+                .. SnapshotFindings.OfParts(request, saved.Leftovers.HasFound,
+                    result.Run.Tally.Creates + result.Run.Tally.Replaces > 0 ? past.PartlyListed : []),
                 .. extra.Findings(),
             ],
         };
@@ -420,6 +422,13 @@ internal sealed class RestoreElsewhere(IStateDb state, IStateDb record, Func<str
 
         private Refusing Wrap(IPlanSink sink) => new(sink, refused, request.Force, common, metadata, findings) { Standing = Standing };
 
+        private bool IsAsSaved(Entry saved, Entry there) =>
+            common.SameMtime(saved.Mtime, there.Mtime)
+            && (saved.Mode, saved.Uid, saved.Gid) == (there.Mode, there.Uid, there.Gid)
+            && (saved.Xattrs ?? Xattrs.None, there.Xattrs ?? Xattrs.None) is var (wanted, own)
+            && (wanted.Flags, wanted.Withheld.Count) == (own.Flags, own.Withheld.Count)
+            && wanted.Digest().Span.SequenceEqual(own.Digest().Span);
+
         /// <summary>Whether a directory that is there keeps its owner, mode and time.</summary>
         private bool Stays(Change change, IPlanSink sink)
         {
@@ -429,6 +438,8 @@ internal sealed class RestoreElsewhere(IStateDb state, IStateDb record, Func<str
             if ((change.Path.IsRoot && takesTop) || request.Created.Contains(change.Path) || unfinished.Has(change.Destination!)) return false;
             // Made by a restore to this directory that was interrupted before it set the mode.
             if (!request.KeepsPath && !change.Path.IsRoot && change.Destination!.Mode == NewMode) return false;
+            // One that is as it was saved stays so when files are added, as by a second try after a full disk.
+            if (IsAsSaved(change.Source!, change.Destination!)) return false;
             if (request.Force) return (change.Path.IsRoot && !request.KeepsPath) || Older?.Takes(change) == false;
             if (!change.Path.IsRoot || request.KeepsPath) Wrap(sink).ReportMetadata(change.Source!, change.Destination!);
             return true;

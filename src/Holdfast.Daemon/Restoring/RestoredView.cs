@@ -23,6 +23,9 @@ internal sealed class RestoredView(SnapshotStore past, RestoreRequest request)
     ];
     private readonly HashSet<TreePath> _missing = [.. request.Only ?? []];
     private readonly ConcurrentDictionary<TreePath, TreePath> _unreadable = new();
+
+    // For each group of hard links: its first name that was listed, and how many names were not.
+    private readonly Dictionary<ulong, (TreePath First, long Unlisted)> _links = [];
     private List<Entry>? _protecting;
     private volatile bool _hasHeaders;
 
@@ -65,6 +68,9 @@ internal sealed class RestoredView(SnapshotStore past, RestoreRequest request)
     /// <summary>Number of files in the last listing that their source had lost.</summary>
     public long Deleted { get; private set; }
 
+    /// <summary>Files in the last listing that have further names outside of it.</summary>
+    public IReadOnlyList<TreePath> PartlyListed => [.. _links.Values.Select(group => group.First)];
+
     /// <summary>Files that are damaged or cannot be read, with their paths in the store.</summary>
     public IReadOnlyDictionary<TreePath, TreePath> Unreadable => _unreadable;
 
@@ -101,7 +107,10 @@ internal sealed class RestoredView(SnapshotStore past, RestoreRequest request)
     {
         // A count runs beside the listing that is copied, and must not disturb what that one notes.
         if (!listing.IsForTotals)
+        {
             Deleted = 0;
+            _links.Clear();
+        }
         var open = new Stack<TreePath>();
         var scope = Scope.Of([new ScopeItem(request.Path, true)]);
         await foreach (var entry in past.ListAsync(scope, willOpen: !listing.IsForTotals, cancellation))
@@ -250,10 +259,23 @@ internal sealed class RestoredView(SnapshotStore past, RestoreRequest request)
         {
             _missing.Remove(path);
             Deleted += past.WasDeleted(entry.Path) ? 1 : 0;
+            CountLink(entry, path);
         }
         entry = await WithOwnersAsync(entry, cancellation);
         var shown = _base.IsRoot ? entry : entry with { Path = path };
         return Target is { } target && path.Depth == 1 ? await ProtectAsync(shown, target, cancellation) : shown;
+    }
+
+    // Names outside of the source were never saved, so a whole tree has all that can come back.
+    private void CountLink(Entry entry, TreePath path)
+    {
+        if (entry.Links < 2 || _only is not null || (request.Path.IsRoot && _chosen is null))
+            return;
+        var (first, unlisted) = _links.GetValueOrDefault(entry.Inode, (path, entry.Links));
+        if (unlisted > 1)
+            _links[entry.Inode] = (first, unlisted - 1);
+        else
+            _links.Remove(entry.Inode);
     }
 
     private async ValueTask<Entry> WithOwnersAsync(Entry entry, CancellationToken cancellation) =>

@@ -37,6 +37,7 @@ internal sealed class SnapshotStore : IAsyncDisposable
         _contents = new SavedContent(store, state) { ReturnsChanged = returnsChanged, AwaitsRuns = request.AwaitsRuns };
         _substitutes = new Substitutes(store, state, tree, _contents);
         _hashes = new RecordedHashes(state, store);
+        Leftovers = new GitLeftovers(tree, request.Path);
     }
 
     /// <summary>The store that has the contents.</summary>
@@ -44,6 +45,9 @@ internal sealed class SnapshotStore : IAsyncDisposable
 
     /// <summary>The snapshots that are read.</summary>
     public SavedTree Tree { get; }
+
+    /// <summary>Deleted files that are left out of what the store has now.</summary>
+    public GitLeftovers Leftovers { get; }
 
     /// <summary>Records that were read for this store alone, and are closed with it; null for none.</summary>
     public IAsyncDisposable? Catalogs { get; set; }
@@ -226,6 +230,8 @@ internal sealed class SnapshotStore : IAsyncDisposable
                 IsOther: true
             );
         if (file is null && _request.At is null && !IsExpected(saved))
+            return null;
+        if (_request.At is null && await Leftovers.HasAsync(saved.Row, cancellation))
             return null;
         if (
             saved.Row.Kind == EntryKind.File

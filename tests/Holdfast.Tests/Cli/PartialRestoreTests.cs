@@ -1,58 +1,84 @@
+using System.Text;
 using Holdfast.Contracts;
-using Holdfast.Engine.Model;
 using Holdfast.TestKit;
 
 namespace Holdfast.Tests.Cli;
 
-/// <summary>Set-id bits are not restored from records that others can write. The restore names what had them.</summary>
+/// <summary>A restore of a part, or in several tries, gives what belongs together.</summary>
 [Trait("row", "L13")]
 public sealed class PartialRestoreTests : IDisposable
 {
-    private const int Tool = Modes.O4755;
-    private readonly BackupFixture _stage = new("keep: { last: 5, days: 10, deleted: 30d }");
+    private readonly BackupFixture _stage = new("");
 
     public void Dispose() => _stage.Dispose();
 
     [Fact]
-    public async Task A_restored_program_is_named_with_the_command_until_it_has_its_bits_again()
+    public async Task What_git_deleted_in_a_repository_that_went_on_stays_deleted()
     {
-        Write("first");
-        await _stage.DayAsync();
-        File.Delete(Program);
+        await SaveRepositoryAndDeleteAsync("refs/heads/main", "rebase-merge/onto", "objects/ab/cd");
 
-        var told = await _stage.RunAsync(ExitCode.Failed, "restore", "data:bin");
+        var output = await _stage.RunAsync(ExitCode.Done, "restore", "one:site", "--to", "./back");
 
-        Assert.Equal(Modes.O755, (int)File.GetUnixFileMode(Program));
-        Assert.Contains($"run: chmod 4755 {Program}", told, StringComparison.Ordinal);
-        Assert.Contains("chmod 4755", await _stage.RunAsync(ExitCode.Failed, "restore", "data:bin"), StringComparison.Ordinal);
-        File.SetUnixFileMode(Program, (UnixFileMode)Tool);
-        Assert.DoesNotContain("chmod", await _stage.RunAsync(ExitCode.Done, "restore", "data:bin"), StringComparison.Ordinal);
+        Assert.Equal(["HEAD=x", "objects/ab/cd=x", "packed-refs=x", "refs/tags/v1=x"], _stage.Tree("back/site/.git"));
+        Assert.Contains("files that git had deleted", output, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("one:site", "back/site/.git/refs/heads/main", "HEAD")]
+    [InlineData("one:site/.git/refs", "back/refs/heads/main", "packed-refs")]
+    public async Task A_reference_comes_back_with_a_lost_repository_or_by_name(string path, string file, string lost)
+    {
+        await SaveRepositoryAndDeleteAsync("refs/heads/main", lost);
+
+        await _stage.RunAsync(ExitCode.Done, "restore", path, "--to", "./back");
+
+        Assert.Equal("x", _stage.Read(file));
     }
 
     [Fact]
-    public async Task An_earlier_version_is_named_too_but_not_a_copy_that_others_changed()
+    public async Task A_directory_that_is_as_it_was_saved_keeps_its_time_when_a_second_try_adds_files()
     {
-        Write("first");
+        var saved = new DateTime(2020, 1, 2, 3, 4, 5, DateTimeKind.Utc);
+        _stage.Write("data/d/late", "1");
+        _stage.Write("data/used/late", "2");
+        Directory.SetLastWriteTimeUtc(_stage.Place("data/d"), saved);
+        Directory.SetLastWriteTimeUtc(_stage.Place("data/used"), saved);
         await _stage.DayAsync();
-        Write("second one");
-        await _stage.DayAsync();
+        await _stage.RunAsync(ExitCode.Done, "restore", "one:.", "--at", "last", "--to", "./back");
+        File.Delete(_stage.Place("back/d/late"));
+        File.Delete(_stage.Place("back/used/late"));
+        Directory.SetLastWriteTimeUtc(_stage.Place("back/d"), saved);
 
-        Assert.Contains($"chmod 4755 {_stage.Place("then", "bin", "tool")}", await _stage.RunAsync(ExitCode.Failed, "restore", "one:.", "--at", "36h", "--to", "./then"), StringComparison.Ordinal);
-        Assert.Equal("first", _stage.Read("then/bin/tool"));
-        _stage.Write("one/bin/tool", "something else");
+        await _stage.RunAsync(ExitCode.Done, "restore", "one:.", "--at", "last", "--to", "./back");
 
-        Assert.DoesNotContain("chmod", await _stage.RunAsync(ExitCode.Failed, "restore", "one:.", "--to", "./now"), StringComparison.Ordinal);
-        Assert.Equal("something else", _stage.Read("now/bin/tool"));
+        Assert.Equal(["d/late=1", "used/late=2"], _stage.Tree("back"));
+        Assert.Equal(saved, Directory.GetLastWriteTimeUtc(_stage.Place("back/d")));
+        Assert.NotEqual(saved, Directory.GetLastWriteTimeUtc(_stage.Place("back/used")));
     }
 
-    private string Program => _stage.Place("data", "bin", "tool");
-
-    private void Write(string content)
+    [Theory]
+    [InlineData("one:d/a", true)]
+    [InlineData("one:d", false)]
+    public async Task A_restore_says_when_it_separates_a_file_from_its_other_names(string path, bool isSeparated)
     {
-        _stage.Write("data/bin/tool", content);
-        File.SetUnixFileMode(Program, (UnixFileMode)Tool);
-        // Root would set the bits, if the state were its own.
-        var state = Directory.CreateDirectory(_stage.Place("state")).FullName;
-        if (Posix.IsRoot) Posix.Chown(Posix.Join(state, []), 1000, 1000);
+        _stage.Write("data/d/a", "1");
+        Posix.Link(Bytes("data/d/a"), Bytes("data/d/b"));
+        await _stage.DayAsync();
+
+        var output = await _stage.RunAsync(ExitCode.Done, "restore", path, "--at", "last", "--to", "./back");
+
+        Assert.Equal(isSeparated, output.Contains("had hard links outside", StringComparison.Ordinal));
+
+        byte[] Bytes(string name) => Encoding.UTF8.GetBytes(_stage.Place(name) + "\0");
+    }
+
+    private async Task SaveRepositoryAndDeleteAsync(params string[] deleted)
+    {
+        foreach (var name in deleted.Concat(["HEAD", "packed-refs", "refs/tags/v1"]))
+            _stage.Write($"data/site/.git/{name}", "x");
+        await _stage.DayAsync();
+        foreach (var name in deleted)
+            File.Delete(_stage.Place($"data/site/.git/{name}"));
+        await _stage.DayAsync();
     }
 }
