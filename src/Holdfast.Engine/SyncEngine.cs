@@ -53,7 +53,7 @@ public sealed class SyncEngine(IStateDb state, TimeProvider time)
         {
             var held = await steps.LoadPlanAsync(cancellation);
             await steps.TransferAsync(null, held, cancellation);
-            return await steps.RecordAsync(null, held, cancellation);
+            return await steps.SaveQuestionsAsync(await steps.RecordAsync(null, held, cancellation), cancellation);
         }
     }
 

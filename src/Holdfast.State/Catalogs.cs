@@ -159,13 +159,36 @@ internal sealed class Catalogs(Gate writer, Gate reader) : ICatalogs, IDisposabl
             },
             cancellation);
 
+    public ValueTask SkipToAsync(SyncPair pair, long segment, CancellationToken cancellation) =>
+        writer.ChangeAsync(
+            connection => connection.Prepare("UPDATE catalogs SET last_segment = max(last_segment, ?2) WHERE leg = ?1")
+                .Bind(1, pair.Id).Bind(2, segment).Run(),
+            cancellation);
+
+    public ValueTask TakeQuestionAsync(RunRecord run, CancellationToken cancellation) =>
+        writer.ChangeAsync(
+            connection =>
+            {
+                var started = run.Started;
+                var unasked = run with { PlanDigest = null };
+                Take(connection, new CatalogRun(started.ToUnixTimeMilliseconds(), started.ToUnixTimeSeconds(), unasked));
+                var changed = connection
+                    .Prepare("UPDATE runs SET state = 'refused', reasons = ?2, plan_digest = ?3, message = ?4 "
+                        + "WHERE id = ?1 AND plan_digest IS NULL")
+                    .Bind(1, run.Id).Bind(2, (long)run.Reasons).Bind(3, run.PlanDigest).Bind(4, run.Message).Run();
+                // The trigger cannot tell: a catalog has the runs that repeated the question as succeeded.
+                if (changed > 0) connection.Prepare("UPDATE runs SET open_question = 1 WHERE id = ?1").Bind(1, run.Id).Run();
+            },
+            cancellation);
+
     public ValueTask EndReadingAsync(SyncPair pair, string name, CatalogHeader? header, IReadOnlyList<CatalogSegment> segments, bool isDamaged, CancellationToken cancellation) =>
         writer.ChangeAsync(
             connection =>
             {
                 _written.Remove(pair.Id);
                 connection.Prepare("DELETE FROM catalog_segments WHERE leg = ?1").Bind(1, pair.Id).Run();
-                foreach (var (first, last, parts) in segments)
+                // Earlier releases could reuse the number of a damaged segment, for one that begins earlier.
+                foreach (var (first, last, parts) in segments.OrderBy(one => one.First).DistinctBy(one => one.Last))
                 {
                     connection.Prepare("INSERT INTO catalog_segments (leg, last, first, since_run, since_drop, parts, lines, state) VALUES (?1, ?2, ?3, 0, 0, ?4, 0, ?5)")
                         .Bind(1, pair.Id).Bind(2, last).Bind(3, first).Bind(4, parts).Bind(5, Complete).Run();

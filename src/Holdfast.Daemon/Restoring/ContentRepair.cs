@@ -98,7 +98,8 @@ internal sealed class ContentRepair(
     {
         if (damage is null && _repairs == 0)
             return null;
-        await state.Catalogs.ContinueAsync(pair, isWritten: false, cancellation);
+        var keeper = new CatalogKeeper(state, time);
+        await keeper.RenewAsync(pair, check.Request.Destination, cancellation);
         var problem = damage is null ? "the catalog lacks the repairs" : $"the catalog is damaged ({damage})";
         try
         {
@@ -107,15 +108,7 @@ internal sealed class ContentRepair(
             var copy = (await state.Versions.CopiesToAsync(pair.DestinationUuid, cancellation)).FirstOrDefault(one =>
                 one.Pair.Id == pair.Id
             );
-            await new CatalogKeeper(state, time).WriteAsync(
-                pair,
-                _run with
-                {
-                    Source = copy?.Source ?? _run.Source,
-                },
-                store,
-                cancellation
-            );
+            await keeper.WriteAsync(pair, _run with { Source = copy?.Source ?? _run.Source }, store, cancellation);
             foreach (var place in _replaced)
                 await store.GetCapability<IVersionStore>()!.DropKeptAsync(place, cancellation);
             return damage is null

@@ -81,6 +81,12 @@ public interface ICatalogs
     /// <param name="cancellation">Cancels the call.</param>
     ValueTask ContinueAsync(SyncPair pair, bool isWritten, CancellationToken cancellation);
 
+    /// <summary>Gives further segments higher numbers than one that the store has.</summary>
+    ValueTask SkipToAsync(SyncPair pair, long segment, CancellationToken cancellation);
+
+    /// <summary>Records that a run of another state needs approval, unless this state knows its question.</summary>
+    ValueTask TakeQuestionAsync(RunRecord run, CancellationToken cancellation);
+
     /// <summary>Adds lines of a store's catalog to the state, in one transaction.</summary>
     /// <param name="pair">The pair that the catalog belongs to.</param>
     /// <param name="store">Current name of the store.</param>

@@ -34,7 +34,8 @@ public sealed class CatalogKeeper(IStateDb state, TimeProvider time, string fold
         if (await state.Baselines.FindPairAsync(job, store.Facts.Uuid, cancellation) is { } known && await state.Catalogs.FindAsync(known, cancellation) is not null) return [];
         // The source may have got another name with the new state. Parts are found by both names.
         var isWhole = store.Facts.Division is null;
-        var (catalog, header) = (await NewestFirstAsync(await CatalogsAsync(files, cancellation), store, files, cancellation))
+        var catalogs = await CatalogsAsync(files, cancellation);
+        var (catalog, header) = (await NewestFirstAsync(catalogs, store, files, cancellation))
             .Find(one => one.Header?.Job == job && (isWhole || one.Header.Source == source));
         if (header is not null) await FollowNameAsync(job, catalog[0].Catalog, store, cancellation);
         var pair = await state.Baselines.OpenPairAsync(job, store.Facts.Uuid, cancellation);
@@ -42,7 +43,25 @@ public sealed class CatalogKeeper(IStateDb state, TimeProvider time, string fold
         // So may the job, and the snapshots of its earlier name need files that it is going to replace.
         var others = isWhole ? await ReadAllAsync(store, cancellation) : [];
         if (header is null) await state.Catalogs.EndReadingAsync(pair, CatalogFile.NameOf(job, source), null, [], isDamaged: false, cancellation);
+        if (header is null) await SkipAsync(pair, CatalogFile.NameOf(job, source), catalogs, cancellation);
         return [.. own, .. others];
+    }
+
+    /// <summary>Makes the next segment a whole catalog, which replaces all that the store has of it.</summary>
+    public async Task RenewAsync(SyncPair pair, IStore store, CancellationToken cancellation)
+    {
+        ArgumentNullException.ThrowIfNull(store);
+        await state.Catalogs.ContinueAsync(pair, isWritten: false, cancellation);
+        if (FilesOf(store) is { } files && await state.Catalogs.FindAsync(pair, cancellation) is { } known)
+            await SkipAsync(pair, known.Name, await CatalogsAsync(files, cancellation), cancellation);
+    }
+
+    // Readers take the segment with the highest number, even if it is damaged.
+    private async Task SkipAsync(
+        SyncPair pair, string name, IReadOnlyList<IReadOnlyList<CatalogFile>> catalogs, CancellationToken cancellation)
+    {
+        if (catalogs.FirstOrDefault(one => one[0].Catalog == name) is { } there)
+            await state.Catalogs.SkipToAsync(pair, there.Max(file => file.Last), cancellation);
     }
 
     /// <summary>Whether another machine has written a job's catalog since this one last did, or read it.</summary>
@@ -309,9 +328,11 @@ public sealed class CatalogKeeper(IStateDb state, TimeProvider time, string fold
             .Select(segment => new CatalogSegment(segment.Key.First, segment.Key.Last, segment.Any(file => file.IsLast) ? segment.Max(file => file.Part) : 0));
         await state.Catalogs.EndReadingAsync(pair, catalog[0].Catalog, header, [.. there], damage.Count > 0, cancellation);
         if (damage.Count == 0 && store.Facts.Division is not null) await state.Catalogs.ContinueAsync(pair, isWritten: header.HasSnapshots, cancellation);
-        if (damage.Count == 0) return [];
+        var questions = folder != Folder ? []
+            : await new SavedQuestions(state, store, pair).ReadAsync(catalog[0].Catalog, header.Source, cancellation);
+        if (damage.Count == 0) return questions;
         var message = $"the catalog of job {pair.Job} is damaged; its readable part is used ({string.Join("; ", damage)})";
-        return [new Finding("catalog", Severity.Warning, TreePath.Root, message, "versions missing from it stay in .holdfast/trash; the next run writes a new catalog")];
+        return [new Finding("catalog", Severity.Warning, TreePath.Root, message, "versions missing from it stay in .holdfast/trash; the next run writes a new catalog"), .. questions];
     }
 
     /// <summary>Takes over what a file tells.</summary>

@@ -11,7 +11,8 @@ namespace Holdfast.Engine.Running;
 /// </summary>
 public sealed class StoreWriter(IStateDb state, RunRequest request, TimeProvider time)
 {
-    private const string Folder = WriterRecord.Folder;
+    /// <summary>The folder of <c>.holdfast</c> for records that are replaced in place.</summary>
+    internal const string Folder = WriterRecord.Folder;
     private const string FileName = WriterRecord.FileName;
     private const int MaxSources = 20;
     private readonly StoreFacts _store = request.Destination.Facts;
@@ -72,7 +73,8 @@ public sealed class StoreWriter(IStateDb state, RunRequest request, TimeProvider
     }
 
     // A record that cannot be decrypted is as good as an empty one.
-    private static async ValueTask<ReadOnlyMemory<byte>?> ReadTextAsync(ISystemFileStore files, string file, CancellationToken cancellation)
+    /// <summary>A file of the folder; empty if it is damaged, null if it is missing.</summary>
+    internal static async ValueTask<ReadOnlyMemory<byte>?> ReadTextAsync(ISystemFileStore files, string file, CancellationToken cancellation)
     {
         try { return await files.ReadSystemFileAsync(Folder, file, cancellation); }
         catch (StoreException e) when (e.IsDamage) { return ReadOnlyMemory<byte>.Empty; }

@@ -229,8 +229,19 @@ internal sealed class SyncSteps(
             return run.Waiting(held.Refusals, held.Digest);
         if (!request.KeepsVersions)
             return run;
-        return await new VersionQuestion(state, request).AskAsync(run, pair!, Recorder.Replaced, facts, cancellation);
+        // The request was made before the catalog was read, which may have brought a question.
+        var open = await Questions.FindLatestAsync(state, run.Job, request.Destination.Facts, cancellation);
+        var question = new VersionQuestion(state, request with { Question = open });
+        run = await question.AskAsync(run, pair!, Recorder.Replaced, facts, cancellation);
+        var mayHaveEnded = open is not null && request.Scope.IsAll;
+        return run.State == RunState.Refused || mayHaveEnded ? await SaveQuestionsAsync(run, cancellation) : run;
     }
+
+    /// <summary>Records in the destination which mass changes still need approval after this run.</summary>
+    public async Task<RunRecord> SaveQuestionsAsync(RunRecord run, CancellationToken cancellation) =>
+        pair is not null && request is { KeepsVersions: true, HasCatalog: true, IsReadOnly: false }
+            ? await new SavedQuestions(state, request.Destination, pair).WriteAsync(run, cancellation)
+            : run;
 
     private async Task EndSnapshotAsync(
         RunRecord run,

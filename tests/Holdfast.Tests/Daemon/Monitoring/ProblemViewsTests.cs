@@ -24,7 +24,6 @@ using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Cluster;
 using Holdfast.Engine.Model;
 using Holdfast.Tests.Daemon.Configuration;
-
 using static Holdfast.Daemon.Jobs.Problems.ProblemCodes;
 
 namespace Holdfast.Tests.Daemon.Monitoring;
