@@ -83,6 +83,16 @@ public sealed class DumpTests : IDisposable
             }
         );
 
+        Configure($"kind: postgres, host: {server}", "joined", "[db, other]");
+        await RunAsync(true, "run", "j");
+        // Four files are restored, and three of them are loaded.
+        Assert.Contains("7 verified", await RunAsync(true, "run", "drill"), StringComparison.Ordinal);
+        Assert.Contains(
+            "70 rows",
+            await RunAsync(true, "restore", "joined:db", "--to", "db", "--force"),
+            StringComparison.Ordinal
+        );
+
         Configure($"kind: local, path: {server}", "files");
         Assert.Contains(
             "running PostgreSQL",
@@ -157,15 +167,16 @@ public sealed class DumpTests : IDisposable
 
     private string Place(string name) => Path.Combine(_directory.Path, name);
 
-    private void Configure(string store, string disk = "disk") =>
+    private void Configure(string store, string disk = "disk", string from = "db") =>
         File.WriteAllText(
             Place("holdfast.yaml"),
             $$"""
             stores:
               db: { {{store}} }
+              other: { kind: command, command: [/bin/echo, text], file: out }
               {{disk}}: { kind: local, path: {{_directory.Make(disk)}} }
             jobs:
-              j: { kind: backup, from: db, to: {{disk}}, retries: 1 }
+              j: { kind: backup, from: {{from}}, to: {{disk}}, retries: 1 }
               drill: { kind: restore-drill, store: {{disk}} }
             """
         );

@@ -54,15 +54,16 @@ internal sealed class Coverage(Func<string, bool> hasDirectory, Func<string, boo
         var sources = (
             from job in config.Jobs
             where job.Kind == JobKind.Backup
-            let store = config.FindStore(job.From!)
+            from name in job.Sources
+            let store = config.FindStore(name)
             where store is not null
-            select (Store: store, job.Filters)
+            select (Store: store, job.Filters, Top: SourceList.Is(job.From) ? TreePath.From(name) : TreePath.Root)
         ).ToArray();
         return new(
             path =>
                 sources.Any(one =>
                     one.Store.Path is { } root
-                    && Includes(paths.Resolve(root).Path, one.Filters, paths.Resolve(path).Path)
+                    && Includes(paths.Resolve(root).Path, one.Top, one.Filters, paths.Resolve(path).Path)
                 ),
             container =>
                 sources.Any(one => one.Store.Dumps is DatabaseStoreOptions server && server.Container == container)
@@ -158,9 +159,14 @@ internal sealed class Coverage(Func<string, bool> hasDirectory, Func<string, boo
         ];
     }
 
-    private static bool Includes(string root, FilterSet filters, string path) =>
+    private static bool Includes(string root, TreePath top, FilterSet filters, string path) =>
         IsIn(path, root)
-        && (path == root || filters.DecideFromRoot(TreePath.From(Path.GetRelativePath(root, path)), true).Included);
+        && (
+            path == root
+            || filters
+                .DecideFromRoot(SourceList.Join(top, TreePath.From(Path.GetRelativePath(root, path))), true)
+                .Included
+        );
 
     private static string? KindOf(Container container) =>
         container.Image.Split('/')[^1].Split(':', '@')[0] switch

@@ -83,5 +83,5 @@ internal static class DumpDrill
     }
 
     private static IEnumerable<(string Name, TreePath Directory)> SourcesOf(JobConfig writer) =>
-        [(writer.From!, TreePath.Root)];
+        writer.Sources.Select(name => (name, SourceList.Is(writer.From) ? TreePath.From(name) : TreePath.Root));
 }
