@@ -42,16 +42,16 @@ internal sealed record S3Endpoint(Uri? Url, string Region, bool PathStyle)
         var known = Providers[provider ?? "aws"];
         var text = url ?? known.Endpoint(region!);
         if (text is null) return new S3Endpoint(null, region!, pathStyle ?? false) { Provider = known };
-        if (!Uri.TryCreate(text, UriKind.Absolute, out var uri) || uri.Scheme is not ("http" or "https") || uri.PathAndQuery != "/" || uri.UserInfo.Length > 0)
-            throw new ArgumentException($"invalid endpoint '{text}': expected http:// or https://, a host and an optional port", nameof(url));
-        return new S3Endpoint(uri, region ?? DefaultRegion, pathStyle ?? (uri.HostNameType != UriHostNameType.Dns || !uri.Host.Contains('.', StringComparison.Ordinal)))
+        if (!Uri.TryCreate(text, UriKind.Absolute, out var uri) || uri.Scheme is not ("http" or "https") || uri.Query.Length > 0 || uri.UserInfo.Length > 0)
+            throw new ArgumentException($"invalid endpoint '{text}': expected http:// or https://, a host, and optionally a port and a path", nameof(url));
+        return new S3Endpoint(uri, region ?? DefaultRegion, pathStyle ?? (uri.AbsolutePath != "/" || uri.HostNameType != UriHostNameType.Dns || !uri.Host.Contains('.', StringComparison.Ordinal)))
         {
             Provider = known, MayBeInPath = pathStyle is null && url is not null,
         };
     }
 
     /// <summary>The address for people.</summary>
-    public override string ToString() => Url?.GetLeftPart(UriPartial.Authority) ?? $"s3.{Region}.amazonaws.com";
+    public override string ToString() => Url?.GetLeftPart(UriPartial.Path).TrimEnd('/') ?? $"s3.{Region}.amazonaws.com";
 }
 
 /// <summary>A provider with its servers and the features it is known to lack. Features of other servers are detected by the first requests.</summary>
@@ -85,9 +85,10 @@ internal sealed class S3Address
     {
         var (scheme, host) = endpoint.Url is { } url ? (url.Scheme, url.IsDefaultPort ? url.IdnHost : $"{Bracketed(url)}:{url.Port}")
             : ("https", $"s3.{endpoint.Region}.{Suffix(endpoint.Region)}");
-        var inPath = new S3Address(scheme, host, $"/{S3Signature.Escaped(bucket)}/");
+        var above = endpoint.Url?.AbsolutePath.TrimEnd('/');
+        var inPath = new S3Address(scheme, host, $"{above}/{S3Signature.Escaped(bucket)}/");
         if (endpoint.PathStyle || !CanStandInName(bucket, scheme)) return inPath;
-        return new S3Address(scheme, $"{bucket}.{host}", "/") { InPath = endpoint.MayBeInPath ? inPath : null };
+        return new S3Address(scheme, $"{bucket}.{host}", $"{above}/") { InPath = endpoint.MayBeInPath ? inPath : null };
     }
 
     /// <summary>The address with the bucket in the path, if the server may not have a name for each bucket; else null.</summary>

@@ -42,6 +42,10 @@ internal static class S3Errors
     public static Exception Translate(string store, TreePath path, Exception error) => error switch
     {
         StoreException or OperationCanceledException => error,
+        S3RefusedException { IsOnlyOfHead: true } e => Unavailable(store, path,
+            "the server refuses HEAD requests but answers GET requests, so the key is right; "
+            + "a caching proxy probably turns HEAD into GET, which breaks the signature: "
+            + "turn off its cache for this server", e, isPermanent: true),
         S3RefusedException e when Unusable.Contains(e.ErrorCode) => Unavailable(store, path, e.ErrorCode switch
         {
             "PermanentRedirect" or "AuthorizationHeaderMalformed" or "IllegalLocationConstraintException" =>
@@ -106,6 +110,9 @@ internal sealed class S3RefusedException : Exception
 
     /// <summary>The permission that the request needs; null if the request is unknown.</summary>
     public string? Permission { get; private set; }
+
+    /// <summary>Whether a HEAD request was refused, and a GET request for the same object was not.</summary>
+    public bool IsOnlyOfHead { get; set; }
 
     /// <summary>The requested bucket.</summary>
     public string Bucket { get; private set; } = "";

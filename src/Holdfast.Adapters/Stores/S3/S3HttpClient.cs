@@ -46,6 +46,12 @@ internal sealed class S3HttpClient : IDisposable
         var keys = _options.IsAnonymous ? null : _options.Credentials ?? await _tools.GetAsync();
         var response = await SendAsync(request, keys, cancellation);
         _options.CountRequest?.Invoke(request.Count);
+        if (IsUnpacked(request, response))
+        {
+            response.Dispose();
+            response = await SendAsync(request, keys, cancellation, acceptsGzip: true);
+            _options.CountRequest?.Invoke(request.Count);
+        }
         if (response.Headers.Date is { } date) Interlocked.Exchange(ref _serverTime, date.UtcTicks);
         if (response.IsSuccessStatusCode)
         {
@@ -57,6 +63,8 @@ internal sealed class S3HttpClient : IDisposable
             if ((int)response.StatusCode is 301 or 302 or 303 or 307 or 308)
                 throw new S3RedirectException(response.Headers.Location?.Host, S3Responses.Header(response, "x-amz-bucket-region"));
             var refusal = (await S3RefusedException.OfAsync(response, cancellation)).To(request, _options.Bucket);
+            if (request.Method == HttpMethod.Head && refusal.StatusCode == HttpStatusCode.Forbidden)
+                refusal.IsOnlyOfHead = await AllowsGetAsync(request, keys, cancellation);
             if (refusal.RejectsCredentials) _tools.Forget();
             // Without credentials only public buckets answer.
             if (keys is null && !_options.IsAnonymous && !_isPublic && refusal.StatusCode is HttpStatusCode.Forbidden or HttpStatusCode.Unauthorized) throw _tools.Nowhere!;
@@ -76,18 +84,35 @@ internal sealed class S3HttpClient : IDisposable
 
     public void Dispose() => _http.Dispose();
 
-    private async Task<HttpResponseMessage> SendAsync(S3Request request, S3Credentials? keys, CancellationToken cancellation)
+    // Some servers unpack objects with Content-Encoding: gzip for clients that do not accept it, and then tell no size.
+    // It is not accepted at first, because proxies would compress other objects.
+    private static bool IsUnpacked(S3Request request, HttpResponseMessage response) =>
+        request.ReadsObject && response.IsSuccessStatusCode && response.Content.Headers.ContentLength is null;
+
+    // HEAD and GET need the same permission, and the answer to HEAD has no text that tells why it was refused.
+    private async Task<bool> AllowsGetAsync(S3Request head, S3Credentials? keys, CancellationToken cancellation)
+    {
+        if (head.Query.Length > 0) return false;
+        var request = new S3Request(HttpMethod.Get, head.Key).WithHeader("range", "bytes=0-0");
+        using var response = await SendAsync(request, keys, cancellation);
+        _options.CountRequest?.Invoke(request.Count);
+        return response.IsSuccessStatusCode
+            || response.StatusCode is HttpStatusCode.NotFound or HttpStatusCode.RequestedRangeNotSatisfiable;
+    }
+
+    private async Task<HttpResponseMessage> SendAsync(
+        S3Request request, S3Credentials? keys, CancellationToken cancellation, bool acceptsGzip = false)
     {
         var address = _address;
         try
         {
-            using var message = Message(request, keys, address);
+            using var message = Message(request, keys, address, acceptsGzip);
             return await _http.SendAsync(message, cancellation);
         }
         // Servers of one's own rarely have names and certificates for each bucket.
         catch (HttpRequestException e) when (IsNameMissing(e) && address.InPath is { } inPath)
         {
-            using var message = Message(request, keys, inPath);
+            using var message = Message(request, keys, inPath, acceptsGzip);
             try
             {
                 var response = await _http.SendAsync(message, cancellation);
@@ -102,7 +127,7 @@ internal sealed class S3HttpClient : IDisposable
     private static bool IsNameMissing(HttpRequestException error) =>
         error.HttpRequestError == HttpRequestError.NameResolutionError || error.InnerException is AuthenticationException;
 
-    private HttpRequestMessage Message(S3Request request, S3Credentials? keys, S3Address address)
+    private HttpRequestMessage Message(S3Request request, S3Credentials? keys, S3Address address, bool acceptsGzip)
     {
         var (path, query, headers) = (address.PathOf(request.Key), request.Query, request.Headers);
         headers["host"] = address.Host;
@@ -117,6 +142,8 @@ internal sealed class S3HttpClient : IDisposable
             if (name.StartsWith("content-", StringComparison.Ordinal) || name == "expires") message.Content!.Headers.TryAddWithoutValidation(name, value);
             else if (name != "host") message.Headers.TryAddWithoutValidation(name, value);
         }
+        // Not signed: proxies change this header.
+        if (acceptsGzip) message.Headers.TryAddWithoutValidation("Accept-Encoding", "gzip");
         if (request.Body is { Count: > WorthAsking }) message.Headers.ExpectContinue = true;
         return message;
     }

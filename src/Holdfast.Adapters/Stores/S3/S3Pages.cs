@@ -1,5 +1,3 @@
-using System.Text;
-
 namespace Holdfast.Adapters.Stores.S3;
 
 /// <summary>
@@ -13,6 +11,9 @@ internal sealed class S3Pages : IAsyncDisposable
     public const int Apart = 950;
 
     private const int PageSize = 1000;
+    private static readonly Comparer<ListedObject> ByKey = Comparer<ListedObject>.Create(
+        static (x, y) => x.Key == y.Key ? 0 : IsBehind(x.Key, y.Key) ? 1 : -1);
+    private readonly Lazy<Task<List<ListedObject>>> _sorted;
     private readonly S3Service _service;
     private readonly string _prefix;
     private readonly int _atOnce;
@@ -34,6 +35,7 @@ internal sealed class S3Pages : IAsyncDisposable
         (_service, _prefix, _atOnce) = (service, prefix, atOnce);
         _stop = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         _cuts = cuts.GetAsyncEnumerator(_stop.Token);
+        _sorted = new(async () => Sorted(await service.ListAllAsync(prefix, _stop.Token).ToListAsync(_stop.Token)));
     }
 
     // The keys up to a dividing key, or all remaining ones, with the request for the next page.
@@ -101,8 +103,30 @@ internal sealed class S3Pages : IAsyncDisposable
         return null;
     }
 
-    private Task<(IReadOnlyList<ListedObject> Objects, bool More)> PageAfter(string key) => _service.ListAsync(_prefix, key, PageSize, _stop.Token);
+    // Servers that keep a tree list 'docs/a' before 'docs.txt'. Their pages cannot be continued at a key of ours.
+    private async Task<(IReadOnlyList<ListedObject> Objects, bool More)> PageAfter(string key)
+    {
+        if (!_sorted.IsValueCreated)
+        {
+            var page = await _service.ListAsync(_prefix, key, PageSize, _stop.Token);
+            var isSorted = page.Objects.Zip(page.Objects.Skip(1)).All(pair => IsBehind(pair.Second.Key, pair.First.Key));
+            if (key.Length == 0 && !page.More) return isSorted ? page : (Sorted(page.Objects), false);
+            if (isSorted && !await _service.ListsAsTreeAsync(_stop.Token)) return page;
+        }
+        var all = await _sorted.Value;
+        var found = all.BinarySearch(new ListedObject(key, 0, "", default), ByKey);
+        var first = found < 0 ? ~found : found + 1;
+        return (all.GetRange(first, Math.Min(PageSize, all.Count - first)), first + PageSize < all.Count);
+    }
+
+    private static List<ListedObject> Sorted(IEnumerable<ListedObject> objects) => [.. objects.Order(ByKey)];
 
     // Keys are sorted by UTF-8 bytes, which differs from the order of UTF-16 strings.
-    private static bool IsBehind(string key, string other) => Encoding.UTF8.GetBytes(key).AsSpan().SequenceCompareTo(Encoding.UTF8.GetBytes(other)) > 0;
+    private static bool IsBehind(string key, string other)
+    {
+        var same = key.AsSpan().CommonPrefixLength(other);
+        if (same == key.Length || same == other.Length) return key.Length > other.Length;
+        var isSurrogate = char.IsSurrogate(key[same]);
+        return isSurrogate == char.IsSurrogate(other[same]) ? key[same] > other[same] : isSurrogate;
+    }
 }

@@ -15,6 +15,7 @@ internal sealed class S3Probe(S3Service service, ObjectKeys keys, S3StoreOptions
     private static readonly byte[] OtherHash = ContentParts.Sha256("something else"u8.ToArray());
     private static readonly TimeSpan Harmless = TimeSpan.FromSeconds(30);
     private readonly string _key = keys.InOwn($"probe-{options.NewId():N}");
+    private int _writes;
 
     /// <summary>Runs the tests. The first failed write ends them.</summary>
     public async IAsyncEnumerable<Finding> LookAsync([EnumeratorCancellation] CancellationToken cancellation)
@@ -43,6 +44,9 @@ internal sealed class S3Probe(S3Service service, ObjectKeys keys, S3StoreOptions
             "does not support conditional copies: each rename, restore and change of metadata checks first", cancellation) with { Severity = Severity.Info };
         var hasVersions = await service.VersionsAsync(cancellation);
         yield return Versions(hasVersions);
+        // A bucket with versions is no gateway, and would keep the object.
+        if (hasVersions != true)
+            yield return await TestAsync("directories", "keeps directories", () => DirectoryAsync(cancellation));
         if (await ArchiveAsync(hasVersions, cancellation) is { } archive) yield return archive;
         var locked = await service.LockedAsync(cancellation);
         if (locked is { IsEnabled: true })
@@ -54,8 +58,29 @@ internal sealed class S3Probe(S3Service service, ObjectKeys keys, S3StoreOptions
         foreach (var finding in await new S3Protection(service, keys, _key).ExamineAsync(hasVersions, locked, cancellation)) yield return finding;
     }
 
-    private Task<string> PutAsync(WriteCondition? condition, CancellationToken cancellation) =>
-        service.PutAsync(_key, TreePath.Root, Content, null, new Dictionary<string, string> { ["mtime"] = "1.5" }, condition, cancellation);
+    // Each write has an id. A refused one that is repeated after a lost connection would otherwise find the object of
+    // an earlier write, and count as done.
+    private Task<string> PutAsync(WriteCondition? condition, CancellationToken cancellation)
+    {
+        var words = new Dictionary<string, string> { ["mtime"] = "1.5", [ObjectMetadata.Upload] = $"{++_writes}" };
+        return service.PutAsync(_key, TreePath.Root, Content, null, words, condition, cancellation);
+    }
+
+    // Gateways to a file system may store the object of a directory as an empty file, below which nothing can be written.
+    private async Task DirectoryAsync(CancellationToken cancellation)
+    {
+        var name = $"{_key}-directory";
+        var words = new Dictionary<string, string>();
+        await service.PutAsync($"{name}/", TreePath.Root, ArraySegment<byte>.Empty, null, words, null, cancellation);
+        var isFile = (await service.ListAsync(name, "", 1, cancellation)).Objects.Any(found => found.Key == name);
+        await service.DeleteAsync(isFile ? name : $"{name}/", TreePath.Root, null, cancellation);
+        if (!isFile) return;
+        var cause = "stores objects for directories as files, so no directory can be copied to it";
+        throw new StoreException(service.Store, TreePath.Root, StoreFault.Refused, cause)
+        {
+            Advice = "use a store of kind rclone or sftp for this server",
+        };
+    }
 
     // Our own objects have the storage class of the bucket, except for those in the trash.
     private async Task<bool> StoreAsync(CancellationToken cancellation)

@@ -33,6 +33,11 @@ internal sealed class S3Request(HttpMethod method, string key)
     /// <summary>SHA-256 of the body.</summary>
     public byte[] BodyHash { get; private set; } = NothingsHash;
 
+    /// <summary>Whether the answer describes an object, with or without its content.</summary>
+    public bool ReadsObject =>
+        (method == HttpMethod.Get || method == HttpMethod.Head)
+        && key.Length > 0 && _query.Keys.All(name => name == "versionId");
+
     /// <summary>The AWS permission that the request needs, for error messages.</summary>
     public string Permission => (method.Method, key) switch
     {

@@ -25,6 +25,7 @@ internal sealed class S3Service : IDisposable
     private readonly SemaphoreSlim _rangeBuffers;
     private readonly TransferWindow _parts;
     private readonly PastObjects? _past;
+    private volatile Task<bool>? _listsAsTree;
 
     // Some older servers expect ETags without quotes in conditions; detected at the first refusal.
     private volatile bool _bareETags;
@@ -176,6 +177,22 @@ internal sealed class S3Service : IDisposable
             if (page.Token.Length == 0 || page.Token == token)
                 throw new StoreException(_name, TreePath.Root, StoreFault.Transient, "the server returned an empty page of a listing that is not complete, and nothing to continue it with");
             token = page.Token;
+        }
+    }
+
+    /// <summary>Whether the server lists directory by directory, instead of in byte order. Asked once.</summary>
+    public Task<bool> ListsAsTreeAsync(CancellationToken cancellation)
+    {
+        var known = _listsAsTree;
+        return known is null or { IsFaulted: true } or { IsCanceled: true } ? _listsAsTree = AskAsync() : known;
+
+        // In byte order '.holdfast/' follows '.holdfast.'. In a tree, the directory '.holdfast' comes first.
+        async Task<bool> AskAsync()
+        {
+            var own = _keys.OwnPrefix[..^1];
+            return _options.Endpoint is not null
+                && (await ListAsync(own, own + ".", 1, cancellation)).Objects.Count == 0
+                && (await ListAsync(_keys.OwnPrefix, "", 1, cancellation)).Objects.Count > 0;
         }
     }
 

@@ -157,7 +157,14 @@ internal sealed partial class S3Store
         // The lock of a part does not keep others from the marker.
         if (Options.Part is null)
             await S3Marker.Of(_service, _keys).RepairAsync(OpenedMarker, cancellation);
-        await _service.Unfinished.AbortOlderThanAsync(Options.UploadsKeptFor, cancellation);
+        try
+        {
+            await _service.Unfinished.AbortOlderThanAsync(Options.UploadsKeptFor, cancellation);
+        }
+        catch (StoreException e) when (e.Fault != StoreFault.Unavailable)
+        {
+            Options.Note?.Invoke($"{Name}: unfinished uploads stay, and are paid for: {e.Cause}");
+        }
     }
 
     protected override ValueTask RaiseMarkerAsync(int version, CancellationToken cancellation) =>

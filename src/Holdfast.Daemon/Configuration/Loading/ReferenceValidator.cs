@@ -81,7 +81,7 @@ internal sealed class ReferenceValidator(SettingsMap settings, HoldfastConfig co
             errors.Add(new ConfigError(place, at + (s3.AccessKey is null ? "access-key" : "secret-key"), "nothing", "access-key and secret-key together", Advice));
         }
         Credentials(s3, at);
-        Endpoint(s3.Endpoint, at);
+        Endpoint(s3.Endpoint, at, mayHavePath: true);
     }
 
     private void Credentials(S3StoreOptions s3, string at)
@@ -92,10 +92,11 @@ internal sealed class ReferenceValidator(SettingsMap settings, HoldfastConfig co
         errors.Add(new ConfigError(second, at + set[1], $"'{set[1]}' with '{set[0]}'", "one of the two", "remove one", first));
     }
 
-    private void Endpoint(string? text, string at)
+    private void Endpoint(string? text, string at, bool mayHavePath = false)
     {
         if (text is null) return;
-        if (Uri.TryCreate(text, UriKind.Absolute, out var url) && url.Scheme is "http" or "https" && url.PathAndQuery == "/" && url.UserInfo.Length == 0) return;
+        if (Uri.TryCreate(text, UriKind.Absolute, out var url) && url.Scheme is "http" or "https" && url.UserInfo.Length == 0
+            && (mayHavePath ? url.Query.Length == 0 : url.PathAndQuery == "/")) return;
         errors.Add(new ConfigError(settings.Find(at + "endpoint")!.Origin, at + "endpoint", $"'{text}'", "http:// or https://, a host, and optionally a port"));
     }
 

@@ -53,7 +53,8 @@ public sealed class S3ListingTests
         foreach (var name in names) _bench.Server.Plant($"lab/{name}", []);
         await Listed([.. names.Select(Known)], FilterSet.Empty, 4);
         // Behind the last cut there is nothing left, which only a page can tell.
-        Assert.Equal(11, _bench.Server.Requests);
+        // Two requests find out in which order the server lists.
+        Assert.Equal(11 + 2, _bench.Server.Requests);
     }
 
     private async Task<List<S3Entry>> Listed(List<Entry>? known, FilterSet filters, int atOnce)

@@ -78,7 +78,7 @@ public sealed class S3NamesTests
 
     [Theory]
     [InlineData(null, "127.0.0.1:9000", null)]
-    [InlineData(null, "http://a/b", null)]
+    [InlineData(null, "http://a/b?c", null)]
     [InlineData(null, "http://user:secret@a", null)]
     [InlineData("scaleway", null, null)]
     [InlineData("nobody", null, "x")]
