@@ -46,6 +46,9 @@ public sealed class MergeProofTests
         private readonly Dictionary<string, string> _edited = new(StringComparer.Ordinal);
         private readonly HashSet<string> _deleted = new(StringComparer.Ordinal);
         private readonly HashSet<string> _refusedForGood = new(StringComparer.Ordinal);
+
+        // The states of each game. One that returns to an earlier state cannot be told from an older copy.
+        private readonly Dictionary<string, List<string>> _states = new(StringComparer.Ordinal);
         private HashSet<string> _refused = [];
         private int _count;
 
@@ -71,6 +74,13 @@ public sealed class MergeProofTests
             database.Execute($"COMMIT; {(random.Next(8) == 0 ? "VACUUM" : "")}");
             foreach (var (place, value) in Describe(database))
                 _played[place] = value;
+            foreach (var game in _played.GroupBy(one => GameOf(one.Key)))
+            {
+                _states.TryAdd(game.Key, []);
+                var (states, state) = (_states[game.Key], string.Join('\n', game));
+                if (states.LastOrDefault() != state)
+                    states.Add(state);
+            }
         }
 
         public void MergeAndKill()
@@ -94,8 +104,13 @@ public sealed class MergeProofTests
                 .. _lab.Results.Values.SelectMany(result => result.Rejected).Select(row => row.Key),
                 .. _refusedForGood,
             ];
+            var rejected = _lab.Results.Values.SelectMany(result => result.Rejected).ToList();
             Assert.True(
-                _schema.HasDrift || _deleted.Count > 0 || _refused.Count == 0,
+                rejected.Where(IsForReverting).All(row => IsReverted(row.Key)),
+                string.Join('\n', _lab.Rejected)
+            );
+            Assert.True(
+                _schema.HasDrift || _deleted.Count > 0 || rejected.TrueForAll(IsForReverting),
                 string.Join('\n', _lab.Rejected)
             );
 
@@ -190,6 +205,10 @@ public sealed class MergeProofTests
                     break;
             }
         }
+
+        private static bool IsForReverting(Rejection row) => row.Reason == MergedDatabase.Reverted;
+
+        private bool IsReverted(string game) => _states[game].SkipLast(1).Contains(_states[game][^1]);
 
         private static string TagOf(string place) => place.Split(' ')[0];
 
