@@ -43,7 +43,7 @@ const found = {
       job: "merge",
       table: "games",
       counted: seen,
-      seen: 349,
+      seen: 356,
       merged: 312,
       duplicates: 4,
       rejected: 9,
@@ -87,7 +87,8 @@ describe("the cluster with its nodes and data at risk [C12]", () => {
     await page.getByRole("table", { name: "Nodes" }).getByText("<b>spot</b>").waitFor();
     await page.getByRole("table", { name: "Shares" }).getByText("1 of 1").waitFor();
     await page.getByRole("table", { name: "Shares" }).getByText("attic:copies is not connected").waitFor();
-    await page.getByRole("region", { name: "Balance of merge" }).getByText("349").waitFor();
+    await page.getByRole("region", { name: "Balance of merge" }).getByText("356").waitFor();
+    expect(await page.getByRole("region", { name: "Balance of merge" }).locator("dl > div").last().textContent()).toBe("+ missing7");
     await page.getByRole("table", { name: "Waiting for merge" }).getByText("selfplay.db is locked").waitFor();
     await dashboard().screenshot(`cluster-${scheme}-${screen}`);
     expect(await dashboard().overflows()).toBe(false);
