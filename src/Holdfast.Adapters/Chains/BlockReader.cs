@@ -6,7 +6,7 @@ namespace Holdfast.Adapters.Chains;
 /// <summary>Reads a file in blocks of the caller's choice, with zeros for holes.</summary>
 /// <param name="content">The file; null for an empty one. Not disposed here.</param>
 /// <param name="hasher">Receives what is read; null for none.</param>
-internal sealed class BlockReader(IContentReader? content, ContentHasher? hasher = null)
+public sealed class BlockReader(IContentReader? content, ContentHasher? hasher = null)
 {
     private long _hole;
 

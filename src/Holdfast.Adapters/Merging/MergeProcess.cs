@@ -17,9 +17,15 @@ public sealed class MergeProcess(IReadOnlyList<string> program, TimeSpan patienc
     /// <param name="request">What is merged.</param>
     /// <param name="files">All files that may be databases.</param>
     /// <param name="report">Called for each report, in order.</param>
+    /// <param name="next">Called after a version: makes the file another one, or returns null.</param>
     /// <param name="cancellation">Ends the process. What it has not committed is undone.</param>
     /// <exception cref="MergeFailedException">It could not do its work.</exception>
-    public async Task RunAsync(MergeRequest request, IReadOnlyCollection<MergeFile> files, Action<MergeReport> report, CancellationToken cancellation)
+    public async Task RunAsync(
+        MergeRequest request,
+        IReadOnlyCollection<MergeFile> files,
+        Action<MergeReport> report,
+        Func<Task<FetchedFile?>>? next,
+        CancellationToken cancellation)
     {
         ArgumentNullException.ThrowIfNull(request);
         ArgumentNullException.ThrowIfNull(files);
@@ -31,13 +37,22 @@ public sealed class MergeProcess(IReadOnlyList<string> program, TimeSpan patienc
         try
         {
             var errors = process.StandardError.ReadToEndAsync(cancellation);
-            var sending = SendAsync(process.StandardInput, request, files);
+            var sending = SendAsync(process.StandardInput, [request.Write(), .. files.Select(one => one.Write()), ""]);
             string? last = null;
             while (await process.StandardOutput.ReadLineAsync(cancellation).AsTask().WaitAsync(patience, time, cancellation) is { } line)
             {
                 if (line == CaptureAnswer.Beat) continue;
                 last = line;
-                if (line != MergeReport.Done) report(MergeReport.Read(line));
+                if (line == MergeReport.Next)
+                {
+                    await sending;
+                    var answer = next is not null && await next() is { } file ? request with { Fetched = file } : null;
+                    sending = SendAsync(process.StandardInput, [answer?.Write() ?? ""]);
+                }
+                else if (line != MergeReport.Done)
+                {
+                    report(MergeReport.Read(line));
+                }
             }
             await sending;
             if (last == MergeReport.Done) return;
@@ -52,13 +67,11 @@ public sealed class MergeProcess(IReadOnlyList<string> program, TimeSpan patienc
         }
     }
 
-    private static async Task SendAsync(StreamWriter input, MergeRequest request, IReadOnlyCollection<MergeFile> files)
+    private static async Task SendAsync(StreamWriter input, string[] lines)
     {
         try
         {
-            await input.WriteLineAsync(request.Write());
-            foreach (var file in files) await input.WriteLineAsync(file.Write());
-            await input.WriteLineAsync();
+            foreach (var line in lines) await input.WriteLineAsync(line);
             await input.FlushAsync();
         }
         catch (IOException)

@@ -11,6 +11,9 @@ public sealed record MergeReport
     /// <summary>The last line of a process that has done all it could.</summary>
     public const string Done = "done";
 
+    /// <summary>The line that asks for another version: the answer is a request, or an empty line for none.</summary>
+    public const string Next = "next";
+
     /// <summary>The database; null for a report of a merged one.</summary>
     public TreePath? Database { get; init; }
 

@@ -8,7 +8,7 @@ namespace Holdfast.Adapters.Merging;
 /// <summary>What the process that merges databases is asked: one line of JSON, then one line for each file, then an empty line.</summary>
 public sealed record MergeRequest
 {
-    private const int Version = 3;
+    private const int Version = 4;
 
     /// <summary>The directory with the databases.</summary>
     public required string From { get; init; }
@@ -73,6 +73,7 @@ public sealed record MergeRequest
                 json.WriteBase64String("fetched", fetched.Path.Bytes);
                 json.WriteNumber("modified", fetched.Modified);
                 json.WriteBoolean("earlier", fetched.IsEarlier);
+                json.WriteBase64String("changed", fetched.Changed.Span);
             }
             json.WriteBoolean("plan", IsPlan);
             json.WriteEndObject();
@@ -108,6 +109,7 @@ public sealed record MergeRequest
                     TreePath.FromBytes(fetched.GetBytesFromBase64()),
                     root.GetProperty("modified").GetInt64(),
                     root.GetProperty("earlier").GetBoolean())
+                { Changed = root.GetProperty("changed").GetBytesFromBase64() }
                 : null,
             IsPlan = root.GetProperty("plan").GetBoolean(),
         };
@@ -118,7 +120,11 @@ public sealed record MergeRequest
 /// <param name="Path">The path that its copy has, or would have, in a store.</param>
 /// <param name="Modified">When it was last modified, in nanoseconds since 1970.</param>
 /// <param name="IsEarlier">Whether it is an earlier version.</param>
-public sealed record FetchedFile(TreePath Path, long Modified, bool IsEarlier);
+public sealed record FetchedFile(TreePath Path, long Modified, bool IsEarlier)
+{
+    /// <summary>A bit for each block that may differ from the version that the same process has read before.</summary>
+    public ReadOnlyMemory<byte> Changed { get; init; }
+}
 
 /// <summary>A file that may be a database.</summary>
 /// <param name="Path">Its name in its store.</param>

@@ -231,6 +231,16 @@ public interface IVersionStore
     /// <exception cref="StoreException"><see cref="StoreFault.NotFound"/> if it does not exist.</exception>
     ValueTask<IContentReader> OpenKeptAsync(TreePath trashPath, CancellationToken cancellation);
 
+    /// <summary>Reads the bytes in which a version differs from the next one, if it is stored that way.</summary>
+    /// <param name="trashPath">Its path in the trash.</param>
+    /// <param name="next">That of the next version of its file.</param>
+    /// <param name="write">Takes offsets and bytes. They are known to be intact when the call has returned.</param>
+    /// <param name="cancellation">Cancels the call.</param>
+    /// <returns>The size of the version; null if it is stored otherwise, and nothing was passed on.</returns>
+    ValueTask<long?> ReadChangesAsync(
+        TreePath trashPath, TreePath next, Action<long, ReadOnlySpan<byte>> write, CancellationToken cancellation) =>
+        ValueTask.FromResult<long?>(null);
+
     /// <summary>Deletes a file or link in the trash permanently. It is no error if it does not exist.</summary>
     ValueTask DropKeptAsync(TreePath trashPath, CancellationToken cancellation);
 

@@ -12,7 +12,7 @@ internal sealed record PageHashes(long[] Pages, long[] Games);
 /// Finds the games that may have changed, by the pages whose hashes are new. The pages are read before the games, so a
 /// change in between is merged again by the next run, and never missed.
 /// </summary>
-internal sealed class ChangeScan(Connection connection, SourceDatabase source, PageHashes? before)
+internal sealed class ChangeScan(Connection connection, SourceDatabase source, PageHashes? before, KnownPages? known)
 {
     private const int Tries = 3;
     private const int MaxRange = 50_000;
@@ -48,7 +48,7 @@ internal sealed class ChangeScan(Connection connection, SourceDatabase source, P
             // With a log, a reader keeps nobody waiting, and keeps the log from beginning again.
             if (hasLog)
                 connection.Execute("BEGIN; SELECT count(*) FROM main.sqlite_schema");
-            Walk(new PageMap(connection, hasLog));
+            Walk(new PageMap(connection, hasLog) { Known = known });
             if (hasLog)
                 connection.Execute("COMMIT");
         }
@@ -145,8 +145,10 @@ internal sealed class ChangeScan(Connection connection, SourceDatabase source, P
             );
             var beginsWithKey =
                 isUtf8 && shape.PrimaryKey is [var first, ..] && TableShape.IsSame(first, KeyColumnOf(table));
+            var kept = 0L;
             var isRead = map.Walk(
                 shape.RootPage,
+                table,
                 page =>
                 {
                     rows[table] += page.Rows;
@@ -154,14 +156,15 @@ internal sealed class ChangeScan(Connection connection, SourceDatabase source, P
                         before is not null && page.Rows > 0 && before.Pages.AsSpan().BinarySearch(page.Hash ^ seed) < 0;
                     Remember(table, page, seed, isNew);
                     if (isNew && page.HasRowIds)
-                        AddRange(table, page, isAfterNew);
+                        AddRange(table, page, isAfterNew && map.KeptRows == kept);
                     else if (isNew)
                         AddKeys(page, beginsWithKey);
-                    isAfterNew = isNew;
+                    (isAfterNew, kept) = (isNew, map.KeptRows);
                 }
             );
             if (!isRead)
                 return;
+            rows[table] += map.KeptRows;
         }
         _pages.Sort();
         (Hashes, Rows) = (new PageHashes([.. _pages], [.. _games]), rows);

@@ -23,6 +23,7 @@ public sealed class DatabaseMerger : IDisposable
     private readonly MergeTargets _targets;
     private readonly List<Reference> _links = [];
     private HashSet<long>? _origins;
+    private MergedVersion? _later;
     private long _allocated = GC.GetTotalAllocatedBytes();
 
     /// <summary>Prepares to merge.</summary>
@@ -116,7 +117,10 @@ public sealed class DatabaseMerger : IDisposable
     {
         ArgumentNullException.ThrowIfNull(source);
         var note = FindNote(source);
-        var result = IsSettled(source, note) ? ResultOf(note!) : TryMerge(source, note);
+        // The changes of the next version refer to this one, also if it cannot be merged.
+        var later = _later;
+        _later = null;
+        var result = IsSettled(source, note) ? ResultOf(note!) : TryMerge(source, note, later);
         // Batches take few but large arrays, so the collector would let those of many sources pile up.
         if (GC.GetTotalAllocatedBytes() - _allocated > MaxGarbage)
         {
@@ -166,7 +170,7 @@ public sealed class DatabaseMerger : IDisposable
 
     private bool IsDue(SourceNote note) => (Time.GetUtcNow() - note.Compared).Duration() >= BetweenChecks;
 
-    private MergeResult TryMerge(MergeSource source, SourceNote? note)
+    private MergeResult TryMerge(MergeSource source, SourceNote? note, MergedVersion? later)
     {
         long? waiting = null;
         try
@@ -188,7 +192,7 @@ public sealed class DatabaseMerger : IDisposable
                 || !_rule.Into.Matches(source.Path.ToString())
                 || !database.HasGamesFor(source.Path.ToString())
             )
-                return Merge(source, database, note is { IsOther: true } ? null : note);
+                return Merge(source, database, note is { IsOther: true } ? null : note, later);
             _targets.Adopt(source.Path.ToString());
             return new MergeResult { IsOther = true };
         }
@@ -206,16 +210,23 @@ public sealed class DatabaseMerger : IDisposable
         }
     }
 
-    private MergeResult Merge(MergeSource source, SourceDatabase database, SourceNote? note)
+    private MergeResult Merge(MergeSource source, SourceDatabase database, SourceNote? note, MergedVersion? later)
     {
-        // Most pages of an earlier version are those of the state that was merged last.
-        var last = source.IsEarlier && _hasNotes ? _notes.Find(source.Path) : note;
-        var before = last is null ? null : _notes.FindHashes(source.Path);
+        // Most pages of an earlier version are those of the version after it, or else of the current state.
+        if (source.Changed is not { } changed || later?.Pages.TryContinue(database, changed) != true)
+            later = null;
+        var current = source.IsEarlier && _hasNotes ? _notes.Find(source.Path) : note;
+        var last = later?.Note ?? current;
+        var before =
+            later is not null ? new SourceHashes(new PageHashes([], []), later.Shared, [])
+            : last is null ? null
+            : _notes.FindHashes(source.Path);
+        var pages = source.IsEarlier ? later?.Pages ?? new KnownPages(database.SchemaHash, database.PageSize) : null;
         var earlier = note is null && !source.IsEarlier ? EarlierNotes.Read(_places, _rule, source, database) : null;
         var isContinued = note is null
             ? earlier?.IsContinued == true
             : note.Newest is { } newest && database.Accepts(newest) is not null;
-        var (latest, scan) = (database.FindKey(), database.Scan(before?.Pages));
+        var (latest, scan) = (database.FindKey(), database.Scan(before?.Pages, pages));
         var isDue =
             last is null || (note is not null && IsDue(note) && !(note.IsCompared && IsUnchanged(source, note)));
         var isScanned = isDue || !IsUnchanged(source, note);
@@ -226,7 +237,10 @@ public sealed class DatabaseMerger : IDisposable
         // A shared row that has changed its identity changes all games that refer to it.
         var shared = database.ReadShared();
         var isComplete =
-            isDue || (isScanned && !scan.IsSelective) || before is null || before.Shared.Except(shared).Any();
+            isDue
+            || (isScanned && !scan.IsSelective)
+            || before is null
+            || (source.IsEarlier ? shared.Except(before.Shared) : before.Shared.Except(shared)).Any();
         var history = new SourceHistory(before?.Duplicates ?? [], earlier)
         {
             IsContinued = isContinued,
@@ -243,6 +257,10 @@ public sealed class DatabaseMerger : IDisposable
         // Games that were added meanwhile may refer to new shared rows.
         database.ReadShared();
         merger.Run();
+        // Games that the current state has rejected are named already. They would keep all its versions for ever.
+        foreach (var (key, rejection) in source.IsEarlier ? current?.Rejected.ToList() ?? [] : [])
+            if (!rejection.IsByRule)
+                merger.Rejected.Remove(key);
 
         var others = isComplete
             ? database.FindLeftOut(scan.Rows, merger.Read)
@@ -261,6 +279,8 @@ public sealed class DatabaseMerger : IDisposable
             Rejected = merger.Rejected,
             LeftOut = [.. others, .. merger.LeftOut.Values, .. merger.Targets.Count > 0 ? [] : database.AllShared],
         };
+        if (pages is not null && scan.Hashes is not null && merger.Failed.Count == 0)
+            _later = new MergedVersion(pages, next, shared);
         var result =
             merger.Failed.Count > 0
                 ? ResultOf(next)
@@ -328,4 +348,7 @@ public sealed class DatabaseMerger : IDisposable
             );
         return ResultOf(note);
     }
+
+    /// <summary>An earlier version that was just merged, with the hashes of its shared rows.</summary>
+    private sealed record MergedVersion(KnownPages Pages, SourceNote Note, long[] Shared);
 }

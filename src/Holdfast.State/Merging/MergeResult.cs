@@ -11,6 +11,9 @@ namespace Holdfast.State.Merging;
 /// </param>
 public sealed record MergeSource(TreePath Path, string Uri, string Stamp)
 {
+    /// <summary>Bytes for each bit of <see cref="Changed"/>.</summary>
+    public const int BlockSize = 4096;
+
     /// <summary>
     /// Tells whether still nobody else has the database open; null when it is read with the locks that let others
     /// write.
@@ -27,6 +30,12 @@ public sealed record MergeSource(TreePath Path, string Uri, string Stamp)
     /// Whether it is an earlier version of the database with this name. It then only adds what is missing.
     /// </summary>
     public bool IsEarlier { get; init; }
+
+    /// <summary>
+    /// For an earlier version that the merger gets right after another one: a bit for each block of the file, the
+    /// lowest bit first, which is set if the two may differ there.
+    /// </summary>
+    public ReadOnlyMemory<byte>? Changed { get; init; }
 
     /// <summary>
     /// Whether its path is a name in the directory of the merged databases, so that it may have to become one.

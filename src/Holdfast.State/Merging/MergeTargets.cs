@@ -56,7 +56,7 @@ internal sealed class MergeTargets(MergeRule rule, MergePlaces places, bool isPl
             );
             if (
                 roots.All(root =>
-                    pages.Walk(long.Parse(root, System.Globalization.CultureInfo.InvariantCulture), _ => { })
+                    pages.Walk(long.Parse(root, System.Globalization.CultureInfo.InvariantCulture), 0, _ => { })
                 )
             )
                 return null;

@@ -33,7 +33,7 @@ internal sealed class MergedDatabase
     private const string Release = "delete the merged game and its row in holdfast_ledger";
     private const string Reused =
         $"another game was merged with its key; give it a key of its own, or {Release} to replace that";
-    private const string Reverted =
+    internal const string Reverted =
         "it is as it was before a change, so its database may be an older copy; "
         + "restore the newer one, or make the change in the merged database too";
     private readonly Connection _connection;

@@ -79,6 +79,7 @@ internal sealed class PageMap
     private uint _previous;
     private long _allowed;
     private long _lastRowId;
+    private int _table;
 
     /// <summary>Prepares to read. For a database with a log, the caller holds a read transaction.</summary>
     public PageMap(Connection connection, bool hasLog)
@@ -95,14 +96,23 @@ internal sealed class PageMap
             _usable -= first[reservedBytes];
     }
 
-    /// <summary>Passes all pages with rows of a table or index to a handler.</summary>
+    /// <summary>Pages that are left out if they are unchanged. Those that are read are entered.</summary>
+    public KnownPages? Known { get; init; }
+
+    /// <summary>Rows on the pages that the last walk has left out so far.</summary>
+    public long KeptRows { get; private set; }
+
+    /// <summary>Passes the pages with rows of a table or index to a handler.</summary>
+    /// <param name="root">Its first page.</param>
+    /// <param name="table">Its number for <see cref="Known"/>.</param>
+    /// <param name="handle">The handler.</param>
     /// <returns>False if they do not form a B-tree.</returns>
-    public bool Walk(long root, RowPageHandler handle)
+    public bool Walk(long root, int table, RowPageHandler handle)
     {
-        _lastRowId = long.MinValue;
+        (_lastRowId, _table, KeptRows) = (long.MinValue, table, 0);
         try
         {
-            return Walk((uint)root, 0, handle);
+            return Descend((uint)root, 0, handle);
         }
         catch (Exception e) when (e is ArgumentOutOfRangeException or IndexOutOfRangeException)
         {
@@ -138,19 +148,23 @@ internal sealed class PageMap
     private static int OffsetOf(ReadOnlySpan<byte> page, int cell) =>
         BinaryPrimitives.ReadUInt16BigEndian(page[((page[0] is TableLeaf or IndexLeaf ? 8 : 12) + (2 * cell))..]);
 
-    private bool Walk(uint number, int depth, RowPageHandler handle)
+    private bool Descend(uint number, int depth, RowPageHandler handle)
     {
+        var kept = Known?.TryKeep(number, _table);
+        KeptRows += kept?.Rows ?? 0;
+        if (kept is { IsLeaf: true })
+            return true;
         var page = depth < MaxDepth ? Read(number, depth) : default;
         if (page is not [TableLeaf or IndexLeaf or TableInterior or IndexInterior, ..])
             return false;
-        if (page[0] != TableInterior && !Handle(number, page, handle))
+        if (kept is null && page[0] != TableInterior && !Handle(number, page, handle))
             return false;
         if (page[0] is TableLeaf or IndexLeaf)
             return true;
         for (var cell = 0; cell < BinaryPrimitives.ReadUInt16BigEndian(page[3..]); cell++)
-            if (!Walk(BinaryPrimitives.ReadUInt32BigEndian(page[OffsetOf(page, cell)..]), depth + 1, handle))
+            if (!Descend(BinaryPrimitives.ReadUInt32BigEndian(page[OffsetOf(page, cell)..]), depth + 1, handle))
                 return false;
-        return Walk(BinaryPrimitives.ReadUInt32BigEndian(page[8..]), depth + 1, handle);
+        return Descend(BinaryPrimitives.ReadUInt32BigEndian(page[8..]), depth + 1, handle);
     }
 
     private bool Handle(uint number, ReadOnlySpan<byte> page, RowPageHandler handle)
@@ -181,8 +195,10 @@ internal sealed class PageMap
                     return false;
                 hash = SqlValue.Mix(hash) + XxHash3.HashToUInt64(payload);
                 isCommitted &= IsCommitted(next);
+                Known?.AddOverflow(next, number);
             }
         }
+        Known?.Add(number, _table, cells, isLeaf: page[0] != IndexInterior);
         handle(new RowPage(page, (long)hash, isCommitted, maxLocal));
         return true;
     }

@@ -60,6 +60,8 @@ internal sealed partial class SourceDatabase : IDisposable
 
     public bool IsEarlier => _source.IsEarlier;
 
+    public int PageSize => (int)_connection.Scalar("PRAGMA main.page_size");
+
     public long UserVersion { get; }
 
     public long ApplicationId { get; }
@@ -337,7 +339,7 @@ internal sealed partial class SourceDatabase : IDisposable
         return found;
     }
 
-    public ChangeScan Scan(PageHashes? before) => new(_connection, this, before);
+    public ChangeScan Scan(PageHashes? before, KnownPages? known) => new(_connection, this, before, known);
 
     public void Dispose() => _connection.Dispose();
 

@@ -12,6 +12,11 @@ public sealed partial class LocalStore
         ValueTask.FromResult(Do(trashPath, () => _tree.Own.TryOpen() is null ? throw StoreErrors.NotInTrash(_tree.Name, trashPath) : OpenKept(trashPath), cancellation));
 
     /// <inheritdoc/>
+    public ValueTask<long?> ReadChangesAsync(
+        TreePath trashPath, TreePath next, Action<long, ReadOnlySpan<byte>> write, CancellationToken cancellation) =>
+        ValueTask.FromResult(Do(trashPath, () => _chains.ReadChanges(trashPath, next, write), cancellation));
+
+    /// <inheritdoc/>
     public async ValueTask DropKeptAsync(TreePath trashPath, CancellationToken cancellation) =>
         await Change(trashPath, () => _tree.Own.TryOpen() is not null && (_areas.Holding(trashPath).Trash.Drop(trashPath) || _chains.Drop(trashPath, cancellation)), cancellation);
 

@@ -99,6 +99,26 @@ internal sealed class VersionChain : IDisposable
         throw new StoreException(_tree.Name, Path, StoreFault.Transient, "its versions are being changed");
     }
 
+    /// <summary>Passes on the bytes in which a version differs from the next one.</summary>
+    /// <returns>Its size; null unless it is stored as its changes to that version.</returns>
+    /// <exception cref="InvalidDataException">Its file is damaged.</exception>
+    public long? ReadChanges(string run, string next, Action<long, ReadOnlySpan<byte>> write)
+    {
+        if (Find(run) is not { IsWhole: false } link || OpenFile(_directory, link.Name) is not { } file) return null;
+        using var changes = OpenChanges(file);
+        // Listed after opening: when the next version is removed, the file is replaced by one that fits another.
+        var links = List();
+        if (!links.Zip(links.Skip(1)).Any(pair => pair.First == link && pair.Second.Run == next)) return null;
+        var buffer = new byte[BufferLength];
+        for (var offset = changes.Offset; offset != long.MaxValue; offset = changes.Offset)
+        {
+            var part = buffer.AsSpan(0, (int)Math.Min(BufferLength, changes.End - offset));
+            changes.Read(part);
+            write(offset, part);
+        }
+        return changes.Header.Entry.Size;
+    }
+
     /// <summary>Waits until no other process changes the chain, and removes what an interrupted change left.</summary>
     public void Lock()
     {

@@ -47,6 +47,16 @@ internal sealed class VersionChains(LocalTree tree)
         }
     }
 
+    /// <summary>See <see cref="IVersionStore.ReadChangesAsync"/>.</summary>
+    public long? ReadChanges(TreePath place, TreePath next, Action<long, ReadOnlySpan<byte>> write)
+    {
+        var (nextRun, path) = ChainPaths.Split(next);
+        using var chain = Open(place, out var run);
+        return chain is null || path != ChainPaths.Split(place).Path
+            ? null
+            : Translate(place, () => chain.ReadChanges(run, nextRun, write));
+    }
+
     /// <summary>Stores versions of one file as changes, where that saves space.</summary>
     /// <param name="places">Their places in the trash, the oldest first.</param>
     /// <param name="cancellation">Cancels the call.</param>

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Globalization;
 using System.Text;
 using Holdfast.Adapters.Captures;
@@ -41,17 +42,18 @@ public static class MergeProgram
         if (input.ReadLine() is not { } request) return 2;
         var files = new List<MergeFile>();
         while (input.ReadLine() is { Length: > 0 } line) files.Add(MergeFile.Read(line));
-        // Nobody waits for the result any more when the other process is gone.
+        using var answers = new BlockingCollection<string>();
         new Thread(() =>
         {
-            _ = input.ReadLine();
+            while (input.ReadLine() is { } answer) answers.Add(answer);
+            // Nobody waits for the result any more when the other process is gone.
             Environment.Exit(1);
         }) { IsBackground = true, Name = "input" }.Start();
         // One step can take as long as a large database needs to be read.
         using var beats = time.CreateTimer(_ => Say(output, CaptureAnswer.Beat), null, BetweenBeats, BetweenBeats);
         try
         {
-            Merge(MergeRequest.Read(request), files, directories is [Confined], output, time);
+            Merge(MergeRequest.Read(request), files, directories is [Confined], answers.Take, output, time);
             Say(output, MergeReport.Done);
             return 0;
         }
@@ -62,7 +64,13 @@ public static class MergeProgram
         }
     }
 
-    private static void Merge(MergeRequest request, List<MergeFile> files, bool isConfined, TextWriter output, TimeProvider time)
+    private static void Merge(
+        MergeRequest request,
+        List<MergeFile> files,
+        bool isConfined,
+        Func<string> readAnswer,
+        TextWriter output,
+        TimeProvider time)
     {
         using var site = MergeSite.Open(request, isConfined);
         var rule = new MergeRule(request.Table, request.Key, MergedName.Parse(request.Into))
@@ -77,6 +85,26 @@ public static class MergeProgram
 #pragma warning restore RS0030
         Say(output, new MergeReport { Generation = merger.Generation }.Write());
         if (request.Fetched is null && !request.IsPlan) merger.Begin(files.Select(file => file.Path).ToHashSet());
+        MergeFiles(request, files, site, merger, output, time);
+        // One merger reads all versions of a database, because it remembers their pages.
+        while (request.Fetched is { IsEarlier: true } && files.Count > 0)
+        {
+            Say(output, MergeReport.Next);
+            if (readAnswer() is not { Length: > 0 } answer) break;
+            MergeFiles(MergeRequest.Read(answer), files, site, merger, output, time);
+        }
+        var (states, ever) = (merger.Finish(), merger.CountEverMerged());
+        foreach (var merged in states) Say(output, (ReportOf(merged) with { EverMerged = ever }).Write());
+    }
+
+    private static void MergeFiles(
+        MergeRequest request,
+        List<MergeFile> files,
+        MergeSite site,
+        DatabaseMerger merger,
+        TextWriter output,
+        TimeProvider time)
+    {
         var newness = new Dictionary<MergeFile, long>();
         foreach (var file in files)
         {
@@ -105,12 +133,17 @@ public static class MergeProgram
                 listed++;
             }
         }
-        var (states, ever) = (merger.Finish(), merger.CountEverMerged());
-        foreach (var merged in states) Say(output, (ReportOf(merged) with { EverMerged = ever }).Write());
     }
 
     private static MergeSource Named(MergeRequest request, MergeSource source) => request.Fetched is { } fetched
-        ? source with { Path = fetched.Path, Modified = fetched.Modified, IsEarlier = fetched.IsEarlier, Stamp = "" }
+        ? source with
+        {
+            Path = fetched.Path,
+            Modified = fetched.Modified,
+            IsEarlier = fetched.IsEarlier,
+            Changed = fetched.Changed,
+            Stamp = "",
+        }
         : source with { IsBesideMerged = request.From == request.To && source.Path.Parent.IsRoot };
 
     private static MergeReport ReportOf(MergeResult result) => new()

@@ -54,7 +54,7 @@ internal sealed class MergeSummary(IReadOnlyList<MergeReport> reports)
             var (added, replaced) = (Databases.Sum(report => report.Added), Databases.Sum(report => report.Replaced));
             return new Tally
             {
-                Entries = Databases.Count,
+                Entries = Databases.DistinctBy(report => report.Database).Count(),
                 Creates = added,
                 Replaces = replaced,
                 Done = added + replaced,
@@ -69,7 +69,7 @@ internal sealed class MergeSummary(IReadOnlyList<MergeReport> reports)
     {
         get
         {
-            var parts = new List<string> { $"{HumanFormat.Of(Tally.Creates, "new row")} in {HumanFormat.Of(Databases.Count, "database")}" };
+            var parts = new List<string> { $"{HumanFormat.Of(Tally.Creates, "new row")} in {HumanFormat.Of(Tally.Entries, "database")}" };
             if (Tally.Replaces > 0) parts.Add($"{HumanFormat.Of(Tally.Replaces, "row")} replaced by more complete or newer ones");
             if (Rows > 0) parts.Add($"{HumanFormat.Of(Rows, "row")} merged in all");
             parts.AddRange(Incomplete.GroupBy(report => report.Table, StringComparer.Ordinal).Select(same => $"{HumanFormat.Count(same.Sum(report => report.Empty))} of the latest without {same.Key}"));

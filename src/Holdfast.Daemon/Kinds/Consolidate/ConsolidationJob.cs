@@ -85,7 +85,7 @@ internal sealed class ConsolidationJob(HoldfastConfig config, IStateDb state, St
             await process.RunAsync(MergeRun.RequestOf(config, job, from, to, notes) with { IsPlan = true }, MergeRun.FilesOf(files), report =>
             {
                 if (report is { Key: null, IsOther: false }) reports.Add(report);
-            }, cancellation);
+            }, next: null, cancellation);
         }
         catch (MergeFailedException failure) { throw Unknown(failure.Message); }
         finally { _comparing.Release(); }

@@ -149,6 +149,16 @@ internal sealed class MergeRun(
     private static Finding Unlisted(TreePath path, string cause) =>
         new(Finding.Unlisted, Severity.Warning, path, $"cannot be listed: {cause}", "databases in it are not merged");
 
+    private static bool IsOfDatabase(MergeReport report) => report is { Database: not null, Key: null };
+
+    private static MergeReport NoDatabase(FetchedFile file) =>
+        new()
+        {
+            Database = file.Path,
+            Modified = file.Modified,
+            IsOther = true,
+        };
+
     private MergeRequest RequestFor(IStore from) =>
         RequestOf(config, _job, from, to, MakeDirectory(config, _job.Name)) with
         {
@@ -205,13 +215,13 @@ internal sealed class MergeRun(
             );
             if (!_isPlan && File.Exists(earlier))
                 File.Move(earlier, Path.Combine(request.Notes, $"merged.{name}.db"), overwrite: true);
-            var found = await MergeAsync(request, FilesOf(newest[name]), name, cancellation);
-            foreach (var report in found.Where(report => report is { Database: not null, Key: null }))
+            var found = await MergeAsync(request, FilesOf(newest[name]), name, null, cancellation);
+            foreach (var report in found.Where(IsOfDatabase))
                 _balance.Add(name, report, isCopy: name != _job.From);
         }
         // The merged databases are counted and checked in every run.
         if (_reports.Count == 0)
-            await MergeAsync(RequestFor(to) with { Store = "" }, [], to.Facts.Name, cancellation);
+            await MergeAsync(RequestFor(to) with { Store = "" }, [], to.Facts.Name, null, cancellation);
     }
 
     private async Task MergeAbsentAsync(string share, string[] present, CancellationToken cancellation)
@@ -265,15 +275,12 @@ internal sealed class MergeRun(
             try
             {
                 await using var content = await tree.OpenReadAsync(file, cancellation);
-                _balance.Add(
-                    copy.Directory,
-                    await MergeAsync(
-                        content,
-                        new FetchedFile(path, content.Entry.Mtime, IsEarlier: false),
-                        cancellation
-                    ),
-                    isCopy: true
-                );
+                using var scratch = MakeScratch();
+                var fetched = new FetchedFile(path, content.Entry.Mtime, IsEarlier: false);
+                var report = await scratch.FillAsync(content, cancellation)
+                    ? await MergeAsync(scratch, fetched, null, cancellation)
+                    : NoDatabase(fetched);
+                _balance.Add(copy.Directory, report, isCopy: true);
             }
             catch (IOException e)
                 when (e is not (MergeFailedException or StoreException { Fault: StoreFault.Unavailable }))
@@ -305,7 +312,9 @@ internal sealed class MergeRun(
                 .Where(version => MergeRecord.MayBeMerged(_job, version))
                 .ToListAsync(cancellation);
             var (directory, outer) = ($"{node}/{tree}", config.FindStore(name)!);
-            versions.RemoveAll(one => _balance.HasVersion(MergeRecord.PathIn(directory, one.Path), one.Was!.Mtime));
+            var unread = versions
+                .Where(one => !_balance.HasVersion(MergeRecord.PathIn(directory, one.Path), one.Was!.Mtime))
+                .ToHashSet();
             var copy = outer with
             {
                 Name = known.Name,
@@ -314,106 +323,106 @@ internal sealed class MergeRun(
                 Watch = false,
             };
             // A copy that was dropped has no versions left.
-            if (versions.Count == 0 || !Directory.Exists(copy.Path))
+            if (unread.Count == 0 || !Directory.Exists(copy.Path))
                 continue;
             foreach (var same in versions.GroupBy(version => version.Path))
             {
-                var failures = 0;
-                foreach (var version in same.Reverse().TakeWhile(_ => failures < MaxFailedVersions))
-                    failures += await MergeVersionAsync(
-                        copy,
-                        MergeRecord.PathIn(directory, same.Key),
-                        version,
-                        cancellation
-                    )
-                        ? 0
-                        : 1;
+                // Those between two unread versions lead from one to the other.
+                var chain = same.SkipWhile(one => !unread.Contains(one))
+                    .Reverse()
+                    .SkipWhile(one => !unread.Contains(one))
+                    .Select(one => (one, unread.Contains(one)));
+                await MergeChainAsync(copy, MergeRecord.PathIn(directory, same.Key), new(chain), cancellation);
             }
         }
     }
 
-    private async Task<bool> MergeVersionAsync(
+    /// <summary>Merges the unread versions of a file, the newest first, from one temporary copy.</summary>
+    private async Task MergeChainAsync(
         StoreConfig copy,
         TreePath path,
-        TrashedVersion version,
+        Queue<(TrashedVersion Version, bool IsUnread)> chain,
         CancellationToken cancellation
     )
     {
-        var file = new FetchedFile(path, version.Was!.Mtime, IsEarlier: true);
-        MergeReport report;
-        try
+        if (chain.Count == 0)
+            return;
+        using var scratch = MakeScratch();
+        var (failures, file) = (0, default(FetchedFile));
+        if (await AdvanceAsync(null) is not { } first)
+            return;
+        var last = await MergeAsync(scratch, first, AdvanceAsync, cancellation);
+        // The process has not asked for another version, so it could not open this one.
+        if (file is not null)
+            Enter(last);
+
+        void Enter(MergeReport report)
         {
-            await using var store = await stores
-                .For(config with { Stores = [copy], Jobs = [] })
-                .OpenAsync(copy.Name, null, writable: false, cancellation);
-            await using var content = await store
-                .GetCapability<IVersionStore>()!
-                .OpenKeptAsync(version.Place, cancellation);
-            report = await MergeAsync(content, file, cancellation);
+            failures += _balance.AddVersion(file!, report) ? 0 : 1;
+            file = null;
         }
-        catch (IOException e) when (e is not MergeFailedException)
+
+        async Task<FetchedFile?> AdvanceAsync(MergeReport? report)
         {
-            report = new MergeReport { Problem = $"cannot be read: {(e as StoreException)?.Cause ?? e.Message}" };
+            if (report is not null)
+                Enter(report);
+            while (failures < MaxFailedVersions && chain.TryDequeue(out var one))
+            {
+                file = one.IsUnread ? new FetchedFile(path, one.Version.Was!.Mtime, IsEarlier: true) : null;
+                try
+                {
+                    await using var store = await stores
+                        .For(config with { Stores = [copy], Jobs = [] })
+                        .OpenAsync(copy.Name, null, writable: false, cancellation);
+                    var kept = store.GetCapability<IVersionStore>()!;
+                    if (file is null)
+                        await scratch.TryFollowAsync(kept, one.Version.Place, cancellation);
+                    else if (await scratch.BecomeAsync(kept, one.Version.Place, cancellation))
+                        return file with { Changed = scratch.TakeChanged() };
+                    else
+                        Enter(NoDatabase(file));
+                }
+                catch (IOException e)
+                {
+                    // A version that is merged already is only a shortcut: the next one is read as a whole.
+                    if (file is not null)
+                        Enter(new() { Problem = $"cannot be read: {(e as StoreException)?.Cause ?? e.Message}" });
+                }
+            }
+            return null;
         }
-        return _balance.AddVersion(file, report);
     }
 
-    /// <summary>
-    /// Merges a file from a temporary copy. Only the first bytes of one that is no database are read.
-    /// </summary>
-    private async Task<MergeReport> MergeAsync(IContentReader content, FetchedFile file, CancellationToken cancellation)
+    private ScratchCopy MakeScratch()
     {
-        const string name = "database";
-        var (directory, other) = (
-            MakeDirectory(config, $"{_job.Name} fetched"),
-            new MergeReport
+        var directory = MakeDirectory(config, $"{_job.Name} fetched");
+        return new ScratchCopy(directory, () => new DriveInfo(directory).AvailableFreeSpace);
+    }
+
+    private async Task<MergeReport> MergeAsync(
+        ScratchCopy scratch,
+        FetchedFile file,
+        Func<MergeReport, Task<FetchedFile?>>? next,
+        CancellationToken cancellation
+    )
+    {
+        var request = RequestFor(to) with { From = scratch.Directory, Store = Elsewhere, Fetched = file };
+        var name = new MergeFile(TreePath.From(ScratchCopy.Name), 0);
+        var found = await MergeAsync(request, [name], to.Facts.Name, next, cancellation);
+        return found.FindLast(IsOfDatabase)
+            ?? new MergeReport
             {
                 Database = file.Path,
                 Modified = file.Modified,
-                IsOther = true,
-            }
-        );
-        // The process that merges may become another user. The directory above keeps everybody else out.
-        const UnixFileMode readable =
-            UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.GroupRead | UnixFileMode.OtherRead;
-        File.SetUnixFileMode(
-            directory,
-            readable | UnixFileMode.UserExecute | UnixFileMode.GroupExecute | UnixFileMode.OtherExecute
-        );
-        try
-        {
-            await using (var output = File.Create(Path.Combine(directory, name)))
-            {
-                File.SetUnixFileMode(output.SafeFileHandle, readable);
-                var buffer = new byte[1 << 20];
-                while (await content.ReadAsync(buffer, cancellation) is var block && block.Length + block.Hole > 0)
-                {
-                    if (
-                        output.Position == 0
-                        && !DatabaseFiles.Magic.StartsWith(
-                            buffer.AsSpan(0, Math.Min(block.Length, DatabaseFiles.Magic.Length))
-                        )
-                    )
-                        return other;
-                    output.Position += block.Hole;
-                    await output.WriteAsync(buffer.AsMemory(0, block.Length), cancellation);
-                }
-                output.SetLength(output.Position);
-            }
-            var request = RequestFor(to) with { From = directory, Store = Elsewhere, Fetched = file };
-            var found = await MergeAsync(request, [new MergeFile(TreePath.From(name), 0)], to.Facts.Name, cancellation);
-            return found.Find(report => report is { Database: not null, Key: null }) ?? other;
-        }
-        finally
-        {
-            File.Delete(Path.Combine(directory, name));
-        }
+                Problem = $"cannot be opened in {scratch.Directory} by the process that merges",
+            };
     }
 
     private async Task<List<MergeReport>> MergeAsync(
         MergeRequest request,
         List<MergeFile> files,
         string store,
+        Func<MergeReport, Task<FetchedFile?>>? next,
         CancellationToken cancellation
     )
     {
@@ -425,12 +434,14 @@ internal sealed class MergeRun(
             report =>
             {
                 found.Add(report);
+                if (report.Generation is { } generation)
+                    _balance.Begin(generation);
                 if (report is { Database: { } database, Key: null })
                     run.Progress.Current = database;
             },
+            next is null ? null : () => next(found.FindLast(IsOfDatabase)!),
             cancellation
         );
-        _balance.Begin(found[0].Generation!);
         _reports.AddRange(found);
         _findings.AddRange(
             new MergeSummary(found).Findings(_job.Name).Select(finding => finding with { Store = store })
