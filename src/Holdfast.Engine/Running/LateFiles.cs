@@ -25,6 +25,9 @@ internal sealed class LateFiles(IStateDb state, RunRequest request, SyncPair? pa
     private readonly PlanSum _found = new();
     private long _count;
 
+    /// <summary>What the plan does without the state knowing it; null if it was stored before it was applied.</summary>
+    public StreamedNames? Streamed { get; init; }
+
     /// <summary>Counts of what was found.</summary>
     public Tally Tally => _found.ToTally();
 
@@ -34,16 +37,19 @@ internal sealed class LateFiles(IStateDb state, RunRequest request, SyncPair? pa
         if (pair is null || !log.IsOpen || request.FindChanges is not { } find || await find(cancellation) is not { Scope.Items: { } items } changes) return [];
         try
         {
+            // Before the destination is examined: what the plan creates meanwhile would be found in neither.
+            var isPlanned = Streamed?.Capture();
             var late = new List<ScopeItem>();
             foreach (var item in items.Where(item => _seen.Add(item.Path)))
                 if (await request.Destination.StatAsync(item.Path, cancellation) is not { } copy || (request.KeepsVersions && copy.IsFile)) late.Add(item);
-            return late.Count == 0 ? [] : await PlanAsync(changes with { Scope = Scope.Of(late) }, cancellation);
+            return late.Count == 0 ? [] : await PlanAsync(changes with { Scope = Scope.Of(late) }, isPlanned, cancellation);
         }
         // The next run finds them again, and reports what is wrong.
         catch (StoreException) { return []; }
     }
 
-    private async ValueTask<IReadOnlyList<Operation>> PlanAsync(RunRequest changes, CancellationToken cancellation)
+    private async ValueTask<IReadOnlyList<Operation>> PlanAsync(
+        RunRequest changes, Predicate<Entry>? isPlanned, CancellationToken cancellation)
     {
         var mounts = await state.Baselines.MountsAsync(pair!, cancellation);
         var builder = new PlanBuilder(state, changes, pair, new ChangeInspector(changes, changes.CommonFidelity, time), new TopLevels(), [], new SourceFileSystems(mounts.Select(mount => mount.Path)));
@@ -52,11 +58,12 @@ internal sealed class LateFiles(IStateDb state, RunRequest request, SyncPair? pa
         {
             foreach (var operation in chunk.Where(operation => IsNew(operation) || IsChange(operation)).OrderBy(operation => operation.Kind != OperationKind.MakeDirectory))
             {
+                if (isPlanned?.Invoke(operation.Source!) == true) continue;
                 var parent = operation.Path.Parent;
                 if (!directories.Contains(parent) && await request.Destination.StatAsync(parent, cancellation) is not { IsDirectory: true }) continue;
                 if (await state.Runs.IsPendingAsync(request.Run.Id, operation, cancellation)) continue;
-                // Each run keeps one version of a file.
-                if (operation.Kind == OperationKind.Replace && await state.Runs.HasOperationAsync(request.Run.Id, operation.Path, cancellation)) continue;
+                // Each run keeps one version of a file, and the plan may have created it since it was examined.
+                if (!operation.IsOfDirectory && await state.Runs.HasOperationAsync(request.Run.Id, operation.Path, cancellation)) continue;
                 directories.Add(operation.Kind == OperationKind.MakeDirectory ? operation.Path : parent);
                 operations.Add(operation with { Seq = FirstNumber + _count++ });
                 _found.Add(operation);

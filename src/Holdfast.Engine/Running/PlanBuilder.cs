@@ -75,6 +75,9 @@ internal sealed class PlanBuilder : IPlanSink
     /// <summary>Whether operations are applied before everything is listed.</summary>
     public bool AppliesWhileListing { get; init; }
 
+    /// <summary>Whether the operations that were returned last are the end of the plan.</summary>
+    public bool HasEnded { get; private set; }
+
     /// <summary>What the scan read.</summary>
     public ScanCounts Counts { get; } = new();
 
@@ -155,6 +158,7 @@ internal sealed class PlanBuilder : IPlanSink
         if (await IsSourceEmptyAsync(cancellation)) Report(EmptySource.Finding(_request.Source!.Facts.Name, _request.Filters, _request.MayBeEmpty));
         _sourceNames?.Report(this);
         await _unsaved.ReportAsync(this, cancellation);
+        HasEnded = true;
         yield return await TakeChunkAsync(cancellation);
     }
 

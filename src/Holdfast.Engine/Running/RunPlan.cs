@@ -70,11 +70,15 @@ internal sealed class RunPlan(IStateDb state, RunRequest request, SyncPair? pair
     }
 
     /// <summary>Returns operations that depend on no other as they are found, and stores the rest.</summary>
-    public async IAsyncEnumerable<Operation> StreamAsync([EnumeratorCancellation] CancellationToken cancellation)
+    /// <param name="names">Told of the operations that the state does not have; optional.</param>
+    /// <param name="cancellation">Ends it.</param>
+    public async IAsyncEnumerable<Operation> StreamAsync(
+        StreamedNames? names, [EnumeratorCancellation] CancellationToken cancellation)
     {
         var (later, unstored) = (new List<Operation>(), new List<Operation>());
         await foreach (var chunk in ChunksAsync(cancellation))
         {
+            names?.Add(chunk, _builder!.HasEnded);
             foreach (var operation in chunk)
             {
                 if (!IsIndependent(operation) || RecentFiles.IsLast(operation, time.GetUtcNow()))
@@ -94,12 +98,14 @@ internal sealed class RunPlan(IStateDb state, RunRequest request, SyncPair? pair
             }
             if (later.Count < ChunkSize) continue;
             await _stored.AddAsync(later, cancellation);
+            names?.Remove(later);
             later.Clear();
         }
         // What is changed is on record before, so that it can be undone even if the run is cut off.
         if (unstored.Count > 0) await state.Runs.AddOperationsAsync(request.Run.Id, unstored, cancellation);
         foreach (var operation in unstored) yield return operation;
         await _stored.AddAsync(later, cancellation);
+        names?.Remove(later);
         await _stored.LinkAsync(cancellation);
     }
 

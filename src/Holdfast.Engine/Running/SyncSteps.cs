@@ -21,6 +21,7 @@ internal sealed class SyncSteps(
 {
     private RunRecord _run = lifecycle.Run;
     private LateFiles? _late;
+    private StreamedNames? _streamed;
 
     /// <summary>Why the source may be another one than before; null if it is the same.</summary>
     public Refusal? Doubt { get; init; }
@@ -50,8 +51,9 @@ internal sealed class SyncSteps(
             request = request with { TrustsRecords = false };
 
         var plan = new RunPlan(state, request, pair, time);
-        _late = new LateFiles(state, request, pair, log, time);
         await plan.ChooseAsync(cancellation);
+        _streamed = plan.Streams && request.FindChanges is not null ? new StreamedNames() : null;
+        _late = new LateFiles(state, request, pair, log, time) { Streamed = _streamed };
         request.Progress.Phase = plan.Streams ? "transfer" : "scan";
         if (!plan.Streams)
         {
@@ -63,7 +65,7 @@ internal sealed class SyncSteps(
         var job = TransferOf(isPinned: false) with { FillsDirectories = true, FindNew = _late.FindAsync };
         try
         {
-            await log.ApplyAsync(new Transfer(job), plan.StreamAsync(cancellation), cancellation);
+            await log.ApplyAsync(new Transfer(job), plan.StreamAsync(_streamed, cancellation), cancellation);
         }
         finally
         {
@@ -365,6 +367,7 @@ internal sealed class SyncSteps(
                     commit.Announced,
                     token
                 );
+                _streamed?.Remove(commit.Outcomes.Select(outcome => outcome.Operation));
                 if (pair is not null && ConflictsOf(commit.Outcomes) is { Length: > 0 } conflicts)
                     await state.Baselines.AddConflictsAsync(pair, conflicts, token);
                 foreach (var records in request.Overlapping)

@@ -73,6 +73,24 @@ public sealed class LateFileTests : IAsyncDisposable
         Assert.Empty(await _lab.State.CheckAsync(Cancellation));
     }
 
+    [Fact]
+    public async Task A_first_run_copies_a_changing_file_of_its_plan_once()
+    {
+        await _lab.BuildAsync(_lab.Source, "log = first line");
+        // The plan's own copy of the log is under way until the run has looked for new files.
+        _faults.WhileReading(TreePath.From("log"), () => Task.Run(async () =>
+        {
+            await _lab.BuildAsync(_lab.Source, "new/late = late");
+            await ArrivesAsync("new/late");
+        }).GetAwaiter().GetResult());
+
+        var run = await RunAsync(["log", "new"], new RunProgress());
+
+        Assert.Equal((RunState.Succeeded, null), (run.State, run.Message));
+        Assert.Equal(2, run.Tally.Creates);
+        Assert.Single(await _lab.OperationsAsync(run.Id), one => one.Contains(":log=", StringComparison.Ordinal));
+    }
+
     private Task<RunRecord> RunAsync(string[] changed, RunProgress progress, bool keepsVersions = false)
     {
         _lab.Time.Advance(TimeSpan.FromSeconds(10));
