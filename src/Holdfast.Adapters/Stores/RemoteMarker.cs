@@ -25,9 +25,18 @@ internal sealed class RemoteMarker(
     )
     {
         var text = await read(Name, cancellation);
-        if ((IsIntact(text) ? text : Choose(text, await read(CopyName, cancellation))) is not { } chosen)
-            return null;
-        return MarkerText.Read(store, chosen, encryption) with { Stored = text };
+        return Parse(store, encryption, text, IsIntact(text) ? null : await read(CopyName, cancellation));
+    }
+
+    /// <summary>The same for a marker that is probably missing: its copy is read at the same time.</summary>
+    public async ValueTask<StoreMarker?> ReadMissingAsync(
+        string store,
+        StoreEncryption? encryption,
+        CancellationToken cancellation
+    )
+    {
+        var texts = await Task.WhenAll(read(Name, cancellation).AsTask(), read(CopyName, cancellation).AsTask());
+        return Parse(store, encryption, texts[0], texts[1]);
     }
 
     /// <summary>Raises the version of the marker and its copy, see <see cref="MarkerText.Raise"/>.</summary>
@@ -56,15 +65,27 @@ internal sealed class RemoteMarker(
             && text.AsSpan().SequenceEqual(copy)
         )
             return;
+        await TryWriteAsync(() => RaiseAsync(MarkerText.LeastVersion, null, cancellation));
+    }
+
+    /// <summary>Writes the copy of a marker that was written with the present lock of the store.</summary>
+    public ValueTask WriteCopyAsync(byte[] text, CancellationToken cancellation) =>
+        TryWriteAsync(() => write(CopyName, text, cancellation));
+
+    private static async ValueTask TryWriteAsync(Func<ValueTask> change)
+    {
         try
         {
-            await RaiseAsync(MarkerText.LeastVersion, null, cancellation);
+            await change();
         }
         catch (StoreException e) when (e.Fault is StoreFault.Full or StoreFault.Other)
         {
             // A full store must be locked to make room in it, and SFTP has no code for it. The next lock tries again.
         }
     }
+
+    private static StoreMarker? Parse(string store, StoreEncryption? encryption, byte[]? text, byte[]? copy) =>
+        Choose(text, copy) is { } chosen ? MarkerText.Read(store, chosen, encryption) with { Stored = text } : null;
 
     private static bool IsIntact(byte[]? text) => text is not null && !MarkerText.IsDamaged(text);
 

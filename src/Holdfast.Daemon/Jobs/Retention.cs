@@ -91,7 +91,8 @@ internal sealed class Retention(HoldfastConfig config, IStateDb state, Func<stri
         )
             return;
         var (now, key) = (time.GetUtcNow(), $"{Kind}/{job.Name}");
-        if (await state.Stores.FindTrashAsync(store.Facts.Uuid, key, cancellation) is { } last && last.SweptAt <= now)
+        var last = await state.Stores.FindTrashAsync(store.Facts.Uuid, key, cancellation);
+        if (last is not null && last.SweptAt <= now)
         {
             // Only these rules let a version expire because newer ones were added.
             var grown = job.Keep is { MayThin: true } or { Last: not null } or { For: null } ? Math.Max(added, 0) : 0;
@@ -118,6 +119,13 @@ internal sealed class Retention(HoldfastConfig config, IStateDb state, Func<stri
         // Nothing would expire, and the hour should not begin before something can.
         if (plan.Deleter.IsUnconfirmed)
             return;
+        // The run that made the store has left nothing to delete, and a second lock takes several round trips.
+        var isNew = last is null && store.Facts.MarkerIsNew;
+        if (isNew && !await plan.ListAsync(Scope.All, cancellation).AnyAsync(cancellation))
+        {
+            await state.Stores.SaveTrashAsync(store.Facts.Uuid, key, new KnownTrash(now, 0), cancellation);
+            return;
+        }
         await plan.Deleter.WithLockAsync(
             async () =>
             {

@@ -41,7 +41,7 @@ public sealed class CatalogKeeper(IStateDb state, TimeProvider time, string fold
         var pair = await state.Baselines.OpenPairAsync(job, store.Facts.Uuid, cancellation);
         var own = header is null ? [] : await ReadAsync(pair, header, catalog, store, files, cancellation);
         // So may the job, and the snapshots of its earlier name need files that it is going to replace.
-        var others = isWhole ? await ReadAllAsync(store, cancellation) : [];
+        var others = isWhole && catalogs.Count > 0 ? await ReadAllAsync(store, cancellation) : [];
         if (header is null) await state.Catalogs.EndReadingAsync(pair, CatalogFile.NameOf(job, source), null, [], isDamaged: false, cancellation);
         if (header is null) await SkipAsync(pair, CatalogFile.NameOf(job, source), catalogs, cancellation);
         return [.. own, .. others];

@@ -17,7 +17,6 @@ internal sealed class MultipartUpload(S3Service service, ObjectKeys keys, S3Stor
 
     // A part is kept in memory while it is sent.
     private const long LargestPart = 2047L << 20;
-    private const int AtOnce = 4;
     private readonly ConcurrentDictionary<int, byte[]> _hashes = new();
     private int _partSize;
     private string? _upload;
@@ -50,7 +49,8 @@ internal sealed class MultipartUpload(S3Service service, ObjectKeys keys, S3Stor
             for (var number = 1; !parts.HasEnded || begun is not null; number++)
             {
                 if (number > MaxParts) throw new PreconditionFailedException(service.Store, path, "the file grew while it was read");
-                if (sending.Count(task => !task.IsCompleted) >= AtOnce) await await Task.WhenAny(sending.Where(task => !task.IsCompleted));
+                if (sending.Count(task => !task.IsCompleted) >= service.PartsAtOnce)
+                    await await Task.WhenAny(sending.Where(task => !task.IsCompleted));
                 var taken = await memory.TakeAsync(partSize, stop.Token);
                 var buffer = ArrayPool<byte>.Shared.Rent(partSize);
                 int filled;

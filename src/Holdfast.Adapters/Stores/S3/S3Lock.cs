@@ -47,7 +47,8 @@ internal sealed class S3Lock(S3Service service, S3StoreOptions options, RemoteLe
             (_epoch, condition) = ((there.Epoch ?? 0) + 1, WriteCondition.Match(etag));
         }
         if (!await TryWriteAsync(condition, cancellation)) return false;
-        await ProbeAsync(cancellation);
+        if (!service.HasProbedConditions) await ProbeAsync(cancellation);
+        service.HasProbedConditions = true;
         return true;
     }
 

@@ -13,6 +13,9 @@ namespace Holdfast.Adapters.Stores.S3;
 /// <summary>The requests to the server, one method each, with retries (<see cref="NetworkCalls"/>). Keys name the objects, paths are for messages.</summary>
 internal sealed class S3Service : IDisposable
 {
+    /// <summary>The parts of one upload that are sent at a time to a server nearby.</summary>
+    public const int FewParts = 4;
+
     private const long CopyPart = 1L << 30;
     private const long Mebi = 1L << 20;
     private const int CopyPartsAtOnce = 4;
@@ -68,6 +71,12 @@ internal sealed class S3Service : IDisposable
 
     /// <summary>Whether the server supports conditional writes; detected when the lock is taken.</summary>
     public bool HonoursConditions { get; set; }
+
+    /// <summary>Whether <see cref="HonoursConditions"/> was detected with an earlier lock.</summary>
+    public bool HasProbedConditions { get; set; }
+
+    /// <summary>The parts of one upload that are sent at a time: twice as many to a server 32 ms away or more.</summary>
+    public int PartsAtOnce => Calls.ConcurrencyBetween(8 * FewParts, 16 * FewParts) / 8;
 
     /// <summary>Whether requests have SHA-256 checksums that the server accepts.</summary>
     public bool SendsSha256 => _sendsSha256;

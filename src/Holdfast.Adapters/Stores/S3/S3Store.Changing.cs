@@ -32,9 +32,10 @@ internal sealed partial class S3Store
         {
             if (wanted == expected && expected.Inode != 0)
                 return expected;
-            var there = path.IsRoot
-                ? await RootAsync(cancellation)
-                : await StatDirectoryAsync(path, cancellation) ?? throw StoreErrors.Gone(Name, path);
+            // The root always exists, and its object is in .holdfast, where it cannot be a user's.
+            if (path.IsRoot)
+                return await PutDirectoryAsync(wanted, null, cancellation);
+            var there = await StatDirectoryAsync(path, cancellation) ?? throw StoreErrors.Gone(Name, path);
             if (
                 there.Inode == 0
                 && await _service.HeadAsync(_keys.OfDirectory(path), path, cancellation) is { Size: > 0 } content

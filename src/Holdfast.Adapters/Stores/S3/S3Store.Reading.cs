@@ -23,11 +23,15 @@ internal sealed partial class S3Store
         var known = request.Known?.Invoke(cancellation);
         if (request.Scope.IsAll)
         {
-            yield return await RootAsync(cancellation);
-            await foreach (
-                var entry in completer.CompleteAsync(Names(request, TreePath.Root, cancellation), known, cancellation)
-            )
-                yield return Checked(entry, cancellation);
+            await using var entries = completer
+                .CompleteAsync(Names(request, TreePath.Root, cancellation), known, cancellation)
+                .GetAsyncEnumerator(cancellation);
+            // The root and the first page share a round trip.
+            var (root, first) = (RootAsync(cancellation).AsTask(), entries.MoveNextAsync().AsTask());
+            await Task.WhenAll(root, first);
+            yield return await root;
+            for (var hasOne = await first; hasOne; hasOne = await entries.MoveNextAsync())
+                yield return Checked(entries.Current, cancellation);
             yield break;
         }
         foreach (var (entry, deep) in await TopsAsync(request, cancellation))

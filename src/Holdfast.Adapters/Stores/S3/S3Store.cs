@@ -35,7 +35,7 @@ internal sealed partial class S3Store
     {
         (_service, _keys) = (service, keys);
         _directories = new KnownDirectories(keys);
-        _memory = new MemoryBudget(options.Memory);
+        _memory = new MemoryBudget(options.Memory * service.PartsAtOnce / S3Service.FewParts);
         _trash = new S3Trash(service, keys);
     }
 
@@ -139,11 +139,15 @@ internal sealed partial class S3Store
     protected override ValueTask<RemoteLease?> TryLeaseAsync(CancellationToken cancellation) =>
         S3Lock.TryTakeAsync(Name, _service, _keys, Options, other => ForeignLock = other.Describe(), cancellation);
 
-    protected override async ValueTask PrepareAsync(CancellationToken cancellation)
+    protected override async ValueTask PrepareAsync(CancellationToken cancellation) =>
+        await Task.WhenAll(PrepareMarkerAsync(cancellation), AbortOldUploadsAsync(cancellation));
+
+    private async Task PrepareMarkerAsync(CancellationToken cancellation)
     {
+        byte[]? written = null;
         if (Facts.MarkerIsNew)
         {
-            var uuid = await S3Marker.WriteAsync(
+            (var uuid, written) = await S3Marker.WriteAsync(
                 Name,
                 _service,
                 _keys,
@@ -155,8 +159,17 @@ internal sealed partial class S3Store
             Facts = Facts with { Uuid = uuid.ToString("D") };
         }
         // The lock of a part does not keep others from the marker.
-        if (Options.Part is null)
-            await S3Marker.Of(_service, _keys).RepairAsync(OpenedMarker, cancellation);
+        if (Options.Part is not null)
+            return;
+        var marker = S3Marker.Of(_service, _keys);
+        if (written is null)
+            await marker.RepairAsync(OpenedMarker, cancellation);
+        else
+            await marker.WriteCopyAsync(written, cancellation);
+    }
+
+    private async Task AbortOldUploadsAsync(CancellationToken cancellation)
+    {
         try
         {
             await _service.Unfinished.AbortOlderThanAsync(Options.UploadsKeptFor, cancellation);
@@ -260,8 +273,8 @@ internal static class S3Marker
     }
 
     /// <summary>Writes the marker, unless there is one by now.</summary>
-    /// <returns>The UUID in the marker.</returns>
-    public static async ValueTask<Guid> WriteAsync(
+    /// <returns>The UUID in the marker, and its content if this call wrote it.</returns>
+    public static async ValueTask<(Guid Uuid, byte[]? Written)> WriteAsync(
         string store,
         S3Service service,
         ObjectKeys keys,
@@ -272,8 +285,8 @@ internal static class S3Marker
     )
     {
         // Not every server refuses to replace it, and it may say by now that files are compressed or kept as changes.
-        if (await ReadAsync(store, service, keys, encryption, cancellation) is { } there)
-            return there.Uuid;
+        if (await Of(service, keys).ReadMissingAsync(store, encryption, cancellation) is { } there)
+            return (there.Uuid, null);
         try
         {
             var content = MarkerText.Write(uuid, now, encryption);
@@ -286,11 +299,11 @@ internal static class S3Marker
                 WriteCondition.Absent,
                 cancellation
             );
-            return uuid;
+            return (uuid, content);
         }
         catch (PreconditionFailedException)
         {
-            return (await ReadAsync(store, service, keys, encryption, cancellation))?.Uuid ?? uuid;
+            return ((await ReadAsync(store, service, keys, encryption, cancellation))?.Uuid ?? uuid, null);
         }
     }
 }

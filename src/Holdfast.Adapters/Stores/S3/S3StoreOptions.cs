@@ -75,7 +75,7 @@ public sealed record S3StoreOptions : NetworkStoreOptions
     /// <summary>The largest object the server copies in one request.</summary>
     internal long LargestCopy { get; init; } = 5L << 30;
 
-    /// <summary>Bytes of content that all uploads together keep in memory.</summary>
+    /// <summary>Bytes of content that all uploads together keep in memory; up to twice that for a distant server.</summary>
     internal long Memory { get; init; } = 32 << 20;
 
     /// <summary>Unfinished uploads whose last part is older are aborted. A job that runs once a week may miss a run and still resume.</summary>

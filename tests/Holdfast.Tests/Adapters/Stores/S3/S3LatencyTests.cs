@@ -108,6 +108,51 @@ public sealed class S3LatencyTests
         Assert.Equal(expected, store.Parallel);
     }
 
+    [Theory]
+    [InlineData("/marker", "/marker.copy", "uploads")]
+    [InlineData("/root", "max-keys=1000&prefix=lab%2F")]
+    public async Task Independent_requests_of_a_new_lock_and_a_listing_share_a_round_trip(params string[] endings)
+    {
+        Meeting? meeting = null;
+        Intercept(async request =>
+        {
+            var target = request.RequestUri!.PathAndQuery.Replace("uploads%2F", "uploads", StringComparison.Ordinal);
+            if (meeting is not null && endings.Any(ending => target.EndsWith(ending, StringComparison.Ordinal)))
+                await meeting.JoinAsync();
+            return null;
+        });
+        await using var store = await _bucket.OpenAsync();
+        meeting = new Meeting(endings.Length);
+
+        await Eventually.SoonAsync(LockAndListAsync(), "the requests to be sent at once");
+
+        async Task LockAndListAsync()
+        {
+            await using var held = await store.TryLockAsync(Cancellation);
+            Assert.Empty(await ListAsync(store));
+        }
+    }
+
+    [Fact]
+    public async Task A_distant_server_is_sent_eight_parts_at_once()
+    {
+        var (time, meeting) = (new TestTime(), new Meeting(8));
+        Intercept(async request =>
+        {
+            time.Advance(TimeSpan.FromMilliseconds(50));
+            if (request.RequestUri!.Query.Contains("partNumber", StringComparison.Ordinal))
+                await meeting.JoinAsync();
+            return null;
+        });
+        await using var store = await _bucket.OpenAsync(_bucket.Options with { Time = time, Memory = 4 * (64 << 10) });
+
+        await Eventually.SoonAsync(WriteAsync(), "eight parts to be sent at once");
+
+        Assert.Equal(640 << 10, _bucket.Server.Contents["lab/f"].Length);
+
+        async Task WriteAsync() => await TreeBuilder.BuildAsync(store, "f random=640K:1");
+    }
+
     [Fact]
     public async Task A_large_object_is_read_in_several_ranges_at_once()
     {

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Holdfast.Adapters.Files;
 using Holdfast.Adapters.Stores.S3;
 using Holdfast.Daemon.Configuration;
@@ -138,6 +139,30 @@ public sealed class BucketRunTests : IAsyncDisposable
             if (request.Method == HttpMethod.Delete && IsVersion(request.RequestUri!.AbsolutePath))
                 await meeting.JoinAsync();
             return null;
+        }
+    }
+
+    [Fact]
+    public async Task A_first_run_locks_once_and_asks_nothing_twice_while_it_has_the_lock()
+    {
+        _job = _job with { Kind = JobKind.Backup };
+        var requests = new ConcurrentQueue<string>();
+        _bucket.Between = server => new S3LatencyTests.Interceptor(server, NoteAsync);
+
+        Assert.Equal(RunState.Succeeded, (await RunAsync(RunTrigger.Command)).State);
+
+        var locked = requests.SkipWhile(one => one != "PUT /bucket/lab/.holdfast/lock").ToList();
+        Assert.Single(locked, "DELETE /bucket/lab/.holdfast/lock");
+        // Once for the listing, and once when its metadata is set.
+        Assert.Equal(2, locked.RemoveAll(one => one == "HEAD /bucket/lab/.holdfast/root"));
+        Assert.Distinct(locked.Where(one => !one.StartsWith("PUT", StringComparison.Ordinal)));
+        var objects = _bucket.Server.Contents;
+        Assert.Equal(objects["lab/.holdfast/marker"], objects["lab/.holdfast/marker.copy"]);
+
+        Task<HttpResponseMessage?> NoteAsync(HttpRequestMessage request)
+        {
+            requests.Enqueue($"{request.Method} {request.RequestUri!.PathAndQuery}");
+            return Task.FromResult<HttpResponseMessage?>(null);
         }
     }
 
