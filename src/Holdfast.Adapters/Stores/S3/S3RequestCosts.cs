@@ -57,7 +57,7 @@ internal sealed class S3RequestCosts(long partSize) : IRequestTable
         OperationKind.FinishDirectory when share.HadTarget => new RequestCount(Puts: 1, Gets: 1),
         // Its metadata is requested for the listing.
         OperationKind.Adopt => new RequestCount(Gets: 1),
-        OperationKind.Check => new RequestCount(Gets: 1),
+        OperationKind.Check => new RequestCount(Gets: Ranges(share)),
         _ => default,
     };
 

@@ -10,6 +10,10 @@ public sealed class CostTests
 {
     private const long Giga = 1_000_000_000;
 
+    // Ranges of 8 MiB in which a file of 100 MB, and one of 400 MB, is read.
+    private const int ChangedRanges = 12;
+    private const int ReadRanges = 48;
+
     private static readonly PlanShare Small = new(OperationKind.Create, false, false, 1, 2000, 3 * Giga);
     private static readonly PlanShare Changed = new(OperationKind.Replace, true, true, 1, 10, Giga);
     private static readonly PlanShare Read = new(OperationKind.Check, false, true, 1, 5, 2 * Giga);
@@ -28,9 +32,9 @@ public sealed class CostTests
         var back = StoreLoad.OfDestination([Small], 0, readsBack: true, StoreCatalog.Requests("s3"));
         Assert.Equal((3 * Giga, 3 * Giga, 2004), (back.Up, back.Down, back.Requests!.Value.Gets));
         var compared = StoreLoad.OfDestination([Changed], 0, readsBack: false, StoreCatalog.Requests("s3"));
-        Assert.Equal((Giga, Giga, 4 + 10 + 20), (compared.Up, compared.Down, compared.Requests!.Value.Gets));
+        Assert.Equal((Giga, Giga, 4 + 10 * ChangedRanges + 20), (compared.Up, compared.Down, compared.Requests!.Value.Gets));
         var check = StoreLoad.OfDestination([Read], 0, readsBack: false, StoreCatalog.Requests("s3"));
-        Assert.Equal((0, 2 * Giga, 3 + 5), (check.Up, check.Down, check.Requests!.Value.Gets));
+        Assert.Equal((0, 2 * Giga, 3 + 5 * ReadRanges), (check.Up, check.Down, check.Requests!.Value.Gets));
     }
 
     [Fact]
@@ -38,17 +42,17 @@ public sealed class CostTests
     {
         var load = StoreLoad.OfSource([Small, Read], 2500, StoreCatalog.Requests("s3"));
         Assert.Equal((0, 5 * Giga, 0), (load.Up, load.Down, load.Added));
-        Assert.Equal(2005 + 3, load.Requests!.Value.Gets);
+        Assert.Equal(2000 + 5 * ReadRanges + 3, load.Requests!.Value.Gets);
     }
 
     [Fact]
     public void A_large_file_is_read_with_its_hash_and_read_back_without()
     {
         var large = Changed with { Parts = 3 };
-        Assert.Equal(3 + 10 * 2, StoreLoad.OfSource([large], 0, StoreCatalog.Requests("s3")).Requests!.Value.Gets);
+        Assert.Equal(3 + 10 * (ChangedRanges + 1), StoreLoad.OfSource([large], 0, StoreCatalog.Requests("s3")).Requests!.Value.Gets);
         var plain = StoreLoad.OfDestination([large with { Compares = false }], 0, readsBack: false, StoreCatalog.Requests("s3")).Requests!.Value.Gets;
-        Assert.Equal(plain + 10 * 2, StoreLoad.OfDestination([large], 0, readsBack: false, StoreCatalog.Requests("s3")).Requests!.Value.Gets);
-        Assert.Equal(plain + 10, StoreLoad.OfDestination([large with { Compares = false }], 0, readsBack: true, StoreCatalog.Requests("s3")).Requests!.Value.Gets);
+        Assert.Equal(plain + 10 * (ChangedRanges + 1), StoreLoad.OfDestination([large], 0, readsBack: false, StoreCatalog.Requests("s3")).Requests!.Value.Gets);
+        Assert.Equal(plain + 10 * ChangedRanges, StoreLoad.OfDestination([large with { Compares = false }], 0, readsBack: true, StoreCatalog.Requests("s3")).Requests!.Value.Gets);
     }
 
     [Fact]
