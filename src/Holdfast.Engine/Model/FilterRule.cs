@@ -58,9 +58,13 @@ public sealed class FilterRule
 
     /// <summary>Reads a rule: <c>+ PATTERN</c>, <c>- PATTERN</c>, or a bare pattern, which excludes.</summary>
     /// <exception cref="FormatException">The rule cannot be read; the message says why.</exception>
-    public static FilterRule Parse(string text, string origin)
+    public static FilterRule Parse(string text, string origin) =>
+        RuleFile.Parse(text) is { } file ? OfFile(file, origin) : ParsePattern(text, origin);
+
+    /// <summary>The same for a rule that never stands for files with rules, whatever it begins with.</summary>
+    /// <exception cref="FormatException">The rule cannot be read; the message says why.</exception>
+    public static FilterRule ParsePattern(string text, string origin)
     {
-        if (RuleFile.Parse(text) is { } file) return OfFile(file, origin);
         var body = text;
         var include = text.StartsWith("+ ", StringComparison.Ordinal);
         if (include || text.StartsWith("- ", StringComparison.Ordinal)) body = text[2..];

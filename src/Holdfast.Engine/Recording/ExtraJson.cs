@@ -10,6 +10,10 @@ namespace Holdfast.Engine.Recording;
 /// <summary><see cref="ExtraMetadata"/> as a JSON object.</summary>
 public static class ExtraJson
 {
+    // Precedes each rule that stands for files with rules. Programs that do not know those read that anything may have
+    // been left out, so their restores remove nothing that the job did not save.
+    private const string AnyName = "- ?*";
+
     private static readonly JsonEncodedText Attributes = JsonEncodedText.Encode("xattrs");
 
     /// <summary>The object as UTF-8; empty for null.</summary>
@@ -76,8 +80,12 @@ public static class ExtraJson
     {
         writer.WriteStartObject("selection"u8);
         writer.WriteStartArray("filters"u8);
-        foreach (var rule in selection.Rules)
-            writer.WriteStringValue(rule);
+        foreach (var rule in selection.Filters.Rules.Where(rule => !rule.IsOfPart))
+        {
+            if (rule.File is not null)
+                writer.WriteStringValue(AnyName);
+            writer.WriteStringValue(rule.Text);
+        }
         writer.WriteEndArray();
         WriteLimit("min_size", selection.Limits.MinSize);
         WriteLimit("max_size", selection.Limits.MaxSize);
@@ -113,7 +121,13 @@ public static class ExtraJson
             )
             {
                 while (reader.Read() && reader.TokenType == JsonTokenType.String)
-                    rules.Add(FilterRule.Parse(reader.GetString()!, "snapshot"));
+                {
+                    var text = reader.GetString()!;
+                    if (rules is [.., { Text: AnyName }] && RuleFile.Parse(text) is { } file)
+                        rules[^1] = FilterRule.OfFile(file, "snapshot");
+                    else
+                        rules.Add(FilterRule.ParsePattern(text, "snapshot"));
+                }
             }
             else
                 throw new FormatException("the selection has an unknown field");

@@ -1,4 +1,7 @@
+using System.Text;
 using Holdfast.Contracts;
+using Holdfast.Engine.Model;
+using Holdfast.Engine.Recording;
 
 namespace Holdfast.Tests.Cli;
 
@@ -8,6 +11,19 @@ public sealed class RuleFileTests : IDisposable
     private readonly BackupFixture _backup = new("");
 
     public void Dispose() => _backup.Dispose();
+
+    [Fact]
+    public void A_recorded_rule_for_such_files_excludes_everything_for_programs_that_take_it_for_a_name()
+    {
+        var selection = new Selection(new FilterSet([FilterRule.Parse("dir-merge .rules", "test")]), default);
+
+        var text = ExtraJson.Encode(new ExtraMetadata { Selection = selection }).ToArray();
+
+        Assert.Contains("""["- ?*","dir-merge .rules"]""", Encoding.UTF8.GetString(text), StringComparison.Ordinal);
+        Assert.NotNull(Assert.Single(ExtraJson.Decode(text)!.Selection!.Filters.Rules).File);
+        var earlier = ExtraJson.Decode("""{"selection":{"filters":["dir-merge a/b"]}}"""u8)!;
+        Assert.Null(Assert.Single(earlier.Selection!.Filters.Rules).File);
+    }
 
     [Fact]
     public async Task Caches_and_what_the_files_of_a_directory_exclude_are_left_out()
