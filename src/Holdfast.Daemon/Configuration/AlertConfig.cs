@@ -186,6 +186,9 @@ public sealed record HookConfig
     /// <summary>Whether a run is not made when the hook before it fails.</summary>
     public bool Required { get; init; }
 
+    /// <summary>Whether destinations that start together share one call of it.</summary>
+    public bool Once { get; init; }
+
     /// <summary>Whether its program keeps the capabilities of root.</summary>
     public bool IsPrivileged { get; init; }
 

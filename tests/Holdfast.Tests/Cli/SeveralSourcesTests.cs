@@ -115,18 +115,21 @@ public sealed class SeveralSourcesTests : IDisposable
         Assert.Equal([$"{top[1..]}/a-b/d/f=of a-b"], _backup.Tree("one"));
     }
 
-    [Fact]
-    public async Task Hooks_surround_the_runs_of_destinations_that_start_together_in_pairs()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Hooks_are_called_in_pairs_and_for_each_destination_unless_they_are_shared(bool once)
     {
-        var log = _backup.Place("log");
-        var user = Environment.UserName;
+        var (made, log) = (_backup.Place("made"), _backup.Place("log"));
+        var (user, shared) = (Environment.UserName, once ? "true" : "false");
         _backup.Write("data/f", "data");
         _backup.Configure(
             "",
             jobs: $$"""
             hooks:
-              make: { on: before, user: {{user}}, required: true, command: [/bin/mkdir, {{log}}] }
-              drop: { on: after, user: {{user}}, command: [/bin/rmdir, {{log}}] }
+              make: { on: before, user: {{user}}, once: {{shared}}, required: true, command: [/bin/mkdir, {{made}}] }
+              wake: { on: before, user: {{user}}, command: [/bin/sh, -c, 'printenv HOLDFAST_TARGET >> {{log}}'] }
+              drop: { on: after, user: {{user}}, once: {{shared}}, command: [/bin/rmdir, {{made}}] }
             """
         );
 
@@ -134,7 +137,8 @@ public sealed class SeveralSourcesTests : IDisposable
 
         Assert.Equal(["f=data"], _backup.Tree("one"));
         Assert.Equal(["f=data"], _backup.Tree("two"));
-        Assert.False(Path.Exists(log));
+        Assert.Equal(["one", "two"], File.ReadLines(log).Order(StringComparer.Ordinal));
+        Assert.False(Path.Exists(made));
     }
 
     private void Configure(string from) =>

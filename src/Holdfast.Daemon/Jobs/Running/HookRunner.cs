@@ -15,16 +15,29 @@ namespace Holdfast.Daemon.Jobs.Running;
 internal sealed class HookRunner(HoldfastConfig config, HookCaller caller, EventLog events, IFindings findings, ILog log, TimeProvider time)
 {
     private const int MaxLogged = 2000;
+    private static readonly TimeSpan TurnLength = TimeSpan.FromMinutes(15);
+    private static readonly TimeSpan MaxHookTime = TimeSpan.FromDays(1);
+    private readonly HookTurns _turns = new(time);
     private readonly ConcurrentDictionary<string, bool> _succeeded = new(StringComparer.Ordinal);
 
     /// <summary>Whether a job has hooks that are called before its runs.</summary>
     public bool HasBefore(JobConfig job) => Of("before", job.Name).Any();
 
-    /// <summary>Calls the hooks before a run.</summary>
-    /// <exception cref="JobException">A required hook failed.</exception>
-    public async Task BeforeAsync(JobConfig job, RunRecord run, CancellationToken cancellation)
+    /// <summary>Whether a job has hooks that are called once for destinations that start together.</summary>
+    public bool HasShared(JobConfig job) => Of("before", job.Name).Concat(Of("after", job.Name)).Any(hook => hook.Once);
+
+    /// <summary>Makes a run with its hooks in its turn, see <see cref="HookTurns"/>.</summary>
+    public Task<T> InTurnAsync<T>(JobConfig job, object owner, Func<Task<T>> run, CancellationToken cancellation)
     {
-        foreach (var hook in Of("before", job.Name))
+        var seconds = Math.Min(Of("before", job.Name).Sum(hook => hook.Timeout.TotalSeconds), MaxHookTime.TotalSeconds);
+        return _turns.RunAsync(job.Name, owner, TurnLength + TimeSpan.FromSeconds(seconds), run, cancellation);
+    }
+
+    /// <summary>Calls the hooks before a run: all, or those with or without <see cref="HookConfig.Once"/>.</summary>
+    /// <exception cref="JobException">A required hook failed.</exception>
+    public async Task BeforeAsync(JobConfig job, RunRecord run, CancellationToken cancellation, bool? once = null)
+    {
+        foreach (var hook in Of("before", job.Name).Where(hook => once is null || hook.Once == once))
         {
             var result = await CallAsync(hook, OfRun("before", run), job.Name, run, cancellation);
             if (!result.Succeeded && hook.Required) throw new JobException($"required hook {hook.Name} failed: {result.Result}");
@@ -33,11 +46,11 @@ internal sealed class HookRunner(HoldfastConfig config, HookCaller caller, Event
 
     /// <summary>Calls the hooks after a run, even if it was cancelled.</summary>
     /// <returns>The errors of hooks, for the message of the run; null when there were none.</returns>
-    public async Task<string?> AfterAsync(JobConfig job, RunRecord run)
+    public async Task<string?> AfterAsync(JobConfig job, RunRecord run, bool? once = null)
     {
         var problems = new List<string>();
         // It undoes what was done before the run: it is called whatever became of the run.
-        foreach (var hook in Of("after", job.Name))
+        foreach (var hook in Of("after", job.Name).Where(hook => once is null || hook.Once == once))
             if (await CallAsync(hook, OfRun("after", run), job.Name, run, CancellationToken.None) is { Succeeded: false } result) problems.Add($"hook {hook.Name} (after) failed: {result.Result}");
         return problems.Count == 0 ? null : string.Join("; ", problems);
     }

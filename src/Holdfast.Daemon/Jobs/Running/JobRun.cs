@@ -37,11 +37,7 @@ internal sealed class JobRun(RunServices services, RunOrder order)
     /// <summary>A run that followed this one and needs attention. It is the result in place of this one.</summary>
     public RunRecord? FollowUp { get; set; }
 
-    // Hooks of a job with a removable destination may mount it, so each run calls them.
-    private SharedHooks? Shared =>
-        services.Options.Hooks?.HasBefore(Job) == true && !StorePresence.RemovableOf(services.Config, Job.To).Any()
-            ? order.Source?.Hooks
-            : null;
+    private SharedHooks? Shared => services.Options.Hooks?.HasShared(Job) == true ? order.Source?.Hooks : null;
 
     /// <summary>Makes the run.</summary>
     /// <returns>How it ended. Errors of stores and of the configuration are recorded in it.</returns>
@@ -53,7 +49,22 @@ internal sealed class JobRun(RunServices services, RunOrder order)
             await records.AfterAsync(order.Job, [run.Id], cancellation);
         return run;
 
-        Task<RunRecord> NowAsync() => new JobRun(services, order).ReportAsync(cancellation);
+        async Task<RunRecord> NowAsync()
+        {
+            if (order.IsPlanOnly || order.Job.To.Count < 2 || services.Options.Hooks is not { } hooks)
+                return await StartAsync();
+            if (order.Source is { } share && hooks.HasShared(order.Job))
+                return await hooks.InTurnAsync(order.Job, share.Hooks, StartAsync, cancellation);
+            if (!hooks.HasBefore(order.Job))
+                return await StartAsync();
+            // Each run reads the source as its own hooks have prepared it.
+            if (order.Source is not null)
+                await order.Source.DisposeAsync();
+            order = order with { Source = null };
+            return await hooks.InTurnAsync(order.Job, order.Destination, StartAsync, cancellation);
+        }
+
+        Task<RunRecord> StartAsync() => new JobRun(services, order).ReportAsync(cancellation);
     }
 
     /// <summary>Shows the progress of the run, and records that it is running.</summary>

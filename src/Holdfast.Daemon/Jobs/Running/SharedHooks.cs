@@ -4,8 +4,8 @@ using Holdfast.Engine.Model;
 namespace Holdfast.Daemon.Jobs.Running;
 
 /// <summary>
-/// Calls the hooks once for destinations that start together: those before a run prepare the source that all of them
-/// read, and those after it must not undo that while one still does.
+/// Calls the hooks with <c>once</c> for destinations that start together: those before a run prepare the source that
+/// all of them read, and those after it must not undo that while one still does.
 /// </summary>
 internal sealed class SharedHooks
 {
@@ -34,17 +34,26 @@ internal sealed class SharedHooks
         {
             throw new JobException("the hooks before the run were cancelled with the run to another destination");
         }
+        await hooks.BeforeAsync(job, run, cancellation, once: false);
 
         async Task CallAsync(Task earlier)
         {
             await earlier.ConfigureAwait(ConfigureAwaitOptions.ForceYielding | ConfigureAwaitOptions.SuppressThrowing);
-            await hooks.BeforeAsync(job, run, cancellation);
+            await hooks.BeforeAsync(job, run, cancellation, once: true);
         }
     }
 
-    /// <summary>Calls the hooks if this run is the last. They are told of a run that did not succeed, if there is one.</summary>
+    /// <summary>Calls the hooks of this run, and the shared ones if it is the last.</summary>
     /// <returns>The errors of hooks; null for none.</returns>
-    public Task<string?> AfterAsync(HookRunner hooks, JobConfig job, RunRecord run)
+    public async Task<string?> AfterAsync(HookRunner hooks, JobConfig job, RunRecord run)
+    {
+        var own = await hooks.AfterAsync(job, run, once: false);
+        var shared = await LeaveAsync(hooks, job, run);
+        return own is null || shared is null ? own ?? shared : $"{own}; {shared}";
+    }
+
+    // The hooks are told of a run that did not succeed, if there is one.
+    private Task<string?> LeaveAsync(HookRunner hooks, JobConfig job, RunRecord run)
     {
         lock (_gate)
         {
@@ -53,7 +62,7 @@ internal sealed class SharedHooks
                 return Task.FromResult<string?>(null);
             var told = _ended.Find(one => one.State != RunState.Succeeded) ?? run;
             _ended.Clear();
-            var after = Task.Run(() => hooks.AfterAsync(job, told));
+            var after = Task.Run(() => hooks.AfterAsync(job, told, once: true));
             _after = after;
             return after;
         }
