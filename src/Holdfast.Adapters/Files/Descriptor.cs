@@ -17,6 +17,9 @@ internal sealed class Descriptor(ISystemCalls calls, int number) : IDisposable
     /// <summary>The same of any open descriptor.</summary>
     public static byte[] PathOf(int number) => System.Text.Encoding.ASCII.GetBytes(string.Create(System.Globalization.CultureInfo.InvariantCulture, $"/proc/self/fd/{number}"));
 
+    /// <summary>Passes it to a new owner; this one no longer closes it.</summary>
+    public Descriptor Move() => new(calls, Interlocked.Exchange(ref _number, -1));
+
     /// <summary>Closes what was only read or searched; its error says nothing about anybody's data.</summary>
     public void Dispose()
     {

@@ -68,6 +68,7 @@ internal sealed class DirectoryLister(WalkSettings settings)
             }
             var result = Look(directory, name, out var stat, out var target);
             if (result == -Errno.ENOENT) continue;
+            if (result >= 0 && _root.Frozen is { } frozen) result = frozen.Correct(path, name, ref stat);
             if (result < 0) AddUnexamined(directory, path.Child(name), -result, found);
             else if (packs && stat.Type is FileType.Regular or FileType.Symlink && stat.Links == 1)
             {
@@ -109,7 +110,9 @@ internal sealed class DirectoryLister(WalkSettings settings)
         var name = entry.Path.Name;
         if ((above.Attributes & StatXFlags.MountRoot) != 0 && LostAndFound.Is(entry)) return null;
         // The store's own directory is never listed, even if somebody moved it: users must not see its content.
-        var isOwn = settings.OwnInode != 0 && (entry.Inode == settings.OwnInode || entry.Path.Bytes.SequenceEqual(TreeNames.Own));
+        // Other subvolumes and file systems have the same numbers.
+        var hasOwnNumber = entry.Inode == settings.OwnInode && (device == _root.Device || device == _root.Frozen?.Device);
+        var isOwn = settings.OwnInode != 0 && (hasOwnNumber || entry.Path.Bytes.SequenceEqual(TreeNames.Own));
         if (entry.IsDirectory && (isOwn || (name.SequenceEqual(TreeNames.Own) && _root.IsOfInnerStore(entry.Path)))) return null;
         if (_filters.Rules.Count > 0 && !_filters.Decide(entry.Path, entry.IsDirectory).Included) return null;
         if (entry.IsDirectory && settings.LeavesOut.Count > 0 && _root.IsStore(entry.Path, settings.LeavesOut)) return null;

@@ -29,4 +29,16 @@ internal static class FileSystemRequests
 
     /// <summary>Where the subvolume's own UUID begins in that answer; that of the one it is a snapshot of follows.</summary>
     public const int SubvolumeUuid = 296;
+
+    /// <summary>BTRFS_IOC_GET_SUBVOL_ROOTREF: the subvolumes directly inside the one that a file lies on.</summary>
+    public const uint InnerSubvolumes = 0xd000_943d;
+
+    /// <summary>BTRFS_IOC_INO_LOOKUP_USER: the path from a directory to one of them.</summary>
+    public const uint SubvolumePath = 0xd000_943e;
+
+    /// <summary>BTRFS_IOC_SNAP_CREATE_V2: makes a snapshot in a directory.</summary>
+    public const uint MakeSnapshot = 0x5000_9417;
+
+    /// <summary>BTRFS_IOC_SNAP_DESTROY: deletes a subvolume of a directory.</summary>
+    public const uint DeleteSubvolume = 0x5000_940f;
 }

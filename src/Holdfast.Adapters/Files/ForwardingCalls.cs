@@ -75,6 +75,9 @@ internal abstract class ForwardingCalls(ISystemCalls inner, bool hasHooks = true
     public virtual int Inquire(int descriptor, uint request, Span<byte> answer) =>
         Begin() ?? Check(inner.Inquire(descriptor, request, answer)) ?? Inquire(descriptor, request, answer);
 
+    public virtual int ChangeSubvolumes(int directory, uint request, Span<byte> arguments) =>
+        Begin() ?? Check(inner.ChangeSubvolumes(directory, request, arguments)) ?? ChangeSubvolumes(directory, request, arguments);
+
     public virtual int Flock(int descriptor, int operation) =>
         Begin() ?? Check(inner.Flock(descriptor, operation)) ?? Flock(descriptor, operation);
 

@@ -59,6 +59,9 @@ internal partial interface ISystemCalls
     /// <summary>ioctl(2) with a request of <see cref="FileSystemRequests"/>, which only tells something of the file system that an open descriptor lies on.</summary>
     int Inquire(int descriptor, uint request, Span<byte> answer) => -Errno.ENOTTY;
 
+    /// <summary>ioctl(2) with a request of <see cref="FileSystemRequests"/> that makes or deletes a subvolume.</summary>
+    int ChangeSubvolumes(int directory, uint request, Span<byte> arguments) => -Errno.ENOTTY;
+
     /// <summary>flock(2); see <see cref="FlockOperations"/>.</summary>
     int Flock(int descriptor, int operation);
 

@@ -98,7 +98,9 @@ internal struct StatFs
     /// <summary><see cref="Type"/> of ext2, ext3 and ext4.</summary>
     public const long Ext = 0xEF53;
 
-    private const long Btrfs = 0x9123683e;
+    /// <summary><see cref="Type"/> of btrfs.</summary>
+    public const long Btrfs = 0x9123683e;
+
     private const long Xfs = 0x58465342;
     private const long Tmpfs = 0x01021994;
     private const long Overlay = 0x794c7630;

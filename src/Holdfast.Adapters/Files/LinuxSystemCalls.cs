@@ -139,6 +139,8 @@ internal sealed unsafe partial class LinuxSystemCalls : ISystemCalls
         fixed (byte* pointer = answer) return Result(Native.ioctl(descriptor, request, (nint)pointer));
     }
 
+    public int ChangeSubvolumes(int directory, uint request, Span<byte> arguments) => Inquire(directory, request, arguments);
+
     public int AddFlags(int descriptor, int flags) => ChangeFlags(descriptor, flags, 0);
 
     public int RemoveFlags(int descriptor, int flags) => ChangeFlags(descriptor, 0, flags);

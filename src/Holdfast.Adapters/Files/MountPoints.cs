@@ -25,13 +25,18 @@ internal static class MountPoints
         return null;
     }
 
+    /// <summary>The absolute path of an open directory, without links; empty if it is unknown.</summary>
+    public static byte[] PlaceOf(ISystemCalls calls, int directory)
+    {
+        var target = new byte[4096];
+        return target[..Math.Max(0, calls.ReadLinkAt(At.WorkingDirectory, Descriptor.PathOf(directory), target))];
+    }
+
     /// <summary>The mount points below an open directory.</summary>
     public static IEnumerable<TreePath> Below(ISystemCalls calls, int directory)
     {
-        var target = new byte[4096];
-        var length = calls.ReadLinkAt(At.WorkingDirectory, Descriptor.PathOf(directory), target);
-        if (length <= 0) return [];
-        var top = Encoding.UTF8.GetString(target, 0, length).TrimEnd('/') + "/";
+        if (PlaceOf(calls, directory) is not { Length: > 0 } target) return [];
+        var top = Encoding.UTF8.GetString(target).TrimEnd('/') + "/";
         return Encoding.UTF8.GetString(ProcFile.Read(calls, "/proc/self/mountinfo"u8)).Split('\n')
             .Select(line => line.Split(' ') is [_, _, _, _, var place, ..] ? Unescape(place) : "")
             .Where(place => place.Length > top.Length && place.StartsWith(top, StringComparison.Ordinal))

@@ -9,12 +9,20 @@ internal static class Privilege
 {
     private const int ChangeOwner = 0;
     private const int ActAsOwner = 3;
+    private const int ChangeUser = 7;
+    private const int Administer = 21;
 
     /// <summary>Whether files can be given to anybody (CAP_CHOWN); being root alone does not say so in a container.</summary>
     public static bool MayChangeOwner(ISystemCalls calls) => Has(calls, ChangeOwner);
 
     /// <summary>Whether modes and times of other people's files can be set (CAP_FOWNER).</summary>
     public static bool MayActAsOwner(ISystemCalls calls) => Has(calls, ActAsOwner);
+
+    /// <summary>Whether it can become another user (CAP_SETUID).</summary>
+    public static bool MayChangeUser(ISystemCalls calls) => Has(calls, ChangeUser);
+
+    /// <summary>Whether file systems can be administered (CAP_SYS_ADMIN).</summary>
+    public static bool MayAdminister(ISystemCalls calls) => Has(calls, Administer);
 
     /// <summary>The groups of this process, to which it can give its own files.</summary>
     public static HashSet<int> Groups(ISystemCalls calls) =>

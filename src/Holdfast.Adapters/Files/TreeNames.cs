@@ -8,4 +8,7 @@ internal static class TreeNames
 
     /// <summary>The store's own directory at its root.</summary>
     public static ReadOnlySpan<byte> Own => ".holdfast"u8;
+
+    /// <summary>The directory for snapshots of a source, in its own directory.</summary>
+    public static ReadOnlySpan<byte> Snapshots => "source-snapshots"u8;
 }

@@ -51,6 +51,9 @@ internal sealed class TreeRoot : IDisposable
     /// <summary>Whether what is mounted on a name in an open directory answers. Only where other file systems are entered can one keep everything waiting.</summary>
     public bool Answers(int directory, ReadOnlySpan<byte> name) => Mounts != MountRule.Include || _mountProbe.Answers(directory, name);
 
+    /// <summary>The snapshots in which names are opened, which are closed with the tree; null for none.</summary>
+    public FrozenTree? Frozen { get; set; }
+
     /// <summary>Mount points that are not entered, although others are.</summary>
     public IReadOnlySet<TreePath> SkippedMounts { get; set; } = new HashSet<TreePath>();
 
@@ -106,7 +109,11 @@ internal sealed class TreeRoot : IDisposable
     }
 
     /// <summary>Opens a name below the root; the descriptor's number or the negative error.</summary>
-    public int TryOpen(TreePath path, ulong flags)
+    public int TryOpen(TreePath path, ulong flags) =>
+        Frozen?.Locate(path) is var (snapshot, inside) ? snapshot.TryOpenLive(inside, flags) : TryOpenLive(path, flags);
+
+    /// <summary>The same in the tree as it is now, also while it is read from snapshots.</summary>
+    public int TryOpenLive(TreePath path, ulong flags)
     {
         var rest = path.IsRoot ? "."u8 : path.Bytes;
         var from = Number;
@@ -172,7 +179,20 @@ internal sealed class TreeRoot : IDisposable
     }
 
     /// <inheritdoc/>
-    public void Dispose() => _descriptor.Dispose();
+    public void Dispose()
+    {
+        Frozen?.Dispose();
+        Frozen = null;
+        _descriptor.Dispose();
+    }
+
+    /// <summary>Whether an own directory is that of a source which is read from snapshots. It needs no marker.</summary>
+    public bool HoldsSnapshots(TreePath own)
+    {
+        var number = TryOpen(own.Child(TreeNames.Snapshots), OpenFlags.Path | OpenFlags.Directory);
+        if (number >= 0) _ = Calls.Close(number);
+        return number >= 0;
+    }
 
     private static ReadOnlySpan<byte> InnerOwn => "/.holdfast"u8;
 
@@ -184,7 +204,7 @@ internal sealed class TreeRoot : IDisposable
         var file = Open(number, "marker"u8, OpenFlags.NoFollow | OpenFlags.CloseOnExec | OpenFlags.NonBlocking);
         // The own directory of another user is closed to this process, which can neither list nor change it.
         if (file == -Errno.EACCES) return true;
-        if (file < 0) return false;
+        if (file < 0) return HoldsSnapshots(path);
         using var marker = new Descriptor(Calls, file);
         Span<byte> text = stackalloc byte[MarkerStart];
         return Calls.Read(file, text) is > 0 and var length && text[..length].IndexOf("\"uuid\""u8) >= 0;

@@ -1,3 +1,4 @@
+using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Cluster;
 using Holdfast.Engine.Model;
 
@@ -86,6 +87,9 @@ public sealed record JobConfig
 
     /// <summary>Other file systems mounted inside; null for what the store says (see <see cref="HoldfastConfig.MountsOf"/>).</summary>
     public MountRule? Mounts { get; init; }
+
+    /// <summary>Whether sources are read from snapshots of their file systems.</summary>
+    public SourceSnapshotRule SourceSnapshot { get; init; }
 
     /// <summary>Entries with an access control list.</summary>
     public AclRule Acl { get; init; }

@@ -22,9 +22,13 @@ internal static class RunningServers
         if (name is null)
             return null;
         var data = directory.Path.Parent;
+        // From a snapshot, the server recovers as after a power failure.
+        var isFrozen = request.Source!.GetCapability<IFreezingStore>()?.IsFrozen(data) == true;
+        if (isFrozen && !await HasLinksAsync(request.Source, data, cancellation))
+            return null;
         try
         {
-            if (await request.Source!.StatAsync(data.Child(TreePath.From(sign).Bytes), cancellation) is null)
+            if (await request.Source.StatAsync(data.Child(TreePath.From(sign).Bytes), cancellation) is null)
                 return null;
         }
         // The listing reports a directory that cannot be read.
@@ -40,5 +44,14 @@ internal static class RunningServers
             $"exclude it, and back up the store 'db: {{ kind: {kind} }}', with 'container: NAME' if it runs in one; "
                 + "see docs/guides/database-servers.md"
         );
+    }
+
+    // PostgreSQL can have its log and tablespaces elsewhere, and so outside the snapshot.
+    private static async ValueTask<bool> HasLinksAsync(IStore source, TreePath data, CancellationToken cancellation)
+    {
+        var scope = Scope.Of([new ScopeItem(data.Child("pg_tblspc"u8), true), new(data.Child("pg_wal"u8), false)]);
+        return await source
+            .ListAsync(new ListRequest(scope, FilterSet.Empty) { AsksForFailures = true }, cancellation)
+            .AnyAsync(entry => entry.Kind == EntryKind.Symlink, cancellation);
     }
 }

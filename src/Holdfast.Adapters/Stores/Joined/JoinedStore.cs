@@ -9,7 +9,7 @@ namespace Holdfast.Adapters.Stores.Joined;
 /// Several stores as one read-only tree. Each is a mount point with the name of the store, so the engine keeps their
 /// inode numbers apart and notices when one is missing. A store that fails costs only its own directory.
 /// </summary>
-internal sealed class JoinedStore : IStore, IJoinedStore, IMountStore, IMetadataStore, IFormatCheckingStore
+internal sealed class JoinedStore : IStore, IJoinedStore, IMountStore, IMetadataStore, IFormatCheckingStore, IFreezingStore
 {
     // The identity of each store is checked by itself, so its mount point needs none.
     private const string MountId = "store";
@@ -94,6 +94,31 @@ internal sealed class JoinedStore : IStore, IJoinedStore, IMountStore, IMetadata
     public bool HasFailed(TreePath path) => Find(path) is { Failure: not null };
 
     public void Fail(StoreException cause) => Find(TreePath.From(cause.Store))!.Fail(cause);
+
+    public IReadOnlyList<Finding> Freeze(SourceSnapshotRule rule, Func<TreePath, bool> isRead)
+    {
+        var findings = new List<Finding>();
+        foreach (var member in _members.Where(member => member.Failure is null))
+        {
+            try
+            {
+                var own = member
+                    .Store!.GetCapability<IFreezingStore>()
+                    ?.Freeze(rule, path => isRead(SourceList.Join(member.Directory, path)));
+                findings.AddRange(
+                    own?.Select(one => one with { Path = SourceList.Join(member.Directory, one.Path) }) ?? []
+                );
+            }
+            catch (StoreException e)
+            {
+                member.Fail(e);
+            }
+        }
+        return findings;
+    }
+
+    public bool IsFrozen(TreePath directory) =>
+        Find(directory)?.Store?.GetCapability<IFreezingStore>()?.IsFrozen(SourceList.Within(directory)) == true;
 
     public IAsyncEnumerable<Entry> ListAsync(ListRequest request, CancellationToken cancellation) =>
         new GroupedListing<Entry>(GroupsAsync(request, cancellation), cancellation)

@@ -51,7 +51,7 @@ internal sealed class LocalDatabases(LocalTree tree, IDatabaseCapture capture, s
         await using var reader = LocalContentReader.Open(tree, expected, false);
         if (!reader.StartsAs(DatabaseFiles.Magic) || !IsQuiet(reader) || HasValidPages(reader, cancellation)) return;
         var file = reader.Entry;
-        var place = new DatabasePlace(root, tree.Root.Mounts, file.Path, file.Inode, file.Size);
+        var place = PlaceOf(file, file.Size);
         try { await capture.CheckAsync(place, cancellation); }
         catch (CaptureException failure)
         {
@@ -60,6 +60,14 @@ internal sealed class LocalDatabases(LocalTree tree, IDatabaseCapture capture, s
             if (isChanging || failure.Fault == CaptureFault.NotADatabase) return;
             throw CaptureErrors.Translate(failure, tree.Name, file.Path);
         }
+    }
+
+    private DatabasePlace PlaceOf(Entry file, long size)
+    {
+        if (tree.Root.Frozen?.Locate(file.Path) is not var (snapshot, inside))
+            return new DatabasePlace(root, tree.Root.Mounts, file.Path, file.Inode, size);
+        var top = System.Text.Encoding.UTF8.GetString(MountPoints.PlaceOf(tree.Calls, snapshot.Number));
+        return new DatabasePlace(top, MountRule.Skip, inside, file.Inode, size);
     }
 
     // Saves starting a process for most databases. False does not mean damaged: SQLite decides that.
@@ -84,7 +92,7 @@ internal sealed class LocalDatabases(LocalTree tree, IDatabaseCapture capture, s
     private async ValueTask<CapturedDatabase?> TryCaptureAsync(Entry entry, bool hasLog, CancellationToken cancellation)
     {
         var most = entry.Size + (Pairing.Beside(entry.Path, DatabaseFiles.Log)?.Size ?? 0);
-        try { return await capture.CaptureAsync(new DatabasePlace(root, tree.Root.Mounts, entry.Path, entry.Inode, most), cancellation); }
+        try { return await capture.CaptureAsync(PlaceOf(entry, most), cancellation); }
         catch (CaptureException failure) when (failure.Fault == CaptureFault.NotADatabase && !hasLog) { return null; }
         catch (CaptureException failure) { throw CaptureErrors.Translate(failure, tree.Name, entry.Path); }
     }

@@ -101,7 +101,9 @@ public sealed partial class LocalStore
         if (Find(path) is not { IsMountPoint: true }) return null;
         // The id of a file system that is not entered cannot be read either.
         if (_tree.Root.Mounts == MountRule.Skip) return "";
-        using var directory = _tree.Root.Open(path, OpenFlags.Directory);
+        // Each snapshot has another id.
+        var number = SystemCallException.Check(_tree.Root.TryOpenLive(path, OpenFlags.Directory), "openat2", path);
+        using var directory = new Descriptor(_tree.Calls, number);
         SystemCallException.Check(_tree.Calls.StatX(directory.Number, [], At.EmptyPath, EntryStat.Mask, out var stat), "statx", path);
         return FileSystemIdentity.Id(_tree.Calls, directory.Number, stat.Device);
     }, cancellation));
@@ -189,10 +191,12 @@ public sealed partial class LocalStore
         using var parent = new Descriptor(_tree.Calls, SystemCallException.Check(number, "openat2", path));
         SystemCallException.Check(_tree.Calls.StatX(number, [], At.EmptyPath, EntryStat.Mask, out var above), "statx", path);
         if (!_tree.Root.Answers(number, path.Name)) throw new SystemCallException("statx", path, Errno.ETIMEDOUT);
-        SystemCallException.Check(EntryStat.Look(_tree.Calls, number, path.Name, path, above.Device, out var entry), "statx", path);
-        if (entry is not null && (above.Attributes & StatXFlags.MountRoot) != 0 && LostAndFound.Is(entry)) return null;
-        if (entry is null || !_tree.Root.Skips(entry)) return entry;
-        SystemCallException.Check(EntryStat.Look(_tree.Calls, number, path.Name, out var stat, out _), "statx", path);
-        return _tree.Root.Skipped(entry, stat.Device);
+        var result = EntryStat.Look(_tree.Calls, number, path.Name, out var stat, out var target);
+        if (EntryStat.IsNothing(result)) return null;
+        if (result >= 0 && _tree.Root.Frozen is { } frozen) result = frozen.Correct(path.Parent, path.Name, ref stat);
+        SystemCallException.Check(result, "statx", path);
+        var entry = EntryStat.Make(path, stat, EntryStat.IsMountPoint(stat, above.Device), target);
+        if ((above.Attributes & StatXFlags.MountRoot) != 0 && LostAndFound.Is(entry)) return null;
+        return _tree.Root.Skips(entry) ? _tree.Root.Skipped(entry, stat.Device) : entry;
     }
 }

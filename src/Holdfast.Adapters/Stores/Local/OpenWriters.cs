@@ -14,6 +14,8 @@ internal static class OpenWriters
     /// <param name="file">The file, open for reading only.</param>
     /// <param name="entry">What it looked like before.</param>
     public static bool AreExcluded(LocalTree tree, Descriptor file, Entry entry) =>
+        // Nobody writes to a snapshot, which says nothing about the file itself.
+        tree.Root.Frozen?.Locate(entry.Path) is null &&
         Age(tree, entry) >= FileTimes.Tick && tree.Calls.FStatFs(file.Number, out var stat) >= 0 && StatFs.UpdatesTimeOnWrite(stat.Type) && tree.Calls.TestWriters(file.Number) == 0;
 
     /// <summary>Nanoseconds since the last change.</summary>

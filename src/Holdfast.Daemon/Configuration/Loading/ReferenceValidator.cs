@@ -1,5 +1,6 @@
 using Holdfast.Adapters.Stores.GoogleDrive;
 using Holdfast.Adapters.Stores.S3;
+using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
 
 namespace Holdfast.Daemon.Configuration.Loading;
@@ -39,6 +40,7 @@ internal sealed class ReferenceValidator(SettingsMap settings, HoldfastConfig co
             if (job.MinAge > job.MaxAge) check.Contradiction("min-age", "max-age");
             Whole(job, at);
             Dumps(job, check);
+            Snapshots(job, check);
             if (job.Parts > 1) Divided(job, at);
             job.KindInfo.Validate?.Invoke(job, check);
         }
@@ -47,6 +49,15 @@ internal sealed class ReferenceValidator(SettingsMap settings, HoldfastConfig co
         else if (config.Datasets.IsAnonymous && !settings.IsBroken("datasets.store"))
             errors.Add(new ConfigError(settings.Find("datasets.anonymous")!.Origin, "datasets.store", "nothing", "the store that holds the datasets"));
         Circles();
+    }
+
+    // Dumps are of one moment by themselves.
+    private void Snapshots(JobConfig job, SectionCheck check)
+    {
+        var other = job.Sources.Select(config.FindStore)
+            .FirstOrDefault(store => store is { Dumps: null } and not { Kind: StoreConfig.LocalKind, Encrypt: null });
+        if (job.SourceSnapshot == SourceSnapshotRule.Required && other is not null)
+            check.Error("source-snapshot", $"'required' with the source '{other.Name}'", "'auto'", "only unencrypted local stores have snapshots");
     }
 
     private void Dumped(StoreConfig store, string at)

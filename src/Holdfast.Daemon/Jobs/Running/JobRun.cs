@@ -43,6 +43,9 @@ internal sealed class JobRun(RunServices services, RunOrder order)
     /// <returns>How it ended. Errors of stores and of the configuration are recorded in it.</returns>
     public static async Task<RunRecord> RunAsync(RunServices services, RunOrder order, CancellationToken cancellation)
     {
+        // Files that a run does not look at would stay those of an earlier moment.
+        if (order.Job.SourceSnapshot == SourceSnapshotRule.Required)
+            order = order with { Scope = Scope.All };
         var run = await (services.Options.Turns?.RunAsync(order.Destination, NowAsync, cancellation) ?? NowAsync());
         var hasSaved = order is { Job: { KindInfo.KeepsVersions: true, Parts: 1 }, IsPlanOnly: false, Approved: null };
         if (services.Options.Records is { } records && hasSaved && run.State != RunState.Waiting)

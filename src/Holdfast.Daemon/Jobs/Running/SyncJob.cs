@@ -1,3 +1,4 @@
+using Holdfast.Daemon.Configuration;
 using Holdfast.Engine;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
@@ -124,6 +125,9 @@ internal sealed class SyncJob(Func<RunRequest, RunRequest>? adjust = null) : IJo
             };
         }
 
+        // Not before restores have ended: a snapshot would keep them unfinished.
+        request = Freeze(job, request);
+
         var retention = new Retention(config, state, services.Ids.Next, time);
         RunRecord ended;
         try
@@ -161,6 +165,7 @@ internal sealed class SyncJob(Func<RunRequest, RunRequest>? adjust = null) : IJo
             MayEmptyRecent = asked.HasFlag(RunReasons.RecentTrash),
         };
         run.Show();
+        request = Freeze(run.Job, request);
         var ended = await new SyncEngine(services.State, services.Time).ApplyPlanAsync(request, cancellation);
         if (!ended.IsApplied)
             return ended;
@@ -198,6 +203,26 @@ internal sealed class SyncJob(Func<RunRequest, RunRequest>? adjust = null) : IJo
             HasPins = job.HasPins,
             Room = job.WritesDestinations ? room : null,
         };
+    }
+
+    private static RunRequest Freeze(JobConfig job, RunRequest request)
+    {
+        if (request.PlanOnly || job.IsReadOnly || request.Source?.GetCapability<IFreezingStore>() is not { } source)
+            return request;
+        var findings = source.Freeze(job.SourceSnapshot, IsRead);
+        var hasSnapshot = SourceList.Is(job.From)
+            ? job.Sources.Any(name => !findings.Any(one => one.Path == TreePath.From(name)))
+            : !findings.Any(one => one.Path.IsRoot);
+        return request with
+        {
+            Noted = [.. request.Noted, .. findings],
+            // Files that change during the run are not in the snapshot.
+            FindChanges = hasSnapshot && job.SourceSnapshot != SourceSnapshotRule.Off ? null : request.FindChanges,
+        };
+
+        bool IsRead(TreePath directory) =>
+            request.Filters.DecideFromRoot(directory, true).Included
+            && !request.Filters.Rules.Any(rule => rule.LeftOut == directory);
     }
 
     private static SourceRestores? RestoresOf(JobRun run, IStore? source) =>
