@@ -137,6 +137,12 @@ internal sealed partial class DaemonFacade(CommandContext context, string? confi
     /// <summary>A path without symbolic links, as far as it exists.</summary>
     public static string Resolve(string path) => new SystemPathResolver().Resolve(path).Path;
 
+    /// <summary>Whether a job reads a source from snapshots of its file system.</summary>
+    public static bool MakesSnapshots(HoldfastConfig config, JobConfig job) =>
+        job.SourceSnapshot == SourceSnapshotRule.Required
+        || (job.SourceSnapshot == SourceSnapshotRule.Auto
+            && job.Sources.Any(name => config.FindStore(name)?.Path is { } path && HostAbilities.HasSnapshots(path)));
+
     /// <summary>A warning if the daemon is another build than this program, which may lack commands or respond differently; null if it is the same.</summary>
     /// <param name="build">The build that the daemon reported; null for earlier versions, which report none.</param>
     public static string? DifferenceTo(string? build) => build == ProgramVersion.Build ? null

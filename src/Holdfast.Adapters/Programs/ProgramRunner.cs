@@ -69,8 +69,13 @@ public static class ProgramRunner
         var start = new ProcessStartInfo(TimeLimit) { RedirectStandardInput = true,
             RedirectStandardOutput = true, RedirectStandardError = true, UseShellExecute = false, WorkingDirectory = "/" };
         var seconds = Math.Max(0.01, call.Timeout.TotalSeconds).ToString("0.###", CultureInfo.InvariantCulture);
-        foreach (var word in (string[])["--kill-after=5", seconds, SetPriv, "--no-new-privs", "--inh-caps=-all", "--ambient-caps=-all"]) start.ArgumentList.Add(word);
-        if (call is { Identity: not null } and not { Identity.User: 0, IsPrivileged: true }) start.ArgumentList.Add("--bounding-set=-all");
+        foreach (var word in (string[])["--kill-after=5", seconds, SetPriv, "--inh-caps=-all", "--ambient-caps=-all"]) start.ArgumentList.Add(word);
+        // Under the service, it gets root's capabilities only by being started as root.
+        if (call is not { Identity.User: 0, IsPrivileged: true })
+        {
+            start.ArgumentList.Add("--no-new-privs");
+            if (call.Identity is not null) start.ArgumentList.Add("--bounding-set=-all");
+        }
         if (call.Identity is var (user, group))
             foreach (var word in (string[])[Text($"--reuid={user}"), Text($"--regid={group}"), "--init-groups"]) start.ArgumentList.Add(word);
         start.ArgumentList.Add("--");

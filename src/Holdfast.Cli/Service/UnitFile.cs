@@ -34,7 +34,9 @@ internal static class UnitFile
         Restarting(text, needs);
         Directories(text, needs);
         Powers(text, needs);
-        Walls(text, needs);
+        if (needs.HasPrivilegedHooks) text.Append("\n# No sandbox: privileged hooks would be in it too.\n");
+        else Walls(text, needs);
+        text.Append("Environment=DOTNET_EnableDiagnostics=0 DOTNET_NOLOGO=1\n");
         text.Append("\n[Install]\nWantedBy=multi-user.target\n");
         return text.ToString();
     }
@@ -51,28 +53,40 @@ internal static class UnitFile
 
     private static void Directories(StringBuilder text, UnitNeeds needs)
     {
-        text.Append("\n# Writable: its own directories and the configured stores.\n");
-        text.Append("ProtectSystem=strict\nUMask=0077\nRuntimeDirectory=holdfast\nRuntimeDirectoryMode=0750\n");
+        var isLimited = needs is { HasPrivilegedHooks: false, HasRootStore: false };
+        text.Append(isLimited ? "\n# Writable: its own directories and the configured stores.\nProtectSystem=strict\n" : "\n");
+        text.Append("UMask=0077\nRuntimeDirectory=holdfast\nRuntimeDirectoryMode=0750\n");
         var state = needs.Layout.StateDirectory;
         if (state == new ServiceLayout().StateDirectory) text.Append("StateDirectory=holdfast\nStateDirectoryMode=0700\n");
-        else text.Append("ReadWritePaths=").Append(Quoted(state)).Append('\n');
+        else if (isLimited) text.Append("ReadWritePaths=").Append(Quoted(state)).Append('\n');
         if (needs.LogsToOwnDirectory) text.Append("LogsDirectory=holdfast\nLogsDirectoryMode=0750\n");
         // With a '-' the service starts even while a store is away.
-        foreach (var path in needs.WritablePaths) text.Append("ReadWritePaths=").Append(Quoted("-" + path)).Append('\n');
+        foreach (var path in isLimited ? needs.WritablePaths : []) text.Append("ReadWritePaths=").Append(Quoted("-" + path)).Append('\n');
     }
 
     private static void Powers(StringBuilder text, UnitNeeds needs)
     {
         var capabilities = string.Join(' ', needs.MayLease ? Capabilities.OfService.Append(Capabilities.Lease) : Capabilities.OfService);
         text.Append("\n# Capabilities: change owners, modes and times, enter any directory, keep setgid, see open files.\n");
+        if (needs.MakesSnapshots)
+        {
+            text.Append("# For source-snapshot: delete snapshots.\n");
+            capabilities += " CAP_SYS_ADMIN";
+        }
+        if (needs.HasPrivilegedHooks)
+        {
+            text.Append("# For privileged hooks: start them as root, and end them.\n");
+            text.Append("AmbientCapabilities=").Append(capabilities).Append(" CAP_SETUID CAP_SETGID CAP_KILL\n");
+            return;
+        }
         text.Append("CapabilityBoundingSet=").Append(capabilities).Append("\nAmbientCapabilities=").Append(capabilities).Append("\nNoNewPrivileges=yes\n");
     }
 
     private static void Walls(StringBuilder text, UnitNeeds needs)
     {
         text.Append("\n# Sandbox.\n");
-        Homes(text, needs);
-        text.Append("PrivateTmp=").Append(needs.Needs("/tmp", "/var/tmp") ? "no" : "yes").Append('\n');
+        if (!needs.HasRootStore) Homes(text, needs);
+        text.Append("PrivateTmp=").Append(needs.HasRootStore || needs.Needs("/tmp", "/var/tmp") ? "no" : "yes").Append('\n');
         text.Append("""
             PrivateDevices=yes
             DevicePolicy=closed
@@ -84,10 +98,11 @@ internal static class UnitFile
             ProtectControlGroups=yes
             ProtectHostname=yes
             ProtectKernelLogs=yes
-            ProtectKernelModules=yes
-            ProtectKernelTunables=yes
 
             """);
+        // It hides the files of the modules.
+        if (!needs.HasRootStore) text.Append("ProtectKernelModules=yes\n");
+        text.Append("ProtectKernelTunables=yes\n");
         text.Append("ProtectProc=").Append(needs.ReadsProcesses ? "default" : "invisible").Append('\n');
         text.Append("""
             LockPersonality=yes
@@ -103,7 +118,6 @@ internal static class UnitFile
             SystemCallErrorNumber=EPERM
             # Not used: RestrictSUIDSGID= (directories must keep their setgid bit) and
             # MemoryDenyWriteExecute= (.NET compiles at run time).
-            Environment=DOTNET_EnableDiagnostics=0 DOTNET_NOLOGO=1
 
             """);
     }

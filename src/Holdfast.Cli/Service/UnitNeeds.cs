@@ -35,6 +35,8 @@ internal sealed record UnitNeeds
         ReadsProcesses = config.Environments.Any(source => source.Kind == EnvironmentKind.Docker),
         SourceFiles = [.. config.Environments.SelectMany(source => new[] { source.Socket, source.Tracking, source.CaFile, source.Path }).Append(config.Platform.EnvFile).Concat(config.Platform.Compose).OfType<string>()],
         TrackingDirectories = [.. config.Jobs.Where(job => job.Kind == JobKind.Tracking).Select(job => config.FindEnvironments(job.OptionsOf<TrackingOptions>().Platform)?.Tracking).OfType<string>().Select(file => Path.GetDirectoryName(DaemonFacade.Resolve(file))!)],
+        MakesSnapshots = config.Jobs.Any(job => DaemonFacade.MakesSnapshots(config, job)),
+        HasPrivilegedHooks = config.Hooks.Any(hook => hook is { IsPrivileged: true, Url: null }),
         SystemdVersion = systemdVersion,
         MayLease = Capabilities.MayLease,
     };
@@ -79,6 +81,15 @@ internal sealed record UnitNeeds
 
     /// <summary>Directories in which old backups of tracking files are removed.</summary>
     public IReadOnlyList<string> TrackingDirectories { get; init; } = [];
+
+    /// <summary>Whether it makes and deletes snapshots of file systems.</summary>
+    public bool MakesSnapshots { get; init; }
+
+    /// <summary>Whether it starts programs as root, which may use devices and mount file systems.</summary>
+    public bool HasPrivilegedHooks { get; init; }
+
+    /// <summary>Whether the root directory is a store. What a sandbox hides or mounts in it would not be saved.</summary>
+    public bool HasRootStore => Stores.Any(store => store.Resolved == "/");
 
     /// <summary>Whether the system has <see cref="Capabilities.Lease"/>.</summary>
     public bool MayLease { get; init; } = true;

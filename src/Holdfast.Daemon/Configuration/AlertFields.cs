@@ -72,7 +72,7 @@ internal static class AlertFields
         OfHook.Value("timeout", Second, "Time limit; after that the program and its child processes are killed.", hook => hook.Timeout, (hook, timeout) => hook with { Timeout = timeout }),
         OfHook.Value("required", new SwitchShape(), "Skip the run if this hook fails before it.", hook => hook.Required, (hook, isRequired) => hook with { Required = isRequired }),
         OfHook.Value("once", new SwitchShape(), "Call it once for destinations that start together, instead of for each: for hooks that prepare the source.", hook => hook.Once, (hook, once) => hook with { Once = once }),
-        OfHook.Value("privileged", new SwitchShape(), "Keep the capabilities of root, as for mounts and snapshots. Needs `user: root`, and Holdfast running as root.", hook => hook.IsPrivileged, (hook, isPrivileged) => hook with { IsPrivileged = isPrivileged }),
+        OfHook.Value("privileged", new SwitchShape(), "Keep the capabilities of root, as for mounts and snapshots. Needs `user: root`, and Holdfast running as root or as the service.", hook => hook.IsPrivileged, (hook, isPrivileged) => hook with { IsPrivileged = isPrivileged }),
     ]);
 
     /// <summary>Fields of <c>watchdog</c>.</summary>

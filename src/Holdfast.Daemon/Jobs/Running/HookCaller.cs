@@ -41,10 +41,11 @@ internal sealed class HookCaller(IPathResolver paths, IAccounts accounts, Secret
     {
         var resolved = paths.Resolve(hook.Command[0]);
         if (resolved.End is not { Kind: PathStepKind.File }) return Failed($"{hook.Command[0]}: {resolved.Trouble ?? "program not found"}");
-        if (ProgramTrust.Problem(resolved, self.User) is { } problem) return Failed($"not run: {problem}");
-        if (hook.IsPrivileged && !self.IsRoot) return Failed("not run: it is privileged, and Holdfast does not run as root");
+        if (ProgramTrust.Problem(resolved, hook.IsPrivileged ? 0 : self.User) is { } problem) return Failed($"not run: {problem}");
+        if (hook.IsPrivileged && !self.IsRoot && !HostAbilities.MayBecomeRoot)
+            return Failed("not run: it is privileged, which needs root; for the service, run 'holdfast service install' again");
         (int, int)? identity = null;
-        if (self.IsRoot)
+        if (self.IsRoot || hook.IsPrivileged)
         {
             if (accounts.UserId(hook.User) is not { } user || accounts.GroupOfUser(hook.User) is not { } group) return Failed($"unknown user {hook.User}");
             identity = (user, group);

@@ -22,6 +22,34 @@ public sealed class UnitFileTests
         Assert.Contains(lines, line => line.StartsWith("ExecReload=", StringComparison.Ordinal) && line.Contains(" config reload --config ", StringComparison.Ordinal));
     }
 
+    [Theory]
+    [InlineData("off", "false", "")]
+    [InlineData("auto", "false", "")]
+    [InlineData("required", "false", " CAP_SYS_ADMIN")]
+    [InlineData("off", "true", " CAP_SETUID CAP_SETGID CAP_KILL")]
+    public void Snapshots_and_privileged_hooks_get_what_they_need_and_only_they(string rule, string privileged, string more)
+    {
+        var config = Reading.Good($$"""
+            stores: { a: { kind: local, path: /srv/not-on-btrfs }, b: { kind: local, path: /mnt/b } }
+            jobs: { j: { kind: backup, from: a, to: b, source-snapshot: {{rule}} } }
+            hooks: { h: { on: before, command: [/bin/true], user: root, privileged: {{privileged}} } }
+            """);
+        var needs = UnitNeeds.Of(config, "/usr/bin/holdfast", new ServiceLayout(), 252) with { MayLease = false };
+        var lines = UnitFile.Write(needs).Split('\n');
+        Assert.Contains($"AmbientCapabilities=CAP_CHOWN CAP_DAC_OVERRIDE CAP_FOWNER CAP_FSETID{more}", lines);
+        Assert.Contains("User=holdfast", lines);
+        foreach (var wall in (string[])["NoNewPrivileges=yes", "PrivateDevices=yes", "ProtectSystem=strict"])
+            Assert.Equal(privileged == "false", lines.Contains(wall));
+    }
+
+    [Fact]
+    public void Nothing_is_hidden_from_a_service_that_saves_the_root_directory()
+    {
+        var unit = UnitFile.Write(Needs("/", "/mnt/backup"));
+        Assert.DoesNotMatch("ProtectHome|ProtectSystem|ProtectKernelModules|PrivateTmp=yes|Paths=", unit);
+        Assert.Contains("NoNewPrivileges=yes", unit, StringComparison.Ordinal);
+    }
+
     [Fact]
     public void The_unit_asks_for_no_capability_that_a_container_lacks() =>
         Assert.Contains("AmbientCapabilities=CAP_CHOWN CAP_DAC_OVERRIDE CAP_FOWNER CAP_FSETID", UnitFile.Write(Needs("/srv/lab") with { MayLease = false }).Split('\n'));
