@@ -84,8 +84,9 @@ internal sealed class LineView(Screen screen) : IView
     private void Attention(RunRow run)
     {
         foreach (var finding in run.Findings ?? []) Finding(finding);
-        var rest = (run.Warnings ?? 0) - (run.Findings?.Sum(finding => finding.Count) ?? 0);
-        if (rest > 0) screen.Line($"  {screen.Paint($"{HumanFormat.Of(rest, run.Findings is null ? "finding" : "more finding")} {(rest == 1 ? "needs" : "need")} attention", Tone.Warning)}{(run.Findings is null ? ": holdfast findings" : "")}");
+        var shown = run.Findings?.Where(finding => finding.Severity != "info").Sum(finding => finding.Count) ?? 0;
+        var rest = (run.Warnings ?? 0) - shown;
+        if (rest > 0) screen.Line($"  {screen.Paint($"{HumanFormat.Of(rest, shown == 0 ? "finding" : "more finding")} {(rest == 1 ? "needs" : "need")} attention", Tone.Warning)}{(shown == 0 ? ": holdfast findings" : "")}");
     }
 
     private string Operation(OperationRow operation)

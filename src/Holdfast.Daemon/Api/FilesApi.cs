@@ -6,6 +6,7 @@ using Holdfast.Daemon.Api.Commands;
 using Holdfast.Daemon.Configuration;
 using Holdfast.Daemon.Restoring;
 using Holdfast.Engine.Abstractions;
+using Holdfast.Engine.Model;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
@@ -40,6 +41,7 @@ internal sealed class FilesApi(ApiContext parts)
                 ) =>
                     BrowseAsync(
                         Find(parts, path ?? ".", path_b64, store),
+                        store,
                         at,
                         deleted ?? false,
                         sort,
@@ -130,8 +132,9 @@ internal sealed class FilesApi(ApiContext parts)
         var most = Paging.Limit(limit);
         if (state is not (null or "kept" or "failed" or "deleted"))
             throw ProblemDetailsException.Wrong("state must be kept, failed or deleted");
-        if (store is not null && parts.Services.Config.FindStore(store) is null)
-            throw ProblemDetailsException.NotFound("store not found");
+        var top = TreePath.Root;
+        if (store is not null)
+            (store, top) = Find(parts, ".", null, store);
         var copying = parts.Services.Config.Jobs.Where(job =>
             store is not null && job.From == store && job.KindInfo.Effect == JobEffect.CopiesFiles
         );
@@ -162,11 +165,19 @@ internal sealed class FilesApi(ApiContext parts)
                 ),
             file => file.Cursor
         );
+        // The other sources of a list.
+        var others = found
+            .Where(file => !top.IsRoot && !file.Path.Top.SequenceEqual(top.Bytes))
+            .Select(file => file.Cursor)
+            .ToHashSet(StringComparer.Ordinal);
         return new Listing<FileRow>
         {
             Items =
             [
-                .. page.Items.Where(item => state != "deleted" || !back.Contains(item.Cursor)).Select(item => item.Row),
+                .. page
+                    .Items.Where(item => state != "deleted" || !back.Contains(item.Cursor))
+                    .Where(item => !others.Contains(item.Cursor))
+                    .Select(item => item.Row),
             ],
             Next = page.Next,
         };
@@ -174,6 +185,7 @@ internal sealed class FilesApi(ApiContext parts)
 
     private async Task<Listing<EntryRow>> BrowseAsync(
         StorePath where,
+        string store,
         DateTimeOffset? at,
         bool deleted,
         string? sort,
@@ -204,7 +216,14 @@ internal sealed class FilesApi(ApiContext parts)
             most + 1,
             cancellation
         );
-        return Paging.Cut(found, most, Rows.Of, order.Cursor);
+        return Paging.Cut(found, most, one => where.Store == store ? Rows.Of(one) : InSource(one), order.Cursor);
+
+        // One source of a list was asked for.
+        EntryRow InSource(ListedEntry listed)
+        {
+            var path = SourceList.Within(listed.Entry.Path);
+            return Rows.Of(listed) with { Path = Rows.Text(path), PathB64 = Rows.Base64(path), Origin = store };
+        }
     }
 
     private static FileRow Row(FoundFile file) =>
@@ -236,7 +255,8 @@ internal sealed class FilesApi(ApiContext parts)
             throw ProblemDetailsException.Wrong("path must not contain NUL");
         try
         {
-            return new StorePaths(parts.Services.Config, parts.Services.Paths).Find(text, store);
+            var paths = new StorePaths(parts.Services.Config, parts.Services.Paths);
+            return paths.AsSaved(paths.Find(text, store));
         }
         catch (JobException e)
         {
@@ -322,7 +342,7 @@ internal sealed class FilesApi(ApiContext parts)
             request with
             {
                 KeepsPath = true,
-                Chosen = asked.ChosenB64?.Select(bytes => Find(parts, null, bytes, where.Store).Path).ToArray(),
+                Chosen = asked.ChosenB64?.Select(bytes => Find(parts, null, bytes, asked.Store).Path).ToArray(),
             },
             to,
             asked.DryRun,

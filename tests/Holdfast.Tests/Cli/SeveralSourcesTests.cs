@@ -1,4 +1,5 @@
 using Holdfast.Contracts;
+using Holdfast.TestKit;
 
 namespace Holdfast.Tests.Cli;
 
@@ -109,10 +110,36 @@ public sealed class SeveralSourcesTests : IDisposable
             """
         );
 
+        var plan = await _backup.RunAsync(ExitCode.Done, "plan", "backup");
         await _backup.DayAsync();
         await _backup.DayAsync();
 
+        Assert.Contains("left out: it belongs to the kernel", plan, StringComparison.Ordinal);
         Assert.Equal([$"{top[1..]}/a-b/d/f=of a-b"], _backup.Tree("one"));
+    }
+
+    [Fact]
+    public async Task A_source_that_can_have_no_snapshot_is_named_once_and_fails_if_one_is_required()
+    {
+        using var memory = TempDirectory.InMemory();
+        File.WriteAllText(Path.Combine(memory.Path, "f"), "");
+        Configure("[a], source-snapshot: auto");
+        Replace(_backup.Place("a") + " ", memory.Path + " ");
+
+        var first = await _backup.RunAsync(ExitCode.Done, "run", "backup");
+        _backup.Time.Advance(TimeSpan.FromHours(1));
+        var second = await _backup.RunAsync(ExitCode.Done, "run", "backup");
+        Replace("snapshot: auto", "snapshot: required");
+
+        Assert.Contains("no-source-snapshot", first, StringComparison.Ordinal);
+        Assert.DoesNotContain("no-source-snapshot", second, StringComparison.Ordinal);
+        await _backup.RunAsync(ExitCode.StoreUnavailable, "run", "backup");
+
+        void Replace(string old, string now) =>
+            File.WriteAllText(
+                _backup.Place("holdfast.yaml"),
+                _backup.Read("holdfast.yaml").Replace(old, now, StringComparison.Ordinal)
+            );
     }
 
     [Theory]

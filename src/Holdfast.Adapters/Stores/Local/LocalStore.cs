@@ -118,6 +118,7 @@ public sealed partial class LocalStore
     public T? GetCapability<T>() where T : class
     {
         if (typeof(T) == typeof(ILinkingStore) && !Facts.Fidelity.HardLinks) return null;
+        if (typeof(T) == typeof(IFreezingStore) && _options.Writable) return null;
         if (typeof(T) == typeof(IFormatCheckingStore) && _databases is null) return null;
         return _options.Writable || !StoreChecks.IsChanging(typeof(T)) ? this as T : null;
     }

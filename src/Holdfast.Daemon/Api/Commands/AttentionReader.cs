@@ -14,12 +14,18 @@ internal static class AttentionReader
     public static async Task<RunRow> ReadAsync(Services services, RunRecord run, CancellationToken cancellation)
     {
         var (row, now) = (Rows.Of(run), services.Time.GetUtcNow());
-        var filter = new FindingFilter { Job = KeyOf(services, run), MinSeverity = Severity.Warning };
-        var known = (await services.State.Findings.ListAsync(filter, int.MaxValue, cancellation)).Where(one => one.Finding.Store == run.Destination).ToArray();
+        var filter = new FindingFilter { Job = KeyOf(services, run) };
+        var open = (await services.State.Findings.ListAsync(filter, int.MaxValue, cancellation)).Where(one => one.Finding.Store == run.Destination).ToArray();
+        var known = Array.FindAll(open, one => one.Finding.Severity >= Severity.Warning);
+        // Notes on how a source is read: those of a plan, and those that a run is the first to make.
+        var notes = run.Planned.Concat(open.Where(one => one.Since >= run.Started).Select(one => one.Finding))
+            .Where(finding => finding.Code is "left-out" or "no-source-snapshot")
+            .Select(finding => FindingRows.Of(run.Job, finding)).ToArray();
+        if (notes.Length > 0) row = row with { Findings = notes };
         if (run.State != RunState.Planned) return row with { Warnings = Number(FindingRows.Group(known.Where(one => one.IsActive(now)), now).Sum(group => group.Count)) };
         var seen = known.Where(one => !one.IsActive(now)).Select(one => (one.Finding.Code, one.Finding.Path)).ToHashSet();
         var groups = FindingGroups.Of(run.Planned.Where(finding => finding.Severity >= Severity.Warning && !seen.Contains((finding.Code, finding.Path))), finding => finding, _ => 0);
-        return groups.Count == 0 ? row : row with { Warnings = groups.Sum(group => group.Count), Findings = [.. groups.Take(Maximum).Select(group => FindingRows.Of(run.Job, group))] };
+        return groups.Count == 0 ? row : row with { Warnings = groups.Sum(group => group.Count), Findings = [.. notes, .. groups.Take(Maximum).Select(group => FindingRows.Of(run.Job, group))] };
     }
 
     private static long? Number(long count) => count == 0 ? null : count;

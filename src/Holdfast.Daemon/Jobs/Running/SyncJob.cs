@@ -210,6 +210,9 @@ internal sealed class SyncJob(Func<RunRequest, RunRequest>? adjust = null) : IJo
         if (request.PlanOnly || job.IsReadOnly || request.Source?.GetCapability<IFreezingStore>() is not { } source)
             return request;
         var findings = source.Freeze(job.SourceSnapshot, IsRead);
+        // A list of which nothing can be read is not empty.
+        if (request.Source.GetCapability<IJoinedStore>() is { Available.Count: 0, Failures: [var failure, ..] })
+            throw failure;
         var hasSnapshot = SourceList.Is(job.From)
             ? job.Sources.Any(name => !findings.Any(one => one.Path == TreePath.From(name)))
             : !findings.Any(one => one.Path.IsRoot);

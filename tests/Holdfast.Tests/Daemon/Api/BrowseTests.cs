@@ -19,6 +19,22 @@ public sealed class BrowseTests
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     [Fact]
+    public async Task A_source_of_a_list_is_found_by_its_own_name()
+    {
+        await using var stage = await ApiFixture.OpenAsync(configure: config =>
+            config with { Jobs = [config.Jobs[0] with { From = SourceList.NameOf([config.Stores[0].Name]) }] });
+        await stage.WriteAsync("d/a", "text");
+        await RunAsync(stage);
+        var (client, store) = (await stage.TokenAsync(Role.Viewer), stage.Config.Stores[0].Name);
+
+        Assert.Equal(["d/a"], Paths(await GetAsync($"files/browse?store={store}&path=d")));
+        Assert.Contains($"{store}/d/a", Paths(await GetAsync($"files?store={store}")));
+        Assert.NotEmpty(Paths(await GetAsync($"files/history?store={store}&path=d/a")));
+
+        Task<JsonElement> GetAsync(string route) => client.GetFromJsonAsync<JsonElement>($"/api/v1/{route}", Cancellation);
+    }
+
+    [Fact]
     public async Task A_directory_is_read_in_pages_and_sorted()
     {
         await using var stage = await ApiFixture.OpenAsync();
