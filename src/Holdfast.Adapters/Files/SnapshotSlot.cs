@@ -35,7 +35,10 @@ internal sealed class SnapshotSlot : IDisposable
                 var number = Open(calls, folder, NameOf(index));
                 if (number == -Errno.ENOENT && taken is not null)
                     return taken;
-                using var directory = new Descriptor(calls, SystemCallException.Check(number, "openat2", TreePath.Root));
+                using var directory = new Descriptor(
+                    calls,
+                    SystemCallException.Check(number, "openat2", TreePath.Root)
+                );
                 var locked = calls.Flock(number, FlockOperations.Exclusive | FlockOperations.NonBlocking);
                 if (locked == -Errno.EAGAIN)
                     continue;

@@ -9,7 +9,13 @@ namespace Holdfast.Adapters.Stores.Joined;
 /// Several stores as one read-only tree. Each is a mount point with the name of the store, so the engine keeps their
 /// inode numbers apart and notices when one is missing. A store that fails costs only its own directory.
 /// </summary>
-internal sealed class JoinedStore : IStore, IJoinedStore, IMountStore, IMetadataStore, IFormatCheckingStore, IFreezingStore
+internal sealed class JoinedStore
+    : IStore,
+        IJoinedStore,
+        IMountStore,
+        IMetadataStore,
+        IFormatCheckingStore,
+        IFreezingStore
 {
     // The identity of each store is checked by itself, so its mount point needs none.
     private const string MountId = "store";
