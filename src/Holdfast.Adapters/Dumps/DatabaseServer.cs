@@ -31,16 +31,17 @@ public abstract class DatabaseServer : DumpSource
     /// <summary>Whether a database exists and has anything in it.</summary>
     public abstract Task<bool> HasContentAsync(string database, CancellationToken cancellation);
 
-    /// <summary>Creates a database from its dump, in place of an existing one.</summary>
-    public abstract Task LoadAsync(string database, IContentReader dump, CancellationToken cancellation);
+    /// <summary>Creates a database from its dump, in place of an existing one, and counts its rows.</summary>
+    public abstract Task LoadAsync(DumpManifest manifest, IContentReader dump, CancellationToken cancellation);
 
-    /// <summary>Creates the roles of a dump that the server lacks. Existing ones stay as they are.</summary>
+    /// <summary>Creates the roles of a dump that the server lacks. Existing ones keep their passwords.</summary>
     public abstract Task LoadRolesAsync(IContentReader dump, CancellationToken cancellation);
 
     /// <summary>Compares the numbers of rows with a manifest, and describes each difference.</summary>
-    public async Task<IReadOnlyList<string>> CompareAsync(DumpManifest manifest, CancellationToken cancellation)
+    private async Task<IReadOnlyList<string>> CompareAsync(DumpManifest manifest, CancellationToken cancellation)
     {
-        var tables = manifest.Rows.ToArray();
+        // A dump is in the encoding of its database. Names that are not UTF-8 there cannot be asked for.
+        var tables = manifest.Rows.Where(table => !table.Key.Contains('\uFFFD', StringComparison.Ordinal)).ToArray();
         var counts = await QueryAsync(
             manifest.Database,
             string.Concat(tables.Select(table => CountOf(table.Key))),
@@ -91,7 +92,26 @@ public abstract class DatabaseServer : DumpSource
                 throw new ProgramException($"unexpected answer to the list of databases: {row}");
             files[DumpManifest.FileOf(FromHex(name))] = long.Parse(size, CultureInfo.InvariantCulture);
         }
-        return files;
+        // A server that was initialized again is an empty source, like a disk that is not mounted.
+        foreach (var file in files.Keys.Where(file => file != DumpManifest.RolesFile))
+        {
+            if (await MayHaveContentAsync(DumpManifest.DatabaseOf(file), cancellation))
+                return files;
+        }
+        return new Dictionary<string, long>();
+    }
+
+    private async Task<bool> MayHaveContentAsync(string database, CancellationToken cancellation)
+    {
+        try
+        {
+            return await HasContentAsync(database, cancellation);
+        }
+        catch (ProgramException)
+        {
+            // Its dump fails in the same way, and reports that without stopping the others.
+            return true;
+        }
     }
 
     internal override Task<(StreamingProgram Program, DumpCheck Check)> StartAsync(
@@ -136,12 +156,21 @@ public abstract class DatabaseServer : DumpSource
         return output.Split('\n', StringSplitOptions.RemoveEmptyEntries);
     }
 
-    private protected async Task FeedAsync(string? database, IContentReader dump, CancellationToken cancellation)
+    /// <summary>Starts the client that executes a dump.</summary>
+    private protected virtual Task<StreamingProgram> StartLoaderAsync(CancellationToken cancellation) =>
+        StartClientAsync(null, cancellation);
+
+    /// <summary>Executes a dump, and compares the result with its manifest.</summary>
+    private protected async Task FeedAsync(DumpManifest manifest, IContentReader dump, CancellationToken cancellation)
     {
-        using var client = await StartClientAsync(database, cancellation);
+        using var client = await StartLoaderAsync(cancellation);
         // Building an index takes any time, and prints nothing.
         client.Patience = Timeout.InfiniteTimeSpan;
         await client.ExchangeAsync(CopyAsync, cancellation);
+        if (await CompareAsync(manifest, cancellation) is { Count: > 0 } differences)
+            throw new ProgramException(
+                $"it differs from its manifest after loading: {string.Join(", ", differences.Take(5))}"
+            );
 
         async Task CopyAsync(CancellationToken token)
         {

@@ -9,6 +9,11 @@ public abstract class DumpSource
     /// <exception cref="ProgramException">They cannot be found.</exception>
     internal abstract Task<IReadOnlyDictionary<string, long>> ListAsync(CancellationToken cancellation);
 
+    /// <summary>What its files are going to lack.</summary>
+    /// <exception cref="ProgramException">It cannot be found out.</exception>
+    internal virtual Task<List<DumpGap>> FindGapsAsync(CancellationToken cancellation) =>
+        Task.FromResult<List<DumpGap>>([]);
+
     /// <summary>Starts the program that prints a file.</summary>
     /// <param name="file">Its name.</param>
     /// <param name="lastSize">Its size at the last run, or the estimate.</param>
@@ -20,6 +25,12 @@ public abstract class DumpSource
         CancellationToken cancellation
     );
 }
+
+/// <summary>Something that a dump program leaves out without an error.</summary>
+/// <param name="File">The dump that lacks it.</param>
+/// <param name="Message">What it is.</param>
+/// <param name="Advice">What to do.</param>
+internal sealed record DumpGap(string File, string Message, string Advice);
 
 /// <summary>Sees all output of a program, and decides whether it is complete.</summary>
 internal abstract class DumpCheck

@@ -10,6 +10,10 @@ internal sealed class MySqlServer(ServerAccess options, string? password) : Data
     private const string Either = """p=$(command -v "$0") || p=$1; shift; exec "$p" "$@" """;
     private const string Client = """$(command -v mariadb || echo mysql) --no-defaults -uroot -S "$d/socket" """;
 
+    private const string Limit = "max_allowed_packet";
+
+    private static readonly string[] Needed = ["SELECT", "SHOW VIEW", "TRIGGER", "EVENT"];
+
     private protected override string ListQuery =>
         "select concat(hex(schema_name), ' ', (select coalesce(sum(data_length), 0) from information_schema.tables "
         + "where table_schema = schema_name)) from information_schema.schemata "
@@ -34,14 +38,58 @@ internal sealed class MySqlServer(ServerAccess options, string? password) : Data
         return (await QueryAsync(null, query, cancellation)).Length > 0;
     }
 
-    public override async Task LoadAsync(string database, IContentReader dump, CancellationToken cancellation)
+    // A value takes up to twice its size in a dump, so a server can hold rows that its limit does not let in again.
+    public override async Task LoadAsync(DumpManifest manifest, IContentReader dump, CancellationToken cancellation)
     {
-        await QueryAsync(
-            null,
-            $"drop database if exists `{database.Replace("`", "``", StringComparison.Ordinal)}`;",
-            cancellation
-        );
-        await FeedAsync(null, dump, cancellation);
+        var maySet = (await PrivilegesAsync(cancellation)).Overlaps(["SUPER", "SYSTEM_VARIABLES_ADMIN"]);
+        var limit = maySet ? (await QueryAsync(null, $"select @@global.{Limit};", cancellation))[0] : null;
+        try
+        {
+            var name = manifest.Database!.Replace("`", "``", StringComparison.Ordinal);
+            var raise = limit is null ? "" : $"set global {Limit} = {1 << 30};";
+            await QueryAsync(null, $"{raise} drop database if exists `{name}`;", cancellation);
+            await FeedAsync(manifest, dump, cancellation);
+        }
+        finally
+        {
+            if (limit is not null)
+                await QueryAsync(null, $"set global {Limit} = {limit};", CancellationToken.None);
+        }
+    }
+
+    internal override async Task<List<DumpGap>> FindGapsAsync(CancellationToken cancellation)
+    {
+        const string Own = "table_schema not in ('information_schema', 'performance_schema', 'sys', 'mysql')";
+        const string Query =
+            "select concat('float ', hex(table_schema), ' ', hex(min(concat(table_name, '.', column_name)))) "
+            + $"from information_schema.columns where data_type = 'float' and {Own} group by table_schema; "
+            + "select concat('history ', hex(table_schema), ' ', hex(min(table_name))) "
+            + $"from information_schema.tables where table_type = 'SYSTEM VERSIONED' and {Own} group by table_schema;";
+        var gaps = (await QueryAsync(null, Query, cancellation))
+            .Select(row => row.Split(' '))
+            .Select(row =>
+                row[0] == "float"
+                    ? new DumpGap(
+                        DumpManifest.FileOf(FromHex(row[1])),
+                        $"FLOAT columns such as {FromHex(row[2])} are saved with six digits",
+                        "use DOUBLE where more digits matter"
+                    )
+                    : new DumpGap(
+                        DumpManifest.FileOf(FromHex(row[1])),
+                        $"system-versioned tables such as {FromHex(row[2])} are saved without their history",
+                        "save it with a store of kind command that runs 'mariadb-dump --dump-history'"
+                    )
+            )
+            .ToList();
+        if (Needed.Except(await PrivilegesAsync(cancellation)).ToList() is { Count: > 0 } lacking)
+            gaps.Add(
+                new DumpGap(
+                    DumpManifest.RolesFile,
+                    $"the account lacks {string.Join(", ", lacking)} on *.*, and what it cannot see is not saved",
+                    $"grant it {string.Join(", ", Needed)} on *.*"
+                )
+            );
+        return gaps;
     }
 
     // The dump has a comment with each account in hexadecimal, and then its statements.
@@ -55,7 +103,7 @@ internal sealed class MySqlServer(ServerAccess options, string? password) : Data
         {
             if (line.StartsWith("--", StringComparison.Ordinal))
                 isNew = !existing.Contains(line);
-            else if (isNew && line.Length > 0)
+            else if (isNew ? line.Length > 0 : IsGrantInDatabase(line))
                 statements.Add(line);
         }
         // An account must exist before it is granted to another.
@@ -101,6 +149,24 @@ internal sealed class MySqlServer(ServerAccess options, string? password) : Data
             ["-NBr", "--binary-mode", .. database is null ? Array.Empty<string>() : [$"--database={database}"]],
             cancellation
         );
+
+    // The line with the global privileges of an account can also set its password.
+    private static bool IsGrantInDatabase(string line) =>
+        line.StartsWith("GRANT ", StringComparison.Ordinal)
+        && !line.StartsWith("GRANT PROXY ", StringComparison.Ordinal)
+        && !line.Contains(" ON *.* TO ", StringComparison.Ordinal)
+        && !line.Contains(" ON `mysql`.", StringComparison.Ordinal)
+        && !line.Contains(" ON `sys`.", StringComparison.Ordinal)
+        && !line.Contains(" ON `performance_schema`.", StringComparison.Ordinal);
+
+    // The global privileges of the account that is signed in.
+    private async Task<HashSet<string>> PrivilegesAsync(CancellationToken cancellation)
+    {
+        const string Query =
+            "select privilege_type from information_schema.user_privileges "
+            + "where replace(grantee, char(39), '') = current_user();";
+        return [.. await QueryAsync(null, Query, cancellation)];
+    }
 
     // Roles of MariaDB have no host.
     private async Task<IEnumerable<string>> AccountsAsync(CancellationToken cancellation)

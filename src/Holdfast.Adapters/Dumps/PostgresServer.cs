@@ -13,6 +13,8 @@ internal sealed partial class PostgresServer(ServerAccess options, string? passw
     // Always there, and never dumped or replaced.
     private const string Maintenance = "template1";
 
+    private static readonly string[] Psql = ["psql", "-XqAtw", "-v", "ON_ERROR_STOP=1", "-v", "VERBOSITY=terse"];
+
     private protected override string ListQuery =>
         "select encode(convert_to(datname, 'UTF8'), 'hex') || ' ' || "
         + "case when has_database_privilege(oid, 'connect') then coalesce(pg_database_size(oid), 0) else 0 end "
@@ -38,8 +40,9 @@ internal sealed partial class PostgresServer(ServerAccess options, string? passw
     }
 
     // CREATE DATABASE cannot be part of a transaction, so the former database waits under another name.
-    public override async Task LoadAsync(string database, IContentReader dump, CancellationToken cancellation)
+    public override async Task LoadAsync(DumpManifest manifest, IContentReader dump, CancellationToken cancellation)
     {
+        var database = manifest.Database!;
         var former = $"holdfast_replaced_{Options.NewId():N}";
         var exists = await ExistsAsync(database, cancellation);
         if (exists)
@@ -50,7 +53,7 @@ internal sealed partial class PostgresServer(ServerAccess options, string? passw
             );
         try
         {
-            await FeedAsync(null, dump, cancellation);
+            await FeedAsync(manifest, dump, cancellation);
         }
         catch
         {
@@ -74,6 +77,35 @@ internal sealed partial class PostgresServer(ServerAccess options, string? passw
         );
         await QueryAsync(null, $"begin;\n{string.Join('\n', lines)}\ncommit;", cancellation);
     }
+
+    internal override async Task<List<DumpGap>> FindGapsAsync(CancellationToken cancellation)
+    {
+        const string Closed =
+            "select encode(convert_to(datname, 'UTF8'), 'hex') from pg_database "
+            + "where not datallowconn and datconnlimit <> -2 and datname <> 'template0';";
+        List<DumpGap> gaps =
+        [
+            .. (await QueryAsync(null, Closed, cancellation)).Select(name => new DumpGap(
+                DumpManifest.FileOf(FromHex(name)),
+                "the database allows no connections, and is not saved",
+                "set ALLOW_CONNECTIONS true and CONNECTION LIMIT 0, which admits only superusers"
+            )),
+        ];
+        const string Tables = "select 1 from pg_class where oid >= 16384 and relkind = 'r' limit 1;";
+        if ((await QueryAsync(null, Tables, cancellation)).Length > 0)
+            gaps.Add(
+                new DumpGap(
+                    DumpManifest.FileOf(Maintenance),
+                    "the default template has tables, and is not saved",
+                    "move them to another database"
+                )
+            );
+        return gaps;
+    }
+
+    // A dump sets the options of its database before it fills it.
+    private protected override Task<StreamingProgram> StartLoaderAsync(CancellationToken cancellation) =>
+        RunAsync(Psql, null, cancellation, "-c default_transaction_read_only=off");
 
     private protected override DatabaseServer At(string directory) =>
         new PostgresServer(Options with { Host = directory, Port = 5432, User = "holdfast_drill" }, null);
@@ -101,7 +133,7 @@ internal sealed partial class PostgresServer(ServerAccess options, string? passw
     private protected override Task<StreamingProgram> StartClientAsync(
         string? database,
         CancellationToken cancellation
-    ) => RunAsync(["psql", "-XqAtw", "-v", "ON_ERROR_STOP=1", "-v", "VERBOSITY=terse"], database, cancellation);
+    ) => RunAsync(Psql, database, cancellation);
 
     private static string Quote(string name) => $"\"{name.Replace("\"", "\"\"", StringComparison.Ordinal)}\"";
 
@@ -117,7 +149,12 @@ internal sealed partial class PostgresServer(ServerAccess options, string? passw
         (await QueryAsync(null, $"select 1 from pg_database where datname = {Text(database)};", cancellation)).Length
         > 0;
 
-    private async Task<StreamingProgram> RunAsync(string[] command, string? database, CancellationToken cancellation)
+    private async Task<StreamingProgram> RunAsync(
+        string[] command,
+        string? database,
+        CancellationToken cancellation,
+        string? serverOptions = null
+    )
     {
         var user = Options.User ?? await FindVariableAsync(["POSTGRES_USER"], cancellation) ?? "postgres";
         var key = SHA256.HashData(Encoding.UTF8.GetBytes($"restrict {Options.KeySeed} {database}"));
@@ -129,6 +166,7 @@ internal sealed partial class PostgresServer(ServerAccess options, string? passw
             ("PGPASSWORD", password ?? await FindVariableAsync(["POSTGRES_PASSWORD"], cancellation)),
             ("PGDATABASE", database ?? Maintenance),
             ("PGCLIENTENCODING", command[0] == "psql" ? "UTF8" : null),
+            ("PGOPTIONS", serverOptions),
             ("KEY", Convert.ToHexString(key)),
         ];
         // On a socket the server usually admits the system's account of the same name.

@@ -37,19 +37,47 @@ internal sealed class SavedDumps(SnapshotStore past)
 
     /// <summary>Loads a dump, and compares the numbers of rows with its manifest.</summary>
     /// <exception cref="ProgramException">It was not loaded, or rows are missing.</exception>
-    public async Task LoadAsync(SavedDump dump, DatabaseServer server, CancellationToken cancellation)
+    private async Task LoadAsync(SavedDump dump, DatabaseServer server, CancellationToken cancellation)
     {
         await using var content = await past.OpenReadAsync(dump.Entry.Path, cancellation);
-        if (dump.Manifest.Database is not { } database)
-        {
+        if (dump.Manifest.Database is null)
             await server.LoadRolesAsync(content, cancellation);
-            return;
+        else
+            await server.LoadAsync(dump.Manifest, content, cancellation);
+    }
+
+    /// <summary>
+    /// Loads dumps in their order. One that fails is tried again after later ones were loaded, to which its views may
+    /// refer.
+    /// </summary>
+    /// <param name="dumps">The dumps.</param>
+    /// <param name="server">The server.</param>
+    /// <param name="loaded">Called for each one that is loaded.</param>
+    /// <param name="cancellation">Cancels the call.</param>
+    /// <returns>Those that were not loaded, with the causes.</returns>
+    public async Task<List<(SavedDump Dump, string Cause)>> LoadAllAsync(
+        IReadOnlyList<SavedDump> dumps,
+        DatabaseServer server,
+        Func<SavedDump, ValueTask> loaded,
+        CancellationToken cancellation
+    )
+    {
+        var (failed, mayRetry) = (new List<(SavedDump Dump, string Cause)>(), false);
+        foreach (var dump in dumps)
+        {
+            try
+            {
+                await LoadAsync(dump, server, cancellation);
+            }
+            catch (ProgramException e)
+            {
+                failed.Add((dump, e.Message));
+                continue;
+            }
+            mayRetry = failed.Count > 0;
+            await loaded(dump);
         }
-        await server.LoadAsync(database, content, cancellation);
-        if (await server.CompareAsync(dump.Manifest, cancellation) is { Count: > 0 } differences)
-            throw new ProgramException(
-                $"it differs from its manifest after loading: {string.Join(", ", differences.Take(5))}"
-            );
+        return mayRetry ? await LoadAllAsync(failed.ConvertAll(one => one.Dump), server, loaded, cancellation) : failed;
     }
 
     /// <summary>

@@ -72,6 +72,7 @@ public sealed class DumpTests : IDisposable
         Sql("postgres", "create role ada");
         Sql("postgres", $"create database {quoted} owner ada");
         Sql(Odd, "create table \"t x\" as select E'\\\\.\\n' v from generate_series(1, 70)");
+        Sql("postgres", $"alter database {quoted} set default_transaction_read_only = on");
         Configure($"kind: postgres, host: {server}");
 
         await CheckAsync(
@@ -92,6 +93,23 @@ public sealed class DumpTests : IDisposable
             await RunAsync(true, "restore", "joined:db", "--to", "db", "--force"),
             StringComparison.Ordinal
         );
+
+        Sql("postgres", "create database latin encoding 'LATIN1' locale 'C' template template0");
+        Sql("latin", "create table U&\"t\\00e9\" as select 1");
+        Sql("postgres", "create database closed allow_connections false");
+        await RunAsync(null, "run", "j");
+        Assert.Contains("db/closed.sql", await RunAsync(null, "findings"), StringComparison.Ordinal);
+        Assert.Contains(
+            "Loaded database 'latin'",
+            await RunAsync(true, "restore", "--backup", Place("joined"), "--to", "db", "--force"),
+            StringComparison.Ordinal
+        );
+
+        Configure($"kind: postgres, host: {server}");
+        await RunAsync(null, "run", "j");
+        foreach (var name in new[] { quoted, "latin", "closed" })
+            Sql("postgres", $"drop database {name}");
+        Assert.Contains("the source is empty", await RunAsync(false, "run", "j"), StringComparison.Ordinal);
 
         Configure($"kind: local, path: {server}", "files");
         Assert.Contains(
@@ -129,6 +147,27 @@ public sealed class DumpTests : IDisposable
         );
 
         Assert.Contains("t x", Sql("show grants for ada@localhost"), StringComparison.Ordinal);
+
+        Sql(
+            "create database a; create database b; create table b.t (x longblob, f float) with system versioning; "
+                + "insert into b.t values (repeat('x', 9000000), 1); create view a.v as select x from b.t; "
+                + "grant select on b.* to ada@localhost"
+        );
+        Configure($"kind: mysql, host: {server}/socket", "second");
+        await RunAsync(true, "run", "j");
+        var findings = await RunAsync(null, "findings");
+        Assert.Contains("FLOAT", findings, StringComparison.Ordinal);
+        Assert.Contains("history", findings, StringComparison.Ordinal);
+        Assert.DoesNotContain("lacks", findings, StringComparison.Ordinal);
+        await RunAsync(true, "run", "drill");
+        Sql("drop database a; drop database b; revoke select on b.* from ada@localhost");
+        var limit = Sql("select @@global.max_allowed_packet");
+
+        await RunAsync(true, "restore", "second:", "--to", "db", "--force");
+
+        Assert.Equal("9000000", Sql("select length(x) from a.v"));
+        Assert.Equal(limit, Sql("select @@global.max_allowed_packet"));
+        Assert.Contains("`b`.*", Sql("show grants for ada@localhost"), StringComparison.Ordinal);
     }
 
     private static string Shell(string script, params string[] arguments)

@@ -14,6 +14,7 @@ namespace Holdfast.Adapters.Stores.Dumps;
 /// </summary>
 internal sealed class DumpStore(StoreSettings settings, DumpStoreOptions options, DumpSource source) : IStore
 {
+    private const string Incomplete = "incomplete-dump";
     private const string Advice = "the last good dump is kept; correct the cause, and run the job again";
     private readonly long _opened = (options.Time.GetUtcNow() - DateTimeOffset.UnixEpoch).Ticks * 100;
 
@@ -52,6 +53,8 @@ internal sealed class DumpStore(StoreSettings settings, DumpStoreOptions options
     )
     {
         var files = await FilesAsync(cancellation);
+        if (request is { Warn: { } warn, Scope.IsAll: true })
+            await WarnAsync(warn, request.Filters, cancellation);
         var known = request.Known is null
             ? []
             : await request
@@ -112,6 +115,25 @@ internal sealed class DumpStore(StoreSettings settings, DumpStoreOptions options
         catch (ProgramException e)
         {
             throw new StoreException(Facts.Name, TreePath.Root, StoreFault.Unavailable, e.Message, e);
+        }
+    }
+
+    private async Task WarnAsync(Action<Finding> warn, FilterSet filters, CancellationToken cancellation)
+    {
+        try
+        {
+            foreach (var gaps in (await source.FindGapsAsync(cancellation)).GroupBy(gap => TreePath.From(gap.File)))
+            {
+                var message = string.Join("; ", gaps.Select(gap => gap.Message));
+                var advice = string.Join("; ", gaps.Select(gap => gap.Advice));
+                if (filters.DecideFromRoot(gaps.Key, false).Included)
+                    warn(new Finding(Incomplete, Severity.Warning, gaps.Key, message, advice));
+            }
+        }
+        catch (ProgramException e)
+        {
+            var message = $"what the dumps leave out is not known: {e.Message}";
+            warn(new Finding(Incomplete, Severity.Warning, TreePath.Root, message, "check the account's privileges"));
         }
     }
 

@@ -2,6 +2,7 @@ using Holdfast.Adapters;
 using Holdfast.Adapters.Programs;
 using Holdfast.Contracts;
 using Holdfast.Daemon.Restoring;
+using Holdfast.Engine.Model;
 using Holdfast.Formatting;
 
 namespace Holdfast.Daemon.Api.Commands;
@@ -21,6 +22,8 @@ internal static class LoadHandler
             throw new UsageException(
                 $"restore: name the dumps in a backup, as in: holdfast restore disk:NAME --to {target}"
             );
+        if (call.Has("everything"))
+            throw new UsageException("restore: a server gets the dumps of one snapshot; name an earlier one with --at");
         await using var store = await services.Stores.OpenAsync(target, null, writable: false, cancellation);
         var server =
             StoreCatalog.ServerOf(store)
@@ -44,11 +47,14 @@ internal static class LoadHandler
         );
         var saved = new SavedDumps(past);
         var found = await saved.FindAsync(request.Path, cancellation);
+        // A job with several sources has the dumps in a directory named after the server.
+        if (found.Count == 0 && request.Path.IsRoot)
+            found = await saved.FindAsync(TreePath.From(target), cancellation);
         if (found.Count == 0)
             throw new RestoreException(
                 $"{holder}:{request.Path}: no dump found; 'holdfast ls' lists what the backup has"
             );
-        var (dumps, exit) = (new List<SavedDump>(), ExitCode.Done);
+        var dumps = new List<SavedDump>();
         try
         {
             foreach (var entry in SavedDumps.InOrder(found, server))
@@ -72,28 +78,26 @@ internal static class LoadHandler
 
         async Task<ExitCode> LoadAsync(CancellationToken token)
         {
-            foreach (var dump in dumps)
+            if (call.Has("dry-run"))
             {
-                var (_, name, rows) = dump.Manifest;
-                var what = name is null
-                    ? "the missing roles"
-                    : $"database '{name}' ({HumanFormat.Of(rows.Count, "table")}, {HumanFormat.Of(rows.Values.Sum(), "row")})";
-                try
-                {
-                    if (!call.Has("dry-run"))
-                        await saved.LoadAsync(dump, server, token);
-                    await call.Sink.OutputAsync(
-                        $"{(call.Has("dry-run") ? "Would load" : "Loaded")} {what} into {target}",
-                        token
-                    );
-                }
-                catch (ProgramException e)
-                {
-                    await call.Sink.ErrorAsync($"{target}: could not load {what}: {e.Message}", token);
-                    exit = ExitCode.Failed;
-                }
+                foreach (var dump in dumps)
+                    await call.Sink.OutputAsync($"Would load {Describe(dump)} into {target}", token);
+                return ExitCode.Done;
             }
-            return exit;
+            var failed = await saved.LoadAllAsync(
+                dumps,
+                server,
+                dump => call.Sink.OutputAsync($"Loaded {Describe(dump)} into {target}", token),
+                token
+            );
+            foreach (var (dump, cause) in failed)
+                await call.Sink.ErrorAsync($"{target}: could not load {Describe(dump)}: {cause}", token);
+            return failed.Count == 0 ? ExitCode.Done : ExitCode.Failed;
         }
     }
+
+    private static string Describe(SavedDump dump) =>
+        dump.Manifest is { Database: { } name, Rows: var rows }
+            ? $"database '{name}' ({HumanFormat.Of(rows.Count, "table")}, {HumanFormat.Of(rows.Values.Sum(), "row")})"
+            : "the missing roles";
 }

@@ -47,16 +47,12 @@ internal static class DumpDrill
 
             async Task LoadAllAsync(DatabaseServer scratch)
             {
+                var intact = new List<SavedDump>();
                 foreach (var entry in SavedDumps.InOrder(dumps, scratch))
                 {
                     try
                     {
-                        await saved.LoadAsync(
-                            await saved.CheckAsync(entry, scratch, cancellation),
-                            scratch,
-                            cancellation
-                        );
-                        Add(entry, null);
+                        intact.Add(await saved.CheckAsync(entry, scratch, cancellation));
                     }
                     catch (Exception e)
                         when (e is ProgramException or StoreException { Fault: not StoreFault.Unavailable })
@@ -64,9 +60,17 @@ internal static class DumpDrill
                         Add(entry, $"the dump could not be loaded: {e.Message}");
                     }
                 }
+                foreach (var (dump, cause) in await saved.LoadAllAsync(intact, scratch, Loaded, cancellation))
+                    Add(dump.Entry, $"the dump could not be loaded: {cause}");
             }
         }
         return outcomes;
+
+        ValueTask Loaded(SavedDump dump)
+        {
+            Add(dump.Entry, null);
+            return ValueTask.CompletedTask;
+        }
 
         void Add(Entry dump, string? problem)
         {
