@@ -124,7 +124,7 @@ internal sealed class HoldfastProcess : IAsyncDisposable
             UnavailableStores = unavailableStores,
             Requests = requests,
             Runner = new JobRunner(config, telling, stores, requests, ids, live, time, options),
-            CopyChecks = new CopyChecks(config, telling, stores, CreateRunner, time),
+            CopyChecks = new CopyChecks(config, telling, stores, CreateRunner, time) { Failed = place => parts.Copies?.Doubt(place) },
             CreateRunner = CreateRunner,
             OpenRegistry = writes ? registry.OpenAsync : null,
             Registry = registry,

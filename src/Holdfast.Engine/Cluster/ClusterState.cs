@@ -183,6 +183,9 @@ public sealed record TreeCopy(string Node, string Store, bool IsCurrent, long Fi
 {
     /// <summary>Whether it had all files of the tree at some time.</summary>
     public bool WasComplete { get; init; }
+
+    /// <summary>Whether its holder finds it gone or cannot read it.</summary>
+    public bool IsUnreadable { get; init; }
 }
 
 /// <summary>A file of which fewer copies exist than asked for. After its node vanished without a copy, it is lost.</summary>

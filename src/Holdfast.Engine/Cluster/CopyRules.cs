@@ -73,6 +73,7 @@ public static class CopyRules
                 copy.Node, copy.Store, copy.Session is not null && copy.Session == tree.Session && copy.Generation >= tree.Generation, copy.Files, copy.Bytes, now - copy.Age, copy.Missing)
             {
                 WasComplete = copy.Missing == 0 && (copy.Session is not null || IsUncompared(copy)),
+                IsUnreadable = IsUnreadable(copy),
             })],
             Next = [.. copies.Where(copy => copy is { Session: null, Rule: not null, Surplus: null } && !tree.IsForgotten).Select(copy => (copy.Node, copy.Store))],
         };
@@ -196,6 +197,9 @@ public static class CopyRules
     // It was complete once. What its holder knew of it then is more than coordinators may know of the tree.
     private static bool IsUncompared(KnownCopy copy) => copy is { Session: null, Generation: > 0 };
 
+    // Its holder reports the root as missing, or more files than can be named.
+    private static bool IsUnreadable(KnownCopy copy) => copy is { Session: null, Missing: > 0 };
+
     private static string? Stale(KnownCopy copy)
     {
         if (!copy.Holder!.IsConfirmed) return "was not confirmed since coordinators changed or their clocks jumped; try again in a minute";
@@ -218,6 +222,9 @@ public static class CopyRules
     private static string Explain(KnownTree tree, IReadOnlyList<KnownCopy> copies, int needed)
     {
         var end = KeepsFiles(tree) ? "its node no longer shares it" : "its node is gone";
+        if (copies.FirstOrDefault(IsUnreadable) is { Holder: { } holder })
+            return holder.Store.IsPresent ? $"the copy in {holder} is gone, incomplete or cannot be read"
+                : $"{holder} is not connected; if its disk was replaced, run on that node: holdfast stores forget {holder.Store.Name}";
         if (ExplainAbsence(copies) is { } absence) return absence;
         if (copies.FirstOrDefault(copy => copy.Missing > 0) is { } lacking) return $"{HumanFormat.Of(lacking.Missing, "file")} could not be copied to {lacking.Holder?.ToString() ?? lacking.Store}";
         if (copies.All(copy => copy.Session is null) && !tree.IsThere) return $"{end}, and there was no complete copy";

@@ -8,7 +8,7 @@ namespace Holdfast.Engine.Running;
 /// <summary>Compares a store with what is recorded of it, without its source: by size, time and kind, as every run does.</summary>
 public static class RecordComparison
 {
-    /// <summary>Returns the names that a job copied and that are no longer there as they were. Names that were deleted from the source since do not count.</summary>
+    /// <summary>Returns the names that a job copied and that are no longer there as they were, or were found damaged. Names that were deleted from the source since do not count.</summary>
     /// <param name="baselines">What is recorded.</param>
     /// <param name="job">The job that copied.</param>
     /// <param name="store">Where it copied to.</param>
@@ -24,7 +24,10 @@ public static class RecordComparison
         while (!scan.IsAtEnd)
         {
             var step = differ.Next(scan.Baseline, null, scan.Destination);
-            if (step.Change is { Baseline.GoneAt: 0, DestinationState: SideState.Removed or SideState.Content } change) missing.Add(change.Path);
+            if (step.Change is { Baseline: { GoneAt: 0, Kind: not EntryKind.Special } row } change
+                && (row.IsDamaged || change.DestinationState is SideState.Removed or SideState.Content)
+                && (row.Kind != EntryKind.Symlink || store.Facts.Fidelity.Symlinks))
+                missing.Add(change.Path);
             await scan.AdvanceAsync(step.TakesBaseline, false, step.TakesDestination, step.Change is null, cancellation);
         }
         return counts.IsComplete ? missing : throw new StoreException(store.Facts.Name, TreePath.Root, StoreFault.Denied, "some of its files or directories cannot be examined");

@@ -61,7 +61,8 @@ internal static class CopyAssigner
             var needed = content.RuleFor(row)?.Copies ?? 0;
             var covered = CopyRules.Covered(row.Tree, tree.Copies, needed);
             if (named.Contains(row.Id) && covered >= 0) await ForgetAsync(session, row, covered);
-            var isAtRisk = problem || covered < row.Tree.Unnamed;
+            var isAtRisk = problem || covered < row.Tree.Unnamed
+                || CopyRules.Covered(row.Tree, tree.Copies.Where(copy => copy.Missing == 0), needed) < 0;
             if (isAtRisk == row.Tree.Since is null) await session.ExecuteAsync("UPDATE trees SET clock_since = $2 WHERE id = $1", row.Id, isAtRisk ? clock : (DateTimeOffset?)null);
             // The node no longer shares the tree, or an administrator gave it up, and there are no copies: its record is not needed.
             if (tree.Copies.Count == 0 && (row.Tree.IsForgotten || !row.Tree.IsShared && row.Tree.Silence < Patience.Present))

@@ -19,10 +19,20 @@ internal static class StoresHandler
         if (call.Request.Args[0] == "test") return await TestAsync(call, name, cancellation);
         if (call.Request.Args[0] == "release") return await ReleaseAsync(call, name, cancellation);
         if (call.Request.Args[0] == "take-over") return await TakeOverAsync(call, name, cancellation);
-        var known = call.Has("dry-run") || (isMerged ? await MigrateHandler.ForgetAsync(call.Services.Config.StateDirectory, name, cancellation) : await call.Services.State.Stores.ForgetAsync(name, cancellation));
+        var known = call.Has("dry-run") || (isMerged ? await MigrateHandler.ForgetAsync(call.Services.Config.StateDirectory, name, cancellation) : await ForgetAsync(call, name, cancellation));
         if (known && !call.Has("dry-run")) call.Services.Log.Info("stores", "store identity reset", ("store", name));
         await call.Sink.OutputAsync(call.Has("dry-run") ? $"Would accept {name} as a new store at the next run" : known ? $"The next run accepts {name} as a new store" : $"Nothing to do: no run has used {name} yet", cancellation);
         return ExitCode.Done;
+    }
+
+    // Copies of other nodes' data are stores of their own, named after the one that holds them.
+    private static async Task<bool> ForgetAsync(CommandCall call, string name, CancellationToken cancellation)
+    {
+        var (stores, wasKnown) = (call.Services.State.Stores, false);
+        var names = (await stores.ListAsync(cancellation)).Select(store => store.Name);
+        foreach (var one in names.Where(one => one.StartsWith($"{name}/", StringComparison.Ordinal)).Append(name))
+            wasKnown |= await stores.ForgetAsync(one, cancellation);
+        return wasKnown;
     }
 
     private static async Task<ExitCode> TakeOverAsync(CommandCall call, string name, CancellationToken cancellation)

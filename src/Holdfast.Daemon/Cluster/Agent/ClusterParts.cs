@@ -1,4 +1,5 @@
 using System.Security.Cryptography;
+using Holdfast.Daemon.Cluster.Copying;
 using Holdfast.Daemon.Cluster.Identity;
 using Holdfast.Daemon.Configuration;
 using Holdfast.Daemon.Jobs.Running;
@@ -33,6 +34,9 @@ internal sealed class ClusterParts(string stateDirectory, bool isDaemon)
 
     /// <summary>The connections with other nodes; null while there are none.</summary>
     public IPeerNetwork? Network => _connection?.Network;
+
+    /// <summary>The copies that this node keeps current; null while it takes no part in a cluster.</summary>
+    public TreeCopies? Copies { get; set; }
 
     /// <summary>Connects this node with the coordinators.</summary>
     public void Connect(ClusterIdentity identity, IPeerNetwork network) =>

@@ -149,6 +149,8 @@ internal sealed class ClusterReader(string stateDirectory, Func<CancellationToke
         if (tree.IsForgotten) return "removing";
         if (tree.Rule is null) return "not_replicated";
         if (tree is { FilesAtRisk: 0, IsUnknown: false }) return "safe";
+        // Its store may only be away, so nothing is known to be lost.
+        if (tree.Holders.Any(copy => copy.IsUnreadable)) return "at_risk";
         var (now, isSilent) = (time.GetUtcNow(), IsSilent(node, reader));
         // Rented machines vanish every day, with what they wrote in their last moments.
         if (VanishedAt(tree, node, reader) is { } end && tree.Holders.Count(copy => copy.WasComplete) is > 0 and var copies

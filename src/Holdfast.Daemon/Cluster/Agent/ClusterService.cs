@@ -69,6 +69,8 @@ internal sealed class ClusterService
         var coordinator = identity.Role == NodeRole.Coordinator ? CoordinatorOf(identity) : null;
         var copies = new TreeCopies(Config.StateDirectory, Time);
         var runs = new CopyRuns(Config, Stores, CreateRunner);
+        var inspector = new CopyInspector(Config, State, runs, copies, Time);
+        Parts.Copies = copies;
         var isEphemeral = identity.Role == NodeRole.Ephemeral;
         var shares = Config.Stores.Where(store => store.Share is not null)
             .Select(store => Watch(store, isEphemeral, Stores))
@@ -84,7 +86,7 @@ internal sealed class ClusterService
             Time = Time,
             Log = Log,
         });
-        var trees = new NodeTrees(identity.Id, shares, copies, runs, State.Baselines, Time, hosts);
+        var trees = new NodeTrees(identity.Id, shares, copies, runs, State.Baselines, Time, hosts) { Inspector = inspector };
         PeerNetwork? network = null;
         IReadOnlyList<SetDelivery> Deliveries() => agent?.View?.Deliveries ?? identity.View?.Deliveries ?? [];
         var slots = new CopySlots(ParallelCopies, Time);
@@ -109,11 +111,12 @@ internal sealed class ClusterService
         await using var peers = network = await PeerNetwork.StartAsync(identity, new PeerNetworkOptions { Config = Config.Cluster, Trees = served, Coordinator = coordinator, Log = Log, Time = Time, Random = Random }, cancellation);
         Parts.Connect(identity, network);
         var room = new VersionRoom(State, copies, runs, Log);
-        var stores = new StoreReports(Config, Stores, copies, room, Time, hosts);
+        var stores = new StoreReports(Config, Stores, inspector, room, Time, hosts);
         var copying = new CopyServices
         {
             Runs = runs,
             Copies = copies,
+            Inspector = inspector,
             Room = room,
             Baselines = State.Baselines,
             Slots = slots,

@@ -9,7 +9,7 @@ using Holdfast.Engine.Model;
 namespace Holdfast.Daemon.Cluster.Agent;
 
 /// <summary>Looks every 15 seconds at the stores of this node that can hold copies.</summary>
-internal sealed class StoreReports(HoldfastConfig config, StoreOpener stores, TreeCopies copies, VersionRoom versions, TimeProvider time, HostShares? hosts = null)
+internal sealed class StoreReports(HoldfastConfig config, StoreOpener stores, CopyInspector inspector, VersionRoom versions, TimeProvider time, HostShares? hosts = null)
 {
     private static readonly TimeSpan Every = TimeSpan.FromSeconds(15);
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
@@ -52,17 +52,6 @@ internal sealed class StoreReports(HoldfastConfig config, StoreOpener stores, Tr
 
     private static StoreReport Absent(StoreConfig store) => new() { Name = store.Name, Place = "", MaxFull = store.MaxFull, TargetFull = store.TargetFull, MinFree = store.MinFree, IsPresent = false };
 
-    // The directory of a disk that is not connected may be there, and is empty.
-    private async Task<bool> HasCopiesAsync(StoreConfig store, IStore opened, CancellationToken cancellation)
-    {
-        var held = copies.All.Where(copy => copy.Store == store.Name && copy.Drop is null).ToArray();
-        foreach (var copy in held)
-        {
-            if (await opened.StatAsync(TreePath.From(copy.Directory), cancellation) is not null) return true;
-        }
-        return held.Length == 0;
-    }
-
     // Earlier versions make way for new data, so what they take counts as free where room is short.
     private async ValueTask<long> FreeAsync(StoreConfig store, Capacity room, CancellationToken cancellation)
     {
@@ -76,7 +65,7 @@ internal sealed class StoreReports(HoldfastConfig config, StoreOpener stores, Tr
         try
         {
             await using var opened = await stores.OpenAsync(store.Name, null, writable: true, cancellation);
-            if (store.Removable && !await HasCopiesAsync(store, opened, cancellation)) return report with { IsPresent = false };
+            if (!await inspector.IsPresentAsync(opened, cancellation)) return report with { IsPresent = false };
             var room = opened.GetCapability<ICapacityStore>() is { } measurable ? await measurable.CapacityAsync(cancellation) : null;
             return report with { Place = opened.Facts.FileSystemId, Machine = hosts is null ? store.Network?.Machine : hosts.MachineOf(store.Network?.Machine), Total = room?.TotalBytes, Free = room is null ? null : await FreeAsync(store, room, cancellation), IsPresent = true };
         }

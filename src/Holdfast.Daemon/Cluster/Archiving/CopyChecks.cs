@@ -35,6 +35,9 @@ internal sealed class CopyChecks(
 {
     private const string Records = "records";
 
+    /// <summary>Told the name of each place whose check did not succeed.</summary>
+    public Action<string>? Failed { get; init; }
+
     /// <summary>All copies and archives in configured stores.</summary>
     /// <exception cref="JobException">A list cannot be read.</exception>
     public IReadOnlyList<NestedCopy> List() =>
@@ -146,7 +149,7 @@ internal sealed class CopyChecks(
         var opener = stores.For(own);
         if (!await MayHaveRecordsAsync(opener, copy, cancellation))
             return null;
-        return (
+        var run = (
             await create(own, opener, null)
                 .RunAsync(
                     check with
@@ -160,6 +163,9 @@ internal sealed class CopyChecks(
                     cancellation
                 )
         )[0];
+        if (run.State != RunState.Succeeded)
+            Failed?.Invoke(copy.Place.Name);
+        return run;
     }
 
     // After the state was lost, only the catalog has them.

@@ -67,6 +67,11 @@ internal sealed class CopyRuns(HoldfastConfig config, StoreOpener stores, Create
         return stores.For(config with { Stores = [store], Jobs = [] }).OpenAsync(store.Name, null, writable, cancellation);
     }
 
+    /// <summary>Opens the store that holds a copy, for reading.</summary>
+    /// <exception cref="StoreException">It is not there.</exception>
+    public ValueTask<IStore> OpenOuterAsync(HeldCopy copy, CancellationToken cancellation) =>
+        stores.OpenAsync(copy.Store, null, writable: false, cancellation);
+
     /// <summary>Creates the directory of a copy, unless it is there.</summary>
     /// <returns>The copy, with what is known of its place.</returns>
     /// <exception cref="StoreException">The store is not there, or has no room.</exception>

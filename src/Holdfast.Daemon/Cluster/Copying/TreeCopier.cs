@@ -2,7 +2,6 @@ using Holdfast.Daemon.Jobs.Logging;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Cluster;
 using Holdfast.Engine.Model;
-using Holdfast.Engine.Running;
 
 namespace Holdfast.Daemon.Cluster.Copying;
 
@@ -14,6 +13,9 @@ internal sealed record CopyServices
 
     /// <summary>The copies that this node holds.</summary>
     public required TreeCopies Copies { get; init; }
+
+    /// <summary>Checks them.</summary>
+    public required CopyInspector Inspector { get; init; }
 
     /// <summary>Makes room for new data.</summary>
     public required VersionRoom Room { get; init; }
@@ -47,7 +49,7 @@ internal sealed record CopyServices
 }
 
 /// <summary>Keeps one copy current for as long as the registry assigns it to this node.</summary>
-internal sealed class TreeCopier(Assignment assignment, CopyServices services)
+internal sealed partial class TreeCopier(Assignment assignment, CopyServices services)
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
     // Another copy is asked while the origin cannot be, which is tried again soon.
@@ -74,6 +76,7 @@ internal sealed class TreeCopier(Assignment assignment, CopyServices services)
     {
         using var either = CancellationTokenSource.CreateLinkedTokenSource(retired, cancellation);
         var failures = 0L;
+        var checking = CheckRepeatedlyAsync(either.Token);
         try
         {
             await PeriodicTask.RunAsync(services.Time, async () =>
@@ -84,28 +87,30 @@ internal sealed class TreeCopier(Assignment assignment, CopyServices services)
             }, either.Token);
         }
         catch (OperationCanceledException) when (either.IsCancellationRequested) { /* as asked */ }
+        finally
+        {
+            await either.CancelAsync();
+            await checking;
+        }
     }
 
     // Tries one source after the other. The error of the last one is reported.
     private async Task<bool> TryAsync(CancellationToken waiting, CancellationToken cancellation)
     {
-        var (problem, isReached) = ((string?)null, false);
+        var (problem, hasOrigin) = ((string?)null, false);
         foreach (var node in _assignment.From)
         {
             try
             {
                 problem = await CopyAsync(node, waiting, cancellation);
-                isReached = true;
+                hasOrigin = node == _tree.Node && problem is null;
                 break;
             }
             catch (Exception e) when (!IsAsked(e, waiting)) { problem = e.Message; }
         }
-        // The tree may be gone for good: then the copy is all there is, and it must count again after this process was started.
-        if (!isReached && _copy is { Position: not null, Drop: null } copy && !services.Copies.IsConfirmed(copy))
-        {
-            try { await CompareWithRecordsAsync(copy, waiting); }
-            catch (Exception e) when (!IsAsked(e, waiting)) { problem = e.Message; }
-        }
+        try { if (!hasOrigin) await RepairAsync(waiting); }
+        catch (Exception e) when (!IsAsked(e, waiting)) { problem = e.Message; }
+
         try { await RewriteIfGoneAsync(waiting); }
         catch (Exception e) when (!IsAsked(e, waiting)) { problem = e.Message; }
         if (problem is not null && problem != _lastProblem) services.Log.Warn("cluster", "could not copy a tree; trying again", ("share", _tree.Share), ("node", NameOf(_tree.Node)), ("error", problem));
@@ -117,8 +122,9 @@ internal sealed class TreeCopier(Assignment assignment, CopyServices services)
     // People turn to a copy when its origin is gone, perhaps with other programs than Holdfast.
     private async Task RewriteIfGoneAsync(CancellationToken cancellation)
     {
-        if (_pace is not { IsRewriteDue: true } || _copy is not { Position: not null, Drop: null } copy) return;
+        if (_pace is not { IsRewriteDue: true } || _copy is not { Position: not null, Drop: null, IsUnreadable: false } copy) return;
         using var slot = await services.FirstSlots.EnterAsync(Urgency(), cancellation);
+        using var turn = await _turn.EnterAsync(0, cancellation);
         await services.Runs.RewriteDeltasAsync(copy, cancellation);
         _pace.Rewritten();
     }
@@ -126,44 +132,43 @@ internal sealed class TreeCopier(Assignment assignment, CopyServices services)
     // Whatever else goes wrong with one tree is tried again: it must not end the copying of all others.
     private static bool IsAsked(Exception exception, CancellationToken waiting) => exception is OperationCanceledException && waiting.IsCancellationRequested;
 
-    /// <summary>Confirms the copy without its tree: whether everything is still there that was copied.</summary>
-    private async Task CompareWithRecordsAsync(HeldCopy copy, CancellationToken cancellation)
-    {
-        using var slot = await services.Slots.EnterAsync(Urgency(), cancellation);
-        await using var store = await services.Runs.OpenAsync(copy, cancellation);
-        var missing = await RecordComparison.FindMissingAsync(services.Baselines, copy.Rule, store, cancellation);
-        var known = copy.Missing.Select(path => TreePath.FromBytes(path)).ToHashSet();
-        _copy = copy with { Missing = [.. copy.Missing, .. missing.Where(path => !known.Contains(path)).Select(path => path.Bytes.ToArray())] };
-        services.Copies.Save(_copy);
-        services.Changed();
-    }
-
     /// <summary>Waits for changes at one node and copies them.</summary>
     /// <returns>Why not everything is copied; null when it is.</returns>
     private async Task<string?> CopyAsync(string node, CancellationToken waiting, CancellationToken cancellation)
     {
-        var changes = await services.Network.ChangesAsync(node, _tree, _copy?.Position, PatienceFor(node == _tree.Node), waiting);
+        var changes = await services.Network.ChangesAsync(node, _tree, Position, PatienceFor(node == _tree.Node), waiting);
         var isOrigin = node == _tree.Node && !changes.IsOfCopy;
-        if (!isOrigin && _copy is { Position: { } position } known && Includes(position, changes.Position)) return Confirm(known);
+        if (!isOrigin && Position is { } position && HasNoUseFor(position, changes.Position)) return null;
         if (ScopeOf(changes.Scope).Items is { Count: 0 })
         {
             if (isOrigin) _pace?.OriginAnswered();
-            return Confirm(_deletions.IsDue ? _copy = await _deletions.LookAsync(_copy!, cancellation) : _copy!);
+            if (!_deletions.IsDue) return null;
+            using var idle = await _turn.EnterAsync(0, waiting);
+            services.Copies.Note(_copy = await _deletions.LookAsync(_copy!, cancellation));
+            return null;
         }
-        if (_pace is not null) await _pace.WaitAsync(Rule is { Copies: > 1 }, () => Urgency() == CopySlots.Leaving, waiting);
+        if (_pace is not null)
+            await _pace.WaitAsync(Rule is { Copies: > 1 }, () => Urgency() == CopySlots.Leaving || _isGone, waiting);
 
-        using var first = _copy?.Position is null && Urgency() != CopySlots.Leaving ? await services.FirstSlots.EnterAsync(Urgency(), waiting) : null;
+        using var first = Position is null && Urgency() != CopySlots.Leaving ? await services.FirstSlots.EnterAsync(Urgency(), waiting) : null;
+        using var turn = await _turn.EnterAsync(0, waiting);
         using var slot = await services.Slots.EnterAsync(Urgency(), waiting);
         // That may have taken long: more has changed, or the tree is no longer shared, which is no failed run.
-        changes = await services.Network.ChangesAsync(node, _tree, _copy?.Position, TimeSpan.Zero, waiting);
+        changes = await services.Network.ChangesAsync(node, _tree, Position, TimeSpan.Zero, waiting);
         if (isOrigin && changes.IsOfCopy) return "its node has just stopped sharing it";
+        if (!isOrigin && Position is { } now && HasNoUseFor(now, changes.Position)) return null;
         var scope = ScopeOf(changes.Scope);
         var (opened, basis) = ((IStore?)null, (IStore?)null);
         try
         {
             // That a host is asleep or lacks the directory is reported once by the job that asks for copies, and not as a failed run of each holder.
-            opened = await OpenTreeAsync(_copy, waiting);
+            opened = await OpenTreeAsync(_isGone ? null : _copy, waiting);
             return await UpdateAsync(node, changes, isOrigin, scope, Open, waiting, cancellation);
+        }
+        catch (StoreException e) when (_copy is { } copy && e.Store == copy.Place.Name)
+        {
+            services.Copies.Doubt(copy.Place.Name);
+            throw;
         }
         finally
         {
@@ -177,7 +182,7 @@ internal sealed class TreeCopier(Assignment assignment, CopyServices services)
         {
             // Comparing blocks reads the whole file, which a server would have to send.
             var local = _pace is null ? null : services.Copies.All.FirstOrDefault(other => other.Tree == _tree
-                && other is { Position: not null, Drop: null } && !services.Runs.IsOnServer(other.Store));
+                && other is { Position: not null, Drop: null, IsUnreadable: false } && !services.Runs.IsOnServer(other.Store));
             try { basis ??= local is null ? null : await services.Runs.OpenAsync(local, token); }
             catch (StoreException) { /* that disk is away, and the copy itself serves */ }
             if (copy is not null) basis ??= await services.Runs.OpenAsync(copy, token);
@@ -187,7 +192,7 @@ internal sealed class TreeCopier(Assignment assignment, CopyServices services)
 
     private async Task<string?> UpdateAsync(string node, TreeChanges changes, bool isOrigin, Scope scope, Func<HeldCopy, CancellationToken, ValueTask<IStore>> open, CancellationToken waiting, CancellationToken cancellation)
     {
-        var copy = _copy ?? await BeginAsync(cancellation);
+        var copy = _copy is null || _isGone ? await BeginAsync(cancellation) : _copy;
         var source = $"{_tree.Share}@{NameOf(_tree.Node)}";
         var isFirst = copy.Session is null;
         if (isFirst) cancellation = waiting;
@@ -198,6 +203,7 @@ internal sealed class TreeCopier(Assignment assignment, CopyServices services)
         copy = copy with { HasMore = true, Content = CopyContent.Add(copy.Content ?? "", changes.Position.Session, changes.Position.Generation, isOrigin), Bytes = bytes };
         services.Copies.Note(_copy = copy);
         var run = await RunAsync(scope);
+        if (run.State == RunState.Failed) services.Copies.Doubt(copy.Place.Name);
         if (run.State is not (RunState.Succeeded or RunState.Partial)) return run.Message ?? $"run {run.Id} ended as {run.State.ToString().ToLowerInvariant()}";
         _pace?.Updated(hasReplaced: run.Tally.Replaces > 0);
         if (scope.IsAll) _compared = services.Time.GetTimestamp();
@@ -211,9 +217,13 @@ internal sealed class TreeCopier(Assignment assignment, CopyServices services)
             Bytes = scope.IsAll ? await services.Runs.MeasureAsync(copy, cancellation) : copy.Bytes + run.Tally.BytesDone,
             Files = scope.IsAll ? run.Tally.Entries : copy.Files + run.Tally.Creates,
             Missing = [.. run.Missed?.Select(path => path.Bytes.ToArray()) ?? []],
+            Lost = [],
+            IsUnreadable = copy.IsUnreadable && !scope.IsAll,
         };
         if (!isFirst) _copy = await _deletions.LookAsync(_copy, cancellation);
-        services.Copies.Save(_copy);
+        // An update of some files is no evidence of the others.
+        if (scope.IsAll) Confirm(_copy);
+        else services.Copies.Note(_copy);
         if (isFirst) services.Completed();
         services.Changed();
         return run.State == RunState.Partial ? run.Message ?? "some files could not be copied" : null;
@@ -225,32 +235,33 @@ internal sealed class TreeCopier(Assignment assignment, CopyServices services)
     // Files that failed are tried again without waiting for a change.
     private TimeSpan PatienceFor(bool isOrigin)
     {
-        if (_copy is not { Position: not null, Missing.Count: 0 }) return TimeSpan.Zero;
+        if (_copy is not { Position: not null, Missing.Count: 0, Lost.Count: 0 }) return TimeSpan.Zero;
         return isOrigin ? Patience : Detour;
     }
 
-    private static bool Includes(TreePosition copy, TreePosition other) => other.Session == copy.Session && other.Generation <= copy.Generation;
+    // An update from a damaged copy would record the files that it has lost as deleted.
+    private static bool HasNoUseFor(TreePosition copy, TreePosition other) =>
+        other.Session.EndsWith(HeldCopy.Damaged, StringComparison.Ordinal)
+        || (other.Session == copy.Session && other.Generation <= copy.Generation);
 
     // What changed and what is missing; everything once an hour.
     private Scope ScopeOf(Scope changed)
     {
         var isDue = _compared == 0 || services.Time.GetElapsedTime(_compared) > Rescan;
-        if (isDue || changed.Items is not { } items) return Scope.All;
+        if (isDue || _isGone || changed.Items is not { } items) return Scope.All;
         var missing = _copy?.Missing.Select(path => new ScopeItem(TreePath.FromBytes(path), true)) ?? [];
-        return Scope.Of(items.Concat(missing));
-    }
-
-    private string? Confirm(HeldCopy copy)
-    {
-        services.Copies.Save(copy);
-        return null;
+        var lost = _copy?.Lost.Select(path => new ScopeItem(path, false)) ?? [];
+        return Scope.Of(items.Concat(missing).Concat(lost));
     }
 
     private async Task<HeldCopy> BeginAsync(CancellationToken cancellation)
     {
         var node = services.View()?.Nodes.FirstOrDefault(one => one.Id == _tree.Node);
         var copy = new HeldCopy { Node = _tree.Node, Share = _tree.Share, Store = _assignment.Store, Rule = _assignment.Rule, Directory = CopyRuns.DirectoryOf(node, _tree), Content = "" };
+        copy = _copy is null ? copy : copy with { Directory = _copy.Directory };
+        await services.Inspector.ReleaseAsync(copy, cancellation);
         copy = await services.Runs.PrepareAsync(copy, cancellation);
+        _isGone = false;
         services.Copies.Save(copy);
         return _copy = copy;
     }

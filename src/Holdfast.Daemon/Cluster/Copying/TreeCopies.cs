@@ -10,6 +10,9 @@ namespace Holdfast.Daemon.Cluster.Copying;
 /// <summary>A copy of another node's tree that this node holds.</summary>
 internal sealed record HeldCopy
 {
+    /// <summary>Ends the session under which a copy is served that has lost files.</summary>
+    public const string Damaged = "-damaged";
+
     /// <summary>Id of the tree's node.</summary>
     public required string Node { get; init; }
 
@@ -51,6 +54,14 @@ internal sealed record HeldCopy
 
     /// <summary>Files that could not be copied: paths in base 64.</summary>
     public IReadOnlyList<byte[]> Missing { get; init => field = value ?? []; } = [];
+
+    /// <summary>Names that it had, and that the last check found missing or damaged. Each start checks again.</summary>
+    [JsonIgnore]
+    public IReadOnlyList<TreePath> Lost { get; init => field = value ?? []; } = [];
+
+    /// <summary>Whether the last check found it gone as a whole, or could not read it.</summary>
+    [JsonIgnore]
+    public bool IsUnreadable { get; init; }
 
     /// <summary>What was deleted in the tree, if it was much; null otherwise.</summary>
     public TreeDeletion? Deletion { get; init; }
@@ -99,6 +110,9 @@ internal sealed class TreeCopies
 {
     private const int LocalVersion = 1;
     private const int Version = 2;
+
+    // More than the registry names: the copy then counts as incomplete.
+    private const int MaxLost = 1_001;
     private const long SavedEvery = 1L << 30;
     private const UnixFileMode OwnerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite;
     private readonly string _file;
@@ -106,6 +120,7 @@ internal sealed class TreeCopies
     private readonly Lock _gate = new();
     private readonly Dictionary<(TreeId Tree, string Store), (HeldCopy Copy, long Confirmed)> _copies = [];
     private readonly Dictionary<(TreeId Tree, string Store), (RunProgress Progress, long Before)> _growing = [];
+    private readonly HashSet<string> _doubted = new(StringComparer.Ordinal);
 
     /// <summary>Reads the list.</summary>
     /// <exception cref="IOException">It cannot be read, or was written by a newer version.</exception>
@@ -149,13 +164,25 @@ internal sealed class TreeCopies
         lock (_gate) return _copies.TryGetValue((copy.Tree, copy.Store), out var found) && found.Confirmed != 0;
     }
 
+    /// <summary>Asks for a check of a copy, by the name of its place, because reading it has failed.</summary>
+    public void Doubt(string place)
+    {
+        lock (_gate) _doubted.Add(place);
+    }
+
+    /// <summary>Whether a check was asked for since the last call.</summary>
+    public bool TakeDoubt(HeldCopy copy)
+    {
+        lock (_gate) return _doubted.Remove(copy.Place.Name);
+    }
+
     /// <summary>Lets reports tell how much of a copy that is not complete yet was written: as much less room is left for the rest.</summary>
     public void Follow(HeldCopy copy, RunProgress progress)
     {
         lock (_gate) _growing[(copy.Tree, copy.Store)] = (progress, copy.Bytes);
     }
 
-    /// <summary>Saves what a copy has now; it counts as confirmed at this moment.</summary>
+    /// <summary>Saves what a copy has now, after all its files were looked at. That confirms it.</summary>
     public void Save(HeldCopy copy)
     {
         lock (_gate)
@@ -188,7 +215,7 @@ internal sealed class TreeCopies
         }
     }
 
-    /// <summary>What the registry is to know. Copies that were not confirmed since the start, or are being dropped, do not count as complete.</summary>
+    /// <summary>What the registry is to know. Copies that were not confirmed lately, cannot be read or are being dropped do not count.</summary>
     public IReadOnlyList<CopyReport> Report()
     {
         lock (_gate)
@@ -198,19 +225,23 @@ internal sealed class TreeCopies
             {
                 Tree = one.Copy.Tree,
                 Store = one.Copy.Store,
-                Session = one.Confirmed == 0 || one.Copy.Drop is not null ? null : one.Copy.Session,
+                Session = one.Confirmed == 0 || one.Copy.Drop is not null || IsRefuted(one) ? null : one.Copy.Session,
                 HasMore = one.Copy.HasMore,
                 Generation = one.Copy.Generation,
                 Files = one.Copy.Files,
                 Bytes = one.Copy.Bytes,
                 // Of a copy that was never complete there is nothing to confirm.
                 Age = one.Copy is { Session: null, Drop: null } ? TimeSpan.Zero : one.Confirmed == 0 ? TimeSpan.MaxValue : _time.GetElapsedTime(one.Confirmed),
-                Missing = [.. one.Copy.Missing.Select(path => TreePath.FromBytes(path))],
+                Missing = IsRefuted(one) ? [TreePath.Root]
+                    : [.. one.Copy.Missing.Select(path => TreePath.FromBytes(path)).Union(one.Copy.Lost.Take(MaxLost))],
                 Deleted = one.Copy.Deletion?.Deleted,
                 Content = one.Copy.Content,
             })];
         }
     }
+
+    private bool IsRefuted((HeldCopy Copy, long Confirmed) one) => one.Copy is { Session: not null, Drop: null }
+        && (one.Copy.IsUnreadable || (one.Confirmed != 0 && _time.GetElapsedTime(one.Confirmed) > Patience.Lost));
 
     // Now and then it is saved: after a restart a large copy that was begun would seem to need all its room once more, and another store would get it.
     private void Grow()

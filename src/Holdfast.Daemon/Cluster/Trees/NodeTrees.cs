@@ -17,6 +17,9 @@ internal sealed class NodeTrees(string node, IReadOnlyList<ShareWatch> shares, T
 {
     private const string Incomplete = "-incomplete";
 
+    /// <summary>Checks copies before others read them; null to serve them unchecked.</summary>
+    public CopyInspector? Inspector { get; init; }
+
     /// <summary>Its shares of now: those of other hosts come and go.</summary>
     public IReadOnlyList<ShareWatch> Shares => hosts is null ? shares : [.. shares, .. hosts.Shares];
 
@@ -32,7 +35,7 @@ internal sealed class NodeTrees(string node, IReadOnlyList<ShareWatch> shares, T
         if (InheritedTree.Parse(tree) is { } inherited) return FindLastState(inherited) is { } open ? new StaticTree(open) : null;
         // Of a host that it no longer reads, this node may have the only copy.
         if (tree.Node == node && Shared.FirstOrDefault(shared => shared.Name == tree.Share) is { } own) return own;
-        return FindCopy(tree) is { } held ? new HeldTree(held, copies, runs, time) : null;
+        return FindCopy(tree) is { } held ? new HeldTree(held, copies, runs, Inspector, time) : null;
     }
 
     /// <summary>Opens a tree as the best copy of this node last saw it; null without a copy.</summary>
@@ -44,16 +47,32 @@ internal sealed class NodeTrees(string node, IReadOnlyList<ShareWatch> shares, T
         return new LastState(await runs.OpenAsync(copy, cancellation), baselines, pair);
     };
 
-    private HeldCopy? FindCopy(TreeId tree) => copies.All.Where(copy => copy.Tree == tree && copy is { Position: not null, Drop: null })
-        .MaxBy(copy => (copy.Missing.Count == 0, copy.Generation, !copy.IsInOtherStore));
+    private HeldCopy? FindCopy(TreeId tree) => copies.All.Where(copy => copy.Tree == tree && copy is { Position: not null, Drop: null, IsUnreadable: false })
+        .MaxBy(copy => (IsWhole(copy), copy.Generation, !copy.IsInOtherStore));
+
+    private static bool IsWhole(HeldCopy copy) => copy is { Missing.Count: 0, Lost.Count: 0 };
 
     /// <summary>A copy of another node's tree.</summary>
-    private sealed class HeldTree(HeldCopy copy, TreeCopies copies, CopyRuns runs, TimeProvider time) : ISharedTree
+    private sealed class HeldTree(HeldCopy copy, TreeCopies copies, CopyRuns runs, CopyInspector? inspector, TimeProvider time) : ISharedTree
     {
-        public ValueTask<IStore> OpenAsync(CancellationToken cancellation) => runs.OpenAsync(copy, cancellation);
+        // The reader would take what is left of a damaged copy for the whole tree.
+        public async ValueTask<IStore> OpenAsync(CancellationToken cancellation)
+        {
+            var lost = inspector is null ? [] : await inspector.FindLostAsync(copy, cancellation);
+            if (lost is null || lost.Except(copy.Lost).Any())
+            {
+                copies.Doubt(copy.Place.Name);
+                throw new StoreException(copy.Place.Name, TreePath.Root, StoreFault.Unavailable, "files of this copy are missing or being replaced");
+            }
+
+            var (store, hidden) = (await runs.OpenAsync(copy, cancellation), lost.ToHashSet());
+            return hidden.Count == 0 ? store
+                : new TreeStore(store, new SharePart(1, 1), FilterSet.Empty) { Selects = path => !hidden.Contains(path) };
+        }
 
         // What is copied from a copy that lacks files must not pass for the whole tree.
-        private static TreePosition PositionOf(HeldCopy copy) => copy.Missing.Count == 0 ? copy.Position! : copy.Position! with { Session = copy.Session + Incomplete };
+        private static TreePosition PositionOf(HeldCopy copy) => IsWhole(copy) ? copy.Position!
+            : copy.Position! with { Session = copy.Session + (copy.Lost.Count > 0 ? HeldCopy.Damaged : Incomplete) };
 
         public async ValueTask<TreeChanges> ChangesAsync(TreePosition? after, TimeSpan patience, CancellationToken cancellation)
         {

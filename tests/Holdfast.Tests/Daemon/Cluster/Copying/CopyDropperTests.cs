@@ -219,6 +219,7 @@ public sealed class CopyDropperTests : IAsyncDisposable
             Node = "me",
             Copies = new CopyServices
             {
+                Inspector = new CopyInspector(_config, _state, runs, copies, _time),
                 Runs = runs,
                 Copies = copies,
                 Room = new VersionRoom(_state, copies, runs, log),

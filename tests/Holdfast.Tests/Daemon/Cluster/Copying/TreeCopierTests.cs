@@ -28,9 +28,7 @@ public sealed class TreeCopierTests : CopyFixture
         Assert.Empty(Copies.All);
 
         network.IsThere = true;
-        await Time.TimersChanged.UntilAsync(() => Time.NextDue is not null, "the copier to wait");
-        Time.Advance(TimeSpan.FromSeconds(20));
-        await lines.Changed.UntilAsync(() => lines.Count == 2, "the tree to be copied");
+        await AdvanceUntilAsync(() => lines.Count == 2, "the tree to be copied");
         Assert.Equal(RunState.Succeeded, Assert.Single(await State.Runs.ListAsync(null, 10, Cancellation)).State);
         Assert.True(File.Exists(In("copies/n1/games/one")));
         await end.CancelAsync();
@@ -74,7 +72,7 @@ public sealed class TreeCopierTests : CopyFixture
         var waiting = Copy("n2");
         await File.WriteAllTextAsync(In("games/two"), "two", Cancellation);
         network.Generation++;
-        Time.Advance(TimeSpan.FromSeconds(1));
+        await AdvanceUntilAsync(() => Copies.Report().Any(copy => copy.Generation == 2), "the next change");
 
         await changed.UntilAsync(() => File.Exists(In("copies/n1/games/two")), "the update");
         Assert.False(Directory.Exists(In("copies/n2")));
@@ -84,10 +82,61 @@ public sealed class TreeCopierTests : CopyFixture
         await Assert.ThrowsAsync<ObjectDisposedException>(() => network.Basis!.StatAsync(TreePath.From("one"), Cancellation).AsTask());
     }
 
+    [Theory]
+    [InlineData("", true)]
+    [InlineData("", false)]
+    [InlineData("/below", true)]
+    [InlineData("/below", false)]
+    public async Task What_is_gone_from_a_copy_stops_counting_and_is_copied_again(string removed, bool hasOrigin)
+    {
+        Directory.CreateDirectory(In("games/below"));
+        await File.WriteAllTextAsync(In("games/below/one"), "one", Cancellation);
+        var network = new Network(In("games")) { IsThere = true, Waits = false };
+        using var end = CancellationTokenSource.CreateLinkedTokenSource(Cancellation);
+        var assignment = new Assignment(new TreeId("n1", "games"), "copies", "keep", ["n1"]);
+        var copier = new TreeCopier(assignment, Services(network, new Lines()));
+        var copying = copier.RunAsync(CancellationToken.None, end.Token);
+        bool Counts() => Copies.Report() is [{ Session: not null, Missing.Count: 0 }];
+        await AdvanceUntilAsync(Counts, "the first copy");
+
+        copier.Update(assignment with { From = [] });
+        network.IsThere = false;
+        Directory.Delete(In($"copies/n1/games{removed}"), recursive: true);
+        await AdvanceUntilAsync(() => Copies.Report() is [{ Missing.Count: > 0 }], "the loss to be reported");
+
+        network.IsThere = true;
+        copier.Update(assignment with { From = [hasOrigin ? "n1" : "holder"] });
+        await AdvanceUntilAsync(() => Counts() && File.Exists(In("copies/n1/games/below/one")), "the repair");
+        Assert.Equal("one", await File.ReadAllTextAsync(In("copies/n1/games/below/one"), Cancellation));
+        await end.CancelAsync();
+        await copying;
+    }
+
+    [Fact]
+    public async Task A_copy_that_is_not_checked_stops_counting()
+    {
+        Copies.Save(await CopyAsync("games") with { Session = "s" });
+        Assert.Equal("s", Assert.Single(Copies.Report()).Session);
+        Time.Advance(Patience.Lost + TimeSpan.FromSeconds(1));
+        Assert.Null(Assert.Single(Copies.Report()).Session);
+    }
+
+    private async Task AdvanceUntilAsync(Func<bool> condition, string what) =>
+        await Eventually.PollAsync(
+            () =>
+            {
+                Time.Advance(TimeSpan.FromSeconds(20));
+                return Task.FromResult(condition());
+            },
+            isTrue => isTrue,
+            _ => what,
+            TimeSpan.FromMinutes(2));
+
     private CopyServices Services(IPeerNetwork network, ILogSink sink) => new()
     {
         Runs = Runs,
         Copies = Copies,
+        Inspector = new CopyInspector(Config, State, Runs, Copies, Time),
         Room = new VersionRoom(State, Copies, Runs, Log.Silent),
         Baselines = State.Baselines,
         Slots = new CopySlots(1),
@@ -120,6 +169,9 @@ public sealed class TreeCopierTests : CopyFixture
     {
         public bool IsThere { get; set; }
 
+        /// <summary>Whether it answers only when something has changed.</summary>
+        public bool Waits { get; init; } = true;
+
         public long Generation { get; set; } = 1;
 
         public Faults Faults { get; } = new();
@@ -136,6 +188,7 @@ public sealed class TreeCopierTests : CopyFixture
 
         public async ValueTask<TreeChanges> ChangesAsync(string node, TreeId tree, TreePosition? after, TimeSpan patience, CancellationToken cancellation)
         {
+            if (after?.Generation == Generation && !Waits) return new TreeChanges(after, Scope.Of([]));
             if (after?.Generation == Generation) await Task.Delay(Timeout.Infinite, cancellation);
             return new TreeChanges(new TreePosition("session", Generation), Scope.All);
         }

@@ -1,0 +1,100 @@
+using Holdfast.Daemon.Configuration;
+using Holdfast.Engine.Abstractions;
+using Holdfast.Engine.Guarding;
+using Holdfast.Engine.Model;
+using Holdfast.Engine.Running;
+
+namespace Holdfast.Daemon.Cluster.Copying;
+
+/// <summary>Finds out what is left of the copies that this node holds.</summary>
+internal sealed class CopyInspector(
+    HoldfastConfig config,
+    IStateDb state,
+    CopyRuns runs,
+    TreeCopies copies,
+    TimeProvider time
+)
+{
+    /// <summary>Compares a copy with its records.</summary>
+    /// <returns>The names that are missing or damaged; null if the copy is gone as a whole.</returns>
+    /// <exception cref="StoreException">It cannot be read, or its store is not there.</exception>
+    public async Task<IReadOnlyList<TreePath>?> FindLostAsync(HeldCopy copy, CancellationToken cancellation)
+    {
+        try
+        {
+            await using var store = await runs.OpenAsync(copy, cancellation);
+            if (!StoreGuard.IsBare(store.Facts))
+                return await CompareAsync(copy, store, cancellation);
+        }
+        catch (StoreException)
+        {
+            if (await HasDirectoryAsync(copy, cancellation))
+                throw;
+            return null;
+        }
+
+        await HasDirectoryAsync(copy, cancellation);
+        return null;
+    }
+
+    /// <summary>Whether an open store is the one that got the copies, and no mount point without its disk.</summary>
+    public async Task<bool> IsPresentAsync(IStore store, CancellationToken cancellation)
+    {
+        var held = copies.All.Where(copy => copy.Store == store.Facts.Name && copy.Drop is null).ToArray();
+        foreach (var copy in held)
+        {
+            if (await store.StatAsync(TreePath.From(copy.Directory), cancellation) is not null)
+                return true;
+        }
+
+        var names = held.Select(CopyRuns.NameOf).ToHashSet(StringComparer.Ordinal);
+        var known = await state.Stores.ListAsync(cancellation);
+        var expected = known.Where(one => !one.IsForgotten && names.Contains(one.Name)).ToArray();
+        // The id of a server is the same with and without its drive.
+        return expected.Length == 0
+            || (!IsRemovable(store.Facts.Name) && expected.Any(one => one.FileSystemId == store.Facts.FileSystemId));
+    }
+
+    public bool IsRemovable(string store) => config.FindStore(store) is { Removable: true };
+
+    /// <summary>Allows a new copy to take the place of one that is gone.</summary>
+    /// <exception cref="StoreException">Its store is not there.</exception>
+    public async Task ReleaseAsync(HeldCopy copy, CancellationToken cancellation)
+    {
+        await HasDirectoryAsync(copy, cancellation);
+        await state.Stores.ForgetAsync(CopyRuns.NameOf(copy), cancellation);
+    }
+
+    private async Task<IReadOnlyList<TreePath>?> CompareAsync(
+        HeldCopy copy,
+        IStore store,
+        CancellationToken cancellation
+    )
+    {
+        // The position of the copy says nothing about another disk, even one that had a copy earlier.
+        var pairs = await state.Baselines.PairsAsync(copy.Rule, cancellation);
+        var last = pairs.LastOrDefault(one => one.Store == CopyRuns.NameOf(copy)).Pair;
+        if (last is not null && last.DestinationUuid != store.Facts.Uuid)
+            return null;
+        // A state that was recovered from a backup is older than the copy.
+        if (!copies.IsConfirmed(copy))
+            await new CatalogKeeper(state, time).ReadAllAsync(store, cancellation);
+        return await RecordComparison.FindMissingAsync(state.Baselines, copy.Rule, store, cancellation);
+    }
+
+    // Throws if the store is not there.
+    private async Task<bool> HasDirectoryAsync(HeldCopy copy, CancellationToken cancellation)
+    {
+        await using var store = await runs.OpenOuterAsync(copy, cancellation);
+        if (await store.StatAsync(TreePath.From(copy.Directory), cancellation) is not null)
+            return true;
+        if (await IsPresentAsync(store, cancellation))
+            return false;
+        throw new StoreException(
+            copy.Store,
+            TreePath.Root,
+            StoreFault.Unavailable,
+            $"it has none of its copies: is its disk mounted? If it was replaced, run: holdfast stores forget {copy.Store}"
+        );
+    }
+}
