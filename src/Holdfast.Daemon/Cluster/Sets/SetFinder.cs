@@ -84,7 +84,9 @@ internal sealed class SetFinder(string self, OpenPeerTree open, Random random)
 
     private async ValueTask<IStore> CombineAsync(SetDelivery delivery, IStore? basis, CancellationToken cancellation)
     {
-        var set = new CombinedSet(delivery.Share, delivery.Set!);
+        // A receiver gives up after an error of its own store, which is often named like the share.
+        var name = new SetName(delivery.Share, delivery.Set!.Id).ToString();
+        var set = new CombinedSet(name, delivery.Set);
         try
         {
             if (basis is not null)
@@ -117,7 +119,7 @@ internal sealed class SetFinder(string self, OpenPeerTree open, Random random)
             return set.IsComplete
                 ? set
                 : throw new StoreException(
-                    delivery.Share,
+                    name,
                     TreePath.Root,
                     StoreFault.Unavailable,
                     $"{set.Missing.FirstOrDefault()?.Path ?? "its list of files"} was found on no node: {cause}"

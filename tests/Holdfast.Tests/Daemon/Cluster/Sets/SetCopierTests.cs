@@ -134,6 +134,20 @@ public sealed class SetCopierTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task Unreachable_exporters_are_no_error_of_a_store_that_is_named_like_their_share()
+    {
+        Write("a", "0");
+        var delivery = await DeliveryAsync();
+        delivery = delivery with { Set = delivery.Set! with { IsCombined = true }, Places = [new("a", "a", "all")] };
+        var unreachable = new StoreException("a", TreePath.Root, StoreFault.Unavailable, "no route");
+        var route = Assert.Single(new SetFinder("me", (_, _, _, _) => throw unreachable, new Random(1)).RoutesTo(delivery));
+
+        var error = await Assert.ThrowsAsync<StoreException>(async () => await route.Open(null, Cancellation));
+
+        Assert.NotEqual(delivery.Share, error.Store);
+    }
+
+    [Fact]
     public async Task Only_a_few_earlier_sets_stay()
     {
         foreach (var number in Enumerable.Range(1, 7))
