@@ -90,6 +90,8 @@ internal sealed class SharedDatabase : IRegistryDatabase
             {
                 await using var connection = await Source.OpenConnectionAsync(cancellation);
                 if (Volatile.Read(ref _ready) is var ready && (ready == 0 || _time.GetElapsedTime(ready) >= LookEvery)) await PrepareAsync(connection, cancellation);
+                // Another call has found the pooler meanwhile, where a prepared name may be that of another statement.
+                if (isDirect && _isPooled) continue;
                 return await work(connection);
             }
             catch (Exception e) when (isDirect && IsOfPooler(e))
