@@ -45,6 +45,18 @@ public sealed class SeveralSourcesTests : IDisposable
         Assert.Equal(["d/f=of a-b"], _backup.Tree("a-b"));
     }
 
+    [Fact]
+    public async Task Only_a_whole_source_is_restored_without_a_directory_around_it()
+    {
+        await _backup.DayAsync();
+
+        var (code, told) = await _backup.TryAsync("restore", "one:a-b/d/.", "--to", _backup.Place("new"));
+
+        Assert.NotEqual(ExitCode.Done, code);
+        Assert.Contains("only a whole source", told, StringComparison.Ordinal);
+        Assert.Empty(_backup.Tree("new"));
+    }
+
     [Theory]
     [InlineData("missing")]
     [InlineData("empty")]

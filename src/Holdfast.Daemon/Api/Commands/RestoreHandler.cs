@@ -43,10 +43,16 @@ internal static class RestoreHandler
     }
 
     // One of several sources, by its own name or as DIRECTORY/. of a copy.
-    private static async Task<bool> IsContentOfSourceAsync(CommandCall call, RestoreRequest request, CancellationToken cancellation) =>
-        request is { Path.Depth: 1, Store: { } store } && call.Option("to") is not null
-        && (SourceList.Is(store) || (call.Request.Args is [var text, ..] && text.EndsWith("/.", StringComparison.Ordinal)
-            && (await call.Services.State.Versions.CopiesAsync(store, cancellation)).Any(copy => SourceList.Is(copy.Source))));
+    private static async Task<bool> IsContentOfSourceAsync(CommandCall call, RestoreRequest request, CancellationToken cancellation)
+    {
+        if (request is not { Path.IsRoot: false, Store: { } store } || call.Option("to") is null) return false;
+        if (SourceList.Is(store)) return request.Path.Depth == 1;
+        if (call.Request.Args is not [var text, ..] || !text.EndsWith("/.", StringComparison.Ordinal)) return false;
+        var copies = await call.Services.State.Versions.CopiesAsync(store, cancellation);
+        if (!copies.Any(copy => SourceList.Is(copy.Source))) return false;
+        return request.Path.Depth == 1 ? true : throw new UsageException(
+            $"restore: only a whole source can end in '/.'; restore {request.Path} to the directory above its place");
+    }
 
     /// <summary>Restores from the trash of the store itself.</summary>
     public static async Task<ExitCode> FromTrashAsync(CommandCall call, RestoreRequest request, CancellationToken cancellation)
