@@ -71,7 +71,7 @@ public sealed partial class DocumentTests
     [GeneratedRegex(@"^docs/decisions/(\d{4})-[a-z0-9-]+\.md$")]
     private static partial Regex Decision();
 
-    private static bool IsKnown(string path) => Places.Any(place => path == place || path.StartsWith(place + "/", StringComparison.Ordinal)) || Patterns.Any(pattern => path.StartsWith(pattern, StringComparison.Ordinal)) || path == "/tmp";
+    private static bool IsKnown(string path) => path == "/etc" || Places.Any(place => path == place || path.StartsWith(place + "/", StringComparison.Ordinal)) || Patterns.Any(pattern => path.StartsWith(pattern, StringComparison.Ordinal)) || path == "/tmp";
 
     private static IEnumerable<string> Files() => Directory.EnumerateFiles(SourceModel.Root, "*.md")
         .Concat(Directory.EnumerateFiles(Path.Combine(SourceModel.Root, "docs"), "*", SearchOption.AllDirectories))
