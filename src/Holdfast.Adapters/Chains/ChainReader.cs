@@ -11,6 +11,11 @@ internal abstract class ChainReader(Entry entry, IContentReader whole) : Content
     private readonly BlockReader _whole = new(whole);
     private long _position;
 
+    /// <summary>What is lost, if the reader salvages; null otherwise.</summary>
+    protected DamagedRanges? Damage { get; private set; }
+
+    public override void Salvage(DamagedRanges damage) => whole.Salvage(Damage = damage);
+
     public override async ValueTask<ContentBlock> ReadAsync(Memory<byte> buffer, CancellationToken cancellation)
     {
         var content = buffer[..(int)Math.Min(buffer.Length, Entry.Size - _position)];
@@ -22,7 +27,7 @@ internal abstract class ChainReader(Entry entry, IContentReader whole) : Content
         Apply(content.Span, _position, read);
         _position += content.Length;
         // A caller that knows the size does not read beyond the last byte.
-        if (_position == Entry.Size)
+        if (_position == Entry.Size && Damage is null)
             Verify();
         return new ContentBlock(content.Length, 0);
     }

@@ -58,6 +58,28 @@ internal sealed class ChunkCipher : IDisposable
         }
     }
 
+    /// <summary>Decrypts the next chunk, also of a content that was cut off after it.</summary>
+    /// <returns>False if it is damaged; <paramref name="plain"/> has zeros then.</returns>
+    public bool TryOpen(ReadOnlySpan<byte> from, bool isLast, Span<byte> plain)
+    {
+        var number = _next;
+        try
+        {
+            Open(from, isLast, plain);
+            return true;
+        }
+        catch (EncryptionException) when (isLast)
+        {
+            _next = number;
+            return TryOpen(from, isLast: false, plain);
+        }
+        catch (EncryptionException)
+        {
+            plain.Clear();
+            return false;
+        }
+    }
+
     /// <inheritdoc/>
     public void Dispose() => _gcm.Dispose();
 

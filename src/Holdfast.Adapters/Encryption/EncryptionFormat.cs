@@ -72,6 +72,28 @@ public static class EncryptionFormat
         throw new EncryptionException($"it is encrypted with key {Convert.ToHexStringLower(mark)}, and the configured keys are {string.Join(", ", keys.Select(key => key.Id))}");
     }
 
+    /// <summary>
+    /// The headers that a damaged one may have been: with the start of each key, and then also with any one byte of the
+    /// salt changed. The first chunk tells which is right.
+    /// </summary>
+    internal static IEnumerable<(EncryptionKey Key, byte[] Header)> Repairs(
+        byte[] damaged, IReadOnlyList<EncryptionKey> keys)
+    {
+        foreach (var key in keys)
+        {
+            var header = new byte[HeaderSize];
+            WriteHeader(header, key, salt => SaltOf(damaged).CopyTo(salt));
+            yield return (key, header);
+        }
+        if (keys.FirstOrDefault(key => key.Id == KeyIdOf(damaged)) is not { } named) yield break;
+        for (var i = 0; i < SaltSize * byte.MaxValue; i++)
+        {
+            byte[] header = [.. damaged];
+            header[HeaderSize - SaltSize + (i % SaltSize)] ^= (byte)((i / SaltSize) + 1);
+            yield return (named, header);
+        }
+    }
+
     /// <summary>The salt of a header.</summary>
     internal static ReadOnlySpan<byte> SaltOf(ReadOnlySpan<byte> header) => header.Slice(8 + EncryptionKey.IdSize, SaltSize);
 }

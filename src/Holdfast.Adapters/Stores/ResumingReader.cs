@@ -25,6 +25,7 @@ internal abstract class ResumingReader(
     private const int Attempts = 8;
     private long _offset;
     private int _attempts;
+    private bool _skipsHash;
 
     protected string Store => store;
 
@@ -75,6 +76,8 @@ internal abstract class ResumingReader(
         return default;
     }
 
+    public override void Salvage(DamagedRanges damage) => _skipsHash = true;
+
     public override async ValueTask DisposeAsync()
     {
         if (Ahead is not null)
@@ -99,7 +102,7 @@ internal abstract class ResumingReader(
     {
         (_offset, _attempts) = (_offset + read.Length, 0);
         Hash(read.Span);
-        if (_offset == size)
+        if (_offset == size && !_skipsHash)
             await VerifyAsync(cancellation);
         await bandwidth.TakeAsync(read.Length, cancellation);
         return new ContentBlock(read.Length, 0);

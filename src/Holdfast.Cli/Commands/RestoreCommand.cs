@@ -24,12 +24,16 @@ internal static class RestoreCommand
         };
         var exact = new Option<bool>("--exact") { Description = "Overwrite what differs from the snapshot, and remove what it does not have (both moved to trash)." };
         var everything = new Option<bool>("--everything") { Description = "With --backup: restore all files that it has, also deleted ones, instead of its last snapshot." };
+        var salvage = new Option<bool>("--salvage")
+        {
+            Description = "Restore what can be read of files without an intact copy, as NAME.damaged.",
+        };
         var verbose = new Option<bool>("--verbose", "-v") { Description = "List every file, not only those that need attention." };
         var numeric = new Option<bool>("--numeric-owners") { Description = "Keep the recorded numbers of owners and groups, instead of matching their names." };
         var retrieve = new Option<string?>("--retrieve") { Description = "Request files that are in an archive storage class, at this speed: bulk, standard or expedited. Repeat the command when they are available.", HelpName = "TIER" };
         var days = new Option<string?>("--retrieve-days") { Description = "Days for which retrieved files stay available (default: 7).", HelpName = "DAYS" };
         var dryRun = GlobalOptions.DryRun();
-        var command = new Command("restore", "Restore files to where they were, or to another place.") { run, at, from, to, force, update, exact, everything, numeric, verbose, retrieve, days, dryRun };
+        var command = new Command("restore", "Restore files to where they were, or to another place.") { run, at, from, to, force, update, exact, everything, salvage, numeric, verbose, retrieve, days, dryRun };
         path.AddTo(command);
         command.SetAction((parse, cancellation) =>
         {
@@ -38,7 +42,7 @@ internal static class RestoreCommand
             if (path.IsBackup(parse) && parse.GetValue(to) is null)
                 throw new CommandException(ExitCode.Usage, "restore: --backup requires a directory to restore to, such as: --to ./back");
             var isBrief = !parse.GetValue(verbose) && !parse.GetValue(dryRun) && !parse.GetValue(globals.Json);
-            var request = RequestForms.Request(CommandNames.Restore).With(parse, exact, everything).With("brief", isBrief).With(parse, numeric, update)
+            var request = RequestForms.Request(CommandNames.Restore).With(parse, exact, everything).With("brief", isBrief).With(parse, numeric, update, salvage)
                 .With("run", id).With("at", PastTime.ParseMoment("--at", parse.GetValue(at), globals.Context.Time)).With(parse, from).With("to", Place(parse.GetValue(to), globals.Context)).With(parse, force, retrieve, days, dryRun);
             return path.SendAsync(globals, parse, request, new LineView(globals.Screen(parse)), cancellation);
         });

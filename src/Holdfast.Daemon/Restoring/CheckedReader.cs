@@ -15,6 +15,7 @@ internal sealed class CheckedReader(IContentReader inner, ContentHash recorded, 
     private const int BufferSize = 256 << 10;
     private readonly ContentHasher _hasher = new(recorded.Kind);
     private long _left = inner.Entry.IsSizeUnknown ? long.MaxValue : inner.Entry.Size;
+    private bool _isSalvaging;
 
     public Entry Entry => inner.Entry;
 
@@ -39,7 +40,13 @@ internal sealed class CheckedReader(IContentReader inner, ContentHash recorded, 
         _left -= block.Length + block.Hole;
         if (_left > 0 && !block.IsEnd) return block;
         ReadHash = _hasher.Finish();
-        return !ReadHash.Equals(recorded) && differs() is { } error ? throw error : block;
+        return !ReadHash.Equals(recorded) && !_isSalvaging && differs() is { } error ? throw error : block;
+    }
+
+    public void Salvage(DamagedRanges damage)
+    {
+        _isSalvaging = true;
+        inner.Salvage(damage);
     }
 
     public ValueTask<Entry> StatAsync(CancellationToken cancellation) => inner.StatAsync(cancellation);

@@ -105,6 +105,13 @@ internal sealed class RestoreElsewhere(IStateDb state, IStateDb record, Func<str
         if (to.GetCapability<IPrivilegeStore>() is { } local)
             local.AllowMounts(await past.WithoutEntriesAsync(local.ListMounts(), cancellation));
         if (BeforeChanges is not null) await BeforeChanges(cancellation);
+        if (request.IsSalvage)
+        {
+            var view = await SalvagedView.OpenAsync(past, to, cancellation);
+            var scope = top.IsRoot ? Scope.All : Scope.Of([.. Around(top).Items!, .. view.Names]);
+            var copied = await CopyAsync(request, view, to, before, scope, planOnly, begun, cancellation);
+            return copied with { Left = [.. copied.Left, .. view.Findings(copied.Failed)] };
+        }
         var older = request.Updates
             ? await OlderFiles.FindAsync(state, past, saved.Tree, to, Around(top), cancellation) : null;
         var extra = new ExtraEntries(request, top, saved.Tree, selections, backup?.Inode ?? 0) { Older = older };

@@ -120,6 +120,12 @@ public sealed record RestoreRequest
     /// <summary>Whether files count as failed that are recorded, but that others deleted in the store: another copy may have them.</summary>
     public bool ExpectsAll { get; init; }
 
+    /// <summary>Whether what is left of files without an intact copy is restored in the end, under other names.</summary>
+    public bool MaySalvage { get; init; }
+
+    /// <summary>Whether this is that last step, for the files of <see cref="Only"/>.</summary>
+    internal bool IsSalvage { get; init; }
+
     /// <summary>Whether files are left out that were archived from the store.</summary>
     public bool OmitsArchived { get; init; }
 

@@ -329,6 +329,8 @@ internal sealed class RestoredView(SnapshotStore past, RestoreRequest request)
 
         public IContentReader Origin => content.Origin;
 
+        public void Salvage(DamagedRanges damage) => content.Salvage(damage);
+
         public async ValueTask<ContentBlock> ReadAsync(Memory<byte> buffer, CancellationToken cancellation)
         {
             try

@@ -17,6 +17,9 @@ public abstract class ContentReader(Entry entry) : IContentReader
     public virtual ValueTask<Entry> StatAsync(CancellationToken cancellation) => ValueTask.FromResult(entry);
 
     /// <inheritdoc/>
+    public virtual void Salvage(DamagedRanges damage) { }
+
+    /// <inheritdoc/>
     public virtual ValueTask DisposeAsync() => ValueTask.CompletedTask;
 }
 
@@ -40,6 +43,9 @@ public abstract class ReaderWrapper(IContentReader inner, bool ownsInner) : ICon
 
     /// <inheritdoc/>
     public virtual ValueTask<Entry> StatAsync(CancellationToken cancellation) => inner.StatAsync(cancellation);
+
+    /// <inheritdoc/>
+    public void Salvage(DamagedRanges damage) => inner.Salvage(damage);
 
     /// <inheritdoc/>
     public virtual ValueTask DisposeAsync() => ownsInner ? inner.DisposeAsync() : ValueTask.CompletedTask;

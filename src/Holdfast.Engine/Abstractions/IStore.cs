@@ -141,6 +141,13 @@ public interface IContentReader : IAsyncDisposable
 
     /// <summary>The reader whose content this one passes on unchanged, up to the size in <see cref="Entry"/>; itself if it changes the content.</summary>
     IContentReader Origin => this;
+
+    /// <summary>
+    /// Makes the reader go on after damage, if it can: it returns zeros for what is lost, and compares no hashes.
+    /// Called before the first read.
+    /// </summary>
+    /// <param name="damage">Takes what is lost.</param>
+    void Salvage(DamagedRanges damage) { }
 }
 
 /// <summary>Can also read any part of a file.</summary>

@@ -20,6 +20,8 @@ internal sealed class DecryptingReader : IContentReader
     private readonly byte[] _plain;
     private readonly int _room;
     private ChunkCipher? _cipher;
+    private DamagedRanges? _damage;
+    private long _hole;
     private ReadOnlyMemory<byte> _due;
     private int _from;
     private int _to;
@@ -68,6 +70,13 @@ internal sealed class DecryptingReader : IContentReader
         return new ContentBlock(written, 0);
     }
 
+    public void Salvage(DamagedRanges damage)
+    {
+        _damage = damage;
+        // What the store loses shows as chunks that fail.
+        _content.Salvage(new DamagedRanges());
+    }
+
     public async ValueTask<Entry> StatAsync(CancellationToken cancellation) => _open(await _content.StatAsync(cancellation));
 
     public async ValueTask DisposeAsync()
@@ -84,9 +93,28 @@ internal sealed class DecryptingReader : IContentReader
     {
         await FillAsync(EncryptionFormat.HeaderSize - 1, cancellation);
         if (_to < EncryptionFormat.HeaderSize) throw new EncryptionException("it is too short to be encrypted by Holdfast");
-        var header = _sealed.AsSpan(0, EncryptionFormat.HeaderSize);
-        _cipher = new ChunkCipher(EncryptionFormat.KeyOf(header, _keys), header);
+        var header = _sealed[..EncryptionFormat.HeaderSize];
         _from = EncryptionFormat.HeaderSize;
+        if (_damage is not null)
+        {
+            await FillAsync(EncryptionFormat.EncryptedChunkSize, cancellation);
+            _cipher = FindCipher(header);
+        }
+        _cipher ??= new ChunkCipher(EncryptionFormat.KeyOf(header, _keys), header);
+    }
+
+    // All chunks depend on the header. Null if the first chunk fits no header, and may be damaged itself.
+    private ChunkCipher? FindCipher(byte[] damaged)
+    {
+        var first = _sealed.AsSpan(_from, Math.Min(_to - _from, EncryptionFormat.EncryptedChunkSize));
+        foreach (var (key, header) in EncryptionFormat.Repairs(damaged, _keys))
+        {
+            using var cipher = new ChunkCipher(key, header);
+            if (!cipher.TryOpen(first, !HasChunk, _plain)) continue;
+            _damage!.HasRepairedHeader = !header.AsSpan().SequenceEqual(damaged);
+            return new ChunkCipher(key, header);
+        }
+        return null;
     }
 
     private int Open(Span<byte> to)
@@ -95,7 +123,10 @@ internal sealed class DecryptingReader : IContentReader
         var isLast = _hasEnded && _to - _from == length;
         var plain = Math.Max(0, length - EncryptionFormat.TagSize);
         var isFitting = to.Length >= plain;
-        _cipher!.Open(_sealed.AsSpan(_from, length), isLast, isFitting ? to[..plain] : _plain);
+        var target = isFitting ? to[..plain] : _plain;
+        if (_damage is null) _cipher!.Open(_sealed.AsSpan(_from, length), isLast, target);
+        else if (!_cipher!.TryOpen(_sealed.AsSpan(_from, length), isLast, target))
+            _damage.Add((long)(_cipher.Done - 1) * EncryptionFormat.ChunkSize, plain);
         (_from, _isDone) = (_from + length, isLast);
         if (isFitting) return plain;
         _due = _plain.AsMemory(0, plain);
@@ -110,10 +141,13 @@ internal sealed class DecryptingReader : IContentReader
         (_from, _to) = (0, _to - _from);
         while (!_hasEnded && _to <= more)
         {
-            var block = await _content.ReadAsync(_sealed.AsMemory(_to, _room - _to), cancellation);
-            if (block.Hole > 0) throw new EncryptionException("its content is damaged: there is a hole in it, and nothing encrypted has one");
-            _hasEnded = block.IsEnd;
-            _to += block.Length;
+            var block = _hole > 0 ? new ContentBlock(0, _hole)
+                : await _content.ReadAsync(_sealed.AsMemory(_to, _room - _to), cancellation);
+            if (block.Hole > 0 && _damage is null) throw new EncryptionException("its content is damaged: there is a hole in it, and nothing encrypted has one");
+            var zeros = (int)Math.Min(block.Hole, _room - _to);
+            _sealed.AsSpan(_to, zeros).Clear();
+            (_hasEnded, _hole) = (block.IsEnd, block.Hole - zeros);
+            _to += block.Length + zeros;
         }
     }
 }

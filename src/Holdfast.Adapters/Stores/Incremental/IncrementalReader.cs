@@ -151,7 +151,9 @@ internal sealed class IncrementalReader(
     {
         // Makes the next write send the whole file: more changes would build on the damage.
         failed();
-        if (isChecked)
+        if (Damage is not null)
+            Damage.HasUnlocated = true;
+        else if (isChecked)
             throw Fail(cause, inner);
     }
 

@@ -24,6 +24,7 @@ internal sealed class LocalContentReader : IPartReader
     private Descriptor _content;
     private long _offset;
     private long _dataEnd;
+    private DamagedRanges? _damage;
 
     // The content of a small file, which was read to check how it begins.
     private byte[]? _small;
@@ -125,6 +126,9 @@ internal sealed class LocalContentReader : IPartReader
     }
 
     /// <inheritdoc/>
+    public void Salvage(DamagedRanges damage) => _damage = damage;
+
+    /// <inheritdoc/>
     public ValueTask<Entry> StatAsync(CancellationToken cancellation)
     {
         cancellation.ThrowIfCancellationRequested();
@@ -160,9 +164,22 @@ internal sealed class LocalContentReader : IPartReader
             _offset += wanted;
             return new ContentBlock(wanted, 0);
         }
-        var read = SystemCallException.Check(_tree.Calls.PRead(_content.Number, buffer[..wanted], _offset), "pread", Entry.Path);
-        _offset += read;
+        var read = _tree.Calls.PRead(_content.Number, buffer[..wanted], _offset);
+        if (_damage is not null && IsBadBlock(read)) read = ReadOneBlock(buffer[..wanted], _damage);
+        _offset += SystemCallException.Check(read, "pread", Entry.Path);
         return new ContentBlock(read, 0);
+    }
+
+    // File systems with checksums have errors of their own for it.
+    private static bool IsBadBlock(int result) => result is -Errno.EIO or -Errno.EUCLEAN or -Errno.EBADMSG;
+
+    private int ReadOneBlock(Span<byte> buffer, DamagedRanges damage)
+    {
+        var block = buffer[..(int)Math.Min(buffer.Length, Entry.HoleSize - (_offset % Entry.HoleSize))];
+        if (_tree.Calls.PRead(_content.Number, block, _offset) is var read && !IsBadBlock(read)) return read;
+        block.Clear();
+        damage.Add(_offset, block.Length);
+        return block.Length;
     }
 
     private void DropSmall()

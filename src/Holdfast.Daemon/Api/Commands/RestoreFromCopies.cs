@@ -33,6 +33,7 @@ internal static class RestoreFromCopies
         var unreadable = new Dictionary<TreePath, TreePath>();
         var (isNewPlace, created) = (request.IsNewPlace, new HashSet<TreePath>());
         var failures = new Dictionary<string, Exception>(StringComparer.Ordinal);
+        var damaged = new List<(RestoreRequest Request, IEnumerable<TreePath> Files)>();
         for (var (i, repeats) = (0, 0); i < copies.Count; i++)
         {
             var copy = copies[i];
@@ -49,7 +50,7 @@ internal static class RestoreFromCopies
             if (i > 0 && failure is null && repeats == 0) await report(copy.IsServerVersion ? $"Trying the versions that the server of {copy.Store} kept" : $"Trying the copy in {copy.Store}");
             try
             {
-                var ended = await restore(request with
+                var asked = request with
                 {
                     Store = copy.Store,
                     At = copy.At,
@@ -67,7 +68,9 @@ internal static class RestoreFromCopies
                     IsServerVersion = copy.IsServerVersion,
                     AwaitsRuns = repeats < MaxRepeats && services.IsStateHeld,
                     ExpectsAll = !isLastOfStore,
-                });
+                };
+                var ended = await restore(asked);
+                if (!ended.MetRun) damaged.Add((asked, ended.Unreadable.Keys));
                 if (failure is not null) await report($"{copy.Store}: used the versions that its server kept, because the store cannot be used as it is now: {(failure as StoreException)?.Cause ?? failure.Message}");
                 if (missing is null && copy.Newer is { } newer)
                 {
@@ -107,8 +110,42 @@ internal static class RestoreFromCopies
         foreach (var cause in unusable) await report(cause);
         var lost = (missing ?? []).Where(unreadable.ContainsKey).Select(path => unreadable[path]).ToList();
         if (lost.Count == 0) return ExitCode.Failed;
+        if (request.MaySalvage)
+            await SalvageAsync(damaged, missing!, isNewPlace, restore, report);
+        else
+            await report("To restore what can still be read of damaged files, as NAME.damaged, add --salvage");
         foreach (var version in await describe(lost, [.. copies.Select(copy => copy.Store).Distinct(StringComparer.Ordinal)])) await report(version);
         return ExitCode.Failed;
+    }
+
+    // From each copy: they are rarely damaged in the same place.
+    private static async Task SalvageAsync(
+        List<(RestoreRequest Request, IEnumerable<TreePath> Files)> damaged, IReadOnlyCollection<TreePath> missing,
+        bool isNewPlace, Func<RestoreRequest, Task<ElsewhereResult>> restore, Func<string, Task> report)
+    {
+        foreach (var (asked, files) in damaged.DistinctBy(one => (one.Request.Store, one.Request.IsServerVersion)))
+        {
+            if (files.Intersect(missing).ToList() is not { Count: > 0 } only) continue;
+            await report($"Salvaging from the copy in {asked.Store}");
+            try
+            {
+                await restore(asked with
+                {
+                    IsSalvage = true,
+                    Only = only,
+                    IsNewPlace = isNewPlace,
+                    TakesChanged = true,
+                    AwaitsRuns = false,
+                    Force = false,
+                    IsExact = false,
+                    Updates = false,
+                });
+            }
+            catch (Exception e) when (e is StoreException or RestoreException)
+            {
+                await report($"{asked.Store}: {e.Message}");
+            }
+        }
     }
 
     /// <summary>Finds the stores whose servers kept what they were: that remains readable after somebody deleted or overwrote everything in them.</summary>

@@ -116,9 +116,11 @@ internal static class RestoreHandler
         var empty = new RestoreRequest { Force = call.Has("force") || call.Has("exact"), IsExact = call.Has("exact"), NumericOwners = call.Has("numeric-owners"), Retrieval = Retrieval(call) };
         if (call.Has("update") && (empty.Force || call.Option("run") is not null))
             throw new UsageException("restore: --update cannot be combined with --force, --exact or --run");
+        if (call.Has("salvage") && call.Option("run") is not null)
+            throw new UsageException("restore: --salvage requires a path; it cannot be combined with --run");
         if (call.Option("run") is { } run) return empty with { Run = run };
         var where = call.Path();
-        return empty with { Store = where.Store, Path = where.Path, Updates = call.Has("update") };
+        return empty with { Store = where.Store, Path = where.Path, Updates = call.Has("update"), MaySalvage = call.Has("salvage") };
     }
 
     private static Retrieval? Retrieval(CommandCall call)
