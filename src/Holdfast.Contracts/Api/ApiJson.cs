@@ -49,6 +49,7 @@ namespace Holdfast.Contracts.Api;
 [JsonSerializable(typeof(Listing<SnapshotRow>))]
 [JsonSerializable(typeof(Listing<DifferenceRow>))]
 [JsonSerializable(typeof(SnapshotPin))]
+[JsonSerializable(typeof(FileVersions))]
 [JsonSerializable(typeof(FilePurge))]
 [JsonSerializable(typeof(FileExplanation))]
 [JsonSerializable(typeof(FileRestore))]

@@ -54,3 +54,56 @@ public sealed record FileExplanation
     /// <summary>Its history, newest first.</summary>
     public required IReadOnlyList<OperationRow> History { get; init; }
 }
+
+/// <summary>A page of the versions of a file.</summary>
+public sealed record FileVersions
+{
+    /// <summary>The versions, newest first.</summary>
+    public required IReadOnlyList<VersionRow> Items { get; init; }
+
+    /// <summary>The cursor of the next page; null on the last.</summary>
+    public string? Next { get; init; }
+
+    /// <summary>The path of the file in the stores that the versions name; null without versions.</summary>
+    public string? Path { get; init; }
+
+    /// <summary>The bytes of the path in base 64; null when it is UTF-8.</summary>
+    public string? PathB64 { get; init; }
+
+    /// <summary>Whether the source has the file now: <c>present</c>, <c>absent</c> or <c>unknown</c>.</summary>
+    public required string State { get; init; }
+
+    /// <summary>Its size there; null unless it is present.</summary>
+    public long? Bytes { get; init; }
+}
+
+/// <summary>A content that a file had.</summary>
+public sealed record VersionRow
+{
+    /// <summary>Name of the store that keeps it.</summary>
+    public required string Store { get; init; }
+
+    /// <summary>Name of the store that it was copied from.</summary>
+    public required string Origin { get; init; }
+
+    /// <summary>Name of a snapshot that has it, for downloads and restores.</summary>
+    public required string Snapshot { get; init; }
+
+    /// <summary>Time of that snapshot.</summary>
+    public required DateTimeOffset Saved { get; init; }
+
+    /// <summary><c>file</c>, <c>link</c> or <c>special</c>.</summary>
+    public required string Kind { get; init; }
+
+    /// <summary>Its size in bytes.</summary>
+    public required long Bytes { get; init; }
+
+    /// <summary>When the file was last modified.</summary>
+    public required DateTimeOffset Modified { get; init; }
+
+    /// <summary>Whether the content is still kept.</summary>
+    public required bool Kept { get; init; }
+
+    /// <summary>Whether the file in the source has this size and time now.</summary>
+    public required bool Current { get; init; }
+}

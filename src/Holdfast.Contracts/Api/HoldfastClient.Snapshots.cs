@@ -8,6 +8,10 @@ public sealed partial class HoldfastClient
     public Task<Listing<SnapshotRow>> SnapshotsAsync(string store, Page page, CancellationToken cancellation) =>
         GetAsync(Listed("api/v1/snapshots", page, ("store", store)), ApiJson.Default.ListingSnapshotRow, cancellation);
 
+    /// <summary>The contents that a file had in snapshots, the newest first.</summary>
+    public Task<FileVersions> FileVersionsAsync(FileName name, Page page, CancellationToken cancellation) =>
+        GetAsync(Listed(FileQuery("api/v1/files/versions", name), page), ApiJson.Default.FileVersions, cancellation);
+
     /// <summary>Keeps a snapshot whatever the rules say, or ends that.</summary>
     public Task<SnapshotRow> PinAsync(SnapshotPin pin, CancellationToken cancellation) =>
         PostAsync("api/v1/snapshots/pin", pin, ApiJson.Default.SnapshotPin, ApiJson.Default.SnapshotRow, cancellation);

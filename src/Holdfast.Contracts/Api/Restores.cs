@@ -29,6 +29,9 @@ public sealed record FileRestore
     /// <summary>Also moves to the trash what the snapshot does not have, and overwrites what differs. Requires <see cref="To"/>, and a time or snapshot.</summary>
     public bool Exact { get; init; }
 
+    /// <summary>Restores a file beside the current one, with the time in its name. Requires <see cref="To"/>, and a time or snapshot.</summary>
+    public bool KeepBoth { get; init; }
+
     /// <summary>Also restores deleted files that only the trash has. Requires <see cref="To"/>, and no time.</summary>
     public bool WithDeleted { get; init; }
 
@@ -63,6 +66,15 @@ public sealed record RestoreAnswer
 
     /// <summary>Whether there are more steps.</summary>
     public bool HasMore { get; init; }
+
+    /// <summary>Files that a previewed restore to another store would add, also beyond the steps that are listed.</summary>
+    public long Adds { get; init; }
+
+    /// <summary>Files that it would replace.</summary>
+    public long Replaces { get; init; }
+
+    /// <summary>Files that it would move to the trash.</summary>
+    public long Removes { get; init; }
 }
 
 /// <summary>What a restore did. It can take several runs: files that are damaged in one copy come from the next.</summary>
@@ -76,6 +88,9 @@ public sealed record RestoreReport
 
     /// <summary>Files that were replaced. Their previous content is in the trash.</summary>
     public long Replaced { get; init; }
+
+    /// <summary>Files that the snapshot does not have, and that were moved to the trash.</summary>
+    public long Removed { get; init; }
 
     /// <summary>Files and directories that got their name, owner, mode or time back.</summary>
     public long Corrected { get; init; }

@@ -47,6 +47,9 @@ public sealed record SnapshotRow
 
     /// <summary>Files that only the snapshot before had.</summary>
     public long Removed { get; init; }
+
+    /// <summary><c>deletion</c> or <c>overwrite</c> if unusually many files were removed or changed; otherwise null.</summary>
+    public string? MassChange { get; init; }
 }
 
 /// <summary>A path that differs between two snapshots.</summary>

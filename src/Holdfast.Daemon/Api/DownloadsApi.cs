@@ -14,12 +14,13 @@ internal static class DownloadsApi
     private static readonly string[] Formats = ["tar", "zip"];
 
     /// <summary>Sends a file or an archive of a directory, or only finds out whether it can.</summary>
-    public static async Task SendAsync(ApiContext parts, HttpContext context, StorePath where, DateTimeOffset? at, string? format, bool isCheck)
+    public static async Task SendAsync(ApiContext parts, HttpContext context, StorePath where, DateTimeOffset? at, string? snapshot, string? format, bool isCheck)
     {
         if (format is not null && !Formats.Contains(format)) throw ProblemDetailsException.Wrong($"format must be one of {string.Join(", ", Formats)}");
-        AuthorizationMiddleware.SetDetail(context, $"{where.Store}:{where.Path}{(at is { } moment ? $" at {moment:yyyy-MM-dd HH:mm:ss zzz}" : "")}");
+        var past = await SnapshotsApi.FindMomentAsync(parts, where.Store, at, snapshot, context.RequestAborted);
+        AuthorizationMiddleware.SetDetail(context, $"{where.Store}:{where.Path}{(past?.Time is { } moment ? $" at {moment:yyyy-MM-dd HH:mm:ss zzz}" : "")}");
         if (isCheck) AuthorizationMiddleware.LeaveOut(context);
-        await using var download = await FindAsync(parts.Services, where, at, context.RequestAborted);
+        await using var download = await FindAsync(parts.Services, where, past, context.RequestAborted);
         if (!download.Entry.IsFile && !download.Entry.IsDirectory) throw ProblemDetailsException.Wrong($"{where.Store}:{where.Path} is neither a file nor a directory");
         if (isCheck)
         {
@@ -54,22 +55,23 @@ internal static class DownloadsApi
         }
     }
 
-    private static async Task<FileDownload> FindAsync(Services services, StorePath where, DateTimeOffset? at, CancellationToken cancellation)
+    private static async Task<FileDownload> FindAsync(Services services, StorePath where, Moment? past, CancellationToken cancellation)
     {
-        try { return await OpenAsync(services, where, at, cancellation); }
+        try { return await OpenAsync(services, where, past, cancellation); }
         catch (RestoreException e) { throw ProblemDetailsException.NotFound(e.Message); }
     }
 
     // What a source no longer has is read from its copies, the next one where one cannot be read.
-    private static async Task<FileDownload> OpenAsync(Services services, StorePath where, DateTimeOffset? at, CancellationToken cancellation)
+    private static async Task<FileDownload> OpenAsync(Services services, StorePath where, Moment? past, CancellationToken cancellation)
     {
+        var (at, snapshot) = (past?.Time, past?.Snapshot);
         var finder = new CopyFinder(services.Config, services.State);
         var isSource = finder.IsSource(where.Store);
         FoundCopy[] copies = [.. at is null || !isSource ? [new FoundCopy(where.Store, at)] : Array.Empty<FoundCopy>(), .. isSource ? await finder.FindAsync(where.Store, where.Path, at, cancellation) : finder.Siblings(where.Store).Select(other => new FoundCopy(other, at))];
         if (copies.Length == 0) throw RestoreElsewhere.Nothing(new RestoreRequest { Store = where.Store, Path = where.Path, At = at });
         for (var i = 0; ; i++)
         {
-            try { return await OpenAsync(services, copies[i], where, [.. copies[(i + 1)..].Select(copy => (Func<CancellationToken, Task<FileDownload>>)(token => OpenAsync(services, copy, where, [], token)))], cancellation); }
+            try { return await OpenAsync(services, copies[i], where, snapshot, [.. copies[(i + 1)..].Select(copy => (Func<CancellationToken, Task<FileDownload>>)(token => OpenAsync(services, copy, where, snapshot, [], token)))], cancellation); }
             catch (Exception e) when (i < copies.Length - 1 && e is StoreException or RestoreException)
             {
                 services.Log.Warn("api", "a copy cannot be read, trying the next one", ("store", copies[i].Store), ("error", e.Message));
@@ -77,9 +79,9 @@ internal static class DownloadsApi
         }
     }
 
-    private static async Task<FileDownload> OpenAsync(Services services, FoundCopy copy, StorePath where, IReadOnlyList<Func<CancellationToken, Task<FileDownload>>> others, CancellationToken cancellation)
+    private static async Task<FileDownload> OpenAsync(Services services, FoundCopy copy, StorePath where, SnapshotId? snapshot, IReadOnlyList<Func<CancellationToken, Task<FileDownload>>> others, CancellationToken cancellation)
     {
-        var request = new RestoreRequest { Store = copy.Store, Path = where.Path, At = copy.At };
+        var request = new RestoreRequest { Store = copy.Store, Path = where.Path, At = copy.At, Snapshot = snapshot };
         var opened = await services.OpenCopyAsync(request, cancellation);
         var store = await services.WithRecordsAsync(opened, request, cancellation);
         try { return await FileDownload.OpenAsync(store, where.Path, copy.At, others, cancellation); }

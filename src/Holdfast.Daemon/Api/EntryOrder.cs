@@ -13,8 +13,15 @@ internal sealed record EntryPosition(long Value, byte[] Key);
 /// </summary>
 internal sealed class EntryOrder
 {
+    // A larger directory would take too long to read for each page.
+    private const int MaxByKind = 2000;
+
     private static readonly EntryOrder ByName = new("name", null);
-    private static readonly EntryOrder[] All = [ByName, new("size", listed => listed.Entry.Size), new("modified", listed => listed.Entry.Mtime)];
+
+    // Folders, files, and then both again for names that begin with a dot.
+    private static readonly EntryOrder ByKind = new(
+        "kind", listed => (listed.Entry.Path.Name is [(byte)'.', ..] ? 1 : 3) + (listed.Entry.IsDirectory ? 1 : 0));
+    private static readonly EntryOrder[] All = [ByName, ByKind, new("size", listed => listed.Entry.Size), new("modified", listed => listed.Entry.Mtime)];
     private readonly string _name;
     private readonly Func<ListedEntry, long>? _value;
 
@@ -37,6 +44,15 @@ internal sealed class EntryOrder
 
     /// <summary>The cursor of an entry.</summary>
     public string Cursor(ListedEntry listed) => string.Create(CultureInfo.InvariantCulture, $"{Value(listed)}.{Convert.ToHexStringLower(listed.Entry.Key)}");
+
+    /// <summary>The order that a directory gets: this one, but a large one is not sorted by kind.</summary>
+    public async Task<EntryOrder> ForAsync(
+        Func<byte[]?, IAsyncEnumerable<ListedEntry>> list, EntryPosition? after, CancellationToken cancellation)
+    {
+        if (this != ByKind) return this;
+        var isLarge = after is null ? await list(null).Skip(MaxByKind).AnyAsync(cancellation) : after.Value == 0;
+        return isLarge ? ByName : this;
+    }
 
     /// <summary>The first entries behind a position: the largest or newest first, or by name.</summary>
     public async Task<IReadOnlyList<ListedEntry>> TakeAsync(Func<byte[]?, IAsyncEnumerable<ListedEntry>> list, EntryPosition? after, int limit, CancellationToken cancellation)

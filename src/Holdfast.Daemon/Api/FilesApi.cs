@@ -33,6 +33,7 @@ internal sealed class FilesApi(ApiContext parts)
                     string? path_b64,
                     string store,
                     DateTimeOffset? at,
+                    string? snapshot,
                     bool? deleted,
                     string? sort,
                     string? after,
@@ -43,6 +44,7 @@ internal sealed class FilesApi(ApiContext parts)
                         Find(parts, path ?? ".", path_b64, store),
                         store,
                         at,
+                        snapshot,
                         deleted ?? false,
                         sort,
                         after,
@@ -53,7 +55,7 @@ internal sealed class FilesApi(ApiContext parts)
             .Describe(
                 Role.Viewer,
                 "listDirectory",
-                "Lists a directory of a store as it was at a time, as runs recorded it; deleted adds what was deleted before. Sorted by name (default), size or modified."
+                "Lists a directory of a store as it was at a time or in a snapshot, as runs recorded it; deleted adds what was deleted before. Sorted by name (default), kind, size or modified."
             );
         api.MapGet(
                 "/files/download",
@@ -63,6 +65,7 @@ internal sealed class FilesApi(ApiContext parts)
                     string? path_b64,
                     string store,
                     DateTimeOffset? at,
+                    string? snapshot,
                     string? format,
                     bool? check
                 ) =>
@@ -71,6 +74,7 @@ internal sealed class FilesApi(ApiContext parts)
                         context,
                         Find(parts, path, path_b64, store),
                         at,
+                        snapshot,
                         format,
                         check ?? false
                     )
@@ -80,7 +84,7 @@ internal sealed class FilesApi(ApiContext parts)
             .Describe(
                 Role.Operator,
                 "downloadFile",
-                "Downloads a file, or a directory as an archive (format tar or zip), as it is or was at a time. The connection is closed early if the content does not match its recorded hash. check only tests whether the download is possible."
+                "Downloads a file, or a directory as an archive (format tar or zip), as it is, or was at a time or in a snapshot. The connection is closed early if the content does not match its recorded hash. check only tests whether the download is possible."
             );
         api.MapGet(
                 "/files/explain",
@@ -187,6 +191,7 @@ internal sealed class FilesApi(ApiContext parts)
         StorePath where,
         string store,
         DateTimeOffset? at,
+        string? snapshot,
         bool deleted,
         string? sort,
         string? after,
@@ -195,14 +200,10 @@ internal sealed class FilesApi(ApiContext parts)
     )
     {
         var most = Paging.Limit(limit);
-        await using var returned = at is null ? parts.Services.ReturnedTo(where.Store) : null;
+        var moment = await SnapshotsApi.FindMomentAsync(parts, where.Store, at, snapshot, cancellation);
+        await using var returned = moment is null ? parts.Services.ReturnedTo(where.Store) : null;
         await using var records = await parts.Records.OpenAsync(where.Store, cancellation);
-        var tree = new RecordedTree(
-            records.State,
-            where.Store,
-            at is { } time ? new Moment(time) : Moment.Latest,
-            returned
-        );
+        var tree = new RecordedTree(records.State, where.Store, moment ?? Moment.Latest, returned);
         var order =
             EntryOrder.Find(sort)
             ?? throw ProblemDetailsException.Wrong($"sort must be one of {string.Join(", ", EntryOrder.Names)}");
@@ -210,13 +211,11 @@ internal sealed class FilesApi(ApiContext parts)
             ? null
             : EntryOrder.Read(after)
                 ?? throw ProblemDetailsException.Wrong("after must be the value of next in an earlier response");
-        var found = await order.TakeAsync(
-            key => tree.ListAsync(where.Path, deleted, key, cancellation),
-            from,
-            most + 1,
-            cancellation
-        );
+        order = await order.ForAsync(List, from, cancellation);
+        var found = await order.TakeAsync(List, from, most + 1, cancellation);
         return Paging.Cut(found, most, one => where.Store == store ? Rows.Of(one) : InSource(one), order.Cursor);
+
+        IAsyncEnumerable<ListedEntry> List(byte[]? key) => tree.ListAsync(where.Path, deleted, key, cancellation);
 
         // One source of a list was asked for.
         EntryRow InSource(ListedEntry listed)
@@ -315,14 +314,23 @@ internal sealed class FilesApi(ApiContext parts)
             Force = asked.Force || asked.Exact,
             IsExact = asked.Exact,
         };
-        if (asked is { At: not null, Snapshot: not null })
-            throw ProblemDetailsException.Wrong("pass either at or snapshot, not both");
-        if (asked.Snapshot is { } name)
+        if (
+            await SnapshotsApi.FindMomentAsync(parts, where.Store, asked.At, asked.Snapshot, cancellation) is { } moment
+        )
+            request = request.Of(moment);
+        if (asked.KeepBoth)
         {
-            await using var records = await parts.Records.OpenAsync(where.Store, cancellation);
-            request = request.Of(
-                (await new SnapshotNames(records.State, where.Store).FindAsync(name, cancellation)).Moment
-            );
+            if (asked is not { To: not null, Force: false, Exact: false, ChosenB64: null } || request.At is not { } at)
+                throw ProblemDetailsException.Wrong(
+                    "keep_both requires to, and at or snapshot, and takes no other option"
+                );
+            request = request with
+            {
+                NewName = VersionsApi.NameBeside(
+                    where.Path,
+                    TimeZoneInfo.ConvertTime(at, parts.Services.Config.TimeZone)
+                ),
+            };
         }
         if (asked.Exact && (asked.To is null || request.At is null))
             throw ProblemDetailsException.Wrong("exact requires to, and at or snapshot");

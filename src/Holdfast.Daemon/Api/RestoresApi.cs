@@ -92,9 +92,12 @@ internal static class RestoresApi
             .Append(plan)
             .ToAsyncEnumerable()
             .SelectMany(run => services.State.Runs.OutcomesAsync(run.Id, cancellation));
+        var totals = new Dictionary<OperationKind, long>();
         await foreach (var outcome in outcomes)
         {
             var operation = outcome.Operation;
+            var kind = (RestorePreview.AsCheck(operation) ?? operation).Kind;
+            totals[kind] = totals.GetValueOrDefault(kind) + 1;
             if (
                 operation is { Kind: OperationKind.Adopt, CompareContent: true }
                 && !RestorePreview.LooksSame(operation)
@@ -108,7 +111,12 @@ internal static class RestoresApi
             else if (operation.Kind != OperationKind.Adopt)
                 Add(changes, Rows.Of("", operation));
         }
-        return Preview([.. changes, .. skipped, .. compared]);
+        return Preview([.. changes, .. skipped, .. compared]) with
+        {
+            Adds = totals.GetValueOrDefault(OperationKind.Create) + totals.GetValueOrDefault(OperationKind.Link),
+            Replaces = totals.GetValueOrDefault(OperationKind.Replace),
+            Removes = totals.GetValueOrDefault(OperationKind.Remove),
+        };
 
         static void Add(List<OperationRow> steps, OperationRow step)
         {
@@ -248,6 +256,7 @@ internal static class RestoresApi
     {
         long added = 0,
             replaced = 0,
+            removed = 0,
             corrected = 0;
         foreach (var run in ended.Runs)
         {
@@ -259,6 +268,8 @@ internal static class RestoresApi
                     added++;
                 else if (outcome is { Operation.Kind: OperationKind.Replace, TrashPath: not null })
                     replaced++;
+                else if (outcome.Operation.Kind == OperationKind.Remove)
+                    removed++;
                 else if (
                     outcome.Operation
                     is { Kind: OperationKind.Move or OperationKind.SetMetadata }
@@ -270,7 +281,7 @@ internal static class RestoresApi
 
         var state =
             ended.IsComplete ? RunState.Succeeded
-            : added + replaced + corrected > 0 ? RunState.Partial
+            : added + replaced + removed + corrected > 0 ? RunState.Partial
             : RunState.Failed;
         var problems =
             ended.Problems.Count > 0 ? ended.Problems : [.. ended.Runs.Select(run => run.Message).OfType<string>()];
@@ -279,6 +290,7 @@ internal static class RestoresApi
             State = Rows.Word(state),
             Added = added,
             Replaced = replaced,
+            Removed = removed,
             Corrected = corrected,
             Problems = ended.IsComplete ? [] : problems,
         };

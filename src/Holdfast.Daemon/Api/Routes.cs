@@ -20,6 +20,7 @@ internal static class Routes
         new ConnectApi(parts).Map(root, api);
         new FilesApi(parts).Map(api);
         new SnapshotsApi(parts).Map(api);
+        new VersionsApi(parts).Map(api);
         new UploadsApi(parts).Map(api);
         new FindingsApi(parts).Map(api);
         new EventsApi(parts).Map(api);

@@ -15,13 +15,30 @@ internal sealed class SnapshotsApi(ApiContext parts)
     {
         api.MapGet(
                 "/snapshots",
-                (string store, string? after, int? limit, CancellationToken cancellation) =>
-                    ListAsync(FilesApi.Find(parts, ".", null, store).Store, after, limit, cancellation)
+                (
+                    string store,
+                    string? at,
+                    string? job,
+                    bool? mass_change,
+                    string? after,
+                    int? limit,
+                    CancellationToken cancellation
+                ) =>
+                    ListAsync(
+                        FilesApi.Find(parts, ".", null, store).Store,
+                        at,
+                        one =>
+                            (job is null || one.Copy.Pair.Job == job)
+                            && (mass_change != true || one.MassChange is not null),
+                        after,
+                        Paging.Limit(limit),
+                        cancellation
+                    )
             )
             .Describe(
                 Role.Viewer,
                 "listSnapshots",
-                "The snapshots in a store, or those of a source in all its destinations, newest first."
+                "The snapshots in a store, or those of a source in all its destinations, newest first. at, a time or a snapshot, is the newest to list; job and mass_change select some."
             );
         api.MapGet(
                 "/files/diff",
@@ -55,6 +72,28 @@ internal sealed class SnapshotsApi(ApiContext parts)
             );
     }
 
+    /// <summary>The moment that a request names by a time or by a snapshot; null if it names none.</summary>
+    public static async Task<Moment?> FindMomentAsync(
+        ApiContext parts,
+        string store,
+        DateTimeOffset? at,
+        string? snapshot,
+        CancellationToken cancellation
+    )
+    {
+        if (snapshot is null)
+            return at is { } time ? new Moment(time) : null;
+        if (at is not null)
+            throw ProblemDetailsException.Wrong("pass either at or snapshot, not both");
+        await using var records = await parts.Records.OpenAsync(store, cancellation);
+        // On a new machine only the store knows its snapshots.
+        var isKnown = (await RecordedTree.CopiesAsync(records.State, store, cancellation)).Count > 0;
+        await using var catalogs = isKnown ? null : await parts.Services.CatalogsOfAsync(store, cancellation);
+        return (
+            await new SnapshotNames(catalogs?.State ?? records.State, store).FindAsync(snapshot, cancellation)
+        ).Moment;
+    }
+
     private async Task<SnapshotRow> PinAsync(SnapshotPin pin, CancellationToken cancellation) =>
         (
             await RecordHandler.PinAsync(
@@ -74,16 +113,45 @@ internal sealed class SnapshotsApi(ApiContext parts)
         return new Listing<RunRow> { Items = [.. runs.Select(Rows.Of)] };
     }
 
+    // The cursor has a position for each copy, so that a page costs the same wherever it is.
     private async Task<Listing<SnapshotRow>> ListAsync(
         string store,
+        string? at,
+        Func<StoredSnapshot, bool> isWanted,
         string? after,
-        int? limit,
+        int most,
         CancellationToken cancellation
     )
     {
         await using var records = await parts.Records.OpenAsync(store, cancellation);
-        var all = await new SnapshotNames(records.State, store).ListAsync(cancellation);
-        return await Paging.SkipAsync(all.Select(SnapshotsHandler.Row), after, limit, cancellation);
+        var (names, before) = (new SnapshotNames(records.State, store), ReadCursor(after));
+        if (at is not null)
+        {
+            var moment = await names.ParseAsync(at, cancellation);
+            foreach (var copy in await RecordedTree.CopiesAsync(records.State, store, cancellation))
+            {
+                var found = await moment.FindAsync(records.State, copy.Pair, cancellation);
+                before.TryAdd(copy.Pair.Id, (found?.Snapshot.Number ?? 0) + 1);
+            }
+        }
+        var all = await names.ListAsync(copy => before.GetValueOrDefault(copy.Pair.Id, long.MaxValue), cancellation);
+        var read = await all.Where(isWanted).Take(most + 1).ToListAsync(cancellation);
+        foreach (var one in read.Take(most))
+            before[one.Copy.Pair.Id] = one.Snapshot.Number;
+        var cursor = string.Join('_', before.Select(one => $"{Paging.Text(one.Key)}.{Paging.Text(one.Value)}"));
+        return Paging.Cut(read, most, SnapshotsHandler.Row, _ => cursor);
+    }
+
+    private static Dictionary<long, long> ReadCursor(string? after)
+    {
+        var positions = new Dictionary<long, long>();
+        foreach (var position in (after ?? "").Split('_', StringSplitOptions.RemoveEmptyEntries))
+        {
+            if (position.Split('.').Select(Paging.Number).ToArray() is not [{ } pair, { } number])
+                throw ProblemDetailsException.Wrong("after must be the value of next in an earlier response");
+            positions[pair] = number;
+        }
+        return positions;
     }
 
     private async Task<Listing<DifferenceRow>> DiffAsync(

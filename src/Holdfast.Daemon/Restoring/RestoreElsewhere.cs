@@ -98,6 +98,8 @@ internal sealed class RestoreElsewhere(IStateDb state, IStateDb record, Func<str
             && !(request is { IsWhole: true, Top.IsRoot: false, Only: null } && await saved.Tree.FindAsync(request.Top, cancellation) is not null))
             throw newer is null ? Nothing(request)
                 : new RestoreException($"{request.Store}:{request.Path}: not found; {newer.Message}; {newer.Advice}");
+        if (request.NewName is not null && await saved.StatAsync(request.Path, cancellation) is not { IsDirectory: false })
+            throw new RestoreException($"{request.Store}:{request.Path}: only a file can be restored beside the current one");
         var top = past.Outside(request.Path);
         var isOnSameDisk = from.Facts.FileSystemId == to.Facts.FileSystemId && to.GetCapability<IRemoteStore>() is null;
         var backup = isOnSameDisk ? await from.StatAsync(TreePath.Root, cancellation) : null;

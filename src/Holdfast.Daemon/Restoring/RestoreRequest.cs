@@ -25,8 +25,14 @@ public sealed record RestoreRequest
     internal TreePath Base => KeepsPath || IsWhole ? Top : Path.Parent;
 
     /// <summary>The name that a path gets at the place of the restore.</summary>
-    internal TreePath Outside(TreePath path) =>
-        Base.IsRoot ? path : path == Base ? TreePath.Root : TreePath.Trusted(path.Bytes[(Base.Bytes.Length + 1)..].ToArray());
+    internal TreePath Outside(TreePath path)
+    {
+        if (NewName is { } name && path == Path) path = path.Parent.Child(name.Span);
+        return Base.IsRoot ? path : path == Base ? TreePath.Root : TreePath.Trusted(path.Bytes[(Base.Bytes.Length + 1)..].ToArray());
+    }
+
+    /// <summary>The name that the file <see cref="Path"/> gets in its directory; null for its own.</summary>
+    internal ReadOnlyMemory<byte>? NewName { get; init; }
 
     /// <summary>The restores that put it back into a source: one for each store of a list that it touches.</summary>
     internal IEnumerable<(RestoreRequest Request, string Store)> ForStoresOf(string source)

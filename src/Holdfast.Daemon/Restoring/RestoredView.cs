@@ -216,7 +216,10 @@ internal sealed class RestoredView(SnapshotStore past, RestoreRequest request)
     public ValueTask DisposeAsync() => past.DisposeAsync();
 
     /// <summary>The path in the store of a name in this view.</summary>
-    public TreePath Inside(TreePath path) => _base.IsRoot ? path : SourceList.Join(_base, path);
+    public TreePath Inside(TreePath path) =>
+        request.NewName is not null && path == Outside(request.Path) ? request.Path
+        : _base.IsRoot ? path
+        : SourceList.Join(_base, path);
 
     private void NoteUnreadable(TreePath path) => _unreadable[path] = Inside(path);
 
@@ -254,7 +257,7 @@ internal sealed class RestoredView(SnapshotStore past, RestoreRequest request)
         )
             return null;
         if (listing.IsForTotals)
-            return _base.IsRoot ? entry : entry with { Path = path };
+            return entry.Path == path ? entry : entry with { Path = path };
         if (!entry.IsDirectory)
         {
             _missing.Remove(path);
@@ -262,7 +265,7 @@ internal sealed class RestoredView(SnapshotStore past, RestoreRequest request)
             CountLink(entry, path);
         }
         entry = await WithOwnersAsync(entry, cancellation);
-        var shown = _base.IsRoot ? entry : entry with { Path = path };
+        var shown = entry.Path == path ? entry : entry with { Path = path };
         return Target is { } target && path.Depth == 1 ? await ProtectAsync(shown, target, cancellation) : shown;
     }
 

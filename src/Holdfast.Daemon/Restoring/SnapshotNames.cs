@@ -16,9 +16,23 @@ internal sealed record StoredSnapshot(RecordedCopy Copy, Snapshot Snapshot)
     /// <summary>The name of the disk that has it; null if its store has only one.</summary>
     public string? Disk { get; init; }
 
+    /// <summary><c>deletion</c> or <c>overwrite</c> if unusually many files were removed or changed; otherwise null.</summary>
+    public string? MassChange =>
+        IsMass(Snapshot.Removed, GuardRules.Default.MaxDelete) ? "deletion"
+        : IsMass(Snapshot.Changed, GuardRules.Default.MaxOverwrite) ? "overwrite"
+        : null;
+
     /// <summary>The moment that stands for just this snapshot.</summary>
     public Moment Moment =>
         new(Snapshot.Time, new SnapshotId(Copy.Pair.Job, Copy.Pair.DestinationUuid, Snapshot.Number));
+
+    // The default limits of the guards, or most files of a source that is too small for those.
+    private bool IsMass(long files, MassLimit limit)
+    {
+        const int Few = 4;
+        var before = Snapshot.Files - Snapshot.Added + Snapshot.Removed;
+        return (files > limit.Files && files * 100 > limit.Percent * before) || (files > Few && files * 2 > before);
+    }
 }
 
 /// <summary>Finds the snapshots of a store: its own, or those of its copies if it is a source.</summary>
@@ -32,14 +46,24 @@ internal sealed partial class SnapshotNames(IStateDb state, string store)
     /// <summary>Whether a text is a number, the id of a run or <see cref="Last"/>, and so no time.</summary>
     public static bool IsName(string text) => Name().IsMatch(text);
 
+    /// <summary>The name that no other snapshot has: a run can make several, and each job counts from 1.</summary>
+    public static string NameOf(Snapshot snapshot) => FormattableString.Invariant($"{snapshot.Run}.{snapshot.Number}");
+
     /// <summary>All of them, the newest first.</summary>
-    public async Task<IAsyncEnumerable<StoredSnapshot>> ListAsync(CancellationToken cancellation)
+    public Task<IAsyncEnumerable<StoredSnapshot>> ListAsync(CancellationToken cancellation) =>
+        ListAsync(_ => long.MaxValue, cancellation);
+
+    /// <summary>Those with numbers below a limit, which each copy has for itself, the newest first.</summary>
+    public async Task<IAsyncEnumerable<StoredSnapshot>> ListAsync(
+        Func<RecordedCopy, long> before,
+        CancellationToken cancellation
+    )
     {
         var all = AsyncEnumerable.Empty<StoredSnapshot>();
         foreach (var copy in await RecordedTree.CopiesAsync(state, store, cancellation))
             all = SortedStreams.UnionAsync(
                 all,
-                ListAsync(copy, cancellation),
+                ListAsync(copy, before(copy), cancellation),
                 (one, other) => one.Snapshot.Time >= other.Snapshot.Time ? -1 : 1,
                 cancellation
             );
@@ -55,7 +79,8 @@ internal sealed partial class SnapshotNames(IStateDb state, string store)
             found.AddRange(await (await ListAsync(cancellation)).Take(1).ToListAsync(cancellation));
         foreach (var copy in await RecordedTree.CopiesAsync(state, store, cancellation))
         {
-            if (await state.Snapshots.FindAsync(copy.Pair, name, cancellation) is { } snapshot)
+            var snapshot = await state.Snapshots.FindAsync(copy.Pair, name.Split('.')[^1], cancellation);
+            if (snapshot is not null && (!name.Contains('.', StringComparison.Ordinal) || NameOf(snapshot) == name))
                 found.Add((await DescribeAsync(copy, cancellation))(snapshot));
         }
         var ids = string.Join(
@@ -89,17 +114,18 @@ internal sealed partial class SnapshotNames(IStateDb state, string store)
                 $"'{text}' is neither a time nor a snapshot; expected a time such as 2026-11-21T18:00Z, a number or the id of a run"
             );
 
-    [GeneratedRegex(@"\A(last|[0-9]+|[0-9]{8}-[0-9]{6}-[0-9a-z-]+)\z")]
+    [GeneratedRegex(@"\A(last|[0-9]+|[0-9]{8}-[0-9]{6}-[0-9a-z-]+(\.[0-9]+)?)\z")]
     private static partial Regex Name();
 
     private async IAsyncEnumerable<StoredSnapshot> ListAsync(
         RecordedCopy copy,
+        long end,
         [System.Runtime.CompilerServices.EnumeratorCancellation] CancellationToken cancellation
     )
     {
         var describe = await DescribeAsync(copy, cancellation);
         for (
-            var before = long.MaxValue;
+            var before = end;
             await state.Snapshots.ListAsync(copy.Pair, before, PageSize, cancellation) is { Count: > 0 } page;
             before = page[^1].Number
         )

@@ -10,6 +10,7 @@ const RunsPage = lazy(() => import("./pages/runs/RunsPage"));
 const RunPage = lazy(() => import("./pages/runs/RunPage"));
 const FilesPage = lazy(() => import("./pages/files/FilesPage"));
 const FilePage = lazy(() => import("./pages/files/FilePage"));
+const TimelinePage = lazy(() => import("./pages/timeline/TimelinePage"));
 const FoldersPage = lazy(() => import("./pages/folders/FoldersPage"));
 const StoresPage = lazy(() => import("./pages/stores/StoresPage"));
 const ClusterPage = lazy(() => import("./pages/cluster/ClusterPage"));
@@ -38,6 +39,7 @@ export function AppRoutes(): ReactNode {
         <Route path="runs/:run" element={<RunPage />} />
         <Route path="files" element={<FilesPage />} />
         <Route path="files/:store" element={<FilePage />} />
+        <Route path="timeline" element={<TimelinePage />} />
         <Route path="stores" element={<StoresPage />} />
         <Route path="stores/:store/folders" element={<FoldersPage />} />
         <Route path="cluster" element={<ClusterPage />} />

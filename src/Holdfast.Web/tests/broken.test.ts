@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { dashboardPerFile } from "./support/dashboards";
 
-const paths = ["/", "/jobs", "/jobs/mirror", "/runs", "/runs/20260101-000000-0000", "/files", "/files/second?path=a", "/stores", "/findings", "/events", "/logs", "/reports", "/settings", "/settings?show=file", "/settings/jobs/mirror", "/accounts", "/audit", "/api"];
+const paths = ["/", "/jobs", "/jobs/mirror", "/runs", "/runs/20260101-000000-0000", "/files", "/files/second?path=a", "/timeline", "/stores", "/findings", "/events", "/logs", "/reports", "/settings", "/settings?show=file", "/settings/jobs/mirror", "/accounts", "/audit", "/api"];
 
 const answers = [
   [403, "Access denied"],

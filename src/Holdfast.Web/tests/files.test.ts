@@ -63,6 +63,7 @@ it("a folder is shown as it was, and back leads to the present [L13]", async () 
 it("a version is to replace the file that is there, and is not offered if that stays [L13]", async () => {
   const { page } = dashboard();
   await dashboard().open("/files/lab?path=datasets%2Flabels.csv");
+  await page.locator("summary", { hasText: "Copies, rules and history" }).click();
   const question = await restoreOf(page.getByRole("row", { name: /^second.* Earlier version/ }));
   await question.getByRole("table", { name: "Operations" }).getByText("changed", { exact: true }).waitFor();
   await question.getByLabel("Replace files that are still there").uncheck();
@@ -74,6 +75,7 @@ it("an older version is downloaded, and restored in the copy [L13]", async () =>
   const { page } = dashboard();
   const file = join(inject("holdfast").directory, "second/datasets/labels.csv");
   await dashboard().open("/files/second?path=datasets%2Flabels.csv");
+  await page.locator("summary", { hasText: "Copies, rules and history" }).click();
   const older = page.getByRole("row", { name: /^second.* Earlier version/ });
   expect(await downloadOf(older)).toEqual(["labels.csv", "image,digit\n"]);
   const question = await restoreOf(older);
@@ -93,6 +95,7 @@ it("a file whose name is not UTF-8 is found, downloaded and restored [N11]", asy
   const file = Buffer.concat([Buffer.from(join(inject("holdfast").directory, "second/odd/na")), Buffer.from([0xef, 0x76, 0x65])]);
   await dashboard().open("/files?store=second&path=odd");
   await page.getByRole("table", { name: "Files" }).getByRole("link", { name: "na" }).click();
+  await page.locator("summary", { hasText: "Copies, rules and history" }).click();
   const older = page.getByRole("row", { name: /^second.* Earlier version/ });
   expect((await downloadOf(older))[1]).toBe("first");
   const question = await restoreOf(older);

@@ -87,6 +87,7 @@ internal static class SnapshotsHandler
             Added = snapshot.Added,
             Changed = snapshot.Changed,
             Removed = snapshot.Removed,
+            MassChange = stored.MassChange,
         };
     }
 

@@ -20,6 +20,7 @@ interface FilePath {
 
 interface Download extends FilePath {
   readonly at?: string;
+  readonly snapshot?: string;
   readonly format?: "zip" | "tar";
 }
 
@@ -80,12 +81,23 @@ export const holdfast = {
   events: (query: Paging & { name?: string; job?: string }, signal: Signal) => dataOf(api.GET("/api/v1/events", { params: { query }, signal })),
   files: {
     search: (query: Paging & { q?: string; store?: string; state?: string }, signal: Signal) => dataOf(api.GET("/api/v1/files", { params: { query }, signal })),
-    browse: (query: Paging & FilePath & { at?: string; deleted: boolean; sort?: string }, signal: Signal) => dataOf(api.GET("/api/v1/files/browse", { params: { query }, signal })),
+    browse: (query: Paging & FilePath & { at?: string; snapshot?: string; deleted: boolean; sort?: string }, signal: Signal) => dataOf(api.GET("/api/v1/files/browse", { params: { query }, signal })),
     checkDownload: (query: Download) => dataOf(api.GET("/api/v1/files/download", { params: { query: { ...query, check: true } }, parseAs: "text" })),
     downloadAddress: (query: Download) => `/api/v1/files/download?${new URLSearchParams({ ...query }).toString()}`,
+    /** The content of a file, as it arrives. */
+    content: async (query: Download, signal: Signal) =>
+      (await api.GET("/api/v1/files/download", { params: { query }, parseAs: "stream", signal })).data ?? new Blob().stream(),
+    versions: (query: Paging & FilePath, signal: Signal) => dataOf(api.GET("/api/v1/files/versions", { params: { query }, signal })),
     explain: (query: FilePath, signal: Signal) => dataOf(api.GET("/api/v1/files/explain", { params: { query }, signal })),
     restore: (what: FileRestore) => dataOf(api.POST("/api/v1/files/restore", { body: what })),
     restoreReport: (id: string) => dataOf(api.GET("/api/v1/restores/{id}", { params: { path: { id } } })),
+  },
+  snapshots: {
+    list: (query: Paging & { store: string; job?: string; at?: string; mass_change?: boolean }, signal: Signal) =>
+      dataOf(api.GET("/api/v1/snapshots", { params: { query }, signal })),
+    diff: (query: Paging & { store: string; from: string; to: string }, signal: Signal) =>
+      dataOf(api.GET("/api/v1/files/diff", { params: { query }, signal })),
+    pin: (store: string, snapshot: string, remove: boolean) => dataOf(api.POST("/api/v1/snapshots/pin", { body: { store, snapshot, remove } })),
   },
   logs: (query: Paging & { q?: string; level?: string }, signal: Signal) => dataOf(api.GET("/api/v1/logs", { params: { query }, signal })),
   reports: {

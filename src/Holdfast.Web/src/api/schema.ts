@@ -490,7 +490,7 @@ export interface paths {
             path?: never;
             cookie?: never;
         };
-        /** Lists a directory of a store as it was at a time, as runs recorded it; deleted adds what was deleted before. Sorted by name (default), size or modified. */
+        /** Lists a directory of a store as it was at a time or in a snapshot, as runs recorded it; deleted adds what was deleted before. Sorted by name (default), kind, size or modified. */
         get: operations["listDirectory"];
         put?: never;
         post?: never;
@@ -507,7 +507,7 @@ export interface paths {
             path?: never;
             cookie?: never;
         };
-        /** Downloads a file, or a directory as an archive (format tar or zip), as it is or was at a time. The connection is closed early if the content does not match its recorded hash. check only tests whether the download is possible. */
+        /** Downloads a file, or a directory as an archive (format tar or zip), as it is, or was at a time or in a snapshot. The connection is closed early if the content does not match its recorded hash. check only tests whether the download is possible. */
         get: operations["downloadFile"];
         put?: never;
         post?: never;
@@ -609,7 +609,7 @@ export interface paths {
             path?: never;
             cookie?: never;
         };
-        /** The snapshots in a store, or those of a source in all its destinations, newest first. */
+        /** The snapshots in a store, or those of a source in all its destinations, newest first. at, a time or a snapshot, is the newest to list; job and mass_change select some. */
         get: operations["listSnapshots"];
         put?: never;
         post?: never;
@@ -664,6 +664,23 @@ export interface paths {
         put?: never;
         /** Plans to remove a path from all snapshots: a run for each destination, which needs approval. */
         post: operations["purgeFile"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v1/files/versions": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /** The contents that a file had in snapshots, newest first. */
+        get: operations["listFileVersions"];
+        put?: never;
+        post?: never;
         delete?: never;
         options?: never;
         head?: never;
@@ -2179,6 +2196,7 @@ export interface components {
             at?: null | string;
             snapshot?: null | string;
             exact?: boolean;
+            keep_both?: boolean;
             with_deleted?: boolean;
             force?: boolean;
             dry_run?: boolean;
@@ -2198,6 +2216,15 @@ export interface components {
             deleted?: null | string;
             origin?: null | string;
             message?: null | string;
+        };
+        FileVersions: {
+            items: components["schemas"]["VersionRow"][];
+            next?: null | string;
+            path?: null | string;
+            path_b64?: null | string;
+            state: string;
+            /** Format: int64 */
+            bytes?: null | number;
         };
         FindingRow: {
             type: string;
@@ -2550,6 +2577,12 @@ export interface components {
             id?: null | string;
             steps: components["schemas"]["OperationRow"][];
             has_more: boolean;
+            /** Format: int64 */
+            adds: number;
+            /** Format: int64 */
+            replaces: number;
+            /** Format: int64 */
+            removes: number;
         };
         RestoreReport: {
             state: string;
@@ -2557,6 +2590,8 @@ export interface components {
             added: number;
             /** Format: int64 */
             replaced: number;
+            /** Format: int64 */
+            removed: number;
             /** Format: int64 */
             corrected: number;
             problems: string[];
@@ -2702,6 +2737,7 @@ export interface components {
             changed: number;
             /** Format: int64 */
             removed: number;
+            mass_change?: null | string;
         };
         Snooze: {
             /** Format: date-time */
@@ -2941,6 +2977,20 @@ export interface components {
             created: string;
             /** Format: date-time */
             changed: string;
+        };
+        VersionRow: {
+            store: string;
+            origin: string;
+            snapshot: string;
+            /** Format: date-time */
+            saved: string;
+            kind: string;
+            /** Format: int64 */
+            bytes: number;
+            /** Format: date-time */
+            modified: string;
+            kept: boolean;
+            current: boolean;
         };
         WaitingFileStatus: {
             path: string;
@@ -3959,6 +4009,7 @@ export interface operations {
                 path_b64?: string;
                 store: string;
                 at?: string;
+                snapshot?: string;
                 deleted?: boolean;
                 sort?: string;
                 after?: string;
@@ -3997,6 +4048,7 @@ export interface operations {
                 path_b64?: string;
                 store: string;
                 at?: string;
+                snapshot?: string;
                 format?: string;
                 check?: boolean;
             };
@@ -4195,6 +4247,9 @@ export interface operations {
         parameters: {
             query: {
                 store: string;
+                at?: string;
+                job?: string;
+                mass_change?: boolean;
                 after?: string;
                 limit?: number;
             };
@@ -4314,6 +4369,41 @@ export interface operations {
                 };
                 content: {
                     "application/json": components["schemas"]["ListingOfRunRow"];
+                };
+            };
+            /** @description Error. */
+            default: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    listFileVersions: {
+        parameters: {
+            query: {
+                path?: string;
+                path_b64?: string;
+                store: string;
+                after?: string;
+                limit?: number;
+            };
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description OK */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["FileVersions"];
                 };
             };
             /** @description Error. */

@@ -2,6 +2,7 @@ import { Stack, Text } from "@mantine/core";
 import { useQuery } from "@tanstack/react-query";
 import type { ReactNode } from "react";
 import type { Operation, RestoreAnswer } from "../api/model";
+import { counted } from "../formatting/amounts";
 import { effect } from "../formatting/operations";
 import { QueryResult } from "./QueryResult";
 import { ConfirmDialog } from "./ConfirmDialog";
@@ -70,20 +71,28 @@ function previewOf(answers: readonly RestoreAnswer[]) {
   return {
     changes: steps.filter(({ outcome }) => outcome !== "skipped"),
     skipped: steps.filter(({ outcome }) => outcome === "skipped"),
+    totals: (["adds", "replaces", "removes"] as const).map((what) => answers.reduce((sum, answer) => sum + answer[what], 0)),
     hasMore: answers.some((answer) => answer.has_more),
   };
 }
 
-function Steps({ changes, skipped, hasMore }: ReturnType<typeof previewOf>): ReactNode {
+function summaryOf(totals: readonly number[]): string {
+  const parts = ["brings back", "replaces", "removes"].flatMap((verb, at) => (totals[at] ? [`${verb} ${counted(totals[at], "file")}`] : []));
+  return parts.length === 0 ? "Restoring makes these changes." : `Restoring ${new Intl.ListFormat("en-GB").format(parts)}.`;
+}
+
+function Steps({ changes, skipped, totals, hasMore }: ReturnType<typeof previewOf>): ReactNode {
   return (
     <Stack gap="sm">
       {changes.length > 0 && (
         <>
           <Text>
-            Restoring makes these changes.
-            {changes.some(mayReplace) && " Files that it replaces are moved to the trash first, so you can undo it."}
+            {summaryOf(totals)}
+            {changes.some(mayReplace) && " Files that it replaces or removes are moved to the trash first, so you can undo it."}
           </Text>
-          <OperationTable operations={changes} hasOutcomes={false} />
+          <div className={layout.scrolling} role="group" aria-label="Changes" tabIndex={0}>
+            <OperationTable operations={changes} hasOutcomes={false} />
+          </div>
         </>
       )}
       {skipped.length > 0 && (

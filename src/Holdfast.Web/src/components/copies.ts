@@ -2,6 +2,7 @@ import type { Job } from "../api/model";
 
 /** A copy of a source that a job made. */
 export interface SourceCopy {
+  readonly job: string;
   /** The store that the files come from. */
   readonly source: string;
   /** The store that has the copy. */
@@ -14,8 +15,8 @@ export interface SourceCopy {
 
 /** The copies that jobs made of their sources, the newest of each source first. */
 export function copiesOf(jobs: readonly Job[]): readonly SourceCopy[] {
-  const copies = jobs.flatMap(({ source, moves_data: hasCopies, status }) =>
-    source === undefined || !hasCopies ? [] : status.copies.map(({ store, up_to_date: complete, entries }) => ({ source, store, complete, entries })),
+  const copies = jobs.flatMap(({ name: job, source, moves_data: hasCopies, status }) =>
+    source === undefined || !hasCopies ? [] : status.copies.map(({ store, up_to_date: complete, entries }) => ({ job, source, store, complete, entries })),
   );
   return copies.toSorted((left, right) => left.source.localeCompare(right.source) || (right.complete ?? "").localeCompare(left.complete ?? ""));
 }

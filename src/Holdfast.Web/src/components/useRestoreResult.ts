@@ -9,14 +9,14 @@ const firstWait = 500;
 const longestWait = 10_000;
 
 /** Says how restores have ended, on whichever page the user is then. */
-export function useRestoreResult(): (ids: readonly string[]) => Promise<void> {
+export function useRestoreResult(): (ids: readonly string[], success?: string) => Promise<void> {
   const client = useQueryClient();
   const toast = useToast();
-  return async (ids) => {
+  return async (ids, success) => {
     try {
       const { isComplete, text } = restoreResult(await Promise.all(ids.map(ended)));
       await client.invalidateQueries();
-      if (isComplete) toast.done(text);
+      if (isComplete) toast.done(success ?? text);
       else toast.problem(new Error(text));
     } catch (error) {
       toast.problem(error);

@@ -7,17 +7,20 @@ interface Props {
   readonly after: string;
 }
 
-/** The lines of the configuration file that a change adds and removes. */
+const mostLines = 3000;
+
+/** The lines that a change of a text adds and removes. */
 export function DiffView({ before, after }: Props): ReactNode {
   const lines = useMemo(() => diffLines(before, after), [before, after]);
   if (lines.length === 0) return <p className={css.none}>No changes.</p>;
   return (
     <ol className={css.diff} aria-label="Changed lines" tabIndex={0}>
-      {lines.map((line, at) => (
+      {lines.slice(0, mostLines).map((line, at) => (
         <li key={at} data-type={line.type}>
           {line.type === "added" ? <ins>{marked(line)}</ins> : line.type === "removed" ? <del>{marked(line)}</del> : line.text}
         </li>
       ))}
+      {lines.length > mostLines && <li data-type="gap"> More lines differ.</li>}
     </ol>
   );
 }

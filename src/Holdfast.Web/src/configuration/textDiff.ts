@@ -41,33 +41,42 @@ function compare(before: readonly string[], after: readonly string[]): readonly 
   ];
 }
 
-// The longest common subsequence; forms change a few lines, so the table is small.
+// Time and memory grow with the square of this.
+const mostChanges = 2000;
+
+// Myers' algorithm. For each number of changes it notes how far each diagonal of the table of lines is reached.
 function compareMiddle(before: readonly string[], after: readonly string[]): readonly DiffLine[] {
-  const lengths = Array.from({ length: before.length + 1 }, () => new Uint32Array(after.length + 1));
-  const at = (row: number, column: number): number => lengths[row]?.[column] ?? 0;
-  for (let row = before.length - 1; row >= 0; row--)
-    for (let column = after.length - 1; column >= 0; column--) {
-      const line = lengths[row];
-      if (line !== undefined) line[column] = before[row] === after[column] ? at(row + 1, column + 1) + 1 : Math.max(at(row + 1, column), at(row, column + 1));
+  const reached: Int32Array[] = [];
+  const rowOf = (changes: number, diagonal: number): number => reached[changes]?.[diagonal + changes] ?? -1;
+  const isAdded = (changes: number, diagonal: number): boolean => rowOf(changes - 1, diagonal - 1) < rowOf(changes - 1, diagonal + 1);
+  const startOf = (changes: number, diagonal: number): number =>
+    isAdded(changes, diagonal) ? rowOf(changes - 1, diagonal + 1) : rowOf(changes - 1, diagonal - 1) + 1;
+  let diagonal = before.length - after.length;
+  while (rowOf(reached.length - 1, diagonal) < before.length) {
+    const changes = reached.length;
+    if (changes > mostChanges) return [...linesOf("removed", before), ...linesOf("added", after)];
+    const rows = new Int32Array(2 * changes + 1).fill(-1);
+    for (let one = -changes; one <= changes; one += 2) {
+      let row = startOf(changes, one);
+      while (row < before.length && before[row] === after[row - one]) row++;
+      rows[one + changes] = row;
     }
-  const lines: DiffLine[] = [];
-  let row = 0;
-  let column = 0;
-  while (row < before.length || column < after.length) {
-    const [old, next] = [before[row], after[column]];
-    if (old !== undefined && old === next) {
-      lines.push({ type: "same", text: old });
-      row++;
-      column++;
-    } else if (old !== undefined && (next === undefined || at(row + 1, column) >= at(row, column + 1))) {
-      lines.push({ type: "removed", text: old });
-      row++;
-    } else {
-      lines.push({ type: "added", text: next ?? "" });
-      column++;
-    }
+    reached.push(rows);
   }
-  return lines;
+  const pieces: (readonly DiffLine[])[] = [];
+  for (let changes = reached.length - 1; changes >= 0; changes--) {
+    const row = startOf(changes, diagonal);
+    pieces.push(linesOf("same", before.slice(row, rowOf(changes, diagonal))));
+    if (changes === 0) break;
+    const adds = isAdded(changes, diagonal);
+    pieces.push(adds ? linesOf("added", after.slice(row - diagonal - 1, row - diagonal)) : linesOf("removed", before.slice(row - 1, row)));
+    diagonal += adds ? 1 : -1;
+  }
+  return pieces.toReversed().flat();
+}
+
+function linesOf(type: DiffLine["type"], texts: readonly string[]): readonly DiffLine[] {
+  return texts.map((text) => ({ type, text }));
 }
 
 function shorten(lines: readonly DiffLine[], around: number): readonly DiffLine[] {

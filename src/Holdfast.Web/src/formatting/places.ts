@@ -7,15 +7,22 @@ export interface Place {
   readonly bytes?: string | undefined;
   /** As it was at this time (ISO 8601); undefined for now. */
   readonly at?: string | undefined;
+  /** The name of the snapshot that `at` stands for: several can be of one second. */
+  readonly snapshot?: string | undefined;
   /** "no" when deleted files are hidden. */
   readonly deleted?: string | undefined;
-  /** What directories are sorted by; undefined for the name. */
+  /** What directories are sorted by; undefined for folders first, then by name. */
   readonly sort?: string | undefined;
 }
 
 /** How requests name a path: by its bytes when it is not UTF-8. */
 export function pathQuery({ path, bytes }: Pick<Place, "path" | "bytes">): { path: string } | { path_b64: string } {
   return bytes === undefined ? { path } : { path_b64: bytes };
+}
+
+/** How requests name a path at a time. */
+export function placeQuery({ at, snapshot, ...path }: Omit<Place, "store">): ReturnType<typeof pathQuery> & { at?: string; snapshot?: string } {
+  return { ...pathQuery(path), ...(snapshot !== undefined ? { snapshot } : at !== undefined && { at }) };
 }
 
 /** Address of the page that lists a directory. */
@@ -31,7 +38,7 @@ export function fileAddress({ store, ...rest }: Place): string {
 /** The place that an address names. */
 export function placeOf(query: URLSearchParams, store: string): Place {
   const word = (name: string): string | undefined => query.get(name) ?? undefined;
-  return { store, path: word("path") ?? "", bytes: word("path_b64"), at: word("at"), deleted: word("deleted"), sort: word("sort") };
+  return { store, path: word("path") ?? "", bytes: word("path_b64"), at: word("at"), snapshot: word("snapshot"), deleted: word("deleted"), sort: word("sort") };
 }
 
 export function nameOf(path: string): string {
@@ -77,7 +84,7 @@ export function before(moment: string): string {
 }
 
 // The path is for people; where there are bytes, they are what is meant.
-function search({ store, path, bytes, at, deleted, sort }: Partial<Place>): string {
-  const words = { store, path, path_b64: bytes, at, deleted, sort };
+function search({ store, path, bytes, at, snapshot, deleted, sort }: Partial<Place>): string {
+  const words = { store, path, path_b64: bytes, at, snapshot, deleted, sort };
   return new URLSearchParams(Object.entries(words).filter((word): word is [string, string] => word[1] !== undefined && word[1] !== "")).toString();
 }

@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
 import { restoreResult } from "./restores";
 
-const nothing = { state: "succeeded", added: 0, replaced: 0, corrected: 0, problems: [] };
+const nothing = { state: "succeeded", added: 0, replaced: 0, removed: 0, corrected: 0, problems: [] };
 
 it("the changes of several restores are added up", () => {
   const reports = [

@@ -5,10 +5,10 @@ const problemsShown = 3;
 
 /** What restores did, and what they did not, as one message. */
 export function restoreResult(reports: readonly RestoreReport[]): { isComplete: boolean; text: string } {
-  const done = (["added", "replaced", "corrected"] as const)
+  const done = (["added", "replaced", "removed", "corrected"] as const)
     .map((what) => ({ what, total: reports.reduce((sum, report) => sum + report[what], 0) }))
     .filter(({ total }) => total > 0)
-    .map(({ what, total }) => `${count(total)} ${what}`)
+    .map(({ what, total }) => `${count(total)} ${what === "removed" ? "moved to the trash" : what}`)
     .join(", ");
   if (reports.every(({ state }) => state === "succeeded"))
     return {

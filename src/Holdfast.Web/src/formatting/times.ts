@@ -44,6 +44,17 @@ export function timeOfDay(value: Date): string {
   return clock.format(value);
 }
 
+const weekday = new Intl.DateTimeFormat("en-GB", { weekday: "long", day: "numeric", month: "long" });
+
+/** The day of a moment as people call it: "Yesterday", "Monday 23 November", with the year if that is another. */
+export function dayName(value: Date, now: Date): string {
+  const isDay = (back: number): boolean =>
+    value.toDateString() === new Date(now.getFullYear(), now.getMonth(), now.getDate() - back).toDateString();
+  if (isDay(0)) return "Today";
+  if (isDay(1)) return "Yesterday";
+  return `${weekday.format(value)}${value.getFullYear() === now.getFullYear() ? "" : ` ${value.getFullYear()}`}`;
+}
+
 /** A calendar day, "2026-11-21", as "21 Nov". */
 export function calendarDay(date: string): string {
   return dayOnly.format(new Date(`${date}T12:00:00`));

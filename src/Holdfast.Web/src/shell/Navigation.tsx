@@ -14,6 +14,7 @@ import {
   IconServer,
   IconSettings,
   IconShieldCheck,
+  IconTimeline,
   IconUsers,
   type Icon,
 } from "@tabler/icons-react";
@@ -49,6 +50,7 @@ export function Navigation(): ReactNode {
             { to: "/", label: "Overview", icon: IconLayoutDashboard },
             { to: "/jobs", label: "Jobs", icon: IconRefresh },
             { to: "/files", label: "Files", icon: IconFileSearch },
+            { to: "/timeline", label: "Timeline", icon: IconTimeline },
             { to: "/stores", label: "Stores", icon: IconDatabase },
             ...(status.data?.is_clustered === true ? [{ to: "/cluster", label: "Cluster", icon: IconServer }] : []),
             ...((status.data?.environment_sources ?? 0) > 0 ? [{ to: "/environments", label: "Environments", icon: IconBox }] : []),

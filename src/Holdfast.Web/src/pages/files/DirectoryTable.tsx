@@ -33,7 +33,7 @@ export function DirectoryTable({ directory, entries }: Props): ReactNode {
 
 // What was deleted is shown as it was last.
 function placeOfEntry(entry: Entry, directory: Place): Place {
-  return { ...directory, path: entry.path, bytes: entry.path_b64, at: entry.deleted === undefined ? directory.at : before(entry.deleted) };
+  return { ...directory, path: entry.path, bytes: entry.path_b64, ...(entry.deleted !== undefined && { at: before(entry.deleted), snapshot: undefined }) };
 }
 
 function Name({ entry, directory }: { readonly entry: Entry; readonly directory: Place }): ReactNode {

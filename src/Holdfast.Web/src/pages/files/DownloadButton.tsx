@@ -5,7 +5,7 @@ import { holdfast } from "../../api/holdfast";
 import { useHasRole } from "../../api/session";
 import { ActionButton } from "../../components/ActionButton";
 import { useAction } from "../../components/useAction";
-import { pathQuery, type Place } from "../../formatting/places";
+import { placeQuery, type Place } from "../../formatting/places";
 
 interface Props {
   readonly place: Place;
@@ -16,7 +16,7 @@ interface Props {
 /** Downloads a file as it is, or a directory as an archive. */
 export function DownloadButton({ place, isDirectory, size = "sm" }: Props): ReactNode {
   const may = useHasRole("operator");
-  const query = { store: place.store, ...pathQuery(place), ...(place.at !== undefined && { at: place.at }) };
+  const query = { store: place.store, ...placeQuery(place) };
   // The browser says nothing of why a download is refused, so it is asked for first.
   const start = useAction({
     act: async (format: "zip" | "tar" | undefined) => {

@@ -47,6 +47,8 @@ function Dialog({ place, origin, isDirectory, close }: Required<Omit<Props, "siz
   const to = target === "origin" ? origin : target === "store" ? other : undefined;
   // Whoever picks a version of one file wants it in the place of the current one.
   const isForced = force ?? (target === "origin" && !isDirectory);
+  const isOfSnapshot = place.snapshot !== undefined && moment === fieldValue(place.at);
+  const version = isOfSnapshot ? { snapshot: place.snapshot } : versionAt(at);
   const name = place.path === "" ? store : place.path;
   return (
     <RestoreDialog
@@ -55,7 +57,7 @@ function Dialog({ place, origin, isDirectory, close }: Required<Omit<Props, "siz
       close={close}
       isBlocked={target === "directory"}
       nothing={to === undefined ? "Nothing to restore: there is no older version in the trash." : `Nothing to restore: ${to} has these files.`}
-      restore={(isDry) => holdfast.files.restore({ ...pathQuery(place), store, dry_run: isDry, force: isForced, ...versionAt(at), ...(to === undefined ? { with_deleted: false } : { to }) })}
+      restore={(isDry) => holdfast.files.restore({ ...pathQuery(place), store, dry_run: isDry, force: isForced, ...version, ...(to === undefined ? { with_deleted: false } : { to }) })}
     >
       <Stack gap="sm" mb="md">
         <Radio.Group label="Restore" value={target} onChange={(value) => setTarget(value)}>

@@ -68,9 +68,9 @@ export default function FilesPage(): ReactNode {
             </>
           ) : (
             <>
-              <SelectField label="Store" value={place.store} onChange={(store) => show({ store, path: "", bytes: undefined })} options={names.map((name) => [name, name] as const)} />
+              <SelectField label="Store" value={place.store} onChange={(store) => show({ store, path: "", bytes: undefined, snapshot: undefined })} options={names.map((name) => [name, name] as const)} />
               <SelectField label="Sort by" value={place.sort ?? ""} onChange={(value) => setWord("sort", value)} options={[["", "Name"], ["size", "Size"], ["modified", "Modified"]]} />
-              <TimeField store={place.store} value={place.at ?? ""} onChange={(at) => show({ at })} />
+              <TimeField store={place.store} value={place.at ?? ""} onChange={(at) => show({ at, snapshot: undefined })} />
             </>
           )}
         </div>

@@ -1,0 +1,122 @@
+using System.Globalization;
+using System.Text;
+using Holdfast.Contracts.Api;
+using Holdfast.Daemon.Api.Accounts;
+using Holdfast.Daemon.Api.Commands;
+using Holdfast.Daemon.Restoring;
+using Holdfast.Engine.Abstractions;
+using Holdfast.Engine.Model;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Routing;
+
+namespace Holdfast.Daemon.Api;
+
+/// <summary>The versions of a file.</summary>
+internal sealed class VersionsApi(ApiContext parts)
+{
+    private const int MaxName = 255;
+    private const int MaxExtension = 16;
+
+    // Stores keep times with different precision.
+    private static readonly TimeSpan SameTime = TimeSpan.FromMicroseconds(1);
+
+    public void Map(IEndpointRouteBuilder api) =>
+        api.MapGet(
+                "/files/versions",
+                (
+                    string? path,
+                    string? path_b64,
+                    string store,
+                    string? after,
+                    int? limit,
+                    CancellationToken cancellation
+                ) => ListAsync(FilesApi.Find(parts, path, path_b64, store), after, limit, cancellation)
+            )
+            .Describe(Role.Viewer, "listFileVersions", "The contents that a file had in snapshots, newest first.");
+
+    /// <summary>The name that a version gets beside the current file: <c>report (2026-11-21 14.03.59).txt</c>.</summary>
+    public static byte[] NameBeside(TreePath file, DateTimeOffset saved)
+    {
+        var name = file.Name;
+        var dot = name.LastIndexOf((byte)'.');
+        var extension = dot > 0 && name.Length - dot <= MaxExtension ? name[dot..] : [];
+        var time = Encoding.ASCII.GetBytes(saved.ToString(" (yyyy-MM-dd HH.mm.ss)", CultureInfo.InvariantCulture));
+        var length = Math.Min(name.Length - extension.Length, MaxName - time.Length - extension.Length);
+        // A name is not cut within a character of UTF-8.
+        while (length > 1 && length < name.Length && (name[length] & 0xC0) == 0x80)
+            length--;
+        return [.. name[..length], .. time, .. extension];
+    }
+
+    private async Task<FileVersions> ListAsync(
+        StorePath where,
+        string? after,
+        int? limit,
+        CancellationToken cancellation
+    )
+    {
+        await using var records = await parts.Records.OpenAsync(where.Store, cancellation);
+        var versions = new SavedVersions(records.State, where);
+        var page = await Paging.SkipAsync(versions.ListAsync(cancellation), after, limit, cancellation);
+        if (page.Items is not [var newest, ..])
+            return new FileVersions { Items = [], State = "unknown" };
+        var (state, current) = await FindCurrentAsync(newest.Copy.Source, where.Path, cancellation);
+        var rows = new List<VersionRow>();
+        foreach (var version in page.Items)
+        {
+            var row = version.State.Row;
+            rows.Add(
+                new VersionRow
+                {
+                    Store = version.Copy.Destination,
+                    Origin = version.Copy.Source,
+                    Snapshot = SnapshotNames.NameOf(version.Snapshot),
+                    Saved = version.Snapshot.Time,
+                    Kind = Rows.Word(row.Kind),
+                    Bytes = row.Size,
+                    Modified = TimeOf(row.Source.Mtime),
+                    Kept = await versions.IsKeptAsync(version, cancellation),
+                    Current =
+                        current?.Size == row.Size
+                        && (TimeOf(current.Mtime) - TimeOf(row.Source.Mtime)).Duration() < SameTime,
+                }
+            );
+        }
+        return new FileVersions
+        {
+            Items = rows,
+            Next = page.Next,
+            Path = Rows.Text(where.Path),
+            PathB64 = Rows.Base64(where.Path),
+            State = state,
+            Bytes = current?.Size,
+        };
+    }
+
+    private static DateTimeOffset TimeOf(long nanoseconds) => DateTimeOffset.UnixEpoch.AddTicks(nanoseconds / 100);
+
+    private async Task<(string State, Entry? File)> FindCurrentAsync(
+        string source,
+        TreePath path,
+        CancellationToken cancellation
+    )
+    {
+        var services = parts.Services;
+        if (services.Config.FindStore(source) is null)
+            return ("unknown", null);
+        try
+        {
+            await using var store = await services
+                .Stores.ForTest(services.Config)
+                .OpenAsync(source, null, false, cancellation);
+            return await store.StatAsync(path, cancellation) is { IsDirectory: false } file
+                ? ("present", file)
+                : ("absent", null);
+        }
+        // The versions are needed most when the source is gone.
+        catch (StoreException)
+        {
+            return ("unknown", null);
+        }
+    }
+}

@@ -1,0 +1,108 @@
+using System.Globalization;
+using System.Runtime.CompilerServices;
+using Holdfast.Engine.Abstractions;
+using Holdfast.Engine.Model;
+
+namespace Holdfast.Daemon.Restoring;
+
+/// <summary>A content that a file had.</summary>
+/// <param name="Copy">The job and the store that saved it.</param>
+/// <param name="State">Its record.</param>
+/// <param name="Snapshot">The first snapshot with it, or a later one if that was forgotten.</param>
+internal sealed record SavedVersion(RecordedCopy Copy, SavedState State, Snapshot Snapshot);
+
+/// <summary>Finds the contents that a file had in the snapshots of a store, also under earlier names.</summary>
+internal sealed class SavedVersions(IStateDb state, StorePath where)
+{
+    /// <summary>The versions, the newest first. One that several destinations have is listed once.</summary>
+    public async IAsyncEnumerable<SavedVersion> ListAsync([EnumeratorCancellation] CancellationToken cancellation)
+    {
+        var all = AsyncEnumerable.Empty<SavedVersion>();
+        foreach (var copy in await RecordedTree.CopiesAsync(state, where.Store, cancellation))
+            all = SortedStreams.UnionAsync(
+                all,
+                ListAsync(copy, cancellation),
+                (one, other) => one.Snapshot.Time >= other.Snapshot.Time ? -1 : 1,
+                cancellation
+            );
+        // Whether a version with this size and time is listed already, and still has its content there.
+        var listed = new Dictionary<(long, long), SavedVersion>();
+        await foreach (var version in all.WithCancellation(cancellation))
+        {
+            var row = version.State.Row;
+            var isListed =
+                listed.TryGetValue((row.Size, row.Source.Mtime), out var other)
+                && other.Copy != version.Copy
+                && (row.Hash is null || other.State.Row.Hash is null || SavedState.HasSameContent(row, other.State.Row))
+                && await IsKeptAsync(other, cancellation);
+            if (isListed)
+                continue;
+            listed[(row.Size, row.Source.Mtime)] = version;
+            yield return version;
+        }
+    }
+
+    /// <summary>Whether the store still has the content of a version.</summary>
+    public async ValueTask<bool> IsKeptAsync(SavedVersion version, CancellationToken cancellation) =>
+        version.State.Row is not { Kind: EntryKind.File } row
+        || (await state.Snapshots.FindPlacesAsync(version.Copy.Pair, row, cancellation)).Count > 0;
+
+    private async IAsyncEnumerable<SavedVersion> ListAsync(
+        RecordedCopy copy,
+        [EnumeratorCancellation] CancellationToken cancellation
+    )
+    {
+        var earlier = await state.Snapshots.FindEarlierNamesAsync(copy.Pair.DestinationUuid, where.Path, cancellation);
+        var own = await state
+            .Snapshots.ReadAllAsync(copy.Pair, Scope.Of([new ScopeItem(where.Path, false)]), cancellation)
+            .Where(one => one.Row.Path == where.Path)
+            .ToListAsync(cancellation);
+        var former = own.Exists(one => one.Row.IsDirectory)
+            ? []
+            : earlier.SelectMany(name => name.States).Where(one => one.Pair == copy.Pair.Id).Select(one => one.State);
+        // What had the name in a snapshot comes before what got it later.
+        var states = own.Concat(former.Where(one => !own.Exists(other => other.Spans(one.Since))));
+        foreach (var saved in Join(states.Where(one => !one.Row.IsDirectory).OrderBy(one => one.Since)).Reverse())
+        {
+            if (await FindSnapshotAsync(copy.Pair, saved, cancellation) is { } snapshot)
+                yield return new SavedVersion(copy, saved, snapshot);
+        }
+    }
+
+    // Another owner, mode, time or name makes no other version.
+    private static IEnumerable<SavedState> Join(IEnumerable<SavedState> states)
+    {
+        SavedState? open = null;
+        foreach (var next in states)
+        {
+            if (open?.Until == next.Since && SavedState.HasSameContent(open.Row, next.Row))
+            {
+                open = next with { Since = open.Since };
+                continue;
+            }
+            if (open is not null)
+                yield return open;
+            open = next;
+        }
+        if (open is not null)
+            yield return open;
+    }
+
+    private async ValueTask<Snapshot?> FindSnapshotAsync(
+        SyncPair pair,
+        SavedState saved,
+        CancellationToken cancellation
+    )
+    {
+        var number = saved.Since.ToString(CultureInfo.InvariantCulture);
+        if (await state.Snapshots.FindAsync(pair, number, cancellation) is { } first)
+            return first;
+        var before = await state.Snapshots.ListAsync(
+            pair,
+            saved.Until == 0 ? long.MaxValue : saved.Until,
+            1,
+            cancellation
+        );
+        return before is [var last] && saved.Spans(last.Number) ? last : null;
+    }
+}
