@@ -157,6 +157,10 @@ internal sealed class SalvagedView(IStore past) : ReadOnlyWrapper(past)
                 : block;
         }
 
-        public override ValueTask DisposeAsync() => content.DisposeAsync();
+        public override async ValueTask DisposeAsync()
+        {
+            await content.DisposeAsync();
+            await base.DisposeAsync();
+        }
     }
 }
