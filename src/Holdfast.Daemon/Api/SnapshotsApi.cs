@@ -94,17 +94,21 @@ internal sealed class SnapshotsApi(ApiContext parts)
         ).Moment;
     }
 
-    private async Task<SnapshotRow> PinAsync(SnapshotPin pin, CancellationToken cancellation) =>
-        (
-            await RecordHandler.PinAsync(
-                parts.Services,
-                pin.Store,
-                pin.Snapshot,
-                !pin.Remove,
-                isDry: false,
-                cancellation
-            )
-        ).Row;
+    private async Task<SnapshotRow> PinAsync(SnapshotPin pin, CancellationToken cancellation)
+    {
+        // The error of the command names the configuration file.
+        if (parts.Services.Config.FindStore(pin.Store) is null)
+            throw ProblemDetailsException.Wrong($"unknown store '{pin.Store}'");
+        var (row, _) = await RecordHandler.PinAsync(
+            parts.Services,
+            pin.Store,
+            pin.Snapshot,
+            !pin.Remove,
+            isDry: false,
+            cancellation
+        );
+        return row;
+    }
 
     private async Task<Listing<RunRow>> PurgeAsync(FilePurge purge, CancellationToken cancellation)
     {
