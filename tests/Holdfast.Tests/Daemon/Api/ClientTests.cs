@@ -142,6 +142,7 @@ public sealed class ClientTests
             () => c.RestoreReportAsync("r", t),
             () => c.PinAsync(new SnapshotPin { Store = "s", Snapshot = "1" }, t), () => c.PurgeAsync(new FilePurge { Store = "s", Path = "p" }, t),
             () => c.SnapshotsAsync("s", page, t), () => c.DiffAsync(file, "1", "2", page, t),
+            () => c.FileVersionsAsync(file, page, t),
             () => c.StoresAsync(t), () => c.EnvironmentsAsync(t), () => c.ClusterAsync(t), () => c.AddUploadAsync("/srv/lab/file", t), () => c.StoreAsync("s", t), () => c.TestStoreAsync("s", t), () => c.TakeOverStoreAsync("s", t), () => c.ConnectStoreAsync("s", t), () => c.FinishConnectingAsync("s", new ConnectReturn { Address = "http://localhost/?code=1" }, t),
             () => c.FilesAsync("q", "s", "kept", page, t), () => c.ExplainAsync(file, t), () => c.FileHistoryAsync(file, t), () => c.DirectoryAsync(file, new DirectoryChoice(), page, t), () => c.DownloadAsync(file, null, null, Stream.Null, t), () => c.RunsAsync(new RunChoice { Store = "s" }, page, t), () => c.RestoreFileAsync(new FileRestore { Store = "lab", Path = "a" }, t),
             () => c.FindingsAsync("j", "error", "open", page, t), () => c.FindingAsync(1, t), () => c.AcknowledgeAsync(1, new Acknowledgement(), t), () => c.SnoozeAsync(1, new Snooze { Until = DateTimeOffset.UnixEpoch }, t), () => c.ReopenAsync(1, t),
