@@ -41,7 +41,7 @@ export function SnapshotCard({ view, source, snapshot, previous }: Props): React
   const latest = useSnapshot(store, view.job, undefined).data?.items[0] ?? snapshot;
   const isLatest = snapshotName(latest) === name;
   const isSince = view.show === "since" && !isLatest;
-  const isPinned = snapshot.pinned === true;
+  const isPinned = snapshot.pinned;
   const pin = useAction({
     act: () => holdfast.snapshots.pin(store, name, isPinned),
     done: () => (isPinned ? "The snapshot expires like the others." : "The snapshot is kept until you unpin it."),

@@ -134,7 +134,7 @@ function Marks({ snapshot }: { readonly snapshot: Snapshot }): ReactNode {
   if (mass !== undefined) return <ToneBadge tone="bad">{mass.label}</ToneBadge>;
   if (snapshot.state === "damaged" || snapshot.state === "incomplete")
     return <ToneBadge tone="warn">{snapshot.state === "damaged" ? "Damaged" : "Incomplete"}</ToneBadge>;
-  return snapshot.pinned === true && <IconPin size={16} role="img" aria-label="Pinned" />;
+  return snapshot.pinned && <IconPin size={16} role="img" aria-label="Pinned" />;
 }
 
 /** Names the last mass change, however far down the timeline it is, and leads to the snapshot before it. */
