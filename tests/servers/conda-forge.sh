@@ -1,17 +1,21 @@
 #!/usr/bin/env bash
 # Fetches a program from conda-forge that Debian lacks or has only in an old version, and prints its path.
 #
-#   conda-forge.sh rclone|traefik
+#   conda-forge.sh garage|minio|rclone|restic|traefik|weed
 #
 # Ends with 77 when it cannot be fetched. Needs micromamba. The program is kept for the next time in
 # /var/cache/holdfast-tests, or where HOLDFAST_TEST_CACHE says.
 set -euo pipefail
 name=${1:-}
 case $name in
+    garage) package='garage>=2' ;;
+    minio) package='minio-server>=2025' ;;
     rclone) package='rclone>=1.70' ;;
+    restic) package='restic>=0.18' ;;
     traefik) package='traefik>=3' ;;
+    weed) package='seaweedfs>=4' ;;
     *)
-        echo "usage: conda-forge.sh rclone|traefik" >&2
+        echo "usage: conda-forge.sh garage|minio|rclone|restic|traefik|weed" >&2
         exit 2
         ;;
 esac
@@ -25,7 +29,13 @@ unavailable() {
 
 if [ ! -x "$directory/$name" ]; then
     command -v micromamba >/dev/null || unavailable "micromamba is not installed"
-    work=$(mkdir -p "$directory" && mktemp -d "$cache/$name.XXXXXX") || unavailable "$cache is not writable"
+    { mkdir -p "$directory" && [ -w "$cache" ]; } || unavailable "$cache is not writable"
+    # Tests that begin together wait for one download.
+    exec 9>"$cache/conda-forge.lock"
+    flock 9
+fi
+if [ ! -x "$directory/$name" ]; then
+    work=$(mktemp -d "$cache/$name.XXXXXX")
     trap 'rm -rf "$work"' EXIT
     micromamba create --yes --quiet --prefix "$work/env" --override-channels --channel conda-forge "$package" \
         >"$cache/$name.log" 2>&1 </dev/null || unavailable "see $cache/$name.log"

@@ -1,5 +1,5 @@
-using System.Diagnostics;
 using Holdfast.Engine.Abstractions;
+using Holdfast.TestKit;
 using Holdfast.TestKit.Trees;
 
 namespace Holdfast.Integration.Rclone;
@@ -8,7 +8,6 @@ namespace Holdfast.Integration.Rclone;
 [Trait("row", "D12")]
 public sealed class CurrentRcloneTests : IDisposable
 {
-    private const int NotAvailable = 77;
     private readonly RclonePlace _place = new();
 
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
@@ -21,7 +20,7 @@ public sealed class CurrentRcloneTests : IDisposable
     [InlineData("cloud:bucket")]
     public async Task A_current_rclone_is_used_through_a_unix_socket(string remote)
     {
-        await using var store = await _place.OpenAsync(remote, program: await FetchAsync());
+        await using var store = await _place.OpenAsync(remote, program: await Programs.CurrentAsync("rclone"));
         await using var held = await store.TryLockAsync(Cancellation);
 
         await TreeBuilder.BuildAsync(store, "d/f = hello", Cancellation);
@@ -33,27 +32,5 @@ public sealed class CurrentRcloneTests : IDisposable
         var buffer = new byte[16];
         var block = await reader.ReadAsync(buffer, Cancellation);
         Assert.Equal("hello"u8.ToArray(), buffer[..block.Length]);
-    }
-
-    private static async Task<string> FetchAsync()
-    {
-        var root = new DirectoryInfo(AppContext.BaseDirectory);
-        while (!File.Exists(Path.Combine(root.FullName, "Holdfast.slnx")))
-            root = root.Parent!;
-        var start = new ProcessStartInfo(
-            "bash",
-            [Path.Combine(root.FullName, "tests/servers/conda-forge.sh"), "rclone"]
-        )
-        {
-            RedirectStandardOutput = true,
-            RedirectStandardError = true,
-        };
-        using var process = Process.Start(start)!;
-        var errors = await process.StandardError.ReadToEndAsync(Cancellation);
-        var program = await process.StandardOutput.ReadToEndAsync(Cancellation);
-        await process.WaitForExitAsync(Cancellation);
-        Assert.SkipWhen(process.ExitCode == NotAvailable, errors);
-        Assert.True(process.ExitCode == 0, errors);
-        return program.Trim();
     }
 }
