@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using Holdfast.Daemon.Jobs.StoreAccess;
 using Holdfast.Engine.Cluster;
 using Holdfast.Engine.Model;
 using Holdfast.State;

@@ -1,11 +1,10 @@
 using System.Runtime.CompilerServices;
 using Holdfast.Daemon.Configuration;
-using Holdfast.Daemon.Jobs.StoreAccess;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Cluster;
 using Holdfast.Engine.Model;
 
-namespace Holdfast.Daemon.Cluster.Copying;
+namespace Holdfast.Daemon.Jobs.StoreAccess;
 
 /// <summary>
 /// A store on a server, with the newest content of the files in the copies of other nodes' data that it holds.

@@ -4,7 +4,7 @@ using Holdfast.Daemon.Configuration;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
 
-namespace Holdfast.Daemon.Cluster.Copying;
+namespace Holdfast.Daemon.Jobs.StoreAccess;
 
 /// <summary>A directory of a configured store that is a store of its own.</summary>
 /// <param name="Store">Name of the configured store.</param>
