@@ -15,6 +15,7 @@ internal static class CommandTree
         [
             ("Set up",
             [
+                new BackupCommand(globals).Make(),
                 DemoCommand.Make(globals),
                 InitCommand.Make(globals),
                 ImportCommand.Make(globals),

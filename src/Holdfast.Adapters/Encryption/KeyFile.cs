@@ -26,10 +26,19 @@ public static class KeyFile
         """;
 
     /// <summary>A file that anybody can use who can read it.</summary>
-    public static string Write(EncryptionKey key)
+    public static string Write(EncryptionKey key) => WriteBelow(About, key);
+
+    /// <summary>The same with another text for people.</summary>
+    public static string WriteWithComment(EncryptionKey key, string comment)
+    {
+        ArgumentNullException.ThrowIfNull(comment);
+        return WriteBelow(string.Join('\n', comment.Split('\n').Select(line => $"# {line}".TrimEnd())), key);
+    }
+
+    private static string WriteBelow(string head, EncryptionKey key)
     {
         ArgumentNullException.ThrowIfNull(key);
-        return $"{About}\nholdfast-key {Version}\nid {key.Id}\n{string.Join('\n', RecoveryLines.Of(key))}\n";
+        return $"{head}\nholdfast-key {Version}\nid {key.Id}\n{string.Join('\n', RecoveryLines.Of(key))}\n";
     }
 
     /// <summary>A file that is of no use without a passphrase.</summary>

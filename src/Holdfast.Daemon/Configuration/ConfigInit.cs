@@ -86,20 +86,20 @@ public static class ConfigInit
     // Holdfast adds to it: a number, or the kind of a job.
     private const int MaxName = 40;
 
+    /// <summary>The comments with which a new file begins.</summary>
+    internal static string Header => $"""
+        {ConfigSchema.Modeline}
+        # Holdfast configuration. All settings: docs/reference/configuration.md
+        #   holdfast config validate   check this file
+        #   holdfast config show       show the effective settings, including defaults
+
+        """;
+
     /// <summary>The text of the file. It is not checked: read it with <see cref="ConfigLoader"/> before it is saved.</summary>
     public static string Write(InitAnswers answers)
     {
         ArgumentNullException.ThrowIfNull(answers);
-        var text = new StringBuilder();
-        text.Append(ConfigSchema.Modeline).Append('\n');
-        text.Append("""
-            # Holdfast configuration. All settings: docs/reference/configuration.md
-            #   holdfast config validate   check this file
-            #   holdfast config show       show the effective settings, including defaults
-
-            stores:
-
-            """);
+        var text = new StringBuilder(Header).Append("\nstores:\n");
         Store(text, answers.FromName, answers.FromStore ?? [new("kind", "local"), new("path", answers.From!)]);
         if (answers is { FromStore: null, HasCopies: true, IsBackup: true })
             text.Append("    # exclude-caches: true   # leaves out caches; for waste baskets, give the job: exclude: [.local/share/Trash]\n");

@@ -27,7 +27,7 @@ internal static class StoreLocation
         string? passphrase
     )
     {
-        var fields = Fields(location).ToList();
+        var fields = Fields(location).Select(field => $"{field.Name}: {YamlText.Scalar(field.Value)}").ToList();
         if (keys.Count > 0)
         {
             var secret = passphrase is null ? "" : $", passphrase: {Reference(passphrase)}";
@@ -49,27 +49,35 @@ internal static class StoreLocation
             ?? throw new JobException(string.Join('\n', result.Errors.Select(error => error.ToString())));
     }
 
-    private static IEnumerable<string> Fields(string location)
+    /// <summary>The location without the parameters that are secrets.</summary>
+    public static string WithoutSecrets(string location)
+    {
+        if (location.StartsWith('/') || location.Split('?', 2) is not [var place, var query])
+            return location;
+        var shown = query.Split('&').Where(part => StoreFields.All.Find(part.Split('=')[0])?.Shape is not SecretShape);
+        return $"{place}?{string.Join('&', shown)}".TrimEnd('?');
+    }
+
+    /// <summary>The settings of the store.</summary>
+    /// <exception cref="JobException">It is no such location.</exception>
+    public static IEnumerable<(string Name, string Value)> Fields(string location)
     {
         if (location.StartsWith('/') || !Uri.TryCreate(location, UriKind.Absolute, out var url))
-            return ["kind: local", Field("path", location), "watch: off"];
+            return [("kind", "local"), ("path", location), ("watch", "off")];
+        if (url.UserInfo.Contains(':', StringComparison.Ordinal))
+            throw new JobException("a URL cannot contain a password; SFTP needs an SSH key, and S3 access keys");
         var path = Uri.UnescapeDataString(url.AbsolutePath);
-        string?[] fields = url.Scheme switch
+        (string Name, string Value)[] fields = url.Scheme switch
         {
             "sftp" =>
             [
-                "kind: sftp",
-                Field("host", url.Host),
-                Field("path", path),
-                url.UserInfo.Length > 0 ? Field("user", Uri.UnescapeDataString(url.UserInfo)) : null,
-                url.Port > 0 ? $"port: {url.Port}" : null,
+                ("kind", "sftp"),
+                ("host", url.Host),
+                ("path", path),
+                ("user", Uri.UnescapeDataString(url.UserInfo)),
+                ("port", url.Port > 0 ? $"{url.Port}" : ""),
             ],
-            "s3" =>
-            [
-                "kind: s3",
-                Field("bucket", url.Host),
-                path.Trim('/').Length > 0 ? Field("prefix", path.Trim('/')) : null,
-            ],
+            "s3" => [("kind", "s3"), ("bucket", url.Host), ("prefix", path.Trim('/'))],
             _ => throw new JobException($"'{url.Scheme}://' is not supported; expected a directory, sftp:// or s3://"),
         };
         var parameters = url
@@ -78,9 +86,7 @@ internal static class StoreLocation
             .Select(part => part.Split('=', 2))
             .Where(part => part.Length == 2);
         return fields
-            .OfType<string>()
-            .Concat(parameters.Select(part => Field(part[0], Uri.UnescapeDataString(part[1]))));
+            .Where(field => field.Value.Length > 0)
+            .Concat(parameters.Select(part => (part[0], Uri.UnescapeDataString(part[1]))));
     }
-
-    private static string Field(string name, string value) => $"{name}: {YamlText.Scalar(value)}";
 }

@@ -42,23 +42,25 @@ public sealed class GuideTests(ITestOutputHelper output)
     public async Task The_backup_and_the_restore_of_the_readme_print_what_it_shows()
     {
         var readme = await File.ReadAllTextAsync(Path.Combine(Root(), "README.md"), TestContext.Current.CancellationToken);
-        var block = readme.Split("```").Single(text => text.Contains("# holdfast init", StringComparison.Ordinal));
+        var block = readme.Split("```").Single(text => text.Contains("# holdfast backup", StringComparison.Ordinal));
         var lines = block.Trim().Split('\n').Skip(1).ToLookup(line => line.StartsWith("# ", StringComparison.Ordinal));
         var commands = lines[true].Select(line => line[2..].Replace(" /", " ./", StringComparison.Ordinal)).ToArray();
-        Assert.Equal(4, commands.Length);
+        Assert.Equal(3, commands.Length);
 
         var (code, printed) = await RunAsync($$"""
             set -eo pipefail
             export HOLDFAST_CONFIG=$PWD/etc/holdfast/holdfast.yaml HOLDFAST_STATE=$PWD/state
             mkdir -p -m 755 etc etc/holdfast mnt/disk srv/photos/{2025,2026}
             for file in srv/photos/{2025,2026}/{1..12}.jpg; do head -c 1000000 /dev/zero > $file; done
-            { {{string.Join("; ", commands)}}; } 2>&1 | sed "s|$PWD||"
+            { {{string.Join("; ", commands)}}; } 2>&1 | sed -E "s|$PWD||g; s/ --(config|state) [^ ]+//g"
             cmp srv/photos/2025/1.jpg srv/photos/2026/1.jpg
             """);
 
         Assert.True(code == 0, printed);
         // The duration and the id of a run follow its size, and differ each time.
-        Assert.All(lines[false], line => Assert.Contains(line.Split(" MB  ")[0], printed, StringComparison.Ordinal));
+        // Only root is told to install the service.
+        var shown = lines[false].Where(line => Environment.IsPrivilegedProcess || !line.StartsWith("Schedule", StringComparison.Ordinal));
+        Assert.All(shown, line => Assert.Contains(line.Split(" MB  ")[0], printed, StringComparison.Ordinal));
     }
 
     [Fact]

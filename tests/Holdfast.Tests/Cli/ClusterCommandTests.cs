@@ -63,7 +63,7 @@ public sealed class ClusterCommandTests : IDisposable
         Assert.True(exitCode == 0, error);
         config = Reading.Good(await File.ReadAllTextAsync(Path.Combine(_place.Path, "holdfast.yaml"), Cancellation));
         Assert.Equal(["judge", "trainer"], config.Cluster.Labels);
-        Assert.Equal(["models", "data", "other"], config.Stores.Select(store => Path.GetFileName(store.Path)));
+        Assert.Equal(["data", "other", "models"], config.Stores.Select(store => Path.GetFileName(store.Path)));
 
         _place.Make("other/current");
         (exitCode, _, error) = await RunAsync(token, command);

@@ -14,7 +14,8 @@ internal static class ConfigFileReader
         var resolved = paths.Resolve(path);
         if (resolved.End is not { } end)
         {
-            errors.Add(new ConfigError(origin, field, resolved.Trouble ?? $"no file {path}", "a file that can be read", field.Length == 0 ? "create one with: holdfast init" : null));
+            errors.Add(new ConfigError(origin, field, resolved.Trouble ?? $"no file {path}", "a file that can be read",
+                field.Length == 0 ? "create one with: holdfast backup FOLDER DESTINATION, or: holdfast init" : null));
             return null;
         }
         if (isPrivileged && FileTrust.Problem(resolved, origin, field) is { } problem)

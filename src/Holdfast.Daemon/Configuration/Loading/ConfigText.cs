@@ -23,15 +23,55 @@ public static class ConfigText
     public static string SetPath(string text, string store, string path) =>
         Find(text, "stores", store, "path") is YamlScalar old ? Replace(text, old, YamlText.Quoted(path)) : text;
 
-    private static string AddEntry(string text, string section, string entry) =>
-        Find(text, section) is YamlMapping { Pairs: [var first, ..] }
-            ? Insert(text, first.Key, entry)
-            : $"{text.TrimEnd()}\n\n{section}:\n  {entry}\n";
+    /// <summary>Adds a line such as <c>name: { kind: local }</c> to a section, which is created if it is missing.</summary>
+    internal static string AddEntry(string text, string section, string entry)
+    {
+        text = text.EndsWith('\n') ? text : text + "\n";
+        var top = YamlReader.Read(text, "", []) as YamlMapping;
+        var (key, value) = top?.Pairs.FirstOrDefault(pair => (pair.Key as YamlScalar)?.Text == section) ?? default;
+        if (key is null)
+            return $"{text.TrimEnd()}\n\n{section}:\n  {entry}\n";
+        if (value is YamlMapping { Pairs: [] })
+            return text.Insert(OffsetOf(text, value) + 1, $" {entry} ");
+        var first = (value as YamlMapping)?.Pairs[0].Key;
+        if (first is not null && IsInFlow(text, first))
+            return Insert(text, first, entry);
+        // Last in its section, so that each comment stays with the entry that it is about.
+        var lines = text.Split('\n').ToList();
+        var end = top!.Pairs.FirstOrDefault(pair => pair.Key.Line > key.Line).Key?.Line - 1 ?? lines.Count;
+        while (end > key.Line && (lines[end - 1].Trim() is "" or "..." || lines[end - 1].StartsWith('#')))
+            end--;
+        var indent = new string(' ', first?.Column - 1 ?? key.Column + 1);
+        lines.Insert(end, indent + entry + (lines[key.Line - 1].EndsWith('\r') ? "\r" : ""));
+        return string.Join('\n', lines);
+    }
+
+    /// <summary>Adds a name at the end of a list. A single name becomes a list.</summary>
+    internal static string AddItem(string text, string name, params string[] keys)
+    {
+        var item = YamlText.Scalar(name);
+        var found = Find(text, keys);
+        if (found is YamlScalar only)
+            return Replace(text, only, $"[{YamlText.Scalar(only.Text)}, {item}]");
+        if (found is not YamlSequence { Items: [.., YamlScalar last] } list)
+            return text;
+        var at = OffsetOf(text, last);
+        if (IsInFlow(text, list.Items[0]))
+            return text.Insert(at + LengthOf(last), $", {item}");
+        var end = text.IndexOfAny(['\r', '\n'], at) is >= 0 and var lineEnd ? lineEnd : text.Length;
+        var newLine = text.AsSpan(end).StartsWith('\r') ? "\r\n" : "\n";
+        return text.Insert(end, $"{newLine}{text.AsSpan(at - last.Column + 1, last.Column - 1)}{item}");
+    }
+
+    private static bool IsInFlow(string text, YamlPiece first) =>
+        text.AsSpan(0, OffsetOf(text, first)).TrimEnd() is [.., '{' or '['];
+
+    private static int LengthOf(YamlScalar scalar) => scalar.Text.Length + (scalar.IsPlain ? 0 : 2);
 
     private static string Insert(string text, YamlPiece first, string item)
     {
         var at = OffsetOf(text, first);
-        var isFlow = text.AsSpan(0, at).TrimEnd() is [.., '{' or '['];
+        var isFlow = IsInFlow(text, first);
         return text.Insert(
             at,
             isFlow ? $"{item}, " : $"{item}\n{text.AsSpan(at - first.Column + 1, first.Column - 1)}"
@@ -40,7 +80,7 @@ public static class ConfigText
 
     private static string Replace(string text, YamlScalar old, string value)
     {
-        var (at, length) = (OffsetOf(text, old), old.Text.Length + (old.IsPlain ? 0 : 2));
+        var (at, length) = (OffsetOf(text, old), LengthOf(old));
         return at + length > text.Length ? text : text.Remove(at, length).Insert(at, value);
     }
 

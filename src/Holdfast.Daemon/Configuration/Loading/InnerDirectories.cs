@@ -21,7 +21,9 @@ internal sealed class InnerDirectories(HoldfastConfig config, IPathResolver path
                 yield return FilterRule.OfFile(new(RuleFile.CacheTag, RuleSyntax.Cache, source.Name), "exclude-caches");
             foreach (var name in source.IgnoreFiles)
                 yield return FilterRule.OfFile(new(name, RuleSyntax.Git, source.Name), "ignore-files");
-            var inner = sources.Select(other => (other.Path, $"it is saved as the source '{other.Name}'"));
+            var inner = sources
+                .Select(other => (other.Path, $"it is saved as the source '{other.Name}'"))
+                .Append((config.StateDirectory, "it is Holdfast's state"));
             var top = SourceList.Is(job.From) ? $"/{source.Name}" : "";
             foreach (var (path, why) in IsSystem(source) ? inner.Concat(OwnOf(job)) : inner)
             {
@@ -36,7 +38,6 @@ internal sealed class InnerDirectories(HoldfastConfig config, IPathResolver path
     // The directories themselves are saved: a restored system needs them as mount points.
     private IEnumerable<(string? Path, string Why)> OwnOf(JobConfig job) =>
         [
-            (config.StateDirectory, "it is Holdfast's state"),
             .. job.To.Select(name => (config.FindStore(name)?.Path, $"it is the destination '{name}'")),
             ("/proc", "it belongs to the kernel"),
             ("/sys", "it belongs to the kernel"),

@@ -24,8 +24,10 @@ internal sealed class OverlapValidator(HoldfastConfig config, IPathResolver path
     }
 
     // The root directory, if jobs only read it.
-    private bool IsSavedSystem(StoreConfig store) =>
-        _inner.IsSystem(store) && store.Share is null && store.Receive is null && config.Jobs.All(job => !job.Needs(store.Name)
+    private bool IsSavedSystem(StoreConfig store) => _inner.IsSystem(store) && IsOnlyCopied(store);
+
+    private bool IsOnlyCopied(StoreConfig store) =>
+        store.Share is null && store.Receive is null && config.Jobs.All(job => !job.Needs(store.Name)
             && (!job.Sources.Contains(store.Name) || job.Kind is JobKind.Backup or JobKind.Mirror or JobKind.Copy or JobKind.Verify));
 
     private void Pairs(JobConfig job)
@@ -131,7 +133,10 @@ internal sealed class OverlapValidator(HoldfastConfig config, IPathResolver path
     {
         var field = $"stores.{store.Name}.path";
         var place = config.OriginOf(field) ?? store.Place;
-        if (Overlap(Resolve(config.StateDirectory), Resolve(store.Path!)))
+        var state = Resolve(config.StateDirectory);
+        // Jobs leave the state out of their sources, as that of a user in the home directory.
+        var leavesOutState = IsOnlyCopied(store) && Below(state.Path, Resolve(store.Path!).Path) is not null;
+        if (!leavesOutState && Overlap(state, Resolve(store.Path!)))
         {
             var found = $"{store.Path}, which overlaps the state directory {config.StateDirectory}";
             errors.Add(new ConfigError(place, field, found, "a store outside the state directory", "move the store, or choose another state directory with --state"));
@@ -139,6 +144,7 @@ internal sealed class OverlapValidator(HoldfastConfig config, IPathResolver path
         foreach (var (key, path, file) in new[] { ("log-file", config.LogFile, ""), ("reports.directory", config.Reports.Directory, "/auto_sync_status_"), ("temp-dir", config.TempDirectory, "/any") })
         {
             if (string.IsNullOrEmpty(path) || !Inside(Resolve(path), Resolve(store.Path!)) || IsLeftOut(Resolve(path).Path + file, store)) continue;
+            if (leavesOutState && Inside(Resolve(path), state)) continue;
             var found = $"{path}, which is inside the store '{store.Name}'";
             warnings.Add(new ConfigError(config.OriginOf(key) ?? place, key, found, "a path outside the stores", "every write to it would start a sync", place));
         }

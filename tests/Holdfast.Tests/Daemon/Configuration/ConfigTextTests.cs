@@ -23,8 +23,8 @@ public sealed class ConfigTextTests
         var after = Reading.Good(text);
         Assert.Equal(["trainer", .. before.Cluster.Labels], after.Cluster.Labels);
         Assert.Equal(
-            ["/srv/a, b", .. before.Stores.Select(store => store.Path)],
-            after.Stores.Select(store => store.Path)
+            before.Stores.Select(store => store.Path).Append("/srv/a, b").Order(),
+            after.Stores.Select(store => store.Path).Order()
         );
         Assert.Contains("# mine", text, StringComparison.Ordinal);
     }

@@ -1,0 +1,238 @@
+using System.CommandLine;
+using Holdfast.Cli.Host;
+using Holdfast.Cli.Rendering;
+using Holdfast.Cli.Requests;
+using Holdfast.Contracts;
+using Holdfast.Contracts.Api;
+using Holdfast.Contracts.Commands;
+using Holdfast.Daemon.Configuration;
+
+namespace Holdfast.Cli.Commands;
+
+/// <summary><c>holdfast backup FOLDER… DESTINATION</c>: adds a backup to the configuration, and runs it.</summary>
+internal sealed class BackupCommand(GlobalOptions globals)
+{
+    private readonly Argument<string[]> _places = new("path")
+    {
+        Description =
+            "The folders, then the destination: a directory, s3://BUCKET/PREFIX?region=R&endpoint=URL, "
+            + "sftp://USER@HOST/PATH, or the name of a configured store.",
+        Arity = ArgumentArity.ZeroOrMore,
+    };
+
+    private readonly Option<bool> _encrypt = new("--encrypt")
+    {
+        Description = "Encrypt a new destination with a new key. Default for servers.",
+    };
+
+    private readonly Option<bool> _plain = new("--no-encrypt")
+    {
+        Description = "Do not encrypt a new destination. Default for directories.",
+    };
+
+    private readonly Option<string?> _key = new("--key")
+    {
+        Description = "Encrypt with this key file or recovery sheet, which must stay in its place.",
+        HelpName = "FILE",
+    };
+
+    private readonly Option<bool> _dryRun = GlobalOptions.DryRun();
+
+    /// <summary>Makes the command.</summary>
+    public Command Make()
+    {
+        var command = new Command("backup", "Back up folders now, and remember it: backup FOLDER... DESTINATION.")
+        {
+            _places,
+            _encrypt,
+            _plain,
+            _key,
+            _dryRun,
+        };
+        command.SetAction(RunAsync);
+        return command;
+    }
+
+    private async Task<int> RunAsync(ParseResult parse, CancellationToken cancellation)
+    {
+        var (daemon, screen, isDryRun) = (globals.Daemon(parse), globals.Screen(parse), parse.GetValue(_dryRun));
+        var request = Read(parse, daemon);
+        var change = daemon.PlanBackup(request);
+        var isChanged = change.After != change.Before;
+        if (isChanged && !isDryRun)
+            await daemon.SaveAsync(change, cancellation);
+        Show(screen, change, isDryRun);
+        var run = RequestForms.Request(CommandNames.Run, change.Job.Name).With("dry-run", isDryRun);
+        if (isDryRun)
+            return isChanged ? (int)ExitCode.Done : await globals.SendAsync(parse, run, cancellation);
+
+        bool hasDaemon;
+        using (var client = await HoldfastClient.TryConnectAsync(daemon.SocketPath, cancellation))
+            hasDaemon = client is not null;
+        var isRestarted = isChanged && await ServiceCommand.UpdateAsync(globals, parse, joins: false, cancellation);
+        if (isChanged && hasDaemon && !isRestarted)
+        {
+            var reloaded = await globals.SendAsync(parse, RequestForms.Request(CommandNames.Reload), cancellation);
+            if (reloaded != (int)ExitCode.Done)
+                return reloaded;
+        }
+        var exitCode = await globals.SendAsync(parse, run, cancellation);
+        // Without a backup there is nothing to restore, and the error says what comes next.
+        if (!screen.IsJson && (ExitCode)exitCode is ExitCode.Done or ExitCode.Failed or ExitCode.Refused)
+            Advise(screen, parse, change, request.Folders[0], hasDaemon || isRestarted);
+        return exitCode;
+    }
+
+    private BackupArguments Read(ParseResult parse, DaemonFacade daemon)
+    {
+        var context = globals.Context;
+        if (parse.GetValue(_places) is not [_, _, ..] places || places.Contains(""))
+            throw Wrong("usage: holdfast backup FOLDER... DESTINATION; to repeat all backups: holdfast run");
+        if (RemoteServer.Of(context, parse.GetValue(globals.Server), parse.GetValue(globals.TokenFile)) is not null)
+            throw Wrong("backup cannot be combined with --server: run it on the machine itself");
+        var key = parse.GetValue(_key) is { } file ? context.FullPath(file) : null;
+        if (parse.GetValue(_plain) && (parse.GetValue(_encrypt) || key is not null))
+            throw Wrong("--no-encrypt cannot be combined with --encrypt or --key");
+        var folders = places[..^1]
+            .Select(place => Path.TrimEndingDirectorySeparator(context.FullPath(place)))
+            .ToArray();
+        if (Array.FindIndex(folders, folder => !Directory.Exists(folder)) is >= 0 and var at)
+        {
+            throw Wrong(
+                places[at].Contains("://", StringComparison.Ordinal)
+                    ? "the folders come first, and the destination last"
+                : File.Exists(folders[at]) ? $"not a directory: {folders[at]}; name the folder that contains it"
+                : $"directory not found: {folders[at]}"
+            );
+        }
+        return new BackupArguments(folders, Destination(places[^1], daemon))
+        {
+            Encrypts =
+                parse.GetValue(_plain) ? false
+                : parse.GetValue(_encrypt) ? true
+                : null,
+            KeyFile = key,
+        };
+    }
+
+    private string Destination(string word, DaemonFacade daemon)
+    {
+        if (word.Contains("://", StringComparison.Ordinal))
+            return Uri.TryCreate(word, UriKind.Absolute, out _)
+                ? word
+                : throw Wrong("the destination is not a valid URL");
+        var path = Path.TrimEndingDirectorySeparator(globals.Context.FullPath(word));
+        var config = daemon.Load().Config;
+        if (config?.Stores.FirstOrDefault(store => store.Name == word) is { } named)
+        {
+            return named.Path == path || !Path.Exists(path)
+                ? word
+                : throw Wrong(
+                    $"'{word}' is a store ({named.Location}) and a directory here; write ./{word} or the store's location"
+                );
+        }
+        if (Directory.Exists(path) || config?.Stores.Any(store => store.Path == path) == true)
+            return path;
+        if (Path.Exists(path))
+            throw Wrong($"not a directory: {path}");
+        // As scp and restic write servers.
+        if (word.Split('/')[0].Contains(':', StringComparison.Ordinal))
+            throw Wrong(
+                "write a server as sftp://USER@HOST/PATH or s3://BUCKET/PREFIX, and a new directory with ./ before it"
+            );
+        var above = Path.GetDirectoryName(path);
+        return Directory.Exists(above) ? path : throw Wrong($"directory not found: {above}; is the disk mounted?");
+    }
+
+    // Before the run, which may take days or be cancelled.
+    private static void Show(Screen screen, BackupChange change, bool isDryRun)
+    {
+        var (file, job, isChanged) = (change.Config.File, change.Job, change.After != change.Before);
+        if (screen.IsJson)
+        {
+            screen.Json(json =>
+            {
+                json.WriteStartObject();
+                json.WriteString("type", "backup");
+                json.WriteString("file", file);
+                json.WriteString("job", job.Name);
+                json.WriteString("store", change.Destination.Name);
+                json.WriteBoolean("changed", isChanged);
+                json.WriteBoolean("encrypted", StoreProtection.IsProtected(change.Destination));
+                json.WriteString("recovery_sheet", change.Sheet?.File);
+                json.WriteEndObject();
+            });
+            return;
+        }
+        if (!isChanged)
+            return;
+        var what = change.IsNewJob ? $"the job '{job.Name}' to {file}" : $"to the job '{job.Name}' in {file}";
+        screen.Line(Printable.Text($"{(isDryRun ? "Would add" : "Added")} {what}"));
+        if (isDryRun)
+        {
+            foreach (var (mark, line) in TextDiff.Of(change.Before, change.After))
+                screen.Line(Printable.Text($"{mark} {line}"));
+            return;
+        }
+        foreach (var secret in change.Secrets.Files.Where(secret => secret != change.Sheet?.File))
+            screen.Line(Printable.Text($"Saved a key of the server for later runs in {secret}"));
+        // Output that is no terminal may be a log.
+        if (change.Sheet is { } sheet && screen.IsTerminal)
+            screen.Line($"\n{string.Join('\n', sheet.Text.Split('\n').Select(line => Printable.Text(line)))}");
+        if (change.Sheet is not null)
+        {
+            var warning = $"The backup is encrypted. Print or copy its recovery sheet now: {change.Sheet.File}";
+            screen.Line(screen.Paint(Printable.Text(warning), Tone.Warning));
+            screen.Line(
+                screen.Paint("If this machine and the sheet are lost, nobody can restore the backup.", Tone.Warning)
+            );
+        }
+        var folders = job.Sources.Select(name => change.Config.FindStore(name)?.Path).OfType<string>();
+        if (
+            change.Destination.Path is { } path
+            && folders.FirstOrDefault(one => DaemonFacade.ShareDisk(one, path)) is { } near
+        )
+            screen.Note(Printable.Text($"warning: {path} is on the same disk as {near}, and would be lost with it"));
+    }
+
+    private void Advise(Screen screen, ParseResult parse, BackupChange change, string folder, bool hasDaemon)
+    {
+        var (context, job) = (globals.Context, change.Job);
+        // The service and cron do not have the variables of this shell.
+        var options = string.Concat(
+            (
+                parse.GetValue(globals.Config)
+                ?? context.Variable("HOLDFAST_CONFIG")
+                ?? context.Variable("XDG_CONFIG_HOME")
+            )
+                is null
+            && (context.IsRoot || Path.GetDirectoryName(change.Config.File) != context.WorkingDirectory)
+                ? ""
+                : $" --config {DaemonFacade.Quote(change.Config.File)}",
+            (parse.GetValue(globals.State) ?? context.Variable("HOLDFAST_STATE") ?? context.Variable("XDG_STATE_HOME"))
+                is null
+                ? ""
+                : $" --state {DaemonFacade.Quote(change.Config.StateDirectory)}"
+        );
+        var when = job.Cron is { } cron ? CronText.Describe(cron) : "as the job says";
+        var schedule =
+            hasDaemon ? $"the running daemon repeats it {when}"
+            : context.IsRoot ? $"holdfast service install{options}   # runs it {when}"
+            : $"add with 'crontab -e': {job.Cron ?? ConfigInit.Cron(ConfigInit.Nightly)} {DaemonFacade.Quote(context.Executable)} run {job.Name}{options}";
+        screen.Line(Printable.Text($"Repeat:      holdfast run {job.Name}{options}"));
+        screen.Line(Printable.Text($"Schedule:    {schedule}"));
+        screen.Line(Printable.Text($"Restore:     holdfast restore {DaemonFacade.Quote(folder)} --at last{options}"));
+        if (change.Location is { } location)
+            screen.Line(
+                Printable.Text(
+                    $"New machine: {StoreProtection.RestoreCommand(location, StoreProtection.IsProtected(change.Destination))}"
+                )
+            );
+        if (context.IsRoot && change is { IsNewJob: true, Destination.Kind: "sftp" })
+            screen.Note(
+                "The service logs in as the user 'holdfast', without the SSH keys of root: see docs/stores/sftp.md"
+            );
+    }
+
+    private static CommandException Wrong(string why) => new(ExitCode.Usage, why);
+}

@@ -1,0 +1,114 @@
+using System.Security.Cryptography;
+using Holdfast.Adapters.Files;
+using Holdfast.Adapters.Programs;
+using Holdfast.Cli.Host;
+using Holdfast.Contracts;
+using Holdfast.Daemon;
+using Holdfast.Daemon.Api;
+using Holdfast.Daemon.Configuration;
+using Holdfast.Daemon.Configuration.Loading;
+using Holdfast.Daemon.Jobs.Logging;
+using Holdfast.Daemon.Jobs.StoreAccess;
+using Holdfast.Daemon.Restoring;
+
+namespace Holdfast.Cli;
+
+/// <content>What <c>holdfast backup</c> remembers.</content>
+internal sealed partial class DaemonFacade
+{
+    private const UnixFileMode Directory700 = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute;
+
+    /// <summary>A word as a shell needs it.</summary>
+    public static string Quote(string word) => ShellWord.Of(word);
+
+    /// <summary>Whether two directories are in the same file system.</summary>
+    public static bool ShareDisk(string one, string other) =>
+        new SystemPathResolver().Resolve(one).End?.Device == new SystemPathResolver().Resolve(other).End?.Device;
+
+    /// <summary>Calculates what a backup adds to the configuration. Nothing is written.</summary>
+    public BackupChange PlanBackup(BackupArguments request)
+    {
+        if (StateDenial is { } denial)
+            throw new CommandException(ExitCode.Failed, denial);
+        // A new file goes where later commands find it from any directory.
+        var file = File.Exists(ConfigFile) || context.IsRoot ? ConfigFile : _locator.Files(config)[^1];
+        var sources = Sources(file, null);
+        return new BackupSetup(sources, new SettingsFile(sources).Read()).Plan(request);
+    }
+
+    /// <summary>Tests a new destination and saves the change. If either fails, nothing of it stays.</summary>
+    /// <exception cref="CommandException">The destination cannot be used, or the file was changed meanwhile.</exception>
+    public async Task SaveAsync(BackupChange change, CancellationToken cancellation)
+    {
+        using var ownership = new StateOwnership(change.Config, context.IsRoot);
+        var (made, isSaved) = (new Stack<string>(), false);
+        try
+        {
+            // Only the last directory is made, and only at first: a missing one may be a disk that is not mounted.
+            if (change is { IsNewJob: true, Destination: { Path: { } path, Removable: false } })
+                Make(path, Directory700);
+            if (change.Secrets.Files.Count > 0)
+            {
+                Make(StateDirectory, Directory700);
+                Make(change.Secrets.Directory, Directory700);
+                change.Secrets.Write();
+            }
+            if (change.IsNewJob)
+                await TestAsync(change, cancellation);
+            var settings = new SettingsFile(Sources(change.Config.File, null));
+            isSaved = settings.Save(change.After, SettingsFile.Digest(change.Before), isForDaemon: true);
+            if (!isSaved)
+                throw new CommandException(ExitCode.Failed, $"{settings.Path} was changed meanwhile; try again");
+        }
+        finally
+        {
+            // Saving can also fail after the file has its new content, which needs the secrets.
+            if (!isSaved && new SettingsFile(Sources(change.Config.File, null)).Read() != change.After)
+            {
+                change.Secrets.Remove();
+                foreach (var directory in made.Where(one => !Directory.EnumerateFileSystemEntries(one).Any()))
+                    Directory.Delete(directory);
+            }
+        }
+
+        void Make(string directory, UnixFileMode mode)
+        {
+            if (Path.Exists(directory) || OperatingSystem.IsWindows())
+                return;
+            Directory.CreateDirectory(directory, mode);
+            made.Push(directory);
+        }
+    }
+
+    private async Task TestAsync(BackupChange change, CancellationToken cancellation)
+    {
+        using var scratch = ScratchDirectory.Make();
+        await using var process = HoldfastProcess.Open(
+            change.Config with
+            {
+                StateDirectory = scratch.Path,
+                TempDirectory = null,
+            },
+            writes: true,
+            null,
+            Log.Silent,
+            context.Time,
+            new Random(RandomNumberGenerator.GetInt32(int.MaxValue))
+        );
+        var result = await DraftTester.TestAsync(
+            change.Config,
+            process.Services,
+            change.Destination.Name,
+            cancellation
+        );
+        if (result.Works)
+            return;
+        throw new CommandException(
+            ExitCode.StoreUnavailable,
+            [
+                $"{change.Destination.Location}: {result.Message}{(result.Advice is { } advice ? $"; {advice}" : "")}",
+                "nothing was changed. To continue a backup that is there, pass --key SHEET, or --no-encrypt if it has no key",
+            ]
+        );
+    }
+}

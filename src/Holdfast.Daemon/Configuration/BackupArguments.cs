@@ -1,0 +1,40 @@
+namespace Holdfast.Daemon.Configuration;
+
+/// <summary>What <c>holdfast backup</c> was asked for.</summary>
+/// <param name="Folders">The directories to save, absolute.</param>
+/// <param name="Destination">An absolute path, a URL, or the name of a configured store.</param>
+internal sealed record BackupArguments(IReadOnlyList<string> Folders, string Destination)
+{
+    /// <summary>Whether the destination is encrypted; null for the default of its kind.</summary>
+    public bool? Encrypts { get; init; }
+
+    /// <summary>An existing key file, absolute; null to create one if needed.</summary>
+    public string? KeyFile { get; init; }
+}
+
+/// <summary>The change of the configuration that a <see cref="BackupArguments"/> needs.</summary>
+/// <param name="Before">The text of the configuration; empty if there is none.</param>
+/// <param name="After">The new text, which may be the same.</param>
+/// <param name="Config">The new configuration.</param>
+/// <param name="Job">The job that saves the folders.</param>
+/// <param name="Destination">Its store.</param>
+internal sealed record BackupChange(
+    string Before,
+    string After,
+    HoldfastConfig Config,
+    JobConfig Job,
+    StoreConfig Destination
+)
+{
+    /// <summary>The destination as <c>--backup</c> takes it, without secrets; null for a server that was given by its name.</summary>
+    public string? Location { get; init; }
+
+    /// <summary>Whether no job wrote to the destination before.</summary>
+    public bool IsNewJob { get; init; }
+
+    /// <summary>The secret files that the new text names.</summary>
+    public required NewSecrets Secrets { get; init; }
+
+    /// <summary>The recovery sheet of a new key; null if none was made.</summary>
+    public RecoverySheet? Sheet { get; init; }
+}

@@ -1,0 +1,217 @@
+using Holdfast.Adapters.Secrets;
+using Holdfast.Daemon.Configuration;
+using Holdfast.Daemon.Configuration.Loading;
+
+namespace Holdfast.Daemon.Restoring;
+
+/// <summary>Extends the text of a configuration so that it backs up some folders to a destination. It writes nothing.</summary>
+/// <param name="sources">How the configuration is read.</param>
+/// <param name="before">Its text; empty if there is none.</param>
+internal sealed class BackupSetup(ConfigSources sources, string before)
+{
+    private readonly HoldfastConfig _present = ConfigLoader
+        .Load(before.Length == 0 ? sources with { IsAbsent = true } : sources with { Text = before })
+        .Required;
+
+    private readonly NewSecrets _secrets = new(sources.StateDirectory);
+    private readonly List<string> _added = [];
+    private string _text = before.Length == 0 ? ConfigInit.Header : before;
+
+    /// <summary>Calculates the change.</summary>
+    /// <exception cref="JobException">The request contradicts the configuration.</exception>
+    /// <exception cref="ConfigException">The changed configuration would have errors.</exception>
+    public BackupChange Plan(BackupArguments request)
+    {
+        var given = _present.FindStore(request.Destination) ?? Describe(request.Destination);
+        var known =
+            _present.Stores.FirstOrDefault(store => store.Name == request.Destination)
+            ?? _present.Stores.FirstOrDefault(store => IsSamePlace(store, given));
+        var job = known is null ? null : FindJob(known, request);
+        var from = job?.Sources.ToList() ?? [];
+        foreach (var folder in request.Folders.DistinctBy(Resolved))
+        {
+            if (job is not null && Saves(job, folder))
+                continue;
+            from.Add(FindSource(folder) ?? AddSource(folder));
+            if (job is not null)
+                _text = ConfigText.AddItem(_text, from[^1], "jobs", job.Name, "from");
+        }
+        var location =
+            known?.Name == request.Destination ? known.Path : StoreLocation.WithoutSecrets(request.Destination);
+        var (destination, sheet) = known is null ? AddDestination(given, location!, request) : (known.Name, null);
+        var name = job?.Name ?? AddJob(from, destination);
+        var config = ConfigLoader.Load(sources with { Text = _text }).Required;
+        // Anchors and variables of the environment can give the text another effect.
+        if (
+            config.FindJob(name)?.Sources.SequenceEqual(from) != true
+            || _present.Jobs.Any(other => other.Name != name && config.FindJob(other.Name)?.From != other.From)
+        )
+            throw new JobException(
+                $"cannot change 'from' of the job '{name}' in {sources.File}; add the folder there yourself"
+            );
+        return new BackupChange(before, _text, config, config.FindJob(name)!, config.FindStore(destination)!)
+        {
+            Location = location,
+            IsNewJob = job is null,
+            Secrets = _secrets,
+            Sheet = sheet,
+        };
+    }
+
+    private JobConfig? FindJob(StoreConfig store, BackupArguments request)
+    {
+        var isProtected = StoreProtection.IsProtected(store);
+        if ((request.KeyFile is not null || request.Encrypts is not null) && (request.Encrypts ?? true) != isProtected)
+            throw new JobException(
+                $"the store '{store.Name}' is {(isProtected ? "" : "not ")}encrypted, which cannot be changed; choose a new destination"
+            );
+        if (request.KeyFile is { } key && store.Encrypt?.Keys.Contains(new Secret(SecretPlace.File, key)) != true)
+            throw new JobException($"the store '{store.Name}' has another key file in {sources.File}; leave out --key");
+        var job = _present.Jobs.FirstOrDefault(one => one.WritesDestinations && one.To.Contains(store.Name));
+        return job is null or { Kind: JobKind.Backup }
+            ? job
+            : throw new JobException(
+                $"the job '{job.Name}' writes to the store '{store.Name}', and is no backup; choose another destination"
+            );
+    }
+
+    // A folder inside a source needs no source of its own, unless the job may leave it out.
+    private bool Saves(JobConfig job, string folder)
+    {
+        var wanted = sources.Paths.Resolve(folder);
+        return job
+            .Sources.Select(_present.FindStore)
+            .Any(source =>
+                source?.Path is { } path
+                && sources.Paths.Resolve(path) is var top
+                && (
+                    top.Path == wanted.Path
+                    || (
+                        job.Filters.Rules.Count == 0
+                        && top.End?.Device == wanted.End?.Device
+                        && OverlapValidator.Below(wanted.Path, top.Path) is not null
+                    )
+                )
+            );
+    }
+
+    private string? FindSource(string folder) =>
+        _present
+            .Stores.FirstOrDefault(store =>
+                store is { IsLocal: true, Path: { } path } && Resolved(path) == Resolved(folder)
+            )
+            ?.Name;
+
+    private string AddSource(string folder)
+    {
+        var name = NewName(folder == "/" ? "system" : folder, "");
+        _text = ConfigText.AddEntry(_text, "stores", Entry(name, ["kind: local", $"path: {YamlText.Scalar(folder)}"]));
+        return name;
+    }
+
+    private (string Name, RecoverySheet? Sheet) AddDestination(
+        StoreConfig given,
+        string location,
+        BackupArguments request
+    )
+    {
+        var name = NewName(given.Path ?? new Uri(location).Host, "-copy");
+        var fields = StoreLocation.Fields(request.Destination).Where(field => field.Name != "watch").ToList();
+        if (given.S3 is not null && !fields.Exists(field => field.Name is "access-key" or "profile" or "anonymous"))
+            fields.AddRange(AccountOfShell());
+        var protection = StoreProtection.Choose(given with { Name = name }, location, request, _secrets);
+        string[] settings =
+        [
+            .. fields.Select(field => $"{field.Name}: {YamlText.Scalar(Lasting(name, given.Kind, field))}"),
+        ];
+        _text = ConfigText.AddEntry(
+            _text,
+            "stores",
+            Entry(name, protection is null ? settings : [.. settings, protection.Field])
+        );
+        return (name, protection?.Sheet);
+    }
+
+    // Scheduled runs do not have the variables of this shell. Keys of a session would expire.
+    private IEnumerable<(string Name, string Value)> AccountOfShell()
+    {
+        string? Variable(string name) =>
+            sources.Environment.GetValueOrDefault(name) is { Length: > 0 } value ? value : null;
+        if (Variable("AWS_ACCESS_KEY_ID") is { } id && Variable("AWS_SECRET_ACCESS_KEY") is { } key)
+            return Variable("AWS_SESSION_TOKEN") is null ? [("access-key", id), ("secret-key", key)] : [];
+        return Variable("AWS_PROFILE") is { } profile ? [("profile", profile)] : [];
+    }
+
+    // A value that means the same in the configuration file as on the command line, and shows no secret.
+    private string Lasting(string store, string kind, (string Name, string Value) field) =>
+        StoreFields.All.Find(field.Name, kind)?.Shape switch
+        {
+            PathShape => Path.GetFullPath(field.Value, sources.WorkingDirectory),
+            SecretShape when Secret.Parse(field.Value, sources.WorkingDirectory) is { } secret => secret.Place
+            == SecretPlace.Text
+                ? $"file:{_secrets.Add($"{store}-{field.Name}.secret", secret.Value + "\n")}"
+                : secret.ToString(),
+            _ => field.Value,
+        };
+
+    // The sources are a list from the start: each has its own directory in the destination, whatever is added later.
+    private string AddJob(List<string> from, string destination)
+    {
+        var name = Free(
+            "backup",
+            $"backup-{ConfigInit.NameOf(destination)}",
+            [.. _present.Jobs.Select(job => job.Name)]
+        );
+        string[] settings =
+        [
+            "kind: backup",
+            $"from: [{string.Join(", ", from.Select(YamlText.Scalar))}]",
+            $"to: [{YamlText.Scalar(destination)}]",
+            $"cron: {YamlText.Quoted(ConfigInit.Cron(ConfigInit.Nightly)!)}",
+            "watch: off",
+            "keep: { days: 30 }",
+        ];
+        _text = ConfigText.AddEntry(_text, "jobs", Entry(name, settings));
+        return name;
+    }
+
+    private StoreConfig Describe(string location) =>
+        StoreLocation
+            .Load(
+                location,
+                StoreLocation.Backup,
+                sources with
+                {
+                    File = "destination",
+                    Environment = new Dictionary<string, string>(),
+                },
+                [],
+                null
+            )
+            .Stores[0];
+
+    private bool IsSamePlace(StoreConfig one, StoreConfig other) =>
+        one.Network is { } network
+            ? network.Overlaps(other.Network) && one.Location!.TrimEnd('/') == other.Location!.TrimEnd('/')
+            : one.Path is not null && other.Path is not null && Resolved(one.Path) == Resolved(other.Path);
+
+    private string Resolved(string path) => sources.Paths.Resolve(path).Path;
+
+    private string NewName(string place, string suffix)
+    {
+        var name = ConfigInit.NameOf(place);
+        _added.Add(Free(name, name + suffix, [.. _present.Stores.Select(store => store.Name), .. _added]));
+        return _added[^1];
+    }
+
+    private static string Free(string first, string second, string[] taken) =>
+        Enumerable
+            .Range(2, taken.Length)
+            .Select(number => $"{second}-{number}")
+            .Prepend(second)
+            .Prepend(first)
+            .First(name => !taken.Contains(name));
+
+    private static string Entry(string name, string[] settings) =>
+        $"{YamlText.Scalar(name)}: {{ {string.Join(", ", settings)} }}";
+}

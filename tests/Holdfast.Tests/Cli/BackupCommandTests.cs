@@ -1,0 +1,213 @@
+using System.Net;
+using System.Net.Sockets;
+using System.Text.Json;
+using Holdfast.TestKit;
+
+namespace Holdfast.Tests.Cli;
+
+public sealed class BackupCommandTests : IDisposable
+{
+    private readonly TempDirectory _top = new();
+
+    public BackupCommandTests()
+    {
+        Write("home/photos/a.jpg", "a");
+        Write("home/letters/b.txt", "b");
+        _top.Make("mnt");
+    }
+
+    private string Config => At("home/.config/holdfast/holdfast.yaml");
+
+    private string Secrets => At("home/.local/state/holdfast/secrets");
+
+    public void Dispose() => _top.Dispose();
+
+    [Fact]
+    public async Task A_second_folder_joins_the_job_and_a_repetition_changes_no_setting()
+    {
+        var first = await SucceedAsync("backup", "photos", "../mnt/disk");
+        await SucceedAsync("backup", "letters/", At("mnt/disk"));
+        var text = Read(Config);
+        Write("home/photos/2026/c.jpg", "c");
+        await SucceedAsync("backup", "photos/2026", "letters", "disk");
+
+        Assert.Equal(text, Read(Config));
+        Assert.Contains("from: [photos, letters], to: [disk]", text, StringComparison.Ordinal);
+        Assert.Equal(
+            "abc",
+            Read("mnt/disk/photos/a.jpg") + Read("mnt/disk/letters/b.txt") + Read("mnt/disk/photos/2026/c.jpg")
+        );
+        File.Delete(At("home/photos/a.jpg"));
+        await SucceedAsync(Suggested(first, "Restore:"));
+        Assert.Equal("a", Read("home/photos/a.jpg"));
+    }
+
+    [Fact]
+    public async Task A_home_directory_is_saved_without_the_state_and_the_key_in_it()
+    {
+        await SucceedAsync("backup", "photos", "../mnt/secret", "--encrypt");
+        await SucceedAsync("backup", ".", "../mnt/disk");
+
+        Assert.Equal("a", Read("mnt/disk/home/photos/a.jpg"));
+        Assert.Empty(Directory.GetFileSystemEntries(At("mnt/disk/home/.local/state/holdfast")));
+        Assert.Equal("", (await RunAsync("config", "validate")).Error);
+    }
+
+    [Fact]
+    public async Task The_recovery_sheet_alone_restores_and_is_not_printed_into_a_pipe()
+    {
+        Write($"{Secrets}/disk.key", "the key of an earlier backup");
+        var output = await SucceedAsync("backup", "photos", "../mnt/disk", "--encrypt");
+        var sheet = Read($"{Secrets}/disk-2.key");
+
+        Assert.Equal("the key of an earlier backup", Read($"{Secrets}/disk.key"));
+        Assert.DoesNotContain(sheet.Trim().Split('\n')[^1], output, StringComparison.Ordinal);
+        Assert.False(Path.Exists(At("mnt/disk/photos")));
+        var other = _top.Make("other");
+        Assert.Equal(0, (await CommandLine.RunAsync(other, sheet, ["key", "restore", "sheet.txt"])).ExitCode);
+        var restored = await CommandLine.RunAsync(other, Suggested(sheet, "# 2."));
+        Assert.True(restored.ExitCode == 0, restored.Error);
+        Assert.Equal("a", Read("other/restored/photos/a.jpg"));
+    }
+
+    [Theory]
+    [InlineData("s3://bucket/a?region=eu-west-1", null, true)]
+    [InlineData("sftp://ada@nas.example.org/backup", null, true)]
+    [InlineData("sftp://ada@nas.example.org/backup", "--no-encrypt", false)]
+    [InlineData("../mnt/disk", null, false)]
+    public async Task Servers_are_encrypted_by_default_and_a_dry_run_writes_nothing(
+        string to,
+        string? flag,
+        bool expected
+    )
+    {
+        var before = Everything();
+        var output = await SucceedAsync([
+            "backup",
+            "photos",
+            to,
+            "-n",
+            "--json",
+            .. flag is null ? [] : new[] { flag },
+        ]);
+
+        Assert.Equal(expected, JsonDocument.Parse(output).RootElement.GetProperty("encrypted").GetBoolean());
+        Assert.Equal(before, Everything());
+    }
+
+    [Fact]
+    public async Task Secrets_in_the_location_go_to_files_and_relative_paths_become_absolute()
+    {
+        var output = await SucceedAsync(
+            "backup",
+            "photos",
+            "s3://b?region=r1&access-key=file:id&secret-key=sesame",
+            "-n"
+        );
+
+        Assert.DoesNotContain("sesame", output, StringComparison.Ordinal);
+        Assert.Contains(
+            $"access-key: \"file:{At("home/id")}\", secret-key: \"file:{Secrets}/",
+            output,
+            StringComparison.Ordinal
+        );
+    }
+
+    [Fact]
+    public async Task A_server_that_cannot_be_reached_leaves_no_configuration_and_no_key()
+    {
+        using var closed = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
+        closed.Bind(new IPEndPoint(IPAddress.Loopback, 0));
+        var url = $"s3://bucket?endpoint=http://{closed.LocalEndPoint}&access-key=id&secret-key=sesame";
+
+        var (exitCode, _, error) = await RunAsync("backup", "photos", url);
+
+        Assert.Equal(6, exitCode);
+        Assert.DoesNotContain("sesame", error, StringComparison.Ordinal);
+        Assert.False(Path.Exists(Config) || Path.Exists(Secrets));
+    }
+
+    [Theory]
+    [InlineData("photos", "usage")]
+    [InlineData("photos missing ../mnt/disk", "directory not found")]
+    [InlineData("photos/a.jpg ../mnt/disk", "not a directory")]
+    [InlineData("photos photos/copy", "inside")]
+    [InlineData("photos ../unmounted/disk", "mounted")]
+    [InlineData("photos ada@nas:backup", "sftp://")]
+    [InlineData("photos sftp://ada:sesame@nas/backup", "password")]
+    [InlineData("photos ../mnt/disk --encrypt --no-encrypt", "cannot be combined")]
+    public async Task A_wrong_command_line_changes_nothing(string arguments, string reason)
+    {
+        var before = Everything();
+        var (exitCode, _, error) = await RunAsync(["backup", .. arguments.Split(' ')]);
+
+        Assert.Equal(2, exitCode);
+        Assert.Contains(reason, error, StringComparison.Ordinal);
+        Assert.Equal(before, Everything());
+    }
+
+    [Theory]
+    [InlineData("photos # mine", "[photos, letters] # mine")]
+    [InlineData("[ 'photos' ] # mine", "[ 'photos', letters ] # mine")]
+    [InlineData("\n      - photos # mine", "\n      - photos # mine\n      - letters")]
+    public async Task Comments_and_layout_of_a_configuration_stay(string before, string after)
+    {
+        _top.Make("mnt/disk");
+        string Text(string store, string from) =>
+            $"stores:\n  # pictures\n  photos:\n    kind: local\n    path: {At("home/photos")}\n"
+            + $"  disk: {{ kind: local, path: {At("mnt/disk")} }}\n{store}\n"
+            + $"# at night\njobs:\n  nightly:\n    kind: backup\n    to: disk\n    from: {from}\n";
+        Write(Config, Text("", before));
+
+        await SucceedAsync("backup", "letters", "../mnt/disk");
+
+        Assert.Equal(Text($"  letters: {{ kind: local, path: {At("home/letters")} }}\n", after), Read(Config));
+        Assert.Equal("b", Read("mnt/disk/letters/b.txt"));
+    }
+
+    [Theory]
+    [InlineData("{ kind: mirror, from: photos, to: disk }", "", "no backup")]
+    [InlineData("{ kind: backup, from: photos, to: disk }", "--encrypt", "not encrypted")]
+    [InlineData("{ kind: backup, from: *list, to: disk }", "", "yourself")]
+    public async Task A_job_that_cannot_be_extended_stays_as_it_is(string job, string flag, string reason)
+    {
+        var text =
+            $"stores:\n  photos: {{ kind: local, path: {At("home/photos")} }}\n"
+            + $"  disk: {{ kind: local, path: {At("mnt/disk")} }}\n  far: {{ kind: local, path: {At("mnt/far")} }}\n"
+            + $"jobs:\n  other: {{ kind: backup, from: &list [photos], to: far }}\n  mine: {job}\n";
+        Write(Config, text);
+
+        var (exitCode, _, error) = await RunAsync($"backup letters ../mnt/disk {flag}".Trim().Split(' '));
+
+        Assert.Equal((2, text), (exitCode, Read(Config)));
+        Assert.Contains(reason, error, StringComparison.Ordinal);
+    }
+
+    private static string[] Suggested(string text, string label) =>
+        text.Split('\n')
+            .Single(line => line.StartsWith(label, StringComparison.Ordinal))[label.Length..]
+            .Trim()
+            .Split(' ')[1..];
+
+    private Task<(int ExitCode, string Output, string Error)> RunAsync(params string[] arguments) =>
+        CommandLine.RunAsync(At("home"), arguments);
+
+    private async Task<string> SucceedAsync(params string[] arguments)
+    {
+        var (exitCode, output, error) = await RunAsync(arguments);
+        Assert.True(exitCode == 0, output + error);
+        return output;
+    }
+
+    private string[] Everything() => Directory.GetFileSystemEntries(_top.Path, "*", SearchOption.AllDirectories);
+
+    private string At(string path) => Path.Combine(_top.Path, path);
+
+    private string Read(string path) => File.ReadAllText(At(path));
+
+    private void Write(string path, string text)
+    {
+        Directory.CreateDirectory(Path.GetDirectoryName(At(path))!);
+        File.WriteAllText(At(path), text);
+    }
+}
