@@ -60,8 +60,23 @@ internal static class Application
     private static int Misused(ParseResult parse, Screen screen)
     {
         foreach (var error in parse.Errors) screen.Problem(Printable.Text(OneLine(error.Message)));
+        if (Suggestion(parse) is { } meant) screen.Note($"Did you mean '{meant}'?");
         screen.Note($"See '{Name(parse)} --help'");
         return (int)ExitCode.Usage;
+    }
+
+    private static string? Suggestion(ParseResult parse)
+    {
+        if (parse.UnmatchedTokens is not [var word, ..]) return null;
+        var command = parse.CommandResult.Command;
+        if (!word.StartsWith('-'))
+        {
+            var commands = command.Subcommands.Where(one => !one.Hidden).Select(one => one.Name);
+            return SpellingSuggestion.Of(word, commands) is { } name ? $"{Name(parse)} {name}" : null;
+        }
+        var options = command.Options.Concat(parse.RootCommandResult.Command.Options.Where(one => one.Recursive));
+        var names = options.Where(one => !one.Hidden).Select(one => one.Name.TrimStart('-'));
+        return SpellingSuggestion.Of(word.Split('=')[0].TrimStart('-'), names) is { } option ? $"--{option}" : null;
     }
 
     // The parser puts each of several possible values on a line of its own.

@@ -30,6 +30,20 @@ public sealed class CommandLineTests
         Assert.Contains("'holdfast config --help'", error, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("stauts", "holdfast status")]
+    [InlineData("key crate new.key", "holdfast key create")]
+    [InlineData("status --wach", "--watch")]
+    [InlineData("status --confg=a.yaml", "--config")]
+    [InlineData("xylophone", null)]
+    public async Task A_misspelt_command_or_option_gets_a_suggestion(string said, string? meant)
+    {
+        using var directory = new TempDirectory();
+        var (_, _, error) = await CommandLine.RunAsync(directory.Path, said.Split(' '));
+        var suggestion = error.Split('\n').FirstOrDefault(line => line.StartsWith("Did", StringComparison.Ordinal));
+        Assert.Equal(meant is null ? null : $"Did you mean '{meant}'?", suggestion);
+    }
+
     [Fact]
     public async Task Possible_values_are_listed_in_one_line()
     {
