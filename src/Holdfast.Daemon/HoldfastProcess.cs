@@ -1,6 +1,7 @@
 using Holdfast.Adapters.Captures;
 using Holdfast.Adapters.Files;
 using Holdfast.Adapters.Networking;
+using Holdfast.Adapters.Notifications;
 using Holdfast.Adapters.Stores;
 using Holdfast.Daemon.Api.Accounts;
 using Holdfast.Daemon.Api.Commands;
@@ -15,6 +16,7 @@ using Holdfast.Daemon.Jobs.Running;
 using Holdfast.Daemon.Jobs.Scheduling;
 using Holdfast.Daemon.Jobs.StoreAccess;
 using Holdfast.Daemon.Monitoring;
+using Holdfast.Daemon.Monitoring.Status;
 using Holdfast.Daemon.Restoring;
 using Holdfast.State;
 using Holdfast.State.Sqlite;
@@ -27,8 +29,10 @@ internal sealed class HoldfastProcess : IAsyncDisposable
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
 
     private readonly IDisposable[] _owned;
+    private readonly Heartbeats _heartbeats;
 
-    private HoldfastProcess(Services services, params IDisposable[] owned) => (Services, _owned) = (services, owned);
+    private HoldfastProcess(Services services, Heartbeats heartbeats, params IDisposable[] owned) =>
+        (Services, _heartbeats, _owned) = (services, heartbeats, owned);
 
     /// <summary>What commands work with.</summary>
     public Services Services { get; }
@@ -79,13 +83,23 @@ internal sealed class HoldfastProcess : IAsyncDisposable
         var records = writes ? new SyncRecords(new SyncStateDb(config.StateDirectory), telling, log, time) : null;
         var registry = new RegistryAccess(config, secrets, time);
         var parts = new ClusterParts(config.StateDirectory, isDaemon: gate is not null);
+        var problems = new ProblemCollector(config, telling, unavailableStores, time);
+        Task<CurrentProblems> ReadHealthAsync(CancellationToken token) =>
+            problems.CollectAsync(gate?.Daemon, isHeld: writes, stores: null, token);
+        async Task PingAsync(WebCall call, CancellationToken token)
+        {
+            using var web = new WebCaller(time);
+            await web.PostAsync(call, token);
+        }
+        var heartbeats = new Heartbeats(config, ReadHealthAsync, new MonitorCaller(secrets, PingAsync, log), log, time);
+        var reporter = new RunReporter(telling, events, time) { Began = heartbeats.Began, Ended = heartbeats.Ended };
         // Some kinds make runs of other jobs, so they are created after the runners.
         JobKindRunners kinds = null!;
         var options = new RunnerOptions
         {
             Kinds = kind => kinds.Of(kind),
             Hooks = hooks,
-            Reporter = new RunReporter(telling, events, time),
+            Reporter = reporter,
             Records = records,
             UnavailableStores = unavailableStores,
             OpenLeases = parts.Open,
@@ -114,6 +128,8 @@ internal sealed class HoldfastProcess : IAsyncDisposable
             {
                 Open = new Notifiers(secrets, Environment.MachineName, time).OpenAsync,
                 Findings = state.Findings,
+                ReadHealth = ReadHealthAsync,
+                Running = reporter.RunningJobs,
                 Host = Environment.MachineName,
                 Log = log,
                 Time = time,
@@ -142,7 +158,7 @@ internal sealed class HoldfastProcess : IAsyncDisposable
             Time = time,
         };
         kinds = new JobKindRunners(services, state.SnapshotAsync, environments, new Random(random.Next()));
-        return new HoldfastProcess(services, kinds);
+        return new HoldfastProcess(services, heartbeats, kinds);
     }
 
     /// <summary>The handler of all commands.</summary>
@@ -189,6 +205,7 @@ internal sealed class HoldfastProcess : IAsyncDisposable
     /// <inheritdoc/>
     public async ValueTask DisposeAsync()
     {
+        await _heartbeats.DisposeAsync();
         // What was told last is written before the state closes.
         await Services.Events.DisposeAsync();
         if (Services.Registry is not null) await Services.Registry.DisposeAsync();

@@ -4,20 +4,24 @@ using Holdfast.Contracts.Commands;
 
 namespace Holdfast.Cli.Commands;
 
-/// <summary><c>holdfast notify test CHANNEL</c>.</summary>
+/// <summary><c>holdfast notify test|summary CHANNEL</c>.</summary>
 internal static class NotifyCommand
 {
     public static Command Make(GlobalOptions globals) =>
         new(CommandNames.Notify, "Manage notifications.")
         {
-            globals.Forward(
-                new("test", "Send a test notification.")
-                {
-                    new Argument<string>("channel") { Description = "Channel name." },
-                    GlobalOptions.DryRun(),
-                },
-                CommandNames.Notify,
-                "test"
-            ),
+            Send(globals, "test", "Send a test notification."),
+            Send(globals, "summary", "Send a summary of the last seven days."),
         };
+
+    private static Command Send(GlobalOptions globals, string name, string description) =>
+        globals.Forward(
+            new(name, description)
+            {
+                new Argument<string>("channel") { Description = "Channel name." },
+                GlobalOptions.DryRun(),
+            },
+            CommandNames.Notify,
+            name
+        );
 }

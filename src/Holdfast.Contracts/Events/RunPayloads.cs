@@ -47,6 +47,9 @@ public sealed record SyncFailedData(
 {
     /// <summary>Whether nothing is wrong but that the destination has no room.</summary>
     public bool NoSpace { get; init; }
+
+    /// <summary>The store that could not be used; null if the run failed for another reason.</summary>
+    public string? AbsentStore { get; init; }
 }
 
 /// <summary>A run that was cancelled.</summary>

@@ -37,6 +37,16 @@ public enum MailTls : byte
     Implicit,
 }
 
+/// <summary>When a channel gets a summary; a closed list.</summary>
+public enum SummaryRule : byte
+{
+    /// <summary>Never.</summary>
+    Off,
+
+    /// <summary>On Mondays at six in the morning.</summary>
+    Weekly,
+}
+
 /// <summary>How long messages are collected.</summary>
 /// <param name="Every">A time, from the first of them on; null for none, or until the morning.</param>
 /// <param name="UntilMorning">Whether they wait for six in the morning.</param>
@@ -102,6 +112,12 @@ public sealed record ChannelConfig
 
     /// <summary>Where the token is kept that is sent as <c>Authorization: Bearer</c>; null for none.</summary>
     public Secret? Token { get; init; }
+
+    /// <summary>When it gets a summary.</summary>
+    public SummaryRule SummarySchedule { get; init; }
+
+    /// <summary>Whether people read it, rather than a program.</summary>
+    public bool IsForPeople => Kind != ChannelKind.Webhook;
 
     /// <summary>Where it was said.</summary>
     public Origin Place { get; init; } = Origin.Default;

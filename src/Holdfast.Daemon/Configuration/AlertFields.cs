@@ -39,6 +39,8 @@ internal static class AlertFields
         OfChannel.Value("url", new UrlShape(), "URL to send requests to.", (channel, url) => channel with { Url = url }) with { Kinds = Web, RequiredBy = Web },
         OfChannel.Value("secret", new SecretShape(mayStandHere: false), "Key to sign requests with: file:PATH, env:NAME or command:PROGRAM.", (channel, secret) => channel with { Secret = secret }) with { Kinds = ["webhook"], DefaultInWords = "not signed" },
         OfChannel.Value("token", new SecretShape(mayStandHere: false), "Token to send as Authorization: Bearer: file:PATH, env:NAME or command:PROGRAM.", (channel, token) => channel with { Token = token }) with { Kinds = ["webhook", "ntfy"], DefaultInWords = "no token" },
+        OfChannel.Choice("summary", new ChoiceShape("off", "weekly"), "Send a summary of all jobs on Mondays at 6:00.",
+            channel => channel.SummarySchedule, (channel, rule) => channel with { SummarySchedule = rule }),
     ]);
 
     /// <summary>Fields of one rule.</summary>

@@ -1,3 +1,4 @@
+using Holdfast.Adapters.Secrets;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Cluster;
 using Holdfast.Engine.Model;
@@ -60,6 +61,9 @@ public sealed record JobConfig
 
     /// <summary>How long it may go without success before it is told to be late; null for what its schedule says.</summary>
     public TimeSpan? LateAfter { get; init; }
+
+    /// <summary>The URL of a monitor that is told of its runs; null for none.</summary>
+    public Secret? Heartbeat { get; init; }
 
     /// <summary>Which names take part: the job's own rules, then those of its filter files.</summary>
     public FilterSet Filters { get; init; } = FilterSet.Empty;

@@ -83,6 +83,8 @@ internal static class JobFields
         Of.Values("bandwidth", new BandwidthShape(), "Bandwidth limit in bytes per second, for times of the week or in general; the first match applies.", (job, limits) => job with { Bandwidth = limits }) with { Kinds = Copying, DefaultInWords = "no limit" },
         Of.Value("parts", new CountShape(1, SharePart.Maximum), "Number of parts that nodes of a cluster whose configuration has the job do at the same time: for trees that one machine cannot copy in time.", job => job.Parts, (job, parts) => job with { Parts = parts }) with { Kinds = Dividing },
         Of.Value("late-after", Interval, "How long the job may go without success before it is overdue.", (job, after) => job with { LateAfter = after }) with { DefaultInWords = "twice the interval, or ten minutes after the scheduled time" },
+        Of.Value("heartbeat", new UrlShape(), "URL of a monitor that is told when the job starts, succeeds and fails.",
+            (job, url) => job with { Heartbeat = url }) with { DefaultInWords = "none" },
         // These become the filters of the job, see ConfigBuilder.
         new("filters", new ListShape(new FilterShape()), "Ordered filter rules as in rsync: the first match decides; files without a match are included.") { DefaultInWords = "everything is included" },
         new("filter-from", new ListShape(new PathShape("a file of filters")), "Files with filter rules, one per line, applied after filters; # starts a comment.") { Alias = "filters-from", DefaultInWords = "no file" },

@@ -55,7 +55,11 @@ internal static class RunEvents
         // What changed while the run was at work is taken by the next one.
         var severity = run.State == RunState.Partial && t.Failed == 0 ? Severity.Info : run.State == RunState.Partial ? Severity.Warning : Severity.Error;
         var atRisk = Math.Round(Math.Max(0, t.Bytes - t.BytesDone) / 1e6, 3);
-        var data = new SyncFailedData(run.Source, run.Destination, error, atRisk, run.Kind, Word(run.Trigger), Word(run.State), t.Done, t.Failed, t.Changed, run.StoreAbsent) { NoSpace = run.LacksRoom };
+        var data = new SyncFailedData(run.Source, run.Destination, error, atRisk, run.Kind, Word(run.Trigger), Word(run.State), t.Done, t.Failed, t.Changed, run.StoreAbsent)
+        {
+            NoSpace = run.LacksRoom,
+            AbsentStore = !run.StoreAbsent ? null : run.Reasons.HasFlag(RunReasons.SourceError) ? run.Source : run.Destination,
+        };
         return Of(run, EventRecords.Of(EventNames.SyncFailed, End(run), severity, $"{run.Job} {(run.State == RunState.Partial ? "was incomplete" : "failed")}: {error}", data, EventJson.Default.SyncFailedData));
     }
 

@@ -1,5 +1,6 @@
 using Holdfast.Daemon.Configuration;
 using Holdfast.Daemon.Jobs.Logging;
+using Holdfast.Daemon.Monitoring.Status;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
 
@@ -13,6 +14,12 @@ internal sealed record AlertContext
 
     /// <summary>The findings. A channel that fails is reported as a finding.</summary>
     public required IFindings Findings { get; init; }
+
+    /// <summary>Reads how the jobs stand, for summaries and to say what is at risk.</summary>
+    public required Func<CancellationToken, Task<CurrentProblems>> ReadHealth { get; init; }
+
+    /// <summary>Names of the jobs with a run whose result is not published yet.</summary>
+    public Func<IReadOnlyCollection<string>> Running { get; init; } = () => [];
 
     /// <summary>Name of this machine.</summary>
     public required string Host { get; init; }

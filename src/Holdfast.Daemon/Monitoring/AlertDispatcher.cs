@@ -19,6 +19,7 @@ namespace Holdfast.Daemon.Monitoring;
 internal sealed class AlertDispatcher(HoldfastConfig config, IStateDb state, EventLog events, AlertContext parts)
 {
     private const string Name = "alerts";
+    private const string Week = "summary-week";
     private const int Page = 500;
     private const int MaxAtOnce = 1000;
     private static readonly TimeSpan LongestPause = TimeSpan.FromHours(2);
@@ -29,9 +30,12 @@ internal sealed class AlertDispatcher(HoldfastConfig config, IStateDb state, Eve
     // Somebody waits for the result.
     private static readonly TimeSpan TestPatience = TimeSpan.FromSeconds(20);
     private static readonly TimeSpan LongestSleep = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan LongestHold = TimeSpan.FromMinutes(2);
     private readonly AlertPlanner _planner = new(config.Notifications, config.TimeZone);
     private readonly NoticeText _text = new(parts.Host, config.TimeZone);
     private readonly HashSet<string> _well = new(StringComparer.Ordinal);
+    private readonly HashSet<string> _held = new(StringComparer.Ordinal);
+    private IReadOnlyCollection<string> _wereRunning = [];
     private bool _isBegun;
 
     /// <summary>Creates and sends messages until cancelled.</summary>
@@ -64,6 +68,10 @@ internal sealed class AlertDispatcher(HoldfastConfig config, IStateDb state, Eve
     public async Task TakeAsync(CancellationToken cancellation)
     {
         await BeginAsync(cancellation);
+        // The results of all other runs are among the events after the flush.
+        _wereRunning = parts.Running();
+        await events.FlushAsync();
+        await QueueSummaryAsync(cancellation);
         while (true)
         {
             var after = await state.Alerts.CursorAsync(Name, cancellation) ?? 0;
@@ -78,6 +86,22 @@ internal sealed class AlertDispatcher(HoldfastConfig config, IStateDb state, Eve
         }
     }
 
+    // The first week only begins the count.
+    private async Task QueueSummaryAsync(CancellationToken cancellation)
+    {
+        var channels = config.Notifications.Channels.Where(channel => channel.SummarySchedule == SummaryRule.Weekly).ToArray();
+        if (channels.Length == 0) return;
+        var now = parts.Time.GetUtcNow();
+        var (week, last) = (WeeklySummary.WeekOf(now, config.TimeZone), await state.Alerts.CursorAsync(Week, cancellation));
+        if (week == last) return;
+        var item = week > last ? JsonSerializer.Serialize(await SummaryAsync(cancellation), AlertJson.Default.AlertItem) : null;
+        NewMessage[] messages = item is null ? [] : [.. channels.Select(channel => new NewMessage(channel.Name, item, now))];
+        await state.Alerts.RecordAsync(Week, week, messages, [], cancellation);
+    }
+
+    private async Task<AlertItem> SummaryAsync(CancellationToken cancellation) => await WeeklySummary.ReadAsync(
+        config, state.Runs, await parts.ReadHealth(cancellation), parts.Time.GetUtcNow(), cancellation);
+
     private async Task<Func<string, string>> DisksAsync(CancellationToken cancellation)
     {
         var disks = (await state.Stores.ListAsync(cancellation)).OrderBy(store => store.SeenAt).GroupBy(store => store.Name, StringComparer.Ordinal)
@@ -89,6 +113,7 @@ internal sealed class AlertDispatcher(HoldfastConfig config, IStateDb state, Eve
     public async Task SendAsync(CancellationToken cancellation)
     {
         var waiting = await state.Alerts.WaitingAsync(cancellation);
+        _held.Clear();
         foreach (var channel in waiting.GroupBy(message => message.Channel))
         {
             var now = parts.Time.GetUtcNow();
@@ -102,11 +127,17 @@ internal sealed class AlertDispatcher(HoldfastConfig config, IStateDb state, Eve
     private async Task SendAsync(ChannelConfig channel, WaitingMessage[] due, CancellationToken cancellation)
     {
         var items = due.Select(message => JsonSerializer.Deserialize(message.Item, AlertJson.Default.AlertItem)!).ToArray();
+        if (channel.IsForPeople && AwaitsResult(items))
+        {
+            _held.Add(channel.Name);
+            return;
+        }
+        var copies = CopyRisk.Of(config, (await parts.ReadHealth(cancellation)).Jobs);
         var numbers = due.Select(message => message.Number).ToArray();
         var id = string.Create(CultureInfo.InvariantCulture, $"{channel.Name}-{numbers[0]}-{numbers[^1]}");
         try
         {
-            await SendAsync(channel, _text.Of(id, items, parts.Time.GetUtcNow()), Patience, cancellation);
+            await SendAsync(channel, _text.Of(id, items, parts.Time.GetUtcNow(), copies), Patience, cancellation);
         }
         catch (NotifyException e)
         {
@@ -116,6 +147,21 @@ internal sealed class AlertDispatcher(HoldfastConfig config, IStateDb state, Eve
         await state.Alerts.RemoveAsync(numbers, cancellation);
         parts.Log.Info("alerts", "told", ("channel", channel.Name), ("events", items.Length));
         await StandAsync(channel, null, cancellation);
+    }
+
+    // The findings of a run wait for its result, so that both are one message.
+    private bool AwaitsResult(AlertItem[] items) =>
+        (parts.Time.GetUtcNow() - items[0].Event.Time).Duration() < LongestHold
+        && items[^1].Event is var last && AlertKeys.IsDetailOfRun(last)
+        && _wereRunning.Concat(parts.Running()).Contains(last.Job);
+
+    /// <summary>Sends the summary of the last seven days now.</summary>
+    /// <exception cref="NotifyException">It could not be sent.</exception>
+    public async Task SummarizeAsync(ChannelConfig channel, CancellationToken cancellation)
+    {
+        var now = parts.Time.GetUtcNow();
+        var id = string.Create(CultureInfo.InvariantCulture, $"{channel.Name}-summary-{now.ToUnixTimeMilliseconds()}");
+        await SendAsync(channel, _text.Of(id, [await SummaryAsync(cancellation)], now), TestPatience, cancellation);
     }
 
     /// <summary>Sends a test message.</summary>
@@ -186,6 +232,8 @@ internal sealed class AlertDispatcher(HoldfastConfig config, IStateDb state, Eve
     {
         var waiting = await state.Alerts.WaitingAsync(cancellation);
         if (waiting.Count == 0) return LongestSleep;
+        // A run that succeeds may publish nothing.
+        if (_held.Count > 0) return TimeSpan.FromSeconds(1);
         var now = parts.Time.GetUtcNow();
         var wait = waiting.GroupBy(message => message.Channel).Min(channel => NextOf(channel, now)) - now;
         return wait < TimeSpan.Zero ? TimeSpan.Zero : wait < LongestSleep ? wait : LongestSleep;

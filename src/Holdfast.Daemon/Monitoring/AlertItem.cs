@@ -4,7 +4,7 @@ using Holdfast.Contracts.Events;
 namespace Holdfast.Daemon.Monitoring;
 
 /// <summary>An item of a notification.</summary>
-/// <param name="Kind"><c>event</c>, <c>again</c> (a lasting problem occurred again), <c>resolved</c> or <c>test</c>.</param>
+/// <param name="Kind"><c>event</c>, <c>again</c> (a lasting problem occurred again), <c>resolved</c>, <c>summary</c> or <c>test</c>.</param>
 /// <param name="Event">The event.</param>
 /// <param name="Since">When the problem began; null if the event is no lasting problem.</param>
 /// <param name="Quiet">How often it occurred since the last message.</param>
@@ -14,6 +14,10 @@ internal sealed record AlertItem(string Kind, EventRecord Event, DateTimeOffset?
     public const string Again = "again";
     public const string Resolved = "resolved";
     public const string Test = "test";
+    public const string Summary = "summary";
+
+    /// <summary>The text of a summary; null for other items.</summary>
+    public string? Text { get; init; }
 }
 
 /// <summary>Body of a request to a <c>webhook</c> channel. Version 1.</summary>

@@ -9,6 +9,7 @@ internal static class AlertKeys
     private const char Bar = '|';
     private const string FullDisk = "full:";
     private const string LowDisk = "low:";
+    private const string Absent = "absent:";
     private static readonly string[] Shortages = ["warning", "error"];
 
     /// <summary>Key of the problem that an event reports; null if the event is no lasting problem. It starts with the name of the event, and ends with the disk if that is full.</summary>
@@ -19,6 +20,7 @@ internal static class AlertKeys
         // Each time other files do not fit, so the files are not part of the key.
         EventNames.SyncFailed or EventNames.GuardRefused when IsTrue(happened, "no_space") => Key(happened.Name, happened.Job, happened.Store, Disk(happened, FullDisk, diskOf)),
         EventNames.FindingOpened when IsOfFullDisk(happened) => Key(happened.Name, happened.Job, happened.Store, Disk(happened, FullDisk, diskOf)),
+        EventNames.SyncFailed when AbsentStore(happened) is { } store => Key(happened.Name, happened.Job, happened.Store, Absent + store),
         EventNames.SyncFailed => Key(happened.Name, happened.Job, happened.Store),
         // Each question is a problem of its own.
         EventNames.GuardRefused => Key(happened.Name, happened.Job, happened.Store, Text(happened, "plan_digest")),
@@ -64,6 +66,30 @@ internal static class AlertKeys
     public static bool Covers(string sent, string key) =>
         sent == key || (DiskOf(key) is { } disk && disk == DiskOf(sent) && (!IsLow(sent) || IsLow(key)));
 
+    /// <summary>Whether people who know of one problem need no message about another: it has the same cause, or follows from it.</summary>
+    public static bool Explains(string sent, string key) =>
+        (AbsentOf(key) is { } store && store == AbsentOf(sent))
+        || (NameOf(key) == EventNames.JobLate
+            && NameOf(sent) is EventNames.SyncFailed or EventNames.GuardRefused
+            && sent.Split(Bar)[1] == key.Split(Bar)[1]);
+
+    /// <summary>The store that cannot be used, by an event; null if the event is about something else.</summary>
+    public static string? AbsentStore(EventRecord happened) =>
+        happened.Name is EventNames.StoreUnavailable or EventNames.AuthRequired
+            ? happened.Store
+            : Text(happened, "absent_store");
+
+    /// <summary>Whether a run may publish an event before its result.</summary>
+    public static bool IsDetailOfRun(EventRecord happened) =>
+        happened is { Name: EventNames.FindingOpened or EventNames.HookFailed, Job: not null };
+
+    private static string? AbsentOf(string key) => key.Split(Bar) switch
+    {
+        [EventNames.StoreUnavailable or EventNames.AuthRequired, var store] => store,
+        [.., var last] when last.StartsWith(Absent, StringComparison.Ordinal) => last[Absent.Length..],
+        _ => null,
+    };
+
     /// <summary>Whether the problem can come and go many times. The level of a disk has thresholds that prevent this.</summary>
     public static bool MayFlap(string key) => NameOf(key) != EventNames.DiskThreshold;
 
@@ -82,12 +108,12 @@ internal static class AlertKeys
 
     private static bool IsOfFullDisk(EventRecord happened) => Number(happened, "no_space") is > 0 and var lacking && lacking == Number(happened, "errors") + Number(happened, "warnings");
 
-    private static bool IsTrue(EventRecord happened, string name) => Field(happened, name).ValueKind == JsonValueKind.True;
+    public static bool IsTrue(EventRecord happened, string name) => Field(happened, name).ValueKind == JsonValueKind.True;
 
-    private static long Number(EventRecord happened, string name) => Field(happened, name) is { ValueKind: JsonValueKind.Number } value ? value.GetInt64() : 0;
+    public static long Number(EventRecord happened, string name) => Field(happened, name) is { ValueKind: JsonValueKind.Number } value ? value.GetInt64() : 0;
 
-    private static string? Text(EventRecord happened, string name) => Field(happened, name) is { ValueKind: JsonValueKind.String } value ? value.GetString() : null;
+    public static string? Text(EventRecord happened, string name) => Field(happened, name) is { ValueKind: JsonValueKind.String } value ? value.GetString() : null;
 
-    private static JsonElement Field(EventRecord happened, string name) =>
+    public static JsonElement Field(EventRecord happened, string name) =>
         happened.Data.ValueKind == JsonValueKind.Object && happened.Data.TryGetProperty(name, out var value) ? value : default;
 }

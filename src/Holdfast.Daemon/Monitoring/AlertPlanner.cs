@@ -89,7 +89,7 @@ internal sealed class AlertPlanner(NotificationsConfig config, TimeZoneInfo zone
         }
         _settling.Remove((channel, key));
         if (AlertKeys.DiskOf(key) is { } disk) _freedDisks.Remove(disk);
-        var lastSent = _standing.Values.Where(alert => alert.Channel == channel && AlertKeys.Covers(alert.Key, key)).Max(alert => alert.SentAt);
+        var lastSent = _standing.Values.Where(alert => Covers(alert, channel, key)).Max(alert => alert.SentAt);
         var standing = _standing.GetValueOrDefault((channel, key)) ?? new StandingAlert(channel, key, happened.Time, lastSent ?? happened.Time, 0);
         if (lastSent is null)
         {
@@ -106,6 +106,13 @@ internal sealed class AlertPlanner(NotificationsConfig config, TimeZoneInfo zone
             Add(channel, rule, happened.Time, new AlertItem(AlertItem.Again, happened, standing.Since, standing.Quiet));
         }
     }
+
+    // Programs get each event. People get one message for one cause.
+    private bool Covers(StandingAlert sent, string channel, string key) =>
+        sent.Channel == channel && (AlertKeys.Covers(sent.Key, key) || Explains(channel, sent.Key, key));
+
+    private bool Explains(string channel, string sent, string key) =>
+        config.Find(channel) is { IsForPeople: true } && AlertKeys.Explains(sent, key);
 
     private void End(string key, EventRecord happened)
     {
@@ -141,6 +148,9 @@ internal sealed class AlertPlanner(NotificationsConfig config, TimeZoneInfo zone
         Put(standing with { SentAt = null });
         // Another job still fails because the disk is full.
         if (AlertKeys.DiskOf(standing.Key) is { } disk && _standing.Values.Any(other => other.Channel == standing.Channel && AlertKeys.DiskOf(other.Key) == disk)) return;
+        // The last of the problems with one cause reports their end.
+        if (_standing.Values.Any(other => other.Channel == standing.Channel
+            && (Explains(other.Channel, other.Key, standing.Key) || Explains(other.Channel, standing.Key, other.Key)))) return;
         var rule = config.Rules.FirstOrDefault(one => one.To.Contains(standing.Channel) && (one.Events.Count == 0 || one.Events.Contains(AlertKeys.NameOf(standing.Key))) && (one.Jobs.Count == 0 || (happened.Job is { } job && one.Jobs.Contains(job))));
         if (rule is { Resolved: true } && config.Find(standing.Channel) is not null) Add(standing.Channel, rule, happened.Time, new AlertItem(AlertItem.Resolved, happened, standing.Since, standing.Quiet));
     }

@@ -36,6 +36,10 @@ internal sealed class LabConfig(DaemonFixture lab)
 
     public StatusReader Status => new(Config, lab.State, Open, lab.Time);
 
+    public Task<CurrentProblems> ReadHealthAsync(CancellationToken cancellation) =>
+        new ProblemCollector(Config, lab.State, new(lab.Time, isLasting: false), lab.Time)
+            .CollectAsync(null, isHeld: true, null, cancellation);
+
     public JobConfig Job => Config.Jobs[0];
 
     public void Change(Func<JobConfig, JobConfig> change) => Config = Config with { Jobs = [change(Config.Jobs[0]), .. Config.Jobs.Skip(1)] };

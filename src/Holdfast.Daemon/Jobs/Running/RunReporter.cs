@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
 using Holdfast.Engine.Running;
@@ -15,9 +16,25 @@ internal sealed class RunReporter(IStateDb state, EventLog events, TimeProvider 
     private static readonly TimeSpan Long = TimeSpan.FromSeconds(10);
     private readonly TimeProvider _time = time;
     private readonly EventLog _events = events;
+    private readonly ConcurrentDictionary<RunReport, RunRecord> _running = [];
+
+    /// <summary>Told of each run that begins.</summary>
+    public Action<RunRecord>? Began { get; init; }
+
+    /// <summary>Told of each run as it began, with its result.</summary>
+    public Action<RunRecord, RunRecord>? Ended { get; init; }
+
+    /// <summary>Names of the jobs with a run whose result is not published yet.</summary>
+    public IReadOnlyCollection<string> RunningJobs() => [.. _running.Values.Select(run => run.Job)];
 
     /// <summary>Called when a run begins. After ten seconds it is published as running.</summary>
-    public RunReport Begin(RunRecord run) => new(this, run);
+    public RunReport Begin(RunRecord run)
+    {
+        var report = new RunReport(this, run);
+        _running[report] = run;
+        Began?.Invoke(run);
+        return report;
+    }
 
     /// <summary>Called when a waiting run was approved.</summary>
     public void Approved(RunRecord run) => _events.Publish(RunEvents.Approved(run, _time.GetUtcNow()));
@@ -72,7 +89,11 @@ internal sealed class RunReporter(IStateDb state, EventLog events, TimeProvider 
         public async ValueTask EndAsync(RunRecord ended)
         {
             await _timer.DisposeAsync();
-            await _reporter.EndedAsync(ended, _isPublished);
+            try { await _reporter.EndedAsync(ended, _isPublished); }
+            finally
+            {
+                if (_reporter._running.TryRemove(this, out var begun)) _reporter.Ended?.Invoke(begun, ended);
+            }
         }
     }
 }

@@ -16,6 +16,7 @@ public sealed class AlertDispatcherTests : IAsyncDisposable
     private readonly LabConfig _config;
     private readonly List<(string Channel, Notice Notice)> _told = [];
     private readonly Dictionary<string, NotifyException> _broken = [];
+    private string[] _running = [];
     private EventLog _events;
     private AlertDispatcher _alerts;
 
@@ -49,6 +50,54 @@ public sealed class AlertDispatcherTests : IAsyncDisposable
         await TurnAsync();
         Assert.Equal(["mail", "chat"], _told.Select(one => one.Channel));
         Assert.Contains("[holdfast lab] something happened", _told[0].Notice.Subject, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(true, "mirror failed")]
+    [InlineData(false, "new findings")]
+    public async Task The_findings_of_a_run_wait_a_while_for_its_result_and_are_one_message_with_it(bool ends, string subject)
+    {
+        EventRecord Of(string name, string message) => new()
+        {
+            Name = name, Time = _lab.Time.GetUtcNow(), Severity = "error", Job = "mirror", Message = message,
+        };
+        await TurnAsync();
+        _running = ["mirror"];
+        _events.Publish(Of(EventNames.FindingOpened, "new findings"));
+        await TurnAsync();
+        Assert.Empty(_told);
+
+        if (ends) _events.Publish(Of(EventNames.SyncFailed, "mirror failed"));
+        else _lab.Time.Advance(TimeSpan.FromMinutes(2));
+        await TurnAsync();
+
+        var mail = Assert.Single(_told, one => one.Channel == "mail").Notice;
+        Assert.Equal($"[holdfast lab] {subject}", mail.Subject);
+        Assert.Contains("new findings", mail.Text, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_channel_that_asks_for_it_gets_one_summary_each_Monday_also_across_a_restart()
+    {
+        var (mail, chat) = (_config.Config.Notifications.Channels[0], _config.Config.Notifications.Channels[1]);
+        _config.Config = _config.Config with
+        {
+            TimeZone = TimeZoneInfo.Utc,
+            Notifications = new NotificationsConfig([mail with { SummarySchedule = SummaryRule.Weekly }, chat], []),
+        };
+        await _lab.WriteAsync(_lab.Source, "a", "12345");
+        await _lab.MirrorAsync();
+        for (var turn = 0; turn < 40; turn++)
+        {
+            await _events.DisposeAsync();
+            (_events, _alerts) = Make();
+            await TurnAsync();
+            _lab.Time.Advance(TimeSpan.FromHours(6));
+        }
+
+        Assert.Equal([("mail", 23, 6), ("mail", 30, 6)], _told.Select(one => (one.Channel, one.Notice.Time.Day, one.Notice.Time.Hour)));
+        Assert.Contains("Last 7 days: 1 run; 5 B copied", _told[0].Notice.Text, StringComparison.Ordinal);
+        Assert.Contains("Last 7 days: 0 runs", _told[1].Notice.Text, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -167,6 +216,8 @@ public sealed class AlertDispatcherTests : IAsyncDisposable
         {
             Open = (channel, _) => ValueTask.FromResult<INotifier>(new Channel(this, channel.Name)),
             Findings = _lab.State.Findings,
+            ReadHealth = _config.ReadHealthAsync,
+            Running = () => _running,
             Host = "lab",
             Log = Log.Silent,
             Time = _lab.Time,

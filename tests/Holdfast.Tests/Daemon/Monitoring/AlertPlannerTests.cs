@@ -12,7 +12,8 @@ namespace Holdfast.Tests.Daemon.Monitoring;
 public sealed class AlertPlannerTests
 {
     private static readonly DateTimeOffset Start = new(2026, 11, 21, 12, 0, 0, TimeSpan.Zero);
-    private static readonly ChannelConfig[] Channels = [new ChannelConfig { Name = "mail", Kind = ChannelKind.Sendmail }, new ChannelConfig { Name = "chat", Kind = ChannelKind.Slack }];
+    private static readonly ChannelConfig[] Channels = [new ChannelConfig { Name = "mail", Kind = ChannelKind.Sendmail }, new ChannelConfig { Name = "chat", Kind = ChannelKind.Slack },
+        new ChannelConfig { Name = "tool", Kind = ChannelKind.Webhook }];
 
     [Theory]
     [Trait("row", "D10")]
@@ -106,6 +107,27 @@ public sealed class AlertPlannerTests
         Assert.Equal([0, 2, 3, 4], told.Select(one => (int)(Item(one).Event.Time - Start).TotalMinutes));
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_store_that_is_away_is_one_problem_for_people_and_several_for_programs(bool isSeenByRunFirst)
+    {
+        var data = new SyncFailedData("lab", "legacy", "", 0, "mirror", "schedule", "failed", 0, 0, 0, true) { AbsentStore = "legacy" };
+        var failed = Event("error SYNC_FAILED mirror", 0) with { Data = JsonSerializer.SerializeToElement(data, EventJson.Default.SyncFailedData) };
+        EventRecord[] begins = [failed, Event("error STORE_UNAVAILABLE", 0), Event("error AUTH_REQUIRED", 0)];
+        var told = Plan(
+            [Rule("to: mail tool")],
+            [
+                .. isSeenByRunFirst ? begins : begins.AsEnumerable().Reverse(),
+                Event("error JOB_LATE mirror", 10), Event("error JOB_LATE other", 11),
+                Event("info STORE_AVAILABLE", 20), Event("info AUTH_RESTORED", 20),
+                Event("info SYNC_COMPLETED mirror", 21), Event("info JOB_ON_TIME mirror", 22),
+            ]);
+
+        Assert.Equal(["event 0", "event 11", "resolved 22"], told.Where(one => one.Channel == "mail").Select(one => Show(one)[..^2]));
+        Assert.Equal(9, told.Count(one => one.Channel == "tool"));
+    }
+
     [Fact]
     public void A_run_that_fails_and_succeeds_in_turn_is_one_problem_until_it_has_succeeded_for_an_hour()
     {
@@ -172,7 +194,7 @@ public sealed class AlertPlannerTests
         Gen.Elements("error SYNC_FAILED mirror", "info SYNC_COMPLETED mirror", "error SYNC_FAILED other", "info SYNC_COMPLETED other", "error JOB_LATE mirror", "info JOB_ON_TIME mirror").ListOf().ToArbitrary(),
         happened =>
         {
-            var told = Plan([Rule("to: mail; repeat: 30")], [.. happened.Select((text, i) => Event(text, i * 7))]);
+            var told = Plan([Rule("to: tool; repeat: 30")], [.. happened.Select((text, i) => Event(text, i * 7))]);
             foreach (var key in told.Select(one => Item(one)).GroupBy(item => Subject(item.Event)))
             {
                 var lasts = false;

@@ -13,12 +13,25 @@ public sealed class NoticeTextTests
     private static readonly NoticeText Text = new("lab", TimeZoneInfo.FindSystemTimeZoneById("Europe/Berlin"));
 
     [Fact]
-    public void One_event_is_its_own_subject_with_its_facts_below()
+    public void A_failure_says_what_is_at_risk_and_what_to_do()
     {
-        var notice = Text.Of("mail-1-1", [new AlertItem(AlertItem.New, Failed())], Now);
+        CopyRisk[] copies =
+        [
+            new("mirror", ["lab"], "legacy", "/srv/lab", "/mnt/old", Now.AddDays(-1)),
+            new("mirror", ["lab"], "other", "/srv/lab", "/mnt/other", Now),
+        ];
+        var notice = Text.Of("mail-1-1", [new AlertItem(AlertItem.New, Failed())], Now, copies);
         Assert.Equal(("[holdfast lab] mirror failed: disk full", Severity.Error), (notice.Subject, notice.Severity));
-        Assert.StartsWith("2026-11-21 06:45:00 +01:00  error  SYNC_FAILED\nmirror failed: disk full\n  job: mirror\n", notice.Text.ReplaceLineEndings("\n"), StringComparison.Ordinal);
-        Assert.Contains("  data at risk mb: 2.5\n", notice.Text.ReplaceLineEndings("\n"), StringComparison.Ordinal);
+        Assert.StartsWith("""
+            mirror failed: disk full
+
+            At risk:
+              Changes in /srv/lab since 2026-11-20 06:45:00 +01:00 may have no copy in /mnt/old (job mirror).
+              2.5 MB of this run could not be copied.
+
+            What to do:
+              Remove the cause, which this shows: holdfast history r1
+            """, notice.Text, StringComparison.Ordinal);
     }
 
     [Theory]

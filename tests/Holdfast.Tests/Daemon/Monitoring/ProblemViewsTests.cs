@@ -547,6 +547,7 @@ public sealed class ProblemViewsTests : IAsyncDisposable
             Log = Log.Silent,
             Time = _lab.Time,
             Random = new Random(1),
+            ReadHealth = _config.ReadHealthAsync,
         };
         var dispatcher = new AlertDispatcher(_config.Config, _lab.State, _events, context);
         await dispatcher.BeginAsync(Cancellation);
