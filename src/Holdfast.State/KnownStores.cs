@@ -21,7 +21,7 @@ internal sealed class KnownStores(Gate writer, Gate reader) : IKnownStores
         // begun before others, and ended after them.
         + $"EXISTS (SELECT 1 FROM runs WHERE {CopiesToStore} AND number > (SELECT number FROM runs WHERE id = ?1) "
         + "AND ended > (SELECT ended FROM runs WHERE id = ?1) AND done > 0 "
-        + "AND creates + replaces + removes + moves + links + directories + metadata > 0)";
+        + "AND creates + replaces + removes + moves + links + directories + metadata + directory_times > 0)";
 
     public ValueTask<IReadOnlyList<KnownStore>> ListAsync(CancellationToken cancellation) =>
         reader.RunAsync<IReadOnlyList<KnownStore>>(

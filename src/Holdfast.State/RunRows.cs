@@ -9,20 +9,21 @@ internal static class RunRows
 {
     private const string Columns =
         "job, kind, source, destination, trigger, state, started, ended, plan_digest, approved_digest, message, was_full, entries, creates, replaces, removes, "
-        + "moves, links, directories, metadata, adopts, checks, bytes, done, failed, changed, skipped, bytes_done, destination_uuid, reasons";
+        + "moves, links, directories, metadata, adopts, checks, bytes, done, failed, changed, skipped, bytes_done, destination_uuid, reasons, "
+        + "gone, directory_times";
 
     public const string Select = $"SELECT id, {Columns} FROM runs ";
 
     /// <summary>The same of <c>runs r</c>, with the run's number and its reading of the steady time behind it, from <see cref="NumberColumn"/> on.</summary>
     public const string SelectNumbered = $"SELECT id, {Columns}, number, steady_unix FROM runs r ";
 
-    public const string Insert = $"INSERT INTO runs (id, {Columns}, steady_unix, number) VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10, ?11, ?12, ?13, ?14, ?15, ?16, ?17, ?18, ?19, ?20, ?21, ?22, ?23, ?24, ?25, ?26, ?27, ?28, ?29, {Store}, ?33, ?31, {NextNumber})";
+    public const string Insert = $"INSERT INTO runs (id, {Columns}, steady_unix, number) VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10, ?11, ?12, ?13, ?14, ?15, ?16, ?17, ?18, ?19, ?20, ?21, ?22, ?23, ?24, ?25, ?26, ?27, ?28, ?29, {Store}, ?33, ?34, ?35, ?31, {NextNumber})";
 
     /// <summary>Inserts a run of another state under the number it had there (?32).</summary>
-    public const string InsertKnown = $"INSERT INTO runs (id, {Columns}, steady_unix, number, imported) VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10, ?11, ?12, ?13, ?14, ?15, ?16, ?17, ?18, ?19, ?20, ?21, ?22, ?23, ?24, ?25, ?26, ?27, ?28, ?29, ?30, ?33, ?31, ?32, 1)";
+    public const string InsertKnown = $"INSERT INTO runs (id, {Columns}, steady_unix, number, imported) VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10, ?11, ?12, ?13, ?14, ?15, ?16, ?17, ?18, ?19, ?20, ?21, ?22, ?23, ?24, ?25, ?26, ?27, ?28, ?29, ?30, ?33, ?34, ?35, ?31, ?32, 1)";
 
     public const string Update =
-        $"UPDATE runs SET ({Columns}) = (?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10, ?11, ?12, ?13, ?14, ?15, ?16, ?17, ?18, ?19, ?20, ?21, ?22, ?23, ?24, ?25, ?26, ?27, ?28, ?29, coalesce(?30, destination_uuid), ?33) WHERE id = ?1";
+        $"UPDATE runs SET ({Columns}) = (?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10, ?11, ?12, ?13, ?14, ?15, ?16, ?17, ?18, ?19, ?20, ?21, ?22, ?23, ?24, ?25, ?26, ?27, ?28, ?29, coalesce(?30, destination_uuid), ?33, ?34, ?35) WHERE id = ?1";
 
     // Whoever does not tell which store it is means the one that was last used under its name.
     private const string Store = "coalesce(?30, (SELECT uuid FROM stores WHERE name = ?5 ORDER BY seen DESC LIMIT 1), '')";
@@ -67,7 +68,8 @@ internal static class RunRows
     private static Statement Bind(Statement statement, Tally tally) =>
         statement.Bind(14, tally.Entries).Bind(15, tally.Creates).Bind(16, tally.Replaces).Bind(17, tally.Removes).Bind(18, tally.Moves)
             .Bind(19, tally.Links).Bind(20, tally.Directories).Bind(21, tally.Metadata).Bind(22, tally.Adopts).Bind(23, tally.Checks).Bind(24, tally.Bytes)
-            .Bind(25, tally.Done).Bind(26, tally.Failed).Bind(27, tally.Changed).Bind(28, tally.Skipped).Bind(29, tally.BytesDone);
+            .Bind(25, tally.Done).Bind(26, tally.Failed).Bind(27, tally.Changed).Bind(28, tally.Skipped).Bind(29, tally.BytesDone)
+            .Bind(34, tally.Gone).Bind(35, tally.DirectoryTimes);
 
     private static Tally ReadTally(Statement row) => new()
     {
@@ -87,6 +89,8 @@ internal static class RunRows
         Changed = row.Int64(26),
         Skipped = row.Int64(27),
         BytesDone = row.Int64(28),
+        Gone = row.Int64(31),
+        DirectoryTimes = row.Int64(32),
     };
 
     private static StateException UnknownWord(string word) => new($"unknown value in the state database: '{word}'; use the newer Holdfast that wrote it");

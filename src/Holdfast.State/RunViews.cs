@@ -12,7 +12,7 @@ internal sealed class RunViews(Gate reader) : IRunViews
     private static readonly string Page =
         RunRows.Select + "WHERE (?1 IS NULL OR job = ?1) AND (?2 IS NULL OR state = ?2) "
         + "AND (?3 IS NULL OR number < (SELECT number FROM runs WHERE id = ?3)) AND (?5 = 0 OR (trigger <> 'plan' AND state <> 'planned')) "
-        + "AND (?6 IS NULL OR destination = ?6) AND (?7 IS NULL OR (creates + replaces + removes + moves + links + directories + metadata + checks > 0) = ?7) "
+        + "AND (?6 IS NULL OR destination = ?6) AND (?7 IS NULL OR (creates + replaces + removes + moves + links + directories + metadata + checks + gone > 0) = ?7) "
         + "AND (?8 = 0 OR state IN ('succeeded', 'partial')) AND (?9 IS NULL OR (?9 IN (source, destination) AND kind IN ('mirror', 'copy', 'backup', 'archive'))) "
         + "AND (?10 = 0 OR creates + replaces + removes + moves + links + directories > 0 OR (skipped > 0 AND EXISTS ("
         // What the source has lost is kept, and told again by each run of some jobs: only the first one counts.

@@ -51,7 +51,9 @@ internal sealed class ProgressLine(Screen screen, TimeProvider time)
         if (row.Phase == "scan" || row is { TotalOperations: 0, Done: 0, Bytes: 0 }) return Printable.Text($"{name}  {row.Phase}  {HumanFormat.Of(row.Entries, "entry", "entries")}");
         var (bytesASecond, doneASecond) = Rate(row, $"{row.Job}\n{row.Destination}\n{row.Phase}");
         // A run that copies while it is still scanning does not know its total yet.
-        var text = $"{name}  {row.Phase}  {(row.TotalOperations > 0 ? $"{HumanFormat.Count(row.Done)}/{HumanFormat.Of(row.TotalOperations, "file")}" : HumanFormat.Of(row.Done, "file"))}";
+        var text = $"{name}  {row.Phase}  {HumanFormat.Of(row.Files ?? row.Done, "file")}";
+        // The total also counts steps for directories.
+        if (row.TotalOperations > 0) text += $"  {Math.Min(100, 100 * row.Done / row.TotalOperations)} %";
         if (row.Bytes > 0 || row.TotalBytes > 0) text += $"  {HumanFormat.Bytes(row.Bytes)}{(row.TotalBytes > 0 ? $"/{HumanFormat.Bytes(row.TotalBytes)}" : "")}";
         if (bytesASecond > 0) text += $"  {HumanFormat.Bytes((long)bytesASecond)}/s";
         return Printable.Text(Left(row, bytesASecond, doneASecond) is { } left ? $"{text}  {HumanFormat.Time(left)} left" : text);

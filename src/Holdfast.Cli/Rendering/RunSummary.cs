@@ -27,21 +27,14 @@ internal static class RunSummary
         if (bytes > 0) parts.Add(HumanFormat.Bytes(bytes));
         Add(tally.Failed, "failed");
         Add(tally.Changed, tally.Changed == 1 ? "file skipped: changed since the plan" : "files skipped: changed since the plan");
-        Add(tally.Skipped, "skipped");
+        Add(tally.Skipped - (tally.Gone ?? 0), "skipped");
         return string.Join(", ", parts);
 
         void AddKinds()
         {
-            Add(tally.Creates, isPlan ? "to create" : "created");
-            Add(tally.Replaces, isPlan ? "to replace" : "replaced");
-            Add(tally.Removes, isPlan ? "to delete" : "deleted");
-            Add(tally.Moves, isPlan ? "to move" : "moved");
-            Add(tally.Links, isPlan ? "to link" : "linked");
-            Add(tally.Directories, tally.Directories == 1 ? "directory" : "directories");
-            Add(tally.Metadata, $"{(tally.Metadata == 1 ? "permission or time" : "permissions or times")} {(isPlan ? "to correct" : "corrected")}");
-            Add(tally.Adopts, "already identical");
-            Add(tally.Checks, isPlan ? "to verify" : "verified");
-            if (parts.Count == 0) parts.Add(HasFinished(run) ? "nothing to do" : "nothing was changed");
+            var kinds = new RunCounts(tally.Creates, tally.Replaces, tally.Removes, tally.Gone ?? 0, tally.Moves,
+                tally.Links, tally.Directories, tally.Metadata, tally.Adopts, tally.Checks).Describe(isPlan);
+            parts.Add(kinds.Length > 0 ? kinds : HasFinished(run) ? "nothing to do" : "nothing was changed");
         }
     }
 

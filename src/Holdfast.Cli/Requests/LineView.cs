@@ -30,7 +30,8 @@ internal sealed class LineView(Screen screen) : IView
                 Check(check);
                 break;
             case RowTypes.Decision when data.Deserialize(RowJson.Default.DecisionRow) is { } decision:
-                screen.Line(Printable.Text($"{decision.Job ?? "-"}: {decision.Decision} ({decision.By}{(decision.Origin is null ? "" : $", {decision.Origin}")})"));
+                var by = decision.By == "baseline" ? "record of the last run" : decision.By;
+                screen.Line(Printable.Text($"{decision.Job ?? "-"}: {decision.Decision} ({by}{(decision.Origin is null ? "" : $", {decision.Origin}")})"));
                 break;
             case RowTypes.Copy when data.Deserialize(RowJson.Default.CopyRow) is { } copy:
                 Copy(copy);

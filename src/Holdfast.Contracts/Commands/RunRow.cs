@@ -76,6 +76,9 @@ public sealed record TallyRow
     /// <summary>Files, links and directories removed.</summary>
     public long Removes { get; init; }
 
+    /// <summary>Files and links that the source no longer has, and whose copies stay; null for none. They are among the skipped.</summary>
+    public long? Gone { get; init; }
+
     /// <summary>Renames.</summary>
     public long Moves { get; init; }
 
@@ -130,6 +133,9 @@ public sealed record ProgressRow
 
     /// <summary>Operations that have ended.</summary>
     public long Done { get; init; }
+
+    /// <summary>Those of them that changed or read a file; null from earlier versions.</summary>
+    public long? Files { get; init; }
 
     /// <summary>Bytes of content copied.</summary>
     public long Bytes { get; init; }

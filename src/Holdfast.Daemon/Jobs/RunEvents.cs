@@ -8,7 +8,16 @@ namespace Holdfast.Daemon.Jobs;
 internal static class RunEvents
 {
     /// <summary>Whether a run did nothing, as it should.</summary>
-    public static bool IsQuiet(RunRecord run) => run is { State: RunState.Succeeded, Tally: { Touching: 0, Adopts: 0, Checks: 0 } };
+    public static bool IsQuiet(RunRecord run) => run is { State: RunState.Succeeded, Tally: { Touching: 0, Gone: 0, Adopts: 0, Checks: 0 } };
+
+    /// <summary>What a run did, or a plan would do, in the words of the command line.</summary>
+    public static string Counts(RunRecord run)
+    {
+        var t = run.Tally;
+        var counts = new RunCounts(
+            t.Creates, t.Replaces, t.Removes, t.Gone, t.Moves, t.Links, t.Directories, t.Metadata, t.Adopts, t.Checks);
+        return counts.Describe(run.State == RunState.Planned) is { Length: > 0 } text ? text : "nothing to do";
+    }
 
     /// <summary>It is at work.</summary>
     public static EventRecord Started(RunRecord run, DateTimeOffset now) => Of(run, EventRecords.Of(
@@ -37,7 +46,7 @@ internal static class RunEvents
     /// <summary>Something was brought back.</summary>
     public static EventRecord Restored(RunRecord run) => Of(run, EventRecords.Of(
         EventNames.Restored, End(run), run.State == RunState.Succeeded ? Severity.Info : Severity.Warning,
-        $"restored in {run.Destination}: {HumanFormat.Of(run.Tally.Done, "file")}{(run.Tally.Failed > 0 ? $", {HumanFormat.Count(run.Tally.Failed)} failed" : "")}",
+        $"restored in {run.Destination}: {(run.State == RunState.Succeeded ? Counts(run) : $"{HumanFormat.Of(run.Tally.Done, "change")} made")}{(run.Tally.Failed > 0 ? $", {HumanFormat.Count(run.Tally.Failed)} failed" : "")}",
         new RestoredData(run.Destination, Word(run.State), run.Tally.Done, run.Tally.Failed, run.Tally.Skipped, run.Tally.BytesDone), EventJson.Default.RestoredData)) with { Job = null };
 
     private static EventRecord Completed(RunRecord run, bool recovered, bool isWaiting, bool lacksFiles)

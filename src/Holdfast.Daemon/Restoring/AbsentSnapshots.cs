@@ -1,6 +1,7 @@
 using Holdfast.Daemon.Jobs.StoreAccess;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
+using Holdfast.Formatting;
 
 namespace Holdfast.Daemon.Restoring;
 
@@ -82,7 +83,8 @@ internal static class AbsentSnapshots
     }
 
     /// <summary>Names a disk that is not connected.</summary>
-    public static string Describe(KnownDisk disk) => $"disk {disk.Name} of {disk.Store.Name}, which is not connected";
+    public static string Describe(KnownDisk disk) =>
+        $"disk {disk.Name} of {disk.Store.Name} (last used {HumanFormat.Utc(disk.Store.SeenAt)}), which is not connected";
 
     // The newest first.
     private static async Task<List<SavedPart>> PartsAsync(

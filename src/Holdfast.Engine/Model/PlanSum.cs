@@ -33,6 +33,8 @@ public sealed class PlanSum
         if (operation is { Kind: OperationKind.Adopt, Baseline: not null, CompareContent: false }) return;
         // Neither is the record of an entry without a copy.
         if (operation is { Kind: OperationKind.Adopt, Source.IsDirectory: false, Destination: null }) return;
+        // Nor the top, which is there before the first run.
+        if (operation is { Kind: OperationKind.Adopt, Path.IsRoot: true }) return;
         _counts[(int)operation.Kind]++;
         _bytes += operation.Bytes;
         if (operation.Kind is OperationKind.Create or OperationKind.Replace) NewBytes += operation.Source?.Data ?? 0;
@@ -67,6 +69,7 @@ public sealed class PlanSum
         Creates = left.Creates + right.Creates,
         Replaces = left.Replaces + right.Replaces,
         Removes = left.Removes + right.Removes,
+        Gone = left.Gone + right.Gone,
         Moves = left.Moves + right.Moves,
         Links = left.Links + right.Links,
         Directories = left.Directories + right.Directories,

@@ -5,6 +5,7 @@ public sealed class RunProgress
 {
     private long _entries;
     private long _done;
+    private long _files;
     private long _bytes;
 
     /// <summary>The step it is in: <c>scan</c>, <c>guard</c>, <c>transfer</c>, <c>verify</c>, <c>record</c>; <c>transfer</c> too while it carries what it is still looking for.</summary>
@@ -15,6 +16,9 @@ public sealed class RunProgress
 
     /// <summary>Operations that have ended.</summary>
     public long Done => Volatile.Read(ref _done);
+
+    /// <summary>Those of them that changed or read a file.</summary>
+    public long Files => Volatile.Read(ref _files);
 
     /// <summary>Bytes of content read.</summary>
     public long Bytes => Volatile.Read(ref _bytes);
@@ -32,7 +36,11 @@ public sealed class RunProgress
     public void SawEntries(long count) => Interlocked.Add(ref _entries, count);
 
     /// <summary>Adds an operation that has ended.</summary>
-    public void DidOne() => Interlocked.Increment(ref _done);
+    public void DidOne(bool isOfFile = true)
+    {
+        Interlocked.Increment(ref _done);
+        if (isOfFile) Interlocked.Increment(ref _files);
+    }
 
     /// <summary>Adds bytes of content.</summary>
     public void MovedBytes(long count) => Interlocked.Add(ref _bytes, count);

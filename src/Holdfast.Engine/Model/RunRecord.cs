@@ -65,6 +65,9 @@ public sealed record Tally
     /// <summary>Files, links and directories to be removed.</summary>
     public long Removes { get; init; }
 
+    /// <summary>Files and links that the source no longer has, and whose copies stay. Once recorded, they are among <see cref="Skipped"/>.</summary>
+    public long Gone { get; init; }
+
     /// <summary>Renames.</summary>
     public long Moves { get; init; }
 
@@ -77,7 +80,7 @@ public sealed record Tally
     /// <summary>Entries whose metadata is to be set.</summary>
     public long Metadata { get; init; }
 
-    /// <summary>Existing directories that are only finished, because entries in them change: their time is set, and the top of a new copy gets its owner and mode. They are not recorded.</summary>
+    /// <summary>Existing directories that are only finished, because entries in them change: their time is set, and the top of a new copy gets its owner and mode.</summary>
     public long DirectoryTimes { get; init; }
 
     /// <summary>Entries found to agree already and recorded.</summary>
@@ -108,7 +111,7 @@ public sealed record Tally
     public long Touching => Creates + Replaces + Removes + Moves + Links + Directories + Metadata;
 
     /// <summary>Whether more than metadata is changed.</summary>
-    public bool ChangesEntries => Touching > Metadata;
+    public bool ChangesEntries => Touching + Gone > Metadata;
 
     /// <summary>The counts with some outcomes added.</summary>
     public Tally With(IReadOnlyList<Outcome> outcomes) => this with

@@ -150,6 +150,8 @@ public sealed class RunRecorder(IStateDb state, RunRecord run, SyncPair? pair, b
             OutcomeKind.Done => Tally with { Done = Tally.Done + 1, BytesDone = Tally.BytesDone + bytes },
             OutcomeKind.Failed => Tally with { Failed = Tally.Failed + 1 },
             OutcomeKind.Changed => Tally with { Changed = Tally.Changed + 1 },
+            // People count the files that are gone, not their directories.
+            _ when outcome.Operation is { Kind: OperationKind.Vacate, IsOfDirectory: true } => Tally,
             _ => Tally with { Skipped = Tally.Skipped + 1 },
         };
         if (outcome is { Operation.Kind: OperationKind.Replace, TrashPath: not null, SourceRead: not { IsGenerated: true } })

@@ -141,7 +141,7 @@ internal sealed class RunPlan(IStateDb state, RunRequest request, SyncPair? pair
     {
         var counts = _builder!.Counts;
         var sum = await _stored.CountAsync(cancellation);
-        var pending = sum.ToTally();
+        var pending = sum.ToTally() with { Gone = _stored.Vanished.Files };
         var removed = _stored.Removed;
         var vanished = _stored.Vanished;
         var lost = request.ExpiresDeleted ? (Files: removed.Files + vanished.Files, Bytes: removed.Bytes + vanished.Bytes) : removed;

@@ -164,7 +164,7 @@ public sealed class Transfer(TransferJob job)
         {
             await AddAsync(_closed.OutcomeOf(operation, e), committer, cancellation);
         }
-        job.Progress.DidOne();
+        job.Progress.DidOne(!operation.IsOfDirectory && (operation.Touches || operation.Kind == OperationKind.Check));
     }
 
     private async ValueTask AddAsync(Outcome outcome, BatchCommitter committer, CancellationToken cancellation)

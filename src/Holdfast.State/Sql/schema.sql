@@ -144,7 +144,7 @@ CREATE TABLE runs (
   changed INTEGER NOT NULL,
   skipped INTEGER NOT NULL,
   bytes_done INTEGER NOT NULL
-, steady_unix INTEGER NOT NULL DEFAULT 0, destination_uuid TEXT NOT NULL DEFAULT '', open_question INTEGER NOT NULL DEFAULT 0, reasons INTEGER NOT NULL DEFAULT 0, imported INTEGER NOT NULL DEFAULT 0) STRICT;
+, steady_unix INTEGER NOT NULL DEFAULT 0, destination_uuid TEXT NOT NULL DEFAULT '', open_question INTEGER NOT NULL DEFAULT 0, reasons INTEGER NOT NULL DEFAULT 0, imported INTEGER NOT NULL DEFAULT 0, gone INTEGER NOT NULL DEFAULT 0, directory_times INTEGER NOT NULL DEFAULT 0) STRICT;
 
 CREATE INDEX runs_started ON runs (started);
 CREATE INDEX runs_job ON runs (job);

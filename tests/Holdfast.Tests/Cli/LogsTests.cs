@@ -21,10 +21,10 @@ public sealed class LogsTests : IDisposable
 
         Assert.Equal(format == "json", File.ReadAllLines(LogFile)[0].StartsWith('{'));
         var text = await RunAsync(ExitCode.Done, "logs");
-        Assert.Matches(@"^\d{4}-\d\d-\d\dT\S+Z INFO  mirror  done: 2 new.* run=\S+ destination=copy trigger=Command seconds=\S+\n$", text);
+        Assert.Matches(@"^\d{4}-\d\d-\d\dT\S+Z INFO  mirror  done: 2 created.* run=\S+ destination=copy trigger=Command seconds=\S+\n$", text);
         var row = JsonSerializer.Deserialize<JsonElement>(await RunAsync(ExitCode.Done, "logs", "--json"));
         Assert.Equal("mirror", row.GetProperty("area").GetString());
-        Assert.StartsWith("done: 2 new", row.GetProperty("message").GetString(), StringComparison.Ordinal);
+        Assert.StartsWith("done: 2 created", row.GetProperty("message").GetString(), StringComparison.Ordinal);
         Assert.Equal("copy", row.GetProperty("fields").GetProperty("destination").GetString());
     }
 
@@ -39,7 +39,7 @@ public sealed class LogsTests : IDisposable
 
         Assert.Equal(2, (await RunAsync(ExitCode.Done, "logs")).Split('\n', StringSplitOptions.RemoveEmptyEntries).Length);
         Assert.Contains(" ERROR mirror  failed: ", await RunAsync(ExitCode.Done, "logs", "--level", "warning"), StringComparison.Ordinal);
-        Assert.DoesNotContain("done: 2 new", await RunAsync(ExitCode.Done, "logs", "--lines", "1"), StringComparison.Ordinal);
+        Assert.DoesNotContain("done: 2 created", await RunAsync(ExitCode.Done, "logs", "--lines", "1"), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -63,7 +63,7 @@ public sealed class LogsTests : IDisposable
         Configure("text");
         await RunAsync(ExitCode.Done, "run", "mirror");
 
-        Assert.Contains("done: 2 new", await RunAsync(ExitCode.Failed, "logs", "-f"), StringComparison.Ordinal);
+        Assert.Contains("done: 2 created", await RunAsync(ExitCode.Failed, "logs", "-f"), StringComparison.Ordinal);
     }
 
     [Theory]

@@ -118,6 +118,10 @@ public sealed class DisksInTurnTests : IAsyncDisposable
 
         Assert.Equal([(_second.Facts.Uuid, second), (_first.Facts.Uuid, first)], disks.Select(disk => (disk.Store.Uuid, disk.CopiedAt!.Value)));
         Assert.Equal("disk OFFICE (connected): copied just now; disk HOME: copied 6 d ago", DiskText.Of([Named(disks[0], "OFFICE"), Named(disks[1], "HOME")], _second.Facts, second));
+        Assert.StartsWith(
+            "the connected disk: copied just now; the disk last used 20",
+            DiskText.Of([Named(disks[0], ""), Named(disks[1], "")], _second.Facts, second),
+            StringComparison.Ordinal);
         Assert.Equal("disk OFFICE: no complete copy yet", DiskText.Of([Named(disks[0], "OFFICE") with { CopiedAt = null }], null, second));
 
         static KnownDisk Named(KnownDisk disk, string label) => disk with { Store = disk.Store with { Label = label } };

@@ -53,7 +53,8 @@ internal sealed class S3Probe(S3Service service, ObjectKeys keys, S3StoreOptions
             yield return Fine("object-lock",
                 $"locks what is written ({(locked.LocksNew ? $"{locked.Mode}, {locked.Period}" : "for what is locked by itself")}): what we replace or remove stays as an old version until then, which nobody else can remove either, and is paid for");
         yield return await RefusedAsync("conditional-removals", token => service.DeleteAsync(_key, TreePath.Root, NoETag, token),
-            "supports conditional deletes", "does not support conditional deletes: each delete checks first", cancellation);
+            "refuses to delete a file that was changed meanwhile",
+            "cannot refuse to delete a file that was changed meanwhile: Holdfast checks each one first", cancellation);
         yield return await CheckAsync("remove", token => service.DeleteAsync(_key, TreePath.Root, null, token), cancellation);
         foreach (var finding in await new S3Protection(service, keys, _key).ExamineAsync(hasVersions, locked, cancellation)) yield return finding;
     }

@@ -67,6 +67,7 @@ internal static class Rows
         Phase = progress.Phase,
         Entries = progress.Entries,
         Done = progress.Done,
+        Files = progress.Files,
         Bytes = progress.Bytes,
         TotalOperations = progress.TotalOperations,
         TotalBytes = progress.TotalBytes,
@@ -102,6 +103,7 @@ internal static class Rows
     {
         Entries = t.Entries, Creates = t.Creates, Replaces = t.Replaces, Removes = t.Removes, Moves = t.Moves, Links = t.Links, Directories = t.Directories,
         Metadata = t.Metadata, Adopts = t.Adopts, Checks = t.Checks, Bytes = t.Bytes, Done = t.Done, Failed = t.Failed, Changed = t.Changed, Skipped = t.Skipped, BytesDone = t.BytesDone,
+        Gone = t.Gone > 0 ? t.Gone : null,
     };
 
     private static string? Detail(Operation operation)

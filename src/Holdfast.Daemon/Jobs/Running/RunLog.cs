@@ -24,21 +24,10 @@ internal static class RunLog
     /// <summary>The result in one line.</summary>
     public static string Summary(RunRecord run) => run.State switch
     {
-        RunState.Succeeded => $"done: {Counts(run.Tally)}",
-        RunState.Planned => $"planned: {Counts(run.Tally)}",
-        RunState.Partial => $"incomplete: {Counts(run.Tally)}; {run.Message}",
+        RunState.Succeeded => $"done: {RunEvents.Counts(run)}",
+        RunState.Planned => $"planned: {RunEvents.Counts(run)}",
+        RunState.Partial => $"incomplete: {RunEvents.Counts(run)}; {run.Message}",
         RunState.Refused => $"needs approval: {run.Message}",
         _ => $"{run.State.ToString().ToLowerInvariant()}: {run.Message}",
     };
-
-    private static string Counts(Tally t)
-    {
-        var parts = new[]
-        {
-            (t.Creates, "new"), (t.Replaces, "replaced"), (t.Removes, "removed"), (t.Moves, "renamed"), (t.Links, "linked"), (t.Metadata, "corrected"),
-            (t.Adopts, "adopted"), (t.Checks, "read"),
-        };
-        var words = string.Join(", ", parts.Where(p => p.Item1 > 0).Select(p => $"{p.Item1} {p.Item2}"));
-        return words.Length == 0 ? "nothing to do" : words;
-    }
 }

@@ -69,7 +69,7 @@ internal static class ReportHtml
 
     private static void Runs(StringBuilder html, ReportFacts facts)
     {
-        var notable = facts.Runs.Where(run => run.Tally.Touching > 0 || run.State is not (RunState.Succeeded or RunState.Running)).Take(RunsShown).ToArray();
+        var notable = facts.Runs.Where(run => run.Tally.Touching + run.Tally.Gone > 0 || run.State is not (RunState.Succeeded or RunState.Running)).Take(RunsShown).ToArray();
         Table(html, "Runs with changes", ["Started", "Job", "State", "Done", "Message"],
             notable.Select(run => new[] { facts.Text(run.Started), $"{run.Job} → {run.Destination}", run.State.ToString().ToLowerInvariant(), $"{HumanFormat.Count(run.Tally.Done)}, {HumanFormat.Bytes(run.Tally.BytesDone)}", run.Message ?? "" }), notable.Select(run => run.State.ToString().ToLowerInvariant()));
     }

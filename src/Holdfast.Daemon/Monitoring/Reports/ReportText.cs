@@ -77,7 +77,7 @@ internal static class ReportText
             var counts = job.GroupBy(run => run.State).OrderBy(group => group.Key).Select(group => $"{HumanFormat.Count(group.Count())} {group.Key.ToString().ToLowerInvariant()}");
             Line(text, job.Key, $"{string.Join(", ", counts)}; {HumanFormat.Of(job.Sum(run => run.Tally.Done), "operation")}, {HumanFormat.Bytes(job.Sum(run => run.Tally.BytesDone))}");
         }
-        var notable = facts.Runs.Where(run => run.Tally.Touching > 0 || run.State is not (RunState.Succeeded or RunState.Running)).ToArray();
+        var notable = facts.Runs.Where(run => run.Tally.Touching + run.Tally.Gone > 0 || run.State is not (RunState.Succeeded or RunState.Running)).ToArray();
         foreach (var run in notable.Take(RunsShown))
             text.Append("  ").Append(facts.Text(run.Started)).Append("  ").Append(run.Id).Append("  ").Append(run.Job).Append(" -> ").Append(run.Destination).Append("  ").Append(run.State.ToString().ToLowerInvariant()).AppendLine(run.Message is { } message ? $": {message}" : "");
         if (notable.Length > RunsShown) text.AppendLine(CultureInfo.InvariantCulture, $"  and {notable.Length - RunsShown:N0} more: holdfast history");

@@ -12,5 +12,11 @@ internal static class DiskText
     /// <param name="connected">The store that is there now; null when none is.</param>
     /// <param name="now">The time.</param>
     public static string Of(IReadOnlyList<KnownDisk> disks, StoreFacts? connected, DateTimeOffset now) => string.Join("; ", disks.Select(disk =>
-        $"disk {disk.Name}{(disk.Store.Uuid == connected?.Uuid ? " (connected)" : "")}: {(disk.CopiedAt is { } copied ? $"copied {HumanFormat.Ago(copied, now)}" : "no complete copy yet")}"));
+        $"{Title(disk, disk.Store.Uuid == connected?.Uuid)}: {(disk.CopiedAt is { } copied ? $"copied {HumanFormat.Ago(copied, now)}" : "no complete copy yet")}"));
+
+    // People know a disk without a label only by where it is.
+    private static string Title(KnownDisk disk, bool isConnected) =>
+        disk.Name == disk.Store.Label ? $"disk {disk.Name}{(isConnected ? " (connected)" : "")}"
+        : isConnected ? "the connected disk"
+        : $"the disk last used {HumanFormat.Utc(disk.Store.SeenAt)}";
 }

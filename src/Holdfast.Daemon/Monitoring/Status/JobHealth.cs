@@ -1,5 +1,6 @@
 using Holdfast.Contracts.Status;
 using Holdfast.Daemon.Configuration;
+using Holdfast.Daemon.Jobs;
 using Holdfast.Daemon.Jobs.Running;
 using Holdfast.Daemon.Jobs.Scheduling;
 using Holdfast.Daemon.Jobs.StoreAccess;
@@ -116,7 +117,7 @@ internal sealed class JobHealth(HoldfastConfig config, JobConfig job, IReadOnlyL
             if (IsInterrupted) return "interrupted; completed operations are recorded, and the next run continues from there";
             if (Refused is { } refused) return refused.Message;
             if (WaitsFor is { } absence) return absence.Text;
-            return SchedulerSummary ?? Failed?.Message ?? Did(LastEnded);
+            return SchedulerSummary ?? Failed?.Message ?? (LastEnded is { } ended ? RunEvents.Counts(ended) : null);
         }
     }
 
@@ -217,16 +218,4 @@ internal sealed class JobHealth(HoldfastConfig config, JobConfig job, IReadOnlyL
         RunState.Cancelled => RunResult.Cancelled,
         _ => RunResult.Failed,
     };
-
-    private static string? Did(RunRecord? run)
-    {
-        if (run is null) return null;
-        var t = run.Tally;
-        var words = new (long Count, string Word)[]
-        {
-            (t.Creates, "new"), (t.Replaces, "replaced"), (t.Removes, "removed"), (t.Moves, "renamed"), (t.Links, "linked"), (t.Metadata, "owners or modes changed"), (t.Checks, "compared"), (t.Adopts, "adopted"),
-        };
-        var text = string.Join(", ", words.Where(word => word.Count > 0).Select(word => FormattableString.Invariant($"{word.Count:N0} {word.Word}")));
-        return text.Length > 0 ? text : "nothing to do";
-    }
 }

@@ -2541,6 +2541,8 @@ export interface components {
             /** Format: int64 */
             done: number;
             /** Format: int64 */
+            files?: null | number;
+            /** Format: int64 */
             bytes: number;
             /** Format: int64 */
             total_operations: number;
@@ -2906,6 +2908,8 @@ export interface components {
             replaces: number;
             /** Format: int64 */
             removes: number;
+            /** Format: int64 */
+            gone?: null | number;
             /** Format: int64 */
             moves: number;
             /** Format: int64 */

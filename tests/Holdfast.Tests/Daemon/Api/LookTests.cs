@@ -35,7 +35,7 @@ public sealed class LookTests
 
         var said = first.GetProperty("items").EnumerateArray().Concat(rest.GetProperty("items").EnumerateArray()).Select(line => line.GetProperty("message").GetString()!).ToArray();
         Assert.Equal(3, said.Length);
-        Assert.StartsWith("done: 1 new", said[0], StringComparison.Ordinal);
+        Assert.StartsWith("done: 1 created", said[0], StringComparison.Ordinal);
         Assert.Equal(["while it ran", "told afterwards"], said[1..]);
         Assert.Equal(HttpStatusCode.NotFound, none.StatusCode);
     }

@@ -32,7 +32,7 @@ public sealed class StatusReaderTests : IAsyncDisposable
         Assert.Equal("healthy", row.Health);
         Assert.Equal(["lab present", "legacy present"], row.Stores.Select(store => $"{store.Name} {store.State}"));
         var job = Assert.Single(row.Jobs);
-        Assert.Equal(("idle", "succeeded", "1 new"), (job.State, job.LastResult, job.Summary?.Split(',')[0]));
+        Assert.Equal(("idle", "succeeded", "1 created"), (job.State, job.LastResult, job.Summary?.Split(',')[0]));
     }
 
     [Fact]
@@ -305,7 +305,7 @@ public sealed class StatusReaderTests : IAsyncDisposable
         await BeginAsync("r2", RunState.Failed, "lab: .: no route to host", reasons: RunReasons.SourceError);
         await BeginAsync("r3", RunState.Succeeded, null, store: "second");
         var failed = new TurnActivity { Destination = "legacy", State = TurnState.Failing, Failures = 1, Summary = "lab: .: no route to host" };
-        var daemon = new DaemonStatus(42, _lab.Time.GetUtcNow(), [new JobActivity("mirror", default, [failed, new TurnActivity { Destination = "second", Summary = "1 new" }])]);
+        var daemon = new DaemonStatus(42, _lab.Time.GetUtcNow(), [new JobActivity("mirror", default, [failed, new TurnActivity { Destination = "second", Summary = "1 created" }])]);
         Assert.Equal(("failing", "errors"), await StateAsync());
 
         _config.Open = LabConfig.Broken(_lab.OpenAsync, "legacy", StoreFault.Unavailable);
