@@ -7,6 +7,7 @@ using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Cluster;
 using Holdfast.Engine.Model;
 using Holdfast.Engine.Verifying;
+using Holdfast.Formatting;
 
 namespace Holdfast.Daemon.Api.Commands;
 
@@ -191,10 +192,43 @@ internal static class VerifyHandler
             );
             await call.Sink.OutputAsync(summary, cancellation);
         }
+        var acknowledged = await AcknowledgedAsync(call.Services, findings.Select(open => open.Job), cancellation);
+        var counts = findings.ToLookup(open =>
+            !acknowledged.Contains((open.Job, open.Finding.Store, open.Finding.Code, open.Finding.Path))
+        );
         foreach (var (name, finding, since) in findings)
             await call.RowAsync(FindingRows.Of(name, finding, since), RowJson.Default.FindingRow, cancellation);
-        var differs = findings.Any(open => open.Finding.Severity > Severity.Info);
-        return runs.Select(Rows.Exit).Aggregate(differs ? ExitCode.Failed : ExitCode.Done, RunHandler.Worse);
+        if (counts[false].Any())
+            await call.Sink.OutputAsync(
+                $"Acknowledged, and not counted: {HumanFormat.Of(counts[false].Count(), "finding")}",
+                cancellation
+            );
+        var differs = counts[true].Any(open => open.Finding.Severity > Severity.Info);
+        return runs.Select(run => IsAcknowledged(run) ? ExitCode.Done : Rows.Exit(run))
+            .Aggregate(differs ? ExitCode.Failed : ExitCode.Done, RunHandler.Worse);
+
+        // The number of findings is limited, so each file that failed must have one.
+        bool IsAcknowledged(RunRecord run) =>
+            run is { State: RunState.Partial, Reasons: RunReasons.None, Tally.Failed: > 0 }
+            && run.Tally.Failed <= counts[false].Count(open => open.Finding.Store == run.Destination);
+    }
+
+    // Damage that this check has repaired is new, whatever was acknowledged before.
+    private static async Task<HashSet<(string Job, string? Store, string Code, TreePath Path)>> AcknowledgedAsync(
+        Services services,
+        IEnumerable<string> jobs,
+        CancellationToken cancellation
+    )
+    {
+        var known = new List<KnownFinding>();
+        foreach (var job in jobs.Distinct())
+            known.AddRange(await services.State.Findings.ListAsync(new() { Job = job }, int.MaxValue, cancellation));
+        return
+        [
+            .. known
+                .Where(one => !one.IsActive(services.Time.GetUtcNow()) && one.Finding.Code != CheckFindings.Repaired)
+                .Select(one => (one.Job, one.Finding.Store, one.Finding.Code, one.Finding.Path)),
+        ];
     }
 
     private static async Task<string> SummaryAsync(
