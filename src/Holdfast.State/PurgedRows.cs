@@ -89,6 +89,15 @@ internal static class PurgedRows
             BaselineWriter.Recount(connection, leg);
             connection.Prepare("UPDATE catalogs SET through_run = 0 WHERE leg = ?1").Bind(1, leg).Run();
         }
+        // Purges stay in the history with names and sizes, but attributes can hold secrets.
+        connection
+            .Prepare(
+                "UPDATE operations SET baseline = json_remove(baseline, '$.extra'), "
+                    + "destination = json_remove(destination, '$.xattrs', '$.headers') "
+                    + "WHERE run IN (SELECT number FROM runs WHERE destination_uuid = ?1 AND kind = 'purge')"
+            )
+            .Bind(1, storeUuid)
+            .Run();
         // Another file of an earlier name can have had the same content, and no version of its own any more.
         var places = new ContentPlaces(connection, storeUuid);
         foreach (var use in uses)

@@ -1,5 +1,6 @@
 using System.IO.Compression;
 using Holdfast.Contracts;
+using Holdfast.TestKit;
 
 namespace Holdfast.Tests.Cli;
 
@@ -11,6 +12,35 @@ public sealed class PinAndPurgeTests : IDisposable
     private readonly BackupFixture _stage = new("keep: { days: 1, deleted: 1d }");
 
     public void Dispose() => _stage.Dispose();
+
+    [Fact]
+    public async Task A_purge_leaves_no_value_of_an_extended_attribute_in_the_state()
+    {
+        _stage.Write("data/key", "content");
+        _stage.Write("data/other", "content");
+        Posix.SetAttribute(Posix.Join(_stage.Place("data"), "key"u8), "user.note", "open sesame!"u8);
+        await _stage.DayAsync();
+        File.Delete(_stage.Place("data", "key"));
+        await _stage.DayAsync();
+        var value = Convert.ToBase64String("open sesame!"u8);
+        string Dump()
+        {
+            var output = $".output {_stage.Place("dump")}";
+            Adapters.Files.Tools.Run("/usr/bin/sqlite3", _stage.Place("state", "state.db"), output, ".dump");
+            return _stage.Read("dump");
+        }
+        Assert.Contains(value, Dump(), StringComparison.Ordinal);
+
+        var plans = BackupFixture.Rows(await _stage.RunAsync(ExitCode.Refused, "purge", "data:key", "--json"));
+        foreach (var plan in plans.Where(row => row.GetProperty("type").GetString() == "run"))
+        {
+            var run = plan.GetProperty("id").GetString()!;
+            await _stage.RunAsync(ExitCode.Done, "approve", run);
+            Assert.Contains("key", await _stage.RunAsync(ExitCode.Done, "history", run), StringComparison.Ordinal);
+        }
+
+        Assert.DoesNotContain(value, Dump(), StringComparison.Ordinal);
+    }
 
     [Theory]
     [InlineData("kind: backup, keep: { days: 1, deleted: 1d }", false)]
