@@ -142,8 +142,11 @@ internal sealed class ApiServer : IAsyncDisposable
         kestrel.Listen(door.Listener.LocalEndPoint!, place =>
         {
             if (door.Certificates is null) return;
-            place.Use(next => HttpsRedirect.Before(next, parts.Services.Time));
+            // Kestrel builds the steps from the last to the first, so the one behind TLS is known by then.
+            ConnectionDelegate? http = null;
+            place.Use(next => HttpsRedirect.Before(next, http!, parts.Services.Time));
             place.UseHttps(door.Certificates.Options);
+            place.Use(next => http = next);
         });
     }
 

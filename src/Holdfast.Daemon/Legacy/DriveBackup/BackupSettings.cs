@@ -165,7 +165,7 @@ internal sealed class BackupSettings
             Listen = ListenAddress.Parse($"{_host}:{_port}");
             var isOpen = Listen is { Address: { } address } && !System.Net.IPAddress.IsLoopback(address);
             Lines.Add(new ImportedLine(_listenLine, $"daemon.api_host: {Shorten.Text($"{_host}:{_port}")}", Listen is null ? "not imported: not an address"
-                : $"server.listen: {Listen}{(isOpen ? ", now with HTTPS and a self-signed certificate: use https:// addresses, in scripts with 'curl --insecure', or set 'listen' to 127.0.0.1 behind a proxy" : "")}", Listen is null || isOpen));
+                : $"server.listen: {Listen}{(isOpen ? ", now with HTTPS and a self-signed certificate: from other machines use https:// addresses, in scripts with 'curl --insecure', or set 'listen' to 127.0.0.1 behind a proxy" : "")}", Listen is null || isOpen));
         }
         if (Uri.TryCreate(_environment.Redirect, UriKind.Absolute, out var redirect) && !redirect.IsLoopback) PublicName = redirect.Host;
     }

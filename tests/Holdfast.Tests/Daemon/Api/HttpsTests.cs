@@ -37,13 +37,36 @@ public sealed class HttpsTests
     {
         await using var stage = await ApiFixture.OpenAsync(server => server with { Https = HttpsRule.SelfMade });
         using var client = new HttpClient(new SocketsHttpHandler { AllowAutoRedirect = false });
-        var address = new UriBuilder(stage.Url) { Scheme = "http", Path = "/api/health", Query = "a=b" }.Uri;
+        var address = new UriBuilder(stage.Url) { Scheme = "http", Path = "/jobs", Query = "a=b" }.Uri;
 
         using var answer = await client.GetAsync(address, TestContext.Current.CancellationToken);
 
         Assert.Equal(HttpStatusCode.PermanentRedirect, answer.StatusCode);
         Assert.Equal(new UriBuilder(address) { Scheme = "https" }.Uri, answer.Headers.Location);
     }
+
+    [Fact]
+    public async Task A_script_of_this_machine_reaches_the_api_without_tls_and_must_still_sign_in()
+    {
+        await using var stage = await ApiFixture.OpenAsync(server => server with { Https = HttpsRule.SelfMade });
+        using var client = new HttpClient(new SocketsHttpHandler { AllowAutoRedirect = false });
+        client.BaseAddress = new UriBuilder(stage.Url) { Scheme = "http" }.Uri;
+
+        using var health = await client.GetAsync("/api/health", TestContext.Current.CancellationToken);
+        using var pause = await client.PostAsync("/api/sync/pause", null, TestContext.Current.CancellationToken);
+
+        Assert.Equal((HttpStatusCode.OK, HttpStatusCode.Unauthorized), (health.StatusCode, pause.StatusCode));
+    }
+
+    [Theory]
+    [InlineData("127.0.0.1", "localhost:8080", true)]
+    [InlineData("::ffff:127.0.0.1", "[::1]:8080", true)]
+    [InlineData("192.0.2.1", "localhost:8080", false)]
+    [InlineData("127.0.0.1", "nas.example.org", false)]
+    [InlineData("127.0.0.1", "localhost\r\nX-Forwarded-For: 192.0.2.1", false)]
+    public void Only_requests_that_cross_no_network_are_served_without_tls(string client, string host, bool expected) =>
+        Assert.Equal(expected, Holdfast.Daemon.Api.HttpsRedirect.IsOfLocalScript(
+            $"POST /api/sync/pause HTTP/1.1\r\nHost: {host}", new IPEndPoint(IPAddress.Parse(client), 1)));
 
     [Theory]
     [InlineData("GET / HTTP/1.1\r\nHost: a b")]
