@@ -114,6 +114,9 @@ internal sealed partial class DaemonFacade(CommandContext context, string? confi
     /// <summary>Name of the database in which an earlier backup program recorded what it uploaded.</summary>
     public const string SyncStateFile = SyncStateDb.FileName;
 
+    /// <summary>Where Holdfast keeps its own file of that name.</summary>
+    public string SyncStatePath => Path.Combine(StateDirectory, SyncStateFile);
+
     /// <summary>Imports the <c>sync_state.db</c> of an earlier backup program into the state.</summary>
     /// <param name="file">The database.</param>
     /// <param name="jobs">The new jobs, by the destinations of that program.</param>

@@ -16,6 +16,8 @@ namespace Holdfast.Cli.Commands;
 /// <summary><c>holdfast import FILE</c>: converts the configuration of an older system, and reports the result of each line.</summary>
 internal static class ImportCommand
 {
+    private const string Imported = ".imported";
+
     /// <summary>Makes the command.</summary>
     public static Command Make(GlobalOptions globals)
     {
@@ -27,14 +29,14 @@ internal static class ImportCommand
         var node = new Option<string?>("--node") { Description = "Host to configure (distributed_hosts.yaml only). Default: this machine, or else the coordinator.", HelpName = "NAME" };
         var others = new Option<string?>("--others") { Description = "How to get the data of other hosts (distributed_hosts.yaml only): read them over SSH (ssh), or wait until they run Holdfast (join). Default: ssh on the coordinator.", HelpName = "ssh|join" };
         others.AcceptOnlyFromAmong("ssh", "join");
-        var disable = new Option<bool>("--disable-old") { Description = "Disable old scripts, units and cron entries that are still active (data-sync.conf only)." };
+        var disable = new Option<bool>("--disable-old") { Description = "Disable old scripts, units and cron entries that are still active (data-sync.conf), or replace the old sync_state.db by a link to the new one (config.yaml)." };
         var dryRun = GlobalOptions.DryRun();
         var command = new Command("import", "Convert the configuration of an older system.") { file, from, to, owner, account, node, others, disable, dryRun };
         command.SetAction(async (parse, cancellation) =>
         {
             var (screen, path) = (globals.Screen(parse), globals.Context.FullPath(parse.GetRequiredValue(file)));
             if (HostsImport.Recognizes(ForeignFileReader.Read(path))) return (int)Hosts(globals, parse, path, parse.GetValue(node), parse.GetValue(others) is { } how ? how == "ssh" : null, parse.GetValue(dryRun));
-            return (int)(IsYaml(path) ? await BackupAsync(globals, parse, path, parse.GetValue(account), parse.GetValue(dryRun), cancellation)
+            return (int)(IsYaml(path) ? await BackupAsync(globals, parse, path, parse.GetValue(account), parse.GetValue(disable), parse.GetValue(dryRun), cancellation)
                 : await DataSyncAsync(globals, parse, new DataSyncRequest
                 {
                     File = path,
@@ -105,10 +107,12 @@ internal static class ImportCommand
             .Select(address => address.Address).Where(address => !IPAddress.IsLoopback(address)).Select(address => address.ToString()));
 
     // The .env and the sync_state.db are next to the config.yaml.
-    private static async Task<ExitCode> BackupAsync(GlobalOptions globals, ParseResult parse, string path, string? account, bool isDryRun, CancellationToken cancellation)
+    private static async Task<ExitCode> BackupAsync(GlobalOptions globals, ParseResult parse, string path, string? account, bool disables, bool isDryRun, CancellationToken cancellation)
     {
         var (daemon, screen, directory) = (globals.Daemon(parse), globals.Screen(parse), Path.GetDirectoryName(path)!);
         var (environment, records) = (Path.Combine(directory, ".env"), Path.Combine(directory, DaemonFacade.SyncStateFile));
+        // After --disable-old, the old records have another name.
+        if (new FileInfo(records).LinkTarget is not null && File.Exists(records + Imported)) records += Imported;
         var request = new BackupRequest
         {
             File = path,
@@ -124,6 +128,7 @@ internal static class ImportCommand
         if (present is not null && present == result.Yaml)
         {
             screen.Note(Printable.Text($"{daemon.NewConfigFile} was imported before and is not changed"));
+            LinkRecords(screen, daemon, records, disables);
             return ExitCode.Done;
         }
         // What an import without the chosen folders made is replaced, unless somebody changed it.
@@ -135,7 +140,26 @@ internal static class ImportCommand
         if (!File.Exists(records)) return code;
         var (files, lines) = await daemon.ImportSyncStateAsync(records, result.Jobs, cancellation);
         screen.Note(Printable.Text($"Imported {HumanFormat.Of(files, "file record")} and {HumanFormat.Of(lines, "log line")} from {records}. The first run recognizes the files already in the buckets."));
+        LinkRecords(screen, daemon, records, disables);
         return code;
+    }
+
+    // Queries in the old directory would get stale answers. Only the user knows whether the old program still needs its file.
+    private static void LinkRecords(Screen screen, DaemonFacade daemon, string old, bool isWanted)
+    {
+        var current = daemon.SyncStatePath;
+        if (old.EndsWith(Imported, StringComparison.Ordinal) || !File.Exists(old) || DaemonFacade.Resolve(old) == DaemonFacade.Resolve(current)) return;
+        if (!isWanted && screen.Ask($"Is the old program stopped for good? Then {old} becomes a link to the current records. (yes/no)") is not ("yes" or "y"))
+        {
+            screen.Note(Printable.Text($"{old} is no longer updated; the current records are in {current}. When the old program is stopped, import again with --disable-old to link them."));
+            return;
+        }
+        // Its last changes are in these files.
+        if (File.Exists($"{old}-wal") || File.Exists($"{old}-journal"))
+            throw new CommandException(ExitCode.Failed, $"{old} is open, or was not closed: stop the old program, run 'sqlite3 {DaemonFacade.Quote(old)} .tables', and import again");
+        File.Move(old, old + Imported);
+        File.CreateSymbolicLink(old, current);
+        screen.Note(Printable.Text($"{old} is now a link to {current}; the old file is {old}{Imported}"));
     }
 
     private static ExitCode Save(GlobalOptions globals, ParseResult parse, string? yaml, IReadOnlyList<ImportedLine> lines, IReadOnlyList<ConfigError> errors, bool isDryRun, string? replaced = null)

@@ -172,6 +172,24 @@ public sealed class SyncStateTests : IDisposable
     }
 
     [Fact]
+    public async Task The_old_file_becomes_a_link_to_the_current_one_only_on_request()
+    {
+        _stage.Write("old/config.yaml", OldBackup.Config);
+        OldBackup.WriteRecords(_stage.Place("old"));
+        File.Delete(_stage.Place("holdfast.yaml"));
+        var (config, old) = (_stage.Place("old", "config.yaml"), _stage.Place("old", "sync_state.db"));
+        Assert.Contains("--disable-old", await _stage.RunAsync(ExitCode.Done, "import", config), StringComparison.Ordinal);
+        Assert.Null(new FileInfo(old).LinkTarget);
+        var before = await File.ReadAllBytesAsync(old, TestContext.Current.CancellationToken);
+
+        await _stage.RunAsync(ExitCode.Done, "import", config, "--disable-old");
+        await _stage.RunAsync(ExitCode.Done, "import", config, "--disable-old");
+
+        Assert.Equal(_stage.Place("state", "sync_state.db"), new FileInfo(old).LinkTarget);
+        Assert.Equal(before, await File.ReadAllBytesAsync($"{old}.imported", TestContext.Current.CancellationToken));
+    }
+
+    [Fact]
     [Trait("row", "D14")]
     public async Task Each_job_goes_on_with_the_records_of_its_destination()
     {
