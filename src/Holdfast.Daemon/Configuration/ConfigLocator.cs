@@ -38,7 +38,7 @@ public sealed record ConfigLocator(IReadOnlyDictionary<string, string> Environme
     {
         var directory = Path.GetDirectoryName(SystemFile)!;
         if (IsService || (flag ?? Variable("HOLDFAST_CONFIG")) is not null || Files(null).Any(exists) || !exists(directory)) return null;
-        const string Advice = "repeat the command with sudo, or create your own with: holdfast init";
+        const string Advice = "repeat the command with sudo";
         return new(new Origin(OriginKind.File, directory), "", "", "", Advice) { Message = "the configuration of this machine is read only by root" };
     }
 

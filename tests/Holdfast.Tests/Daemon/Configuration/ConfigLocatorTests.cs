@@ -33,7 +33,7 @@ public sealed class ConfigLocatorTests
     [Fact]
     public void A_user_without_a_configuration_is_sent_to_that_of_the_machine()
     {
-        Assert.Contains("sudo", At(false).FindDenial(null, path => path == "/etc/holdfast")!.ToString(), StringComparison.Ordinal);
+        Assert.EndsWith("with sudo", At(false).FindDenial(null, path => path == "/etc/holdfast")!.ToString(), StringComparison.Ordinal);
         Assert.Null(At(false).FindDenial(null, _ => false));
         Assert.Null(At(false).FindDenial(null, _ => true));
         Assert.Null(At(false).FindDenial("own.yaml", path => path == "/etc/holdfast"));
