@@ -18,7 +18,7 @@ internal static class VersionsHandler
         var services = call.Services;
         var where = call.Path();
         var copies = new CopyTable(where.Path);
-        await using (var stores = new OpenStores(services.OpenAsync, services.State.Stores))
+        await using (var stores = new OpenStores(OpenAsync, services.State.Stores))
         {
             foreach (var store in Stores(services.Config, where.Store)) await copies.LookAsync(store, stores, cancellation);
         }
@@ -38,6 +38,9 @@ internal static class VersionsHandler
         if (rows.Count > 0) return ExitCode.Done;
         await call.Sink.OutputAsync($"{where.Store}:{where.Path}: no copies found", cancellation);
         return ExitCode.Failed;
+
+        async ValueTask<IStore> OpenAsync(string name, bool writable, CancellationToken token) =>
+            NestedDeltas.AddTo(await services.OpenAsync(name, writable, token), services.Config, services.Stores);
     }
 
     // A file that was renamed has its earlier versions under the names it had.

@@ -27,7 +27,7 @@ internal sealed class NestedDeltas(
     /// <summary>Wraps a configured store if it is on a server. Other stores get no deltas.</summary>
     public static IStore AddTo(IStore store, HoldfastConfig config, StoreOpener stores)
     {
-        return config.FindStore(store.Facts.Name) is { Network: { } server }
+        return config.FindStore(store.Facts.Name) is { Network: { } server, IsRemote: true }
             ? new NestedDeltas(store, server.Location, OpenAsync)
             : store;
 
@@ -67,7 +67,7 @@ internal sealed class NestedDeltas(
             throw new StoreException(Facts.Name, expected.Path, StoreFault.Other, $"{cause}; {advice}", failure);
         }
         return copy?.FindChanged(expected.Path) is { } path
-            ? await copy.Store!.OpenReadAsync(expected with { Path = path }, cancellation)
+            ? new Reader(await copy.Store!.OpenReadAsync(expected with { Path = path }, cancellation), expected.Path)
             : await Inner.OpenReadAsync(expected, cancellation);
     }
 
@@ -149,6 +149,25 @@ internal sealed class NestedDeltas(
             if (store is not null)
                 await store.DisposeAsync();
         }
+    }
+
+    /// <summary>Shows a file of a copy under its path in the outer store, which is where a job writes it.</summary>
+    private sealed class Reader(IContentReader content, TreePath path) : IContentReader
+    {
+        public Entry Entry { get; } = content.Entry with { Path = path };
+
+        public ValueTask<ContentBlock> ReadAsync(Memory<byte> buffer, CancellationToken cancellation) =>
+            content.ReadAsync(buffer, cancellation);
+
+        public async ValueTask<Entry> StatAsync(CancellationToken cancellation) =>
+            await content.StatAsync(cancellation) with
+            {
+                Path = path,
+            };
+
+        public void Salvage(DamagedRanges damage) => content.Salvage(damage);
+
+        public ValueTask DisposeAsync() => content.DisposeAsync();
     }
 
     /// <param name="Directory">Its directory in the outer store.</param>

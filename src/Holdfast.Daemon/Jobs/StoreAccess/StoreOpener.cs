@@ -146,7 +146,8 @@ public sealed class StoreOpener(HoldfastConfig config, TimeProvider time, string
             Databases = store.Databases == DatabaseRule.Whole ? captures : null,
             IsSource = captures is not null || job?.Sources.Contains(name) == true,
         };
-        return Throttled(await StoreCatalog.OpenAsync(Adjusted(settings), time, cancellation));
+        var found = await StoreCatalog.OpenAsync(Adjusted(settings), time, cancellation);
+        return Throttled(settings.IsSource && !writable ? NestedDeltas.AddTo(found, config, this) : found);
 
         IStore Throttled(IStore opened) => !writable && job?.From == name && job.Bandwidth.Count > 0 ? new ThrottledStore(opened, new BandwidthLimiter([.. job.Bandwidth.Select(BandwidthShape.Read).OfType<BandwidthLimit>()], config.TimeZone, time)) : opened;
     }

@@ -37,6 +37,28 @@ public sealed class NestedDeltasTests : CopyFixture
     }
 
     [Fact]
+    public async Task A_job_that_reads_the_bucket_copies_the_newest_content()
+    {
+        await CopyTwiceAsync();
+        Time.Advance(TimeSpan.FromMinutes(10));
+        var job = new JobConfig
+        {
+            Name = "down",
+            Kind = JobKind.Copy,
+            From = "cold",
+            To = ["copies"],
+        };
+        var config = Config with { Stores = [.. Config.Stores, .. ConfigOf("lab").Stores], Jobs = [job] };
+        var requests = new JobRequests(config, new SystemAccounts(), Time);
+        var runner = new JobRunner(config, State, OpenerOf(config), requests, new RunIds(Time), new LiveRuns(), Time);
+
+        var run = await runner.RunOnceAsync(new RunOrder(job, "copies", RunTrigger.Command, Scope.All), Cancellation);
+
+        Assert.True(run.State == RunState.Succeeded, run.Message);
+        Assert.Equal(_content, await File.ReadAllBytesAsync(In($"copies/{Node}/games/a.db"), Cancellation));
+    }
+
+    [Fact]
     public async Task A_file_fails_by_its_name_if_the_marker_of_its_copy_is_damaged()
     {
         await CopyTwiceAsync();
