@@ -15,6 +15,9 @@ public abstract record NetworkStoreOptions
     /// <summary>The address of the store, for messages.</summary>
     public abstract string Location { get; }
 
+    /// <summary>The location as <c>--backup</c> takes it, without secrets; null if that cannot name the store.</summary>
+    public virtual string? Url => null;
+
     /// <summary>Concurrent transfers; for S3, concurrent requests.</summary>
     public int Parallel
     {
@@ -101,5 +104,15 @@ public abstract record NetworkStoreOptions
     {
         try { return await read(Secrets ?? throw new SecretException("no reader for secrets")); }
         catch (SecretException e) { throw new StoreException(store, TreePath.Root, StoreFault.Unavailable, e.Message, e); }
+    }
+
+    /// <summary>A location with those fields of the store that have a value.</summary>
+    protected static string UrlOf(string location, params (string Name, string? Value)[] fields)
+    {
+        var query = string.Join('&', fields.Where(one => one.Value is not null).Select(one => $"{one.Name}={Escape(one.Value!)}"));
+        return query.Length == 0 ? Escape(location) : $"{Escape(location)}?{query}";
+
+        static string Escape(string text) =>
+            string.Concat(text.Select(c => c is '%' or '?' or '#' or '&' ? Uri.HexEscape(c) : c.ToString()));
     }
 }

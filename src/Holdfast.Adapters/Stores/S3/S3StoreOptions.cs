@@ -63,6 +63,14 @@ public sealed record S3StoreOptions : NetworkStoreOptions
     /// <inheritdoc/>
     public override string Location => $"s3://{Bucket}/{Prefix}";
 
+    /// <inheritdoc/>
+    public override string Url => UrlOf(
+        $"s3://{Bucket}/{Prefix}",
+        ("endpoint", Endpoint),
+        ("region", Region),
+        ("profile", Profile),
+        ("path-style", PathStyle is { } isPathStyle ? isPathStyle ? "true" : "false" : null));
+
     /// <summary>The credentials; null for the default credential chain of AWS.</summary>
     internal S3Credentials? Credentials { get; init; }
 

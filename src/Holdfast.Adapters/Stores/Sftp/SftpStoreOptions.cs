@@ -42,6 +42,10 @@ public sealed record SftpStoreOptions : NetworkStoreOptions
     /// <inheritdoc/>
     public override string Location => $"sftp://{Server}{(Path.StartsWith('/') ? "" : "/~/")}{Path}";
 
+    /// <inheritdoc/>
+    public override string? Url =>
+        Path.StartsWith('/') ? UrlOf(Location, ("identity", Identity)) : null;
+
     /// <summary>User, host and port.</summary>
     internal string Server => (User is null ? "" : $"{User}@") + Host + (Port is { } port ? FormattableString.Invariant($":{port}") : "");
 

@@ -1,5 +1,7 @@
 using Holdfast.Contracts;
 using Holdfast.Contracts.Commands;
+using Holdfast.Daemon.Configuration;
+using Holdfast.Daemon.Jobs.StoreAccess;
 using Holdfast.Daemon.Restoring;
 using Holdfast.Engine.Abstractions;
 
@@ -12,14 +14,54 @@ internal static class BackupCall
     public static Command Of(Command command) =>
         async (call, cancellation) =>
         {
-            if (!call.Has("backup"))
-                return await command(call, cancellation);
-            if (call.Services.Gate.Daemon is not null)
-                throw new UsageException($"{call.Request.Command}: the daemon only reads configured stores");
-            var isIntact = await ReadAsync(call, cancellation);
-            var exit = await command(call with { LacksRecords = !isIntact }, cancellation);
-            return exit == ExitCode.Done && !isIntact ? ExitCode.Failed : exit;
+            try
+            {
+                var exit = await RunAsync(command, call, cancellation);
+                if (exit == ExitCode.Failed && await FindCopiesAsync(call, cancellation) is { } advice)
+                    await call.Sink.ErrorAsync(advice, cancellation);
+                return exit;
+            }
+            catch (RestoreException e)
+            {
+                if (await FindCopiesAsync(call, cancellation) is { } advice)
+                    throw new RestoreException($"{e.Message}\n{advice}");
+                throw;
+            }
         };
+
+    private static async Task<ExitCode> RunAsync(Command command, CommandCall call, CancellationToken cancellation)
+    {
+        if (!call.Has("backup"))
+            return await command(call, cancellation);
+        if (call.Services.Gate.Daemon is not null)
+            throw new UsageException($"{call.Request.Command}: the daemon only reads configured stores");
+        var isIntact = await ReadAsync(call, cancellation);
+        var exit = await command(call with { LacksRecords = !isIntact }, cancellation);
+        return exit == ExitCode.Done && !isIntact ? ExitCode.Failed : exit;
+    }
+
+    // Without its holder's state, nothing is recorded of a cluster's copy in the store around it.
+    private static async Task<string?> FindCopiesAsync(CommandCall call, CancellationToken cancellation)
+    {
+        var services = call.Services;
+        try
+        {
+            var (name, path) = call.Path();
+            if (
+                services.Config.FindStore(name) is not { Network.Url: not null }
+                || (await services.State.Versions.CopiesAsync(name, cancellation)).Count > 0
+            )
+                return null;
+            var outer = await services.OpenAsync(name, writable: false, cancellation);
+            await using var store = NestedDeltas.AddTo(outer, services.Config, services.Stores);
+            return store is NestedDeltas copies ? await copies.AdviseAsync(path, cancellation) : null;
+        }
+        // The command has reported its own error.
+        catch (Exception e) when (e is UsageException or JobException or StoreException)
+        {
+            return null;
+        }
+    }
 
     private static async Task<bool> ReadAsync(CommandCall call, CancellationToken cancellation)
     {

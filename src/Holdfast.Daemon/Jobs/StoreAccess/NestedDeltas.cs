@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using Holdfast.Adapters.Programs;
 using Holdfast.Daemon.Configuration;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Cluster;
@@ -14,12 +15,18 @@ namespace Holdfast.Daemon.Jobs.StoreAccess;
 /// <param name="outer">The store; disposed with this one.</param>
 /// <param name="location">Its configured location, which may be the directory of a node.</param>
 /// <param name="open">Opens one of its directories as a store.</param>
+/// <param name="urlOf">Tells how <c>--backup</c> names one of its directories; null if it cannot.</param>
 internal sealed class NestedDeltas(
     IStore outer,
     string location,
-    Func<string, CancellationToken, ValueTask<IStore>> open
+    Func<string, CancellationToken, ValueTask<IStore>> open,
+    Func<string, string?> urlOf
 ) : ReadOnlyWrapper(outer)
 {
+    // One request lists so many.
+    private const int MaxSearched = 1000;
+    private const int MaxNamed = 3;
+
     private readonly bool _isOfNode = IsNodeName(Path.GetFileName(location.TrimEnd('/')));
     private readonly Dictionary<TreePath, Copy> _copies = [];
     private readonly SemaphoreSlim _gate = new(1);
@@ -28,8 +35,10 @@ internal sealed class NestedDeltas(
     public static IStore AddTo(IStore store, HoldfastConfig config, StoreOpener stores)
     {
         return config.FindStore(store.Facts.Name) is { Network: { } server, IsRemote: true }
-            ? new NestedDeltas(store, server.Location, OpenAsync)
+            ? new NestedDeltas(store, server.Location, OpenAsync, UrlOf)
             : store;
+
+        string? UrlOf(string directory) => NestedStore.In(store, directory).ConfigIn(config).Network!.Url;
 
         ValueTask<IStore> OpenAsync(string directory, CancellationToken cancellation)
         {
@@ -37,6 +46,32 @@ internal sealed class NestedDeltas(
             var own = stores.For(config with { Stores = [copy], Jobs = [] });
             return own.OpenAsync(copy.Name, null, writable: false, cancellation);
         }
+    }
+
+    /// <summary>Says how to read the records of the copy around a path, or of the first ones below it.</summary>
+    /// <returns>Null if there is no such copy.</returns>
+    public async Task<string?> AdviseAsync(TreePath path, CancellationToken cancellation)
+    {
+        var found = path.AndAbove().Where(IsCopy).Take(1).ToList();
+        if (found.Count == 0 && path.Depth < 2)
+        {
+            var scope = path.IsRoot ? Scope.All : Scope.Of([new ScopeItem(path, true)]);
+            found = await Inner
+                .ListAsync(new ListRequest(scope, FilterSet.Empty), cancellation)
+                .Take(MaxSearched)
+                .Where(entry => entry.IsDirectory && IsCopy(entry.Path))
+                .Take(MaxNamed)
+                .Select(entry => entry.Path)
+                .ToListAsync(cancellation);
+        }
+        var lines = new List<string>();
+        foreach (var directory in found.Where(directory => directory.Utf8 is not null))
+        {
+            await using var store = await open(directory.Utf8!, cancellation);
+            if (StoreFacts.IsMarker(store.Facts.Uuid) && BackupOption(directory) is { } option)
+                lines.Add($"{directory} is a copy of a share, with records of its own; to read them, use: {option}");
+        }
+        return lines.Count == 0 ? null : string.Join('\n', lines);
     }
 
     /// <inheritdoc/>
@@ -63,7 +98,9 @@ internal sealed class NestedDeltas(
         if (copy?.Failure is { } failure)
         {
             var cause = $"it may be outdated, because the records of {copy.Directory} cannot be read: {failure.Cause}";
-            var advice = "to read only that copy, run 'holdfast restore --backup' with its location";
+            var advice = BackupOption(copy.Directory) is { } option
+                ? $"to read only that copy, run: holdfast restore {option} --to DIR"
+                : "to read only that copy, configure its directory as a store";
             throw new StoreException(Facts.Name, expected.Path, StoreFault.Other, $"{cause}; {advice}", failure);
         }
         return copy?.FindChanged(expected.Path) is { } path
@@ -83,6 +120,9 @@ internal sealed class NestedDeltas(
     private static bool IsNodeName(string name) =>
         name[(name.LastIndexOf('.') + 1)..] is { Length: ClusterNode.ShortIdLength } id
         && id.All(char.IsAsciiHexDigitLower);
+
+    private string? BackupOption(TreePath directory) =>
+        urlOf(directory.Utf8!) is { } url ? $"--backup {ShellWord.Of(url)}" : null;
 
     private bool IsCopy(TreePath directory) =>
         !directory.IsRoot && (directory.Parent.IsRoot ? _isOfNode : IsNodeName(TreePath.Show(directory.Parent.Name)));

@@ -72,6 +72,21 @@ public sealed class NestedDeltasTests : CopyFixture
         Assert.Equal(file!.Path, failure.Path);
     }
 
+    [Theory]
+    [InlineData("")]
+    [InlineData(Node)]
+    [InlineData($"{Node}/games/a.db")]
+    public async Task The_location_of_a_copy_is_named_for_the_paths_around_and_in_it(string path)
+    {
+        await CopyTwiceAsync();
+
+        await using var store = (NestedDeltas)await OpenAsync("lab");
+        var advice = await store.AdviseAsync(path.Length == 0 ? TreePath.Root : TreePath.From(path), Cancellation);
+
+        Assert.Matches($"--backup 's3://[^/]+/lab/{Node}/games/?\\?endpoint=http", advice);
+        Assert.Null(await store.AdviseAsync(TreePath.From("other.0123456789ab/games"), Cancellation));
+    }
+
     private HoldfastConfig ConfigOf(string prefix) =>
         Config with
         {
