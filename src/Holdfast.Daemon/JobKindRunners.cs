@@ -73,7 +73,10 @@ internal sealed class JobKindRunners : IDisposable
                 JobKind.Orphans => new OrphansJob(config, state, environments, services.Paths, services.Events, time),
                 JobKind.Replicate => new ReplicationJob(state, cluster, config, time),
                 JobKind.Consolidate => _consolidation,
-                JobKind.Distribute => new DistributionJob(config.StateDirectory, state, registry.OpenAsync, time),
+                JobKind.Distribute => new DistributionJob(config.StateDirectory, state, registry.OpenAsync, time)
+                {
+                    Finder = () => services.Parts?.Sets,
+                },
                 JobKind.Archive => new ArchiveJob(_consolidation.FindMergedAsync, _archiver),
             };
 #pragma warning restore CS8524

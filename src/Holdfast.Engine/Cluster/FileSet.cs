@@ -7,7 +7,7 @@ namespace Holdfast.Engine.Cluster;
 /// <summary>The files that a job distributes, as they were at a moment when they did not change.</summary>
 public sealed record FileSet
 {
-    /// <summary>A larger set is compared with another one by its size alone.</summary>
+    /// <summary>Reports do not name the files of a larger set. The coordinator lists it to compare it.</summary>
     public const int MaxNames = 1_000;
 
     /// <summary>Most files that one node contributes to a combined set.</summary>

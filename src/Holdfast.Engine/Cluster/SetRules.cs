@@ -46,7 +46,16 @@ public static class SetRules
     }
 
     /// <summary>The next set of a job; null while the present one stays.</summary>
-    public static SetProposal? Propose(SetOverview known, SetDelivery delivery, SetDemands demands)
+    /// <param name="known">What nodes report.</param>
+    /// <param name="delivery">What the job distributes now.</param>
+    /// <param name="demands">What it asks of its sets.</param>
+    /// <param name="compared">See <see cref="FindLoss"/>.</param>
+    public static SetProposal? Propose(
+        SetOverview known,
+        SetDelivery delivery,
+        SetDemands demands,
+        SetComparison? compared = null
+    )
     {
         ArgumentNullException.ThrowIfNull(known);
         ArgumentNullException.ThrowIfNull(delivery);
@@ -60,7 +69,7 @@ public static class SetRules
         if (newer.Report.Damage is { } damage && proposal.Set.Names.All(file => file.Damage is null))
             return proposal with { Question = damage, Guard = RunReasons.DamagedSet };
         var isOther = delivery.Origin is not null && delivery.Origin != newer.Node.Id;
-        proposal = Judge(proposal, Previous(known, delivery), demands, isOther);
+        proposal = Judge(proposal, Previous(known, delivery), demands, compared);
         return isOther && proposal.Guard == RunReasons.MaxDelete
             ? proposal with
             {
@@ -168,55 +177,47 @@ public static class SetRules
     /// <param name="before">The set before.</param>
     /// <param name="after">The new one.</param>
     /// <param name="limit">How much smaller it may be. By default no file may be missing: sets often have few files.</param>
-    /// <param name="isOfOtherNode">Whether another node made it.</param>
-    public static string? FindLoss(FileSet before, FileSet after, MassLimit limit, bool isOfOtherNode = false)
+    /// <param name="compared">The comparison of their listings, for sets that do not name all their files.</param>
+    public static string? FindLoss(FileSet before, FileSet after, MassLimit limit, SetComparison? compared = null)
     {
         ArgumentNullException.ThrowIfNull(before);
         ArgumentNullException.ThrowIfNull(after);
         ArgumentNullException.ThrowIfNull(limit);
         if (limit.IsNone)
             return null;
+        compared ??= SetComparison.Of(before, after);
+        var (files, bytes) = (compared?.Files ?? before.Files, compared?.Bytes ?? before.Bytes);
         var allowed =
             limit == GuardRules.Default.MaxDelete ? 0
-            : limit.Percent is { } percent ? before.Files * percent / 100
+            : limit.Percent is { } percent ? files * percent / 100
             : limit.Files ?? 0;
-        var sizes = after.Names.ToDictionary(file => file.Path, file => file.Size, StringComparer.Ordinal);
-        string[] missing = after.HasNames
-            ? [.. before.Names.Select(file => file.Path).Where(path => !sizes.ContainsKey(path))]
-            : [];
-        if (missing.Length > allowed)
-            return $"the new set lacks {HumanFormat.Of(missing.Length, "file")} of the one before: {Examples(missing)}";
-        if (before.Files - after.Files > allowed)
-            return $"the new set has {HumanFormat.Of(after.Files, "file")}, and the one before had {HumanFormat.Count(before.Files)}";
+        if (compared?.MissingCount > allowed)
+            return $"the new set lacks {HumanFormat.Of(compared.MissingCount, "file")} of the one before: "
+                + Examples([.. compared.Missing.Select(file => file.Path)], ", ", compared.MissingCount);
+        if (files - after.Files > allowed)
+            return $"the new set has {HumanFormat.Of(after.Files, "file")}, and the one before had {HumanFormat.Count(files)}";
         var hasOtherNames =
             before.PathDigest is not null && after.PathDigest is not null && before.PathDigest != after.PathDigest;
-        if (
-            allowed == 0
-            && hasOtherNames
-            && !(before.HasNames && after.HasNames)
-            && (isOfOtherNode || before.Files == after.Files)
-        )
-            return "the new set has other files than the one before, and too many to compare them by name";
+        if (compared is null && hasOtherNames && files > allowed)
+            return "the new set has other files than the one before, and they could not be compared";
         // One file of many that lost its content hardly changes the size of the set.
-        var shrunk = before.Names.FirstOrDefault(file =>
-            sizes.TryGetValue(file.Path, out var size) && HasShrunk(file, size)
-        );
-        if (shrunk is not null)
-            return $"{shrunk.Path} has {HumanFormat.Bytes(sizes[shrunk.Path])} in the new set, and had {HumanFormat.Bytes(shrunk.Size)}";
-        if (limit.Percent is { } share && before.Bytes >= FewBytes && after.Bytes < before.Bytes * (100 - share) / 100)
+        if (compared?.Shrunk is var (shrunk, size))
+            return $"{shrunk.Path} has {HumanFormat.Bytes(size)} in the new set, and had {HumanFormat.Bytes(shrunk.Size)}";
+        if (limit.Percent is { } share && bytes >= FewBytes && after.Bytes < bytes * (100 - share) / 100)
             return string.Create(
                 CultureInfo.InvariantCulture,
-                $"the new set has {HumanFormat.Bytes(after.Bytes)}, and the one before had {HumanFormat.Bytes(before.Bytes)} (limit {share:0.##} %)"
+                $"the new set has {HumanFormat.Bytes(after.Bytes)}, and the one before had {HumanFormat.Bytes(bytes)} (limit {share:0.##} %)"
             );
         return null;
     }
 
-    /// <summary>The first items of a list, for a message.</summary>
-    public static string Examples(IReadOnlyList<string> items, string separator = ", ")
+    /// <summary>The first items of a list, for a message. <paramref name="count"/> is for a list that is not complete.</summary>
+    public static string Examples(IReadOnlyList<string> items, string separator = ", ", long? count = null)
     {
         ArgumentNullException.ThrowIfNull(items);
+        var more = (count ?? items.Count) - MaxExamples;
         return string.Join(separator, items.Take(MaxExamples))
-            + (items.Count > MaxExamples ? $" and {HumanFormat.Count(items.Count - MaxExamples)} more" : "");
+            + (more > 0 ? $" and {HumanFormat.Count(more)} more" : "");
     }
 
     internal static bool HasShrunk(SetFile before, long size) => before.Size >= FewBytes && size < before.Size / 2;
@@ -226,7 +227,7 @@ public static class SetRules
         SetProposal proposal,
         FileSet? before,
         SetDemands demands,
-        bool isOfOtherNode = false
+        SetComparison? compared = null
     )
     {
         // A link that is made again with each set is the same link.
@@ -244,7 +245,7 @@ public static class SetRules
             before = before.With(file =>
                 demands.Filters.DecideFromRoot(file.ToTreePath(), isDirectory: false).Included
             );
-        return before is not null && FindLoss(before, proposal.Set, demands.MaxDelete, isOfOtherNode) is { } loss
+        return before is not null && FindLoss(before, proposal.Set, demands.MaxDelete, compared) is { } loss
             ? proposal with
             {
                 Question = loss,

@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using Holdfast.Daemon.Cluster.Copying;
 using Holdfast.Daemon.Cluster.Identity;
+using Holdfast.Daemon.Cluster.Sets;
 using Holdfast.Daemon.Configuration;
 using Holdfast.Daemon.Jobs.Running;
 using Holdfast.Engine.Cluster;
@@ -37,6 +38,9 @@ internal sealed class ClusterParts(string stateDirectory, bool isDaemon)
 
     /// <summary>The copies that this node keeps current; null while it takes no part in a cluster.</summary>
     public TreeCopies? Copies { get; set; }
+
+    /// <summary>Finds the sets of other nodes; null while there are no connections.</summary>
+    public SetFinder? Sets { get; set; }
 
     /// <summary>Connects this node with the coordinators.</summary>
     public void Connect(ClusterIdentity identity, IPeerNetwork network) =>

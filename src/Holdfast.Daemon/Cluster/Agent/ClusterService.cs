@@ -110,6 +110,7 @@ internal sealed class ClusterService
         var served = new SetTrees(identity.Id, trees, receivers, Deliveries, receiving.Finder);
         await using var peers = network = await PeerNetwork.StartAsync(identity, new PeerNetworkOptions { Config = Config.Cluster, Trees = served, Coordinator = coordinator, Log = Log, Time = Time, Random = Random }, cancellation);
         Parts.Connect(identity, network);
+        Parts.Sets = receiving.Finder;
         var room = new VersionRoom(State, copies, runs, Log);
         var stores = new StoreReports(Config, Stores, inspector, room, Time, hosts);
         var copying = new CopyServices

@@ -59,9 +59,19 @@ internal sealed record SetListing(FileSet Set, long Mtime, long Written)
 
     /// <summary>Checks that a tree has exactly the files of a set.</summary>
     /// <exception cref="StoreException">It has not.</exception>
-    public static async Task RequireAsync(IStore tree, FileSet set, CancellationToken cancellation)
+    public static Task RequireAsync(IStore tree, FileSet set, CancellationToken cancellation) =>
+        RequireAsync(tree, set, null, cancellation);
+
+    /// <summary>Checks that a tree has exactly the files of a set, and passes each entry to <paramref name="found"/>.</summary>
+    /// <exception cref="StoreException">It has not.</exception>
+    public static async Task RequireAsync(
+        IStore tree,
+        FileSet set,
+        Action<Entry>? found,
+        CancellationToken cancellation
+    )
     {
-        if ((await ReadAsync(tree, 0, null, cancellation)).Set.Id != set.Id)
+        if ((await ReadAsync(tree, 0, found, cancellation)).Set.Id != set.Id)
             throw new StoreException(
                 tree.Facts.Name,
                 TreePath.Root,

@@ -1,6 +1,7 @@
 using System.Text;
 using Holdfast.Daemon.Cluster.Agent;
 using Holdfast.Daemon.Cluster.Identity;
+using Holdfast.Daemon.Cluster.Sets;
 using Holdfast.Daemon.Configuration;
 using Holdfast.Daemon.Jobs.Running;
 using Holdfast.Engine.Abstractions;
@@ -36,6 +37,9 @@ internal sealed class DistributionJob(string stateDirectory, IStateDb state, Fun
     // A set that never gets complete must not keep a command for ever.
     private static readonly TimeSpan LongestMaking = TimeSpan.FromMinutes(2);
 
+    /// <summary>Finds the sets of other nodes; returns null while this process has no connections with them.</summary>
+    public Func<SetFinder?> Finder { get; init; } = () => null;
+
     /// <inheritdoc/>
     public async Task<RunRecord> RunAsync(JobRun run, CancellationToken cancellation)
     {
@@ -63,10 +67,10 @@ internal sealed class DistributionJob(string stateDirectory, IStateDb state, Fun
             var isNews = !options.IsTold(job, delivery) || delivery.Relay != identity.Id;
             delivery = options.Tell(job, delivery) with { Relay = identity.Id };
             var (question, guard) = ((string?)null, RunReasons.None);
-            if (SetRules.Propose(known, delivery, options.DemandsOf(job)) is { } newer)
+            if (await ProposeAsync(known, delivery, options.DemandsOf(job), cancellation) is var (newer, compared))
             {
                 (question, guard) = (newer.Question, newer.Guard);
-                var plan = Describe(SetRules.Previous(known, delivery), newer);
+                var plan = Describe(SetRules.Previous(known, delivery), newer, compared);
                 if (run.Trigger == RunTrigger.Plan) return await PlanAsync(question is null ? run : run with { Reasons = guard }, plan, question, cancellation);
                 if (question is null || run.ApprovedDigest == Digest(plan))
                 {
@@ -97,6 +101,39 @@ internal sealed class DistributionJob(string stateDirectory, IStateDb state, Fun
             return await EndAsync(job, run, known, delivery, lacking, question is null ? null : new Refusal(guard, question, true), cancellation);
         }
     }
+
+    // Reports do not name the files of large sets, so those are listed.
+    private async Task<(SetProposal Newer, SetComparison? Compared)?> ProposeAsync(
+        SetOverview known, SetDelivery delivery, SetDemands demands, CancellationToken cancellation)
+    {
+        var (newer, before) = (SetRules.Propose(known, delivery, demands), SetRules.Previous(known, delivery));
+        if (delivery.FileQuiet is not null || demands.MaxDelete.IsNone) return newer is null ? null : (newer, null);
+        var lists = new SetLists(Path.Combine(stateDirectory, "cluster", "lists", delivery.Job), OpenAsync);
+        try
+        {
+            if (newer is null)
+            {
+                if (delivery.Set is { } present) lists.RemoveAllBut(present);
+                await lists.SaveAsync(delivery, cancellation);
+                return null;
+            }
+            if (before is null || (before.HasNames && newer.Set.HasNames)) return (newer, null);
+            var holders = known.Receivers.Where(one => one.Report.IsLocal && one.Report.Set?.Id == before.Id && one.Silence < Patience.Present);
+            var old = delivery with { Set = before, Origin = delivery.Origin ?? newer.Origin!.Id, From = [.. holders.Select(one => one.Node.Id)] };
+            var next = delivery with { Set = newer.Set, Origin = newer.Origin!.Id, From = [], Places = [] };
+            var compared = await lists.CompareAsync(old, next, demands.Filters, cancellation);
+            return (SetRules.Propose(known, delivery, demands, compared)!, compared);
+        }
+        // Without the lists, a set with other names needs approval. The next run tries again.
+        catch (IOException e)
+        {
+            if (newer is null) return null;
+            return (newer.Guard == RunReasons.MaxDelete ? newer with { Question = $"{newer.Question} ({e.Message})" } : newer, null);
+        }
+    }
+
+    private ValueTask<IStore> OpenAsync(SetDelivery delivery, CancellationToken cancellation) =>
+        Finder()?.RelayAsync(delivery, cancellation) ?? throw new IOException("only the daemon can list the files of other nodes");
 
     private async Task<RunRecord> PlanAsync(RunRecord run, List<Operation> plan, string? question, CancellationToken cancellation)
     {
@@ -183,7 +220,7 @@ internal sealed class DistributionJob(string stateDirectory, IStateDb state, Fun
     }
 
     /// <summary>What a new set changes, for people who are to approve it. The first line names the set: what is approved is this one.</summary>
-    private static List<Operation> Describe(FileSet? before, SetProposal newer)
+    private static List<Operation> Describe(FileSet? before, SetProposal newer, SetComparison? compared)
     {
         var set = newer.Set;
         var plan = new List<Operation>
@@ -191,9 +228,10 @@ internal sealed class DistributionJob(string stateDirectory, IStateDb state, Fun
             new() { Seq = 1, Kind = OperationKind.Check, Path = TreePath.From(set.Id), Reason = newer.Question ?? $"{HumanFormat.Of(set.Files, "file")}, {HumanFormat.Bytes(set.Bytes)}, from {newer.Origin?.Name ?? "all nodes"}" },
         };
         var (old, files) = ((before?.Names ?? []).ToDictionary(file => file.Path, file => file.Size, StringComparer.Ordinal), set.Names.ToDictionary(file => file.Path, file => file.Size, StringComparer.Ordinal));
-        foreach (var (path, size) in old.Where(file => set.HasNames && !files.ContainsKey(file.Key))) Add(path, $"not in the new set; it had {HumanFormat.Bytes(size)}");
+        var missing = compared?.Missing ?? (before?.Names ?? []).Where(file => set.HasNames && !files.ContainsKey(file.Path));
+        foreach (var (path, size) in missing) Add(path, $"not in the new set; it had {HumanFormat.Bytes(size)}");
         foreach (var (path, size) in files.Where(file => old.TryGetValue(file.Key, out var was) && was != file.Value)) Add(path, $"{HumanFormat.Bytes(size)} instead of {HumanFormat.Bytes(old[path])}");
-        foreach (var (path, size) in files.Where(file => before is not null && !old.ContainsKey(file.Key))) Add(path, $"new, {HumanFormat.Bytes(size)}");
+        foreach (var (path, size) in files.Where(file => before is { HasNames: true } && !old.ContainsKey(file.Key))) Add(path, $"new, {HumanFormat.Bytes(size)}");
         return plan;
 
         void Add(string path, string reason) => plan.Add(new Operation { Seq = plan.Count + 1, Kind = OperationKind.Check, Path = TreePath.FromBytes(Encoding.UTF8.GetBytes(path)), Reason = reason });

@@ -140,7 +140,7 @@ public sealed class SetProposalTests
     }
 
     [Fact]
-    public void Large_sets_of_two_nodes_with_other_files_do_not_replace_each_other()
+    public void Large_sets_with_other_files_do_not_replace_each_other_without_a_comparison()
     {
         var before = new FileSet
         {
@@ -155,8 +155,8 @@ public sealed class SetProposalTests
             PathDigest = "other",
         };
 
-        Assert.NotNull(SetRules.FindLoss(before, after, _demands.MaxDelete, isOfOtherNode: true));
-        Assert.Null(SetRules.FindLoss(before, after, _demands.MaxDelete));
+        Assert.NotNull(SetRules.FindLoss(before, after, _demands.MaxDelete));
+        Assert.Null(SetRules.FindLoss(before, after with { PathDigest = "one" }, _demands.MaxDelete));
     }
 
     [Theory]

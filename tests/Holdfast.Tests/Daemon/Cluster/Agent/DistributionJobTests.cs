@@ -1,7 +1,10 @@
+using Holdfast.Adapters.Stores.Local;
 using Holdfast.Daemon.Cluster.Agent;
 using Holdfast.Daemon.Cluster.Identity;
+using Holdfast.Daemon.Cluster.Sets;
 using Holdfast.Daemon.Configuration;
 using Holdfast.Daemon.Kinds.Distribute;
+using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Cluster;
 using Holdfast.Engine.Model;
 using Holdfast.State;
@@ -40,7 +43,10 @@ public sealed class DistributionJobTests : IAsyncDisposable
         _state = SqliteStateDb.Open(directory);
         ClusterIdentity.Create(directory, "hub", _time);
         _registry = Registry.OpenEmbedded(directory, _time);
-        _runner = new DistributionJob(directory, _state, _ => ValueTask.FromResult<IRegistry>(_registry), _time);
+        _runner = new DistributionJob(directory, _state, _ => ValueTask.FromResult<IRegistry>(_registry), _time)
+        {
+            Finder = () => new SetFinder("hub", (_, _, _, _) => ValueTask.FromResult(OpenShare()), new Random(1)),
+        };
         _runs = new KindFixture(_state, _time);
     }
 
@@ -215,6 +221,40 @@ public sealed class DistributionJobTests : IAsyncDisposable
         await ReportAsync(other, Set("older"), hours: 8);
         await RunAsync();
         Assert.Equal((other.Id, asked.Number + 1), ((await ExportAsync())!.Node, (await ExportAsync())!.Number));
+    }
+
+    [Theory]
+    [InlineData(FileSet.MaxNames - 1)]
+    [InlineData(FileSet.MaxNames + 1)]
+    public async Task A_large_set_that_grows_needs_approval_only_if_it_loses_files(int count)
+    {
+        await JoinAsync();
+        await ReceiveAsync(null);
+        await OfferAsync([.. Enumerable.Range(0, count).Select(number => $"{number}.bin")]);
+        await RunAsync();
+
+        var grown = await OfferAsync("5.a", "5.c", "z");
+        await RunAsync();
+        Assert.Equal(grown, await DeliveredAsync());
+
+        File.Delete(Path.Combine(_directory.Path, "share", "5.bin"));
+        await OfferAsync("5.b", "5.d");
+        var run = await RunAsync();
+
+        Assert.Equal((RunState.Refused, grown), (run.State, await DeliveredAsync()));
+        Assert.Equal("max-delete: the new set lacks 1 file of the one before: 5.bin", run.Message);
+    }
+
+    private IStore OpenShare() => LocalStore.Open("training", _directory.Make("share"), new LocalStoreOptions());
+
+    private async Task<string> OfferAsync(params string[] added)
+    {
+        var share = _directory.Make("share");
+        foreach (var name in added) await File.Create(Path.Combine(share, name)).DisposeAsync();
+        await using var store = OpenShare();
+        var set = (await SetListing.ReadAsync(store, Cancellation)).Set;
+        await ReportAsync(_first, set, hours: 1);
+        return set.Id;
     }
 
     private async Task LookAsync(int times)
