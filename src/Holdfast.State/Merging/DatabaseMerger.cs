@@ -241,8 +241,10 @@ public sealed class DatabaseMerger : IDisposable
             || (isScanned && !scan.IsSelective)
             || before is null
             || (source.IsEarlier ? shared.Except(before.Shared) : before.Shared.Except(shared)).Any();
+        var progress = database.ReadProgress();
         var history = new SourceHistory(before?.Duplicates ?? [], earlier)
         {
+            HasGoneBack = _notes.FindProgress(source.Path) is { } reached && progress.IsBefore(reached),
             IsContinued = isContinued,
             HasLostNewest = note?.Newest is not null && !isContinued,
         };
@@ -274,6 +276,7 @@ public sealed class DatabaseMerger : IDisposable
             Compared = isComplete ? Time.GetUtcNow() : last!.Compared,
             IsCompared = isComplete || (!isScanned && last!.IsCompared),
             Newest = latest,
+            Progress = progress,
             Targets = [.. merger.Targets],
             Duplicates = merger.Duplicates.Count,
             Rejected = merger.Rejected,

@@ -21,6 +21,9 @@ internal sealed record SourceNote(string Stamp)
     /// <summary>Its newest game. A database that has it is still the same one.</summary>
     public GameKey? Newest { get; init; }
 
+    /// <summary>Saved with the note, and read by <see cref="MergeNotes.FindProgress"/>.</summary>
+    public SourceProgress? Progress { get; init; }
+
     /// <summary>The merged databases with its games.</summary>
     public IReadOnlyList<string> Targets { get; init; } = [];
 
@@ -65,7 +68,7 @@ internal sealed class MergeNotes : IDisposable
     /// <summary>The name of the file.</summary>
     public const string Name = "notes.db";
 
-    private const long Version = 3;
+    private const long Version = 4;
     private const int MaxPendingKeys = 1 << 18;
 
     private const string Schema = """
@@ -89,7 +92,12 @@ internal sealed class MergeNotes : IDisposable
     private const string Version3 = """
         ALTER TABLE source DROP COLUMN since;
         UPDATE source SET stamp = '';
-        PRAGMA user_version = 3;
+        """;
+
+    // Its rows outlast their sources, which may be away for a while before an older copy takes their place.
+    private const string Version4 = """
+        CREATE TABLE progress (path BLOB PRIMARY KEY, modified INTEGER NOT NULL, commits INTEGER NOT NULL, schema INTEGER NOT NULL) STRICT, WITHOUT ROWID;
+        PRAGMA user_version = 4;
         """;
 
     private static readonly string[] OfSources = ["source", "hashes", "rejected", "left_out"];
@@ -181,6 +189,14 @@ internal sealed class MergeNotes : IDisposable
         return note;
     }
 
+    public SourceProgress? FindProgress(TreePath path)
+    {
+        var row = Of(path, "SELECT modified, commits, schema FROM progress WHERE path = ?1");
+        var progress = row.Step() ? new SourceProgress(row.Int64(0), row.Int64(1), row.Int64(2)) : null;
+        row.Reset();
+        return progress;
+    }
+
     public SourceHashes? FindHashes(TreePath path)
     {
         var row = Of(path, "SELECT pages, games, shared, duplicates FROM hashes WHERE path = ?1");
@@ -218,6 +234,12 @@ internal sealed class MergeNotes : IDisposable
             .Bind(8, string.Join('/', note.Targets))
             .Bind(9, note.Duplicates)
             .Run();
+        if (note.Progress is { } progress)
+            Of(path, "REPLACE INTO progress VALUES (?1, ?2, ?3, ?4)")
+                .Bind(2, progress.Modified)
+                .Bind(3, progress.Commits)
+                .Bind(4, progress.Schema)
+                .Run();
         foreach (var (key, rejection) in note.Rejected)
             Of(path, "REPLACE INTO rejected VALUES (?1, ?2, ?3, ?4, ?5)")
                 .Bind(2, key.Text)
@@ -296,7 +318,7 @@ internal sealed class MergeNotes : IDisposable
                 throw new MergeException("a newer version of Holdfast has merged here. Upgrade this one");
             connection.Execute(
                 version < Version
-                    ? $"BEGIN; {(version == 0 ? Schema : "")} {(version < 2 ? Version2 : "")} {Version3} COMMIT"
+                    ? $"BEGIN; {(version == 0 ? Schema : "")} {(version < 2 ? Version2 : "")} {(version < 3 ? Version3 : "")} {Version4} COMMIT"
                     : "SELECT count(*) FROM source, rule"
             );
             connection.Execute("PRAGMA secure_delete = OFF");

@@ -16,6 +16,9 @@ internal sealed record SourceHistory(Dictionary<ulong, long> Duplicates, Earlier
     /// <summary>Whether it is known to lack that game.</summary>
     public bool HasLostNewest { get; init; }
 
+    /// <summary>Whether it is older than when it was last read, by its <see cref="SourceProgress"/>.</summary>
+    public bool HasGoneBack { get; init; }
+
     /// <summary>See <see cref="TargetNote.LastEntry"/>, for the merged database that is open.</summary>
     public long LastEntry { get; init; }
 
@@ -380,7 +383,7 @@ internal sealed class MergedDatabase
     // An older copy lacks games that came after this one. A source that only deletes its oldest games does not.
     private bool MayBeOutdated(Game game, LedgerEntry entry)
     {
-        if (entry.IsDoubted)
+        if (entry.IsDoubted || _history.HasGoneBack)
             return true;
         if (_history.IsContinued)
             return false;
@@ -467,7 +470,7 @@ internal sealed class MergedDatabase
         {
             game.End(
                 GameOutcome.Refused,
-                "it has changed, but its database has lost games and may be an older copy; restore the newer one, or make the change in the merged database too"
+                "it has changed, but its database has lost games or gone back in time, and may be an older copy; restore the newer one, or make the change in the merged database too"
             );
             // Once the source has new games, the next run could not tell.
             if (!entry.IsDoubted && entry.Origin == _source.Origin)

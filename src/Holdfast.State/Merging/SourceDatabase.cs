@@ -1,3 +1,4 @@
+using System.Buffers.Binary;
 using System.Text.RegularExpressions;
 using Holdfast.State.Sqlite;
 using static System.FormattableString;
@@ -179,6 +180,19 @@ internal sealed partial class SourceDatabase : IDisposable
         {
             _connection.AllowQuotedStrings(true);
         }
+    }
+
+    public SourceProgress ReadProgress()
+    {
+        const int changeCounter = 24;
+        Span<byte> bytes = stackalloc byte[sizeof(uint)];
+        // Beside a log, the counter in the file may be behind that of a copy which was read earlier.
+        var commits =
+            !_connection.TryReadFile(isLog: true, 0, bytes)
+            && _connection.TryReadFile(isLog: false, changeCounter, bytes)
+                ? BinaryPrimitives.ReadUInt32BigEndian(bytes)
+                : 0;
+        return new SourceProgress(_source.Modified, commits, (long)SchemaHash);
     }
 
     public bool HasRows(TableShape table) => _filled.Contains(table);

@@ -23,6 +23,9 @@ internal sealed class MergeFixture : IDisposable
     /// <summary>Called by the merger now and then; what it throws ends a run as a crash would.</summary>
     public Action Beat { get; set; } = () => { };
 
+    /// <summary>When the sources were last modified.</summary>
+    public long Modified { get; set; }
+
     public TestTime Time { get; } = new();
 
     public Dictionary<string, MergeResult> Results { get; } = new(StringComparer.Ordinal);
@@ -115,6 +118,9 @@ internal sealed class MergeFixture : IDisposable
     private MergeSource Source(string name)
     {
         static string Stamp(string file) => File.Exists(file) ? string.Create(CultureInfo.InvariantCulture, $"{System.IO.Hashing.XxHash3.HashToUInt64(File.ReadAllBytes(file))}") : "";
-        return new MergeSource(TreePath.From(name), $"file:{From(name)}?mode=ro", $"{Stamp(From(name))} {Stamp(From(name + "-wal"))}");
+        return new MergeSource(TreePath.From(name), $"file:{From(name)}?mode=ro", $"{Stamp(From(name))} {Stamp(From(name + "-wal"))}")
+        {
+            Modified = Modified,
+        };
     }
 }

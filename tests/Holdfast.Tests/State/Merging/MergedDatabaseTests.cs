@@ -1,5 +1,6 @@
 using Holdfast.Engine.Model;
 using Holdfast.State.Merging;
+using Holdfast.State.Sqlite;
 
 namespace Holdfast.Tests.State.Merging;
 
@@ -531,6 +532,49 @@ public sealed class MergedDatabaseTests : IDisposable
 
         Assert.Matches("^a.db 1: .*older copy", Assert.Single(_lab.Rejected));
         Assert.Equal(merged, _lab.Content());
+    }
+
+    [Fact]
+    public void A_source_whose_changes_are_still_in_its_log_is_no_older_copy()
+    {
+        Source("a.db", $"{TwoGames}; PRAGMA journal_mode = WAL");
+        File.Copy(_lab.From("a.db"), _lab.Notes("before"));
+        const string grow = "CREATE TABLE one (x); CREATE TABLE two (x)";
+        Source("a.db", grow);
+        _lab.Merge();
+        File.Move(_lab.Notes("before"), _lab.From("a.db"), overwrite: true);
+        using var application = Connection.OpenForeign($"file:{_lab.From("a.db")}", null);
+        application.Execute($"{grow}; UPDATE games SET checked = 'passed'");
+
+        _lab.Merge();
+
+        Assert.Equal(["passed", "passed"], Query("SELECT checked FROM games"));
+    }
+
+    [Theory]
+    [InlineData("DELETE", 30, false)]
+    [InlineData("DELETE", 30, true)]
+    [InlineData("WAL", 10, false)]
+    public void An_older_copy_that_was_never_merged_sets_no_value_back(string journal, long modified, bool wasAway)
+    {
+        Source("a.db", $"PRAGMA journal_mode = {journal}; {TwoGames}");
+        File.Copy(_lab.From("a.db"), _lab.Notes("older"));
+        Source("a.db", "UPDATE games SET checked = 'passed' WHERE game_id = '1'");
+        _lab.Modified = 20;
+        _lab.Merge();
+        File.Delete(_lab.From("a.db"));
+        if (wasAway)
+            _lab.Merge();
+
+        File.Move(_lab.Notes("older"), _lab.From("a.db"));
+        _lab.Modified = modified;
+        _lab.Merge();
+        Source("a.db", "UPDATE games SET checked = 'failed' WHERE game_id = '2'");
+        _lab.Modified = 40;
+        _lab.Merge();
+
+        Assert.Matches("^a.db 1: .*older copy", Assert.Single(_lab.Rejected));
+        Assert.Equal(["passed", "failed"], Query("SELECT checked FROM games ORDER BY game_id"));
     }
 
     [Theory]
