@@ -54,7 +54,7 @@ public sealed class DatabaseMerger : IDisposable
     /// </summary>
     public string Generation => _notes.Id;
 
-    /// <summary>Counts the games that were ever merged by this rule, also those of a lost merged database.</summary>
+    /// <summary>Counts the games that were ever seen and not rejected, also those of a lost merged database.</summary>
     public long CountEverMerged() => _notes.CountGames();
 
     /// <summary>Begins a run with all databases that the store has. The notes about its others are removed.</summary>
@@ -229,7 +229,10 @@ public sealed class DatabaseMerger : IDisposable
         var (latest, scan) = (database.FindKey(), database.Scan(before?.Pages, pages));
         var isDue =
             last is null || (note is not null && IsDue(note) && !(note.IsCompared && IsUnchanged(source, note)));
+        var (version, counted) = (database.DataVersion, isDue ? null : note?.Newest);
         var isScanned = isDue || !IsUnchanged(source, note);
+        // The scan follows, so it finds each of these games.
+        var seen = _isPlan || source.IsEarlier || !isScanned ? [] : database.ListKeys(counted);
         if (isScanned)
             scan.Run();
         if ((last is null || (isScanned && scan.Hashes is null)) && FindDamage(source) is { } damage)
@@ -270,7 +273,12 @@ public sealed class DatabaseMerger : IDisposable
                 database.Tree.IndexOf(rows.Table) < database.Tree.Members
                 && !database.Metadata.Any(one => one.Table.Name == rows.Table)
             );
+        // A game that was deleted meanwhile is not missing.
+        if (seen.Count > 0 && database.DataVersion != version)
+            seen = [.. seen.Intersect(database.ListKeys(counted))];
         database.CheckUnused();
+        if (merger.Failed.Count == 0)
+            CountSeen(seen, merger.Rejected.Keys);
         var next = new SourceNote(source.Stamp)
         {
             Compared = isComplete ? Time.GetUtcNow() : last!.Compared,
@@ -303,6 +311,15 @@ public sealed class DatabaseMerger : IDisposable
             Waiting = merger.Waiting,
             Problem = problem,
         };
+    }
+
+    // These keys come from a query of their own, so a game that merging overlooks is missing in the balance.
+    private void CountSeen(List<long> keys, IEnumerable<GameKey> rejected)
+    {
+        var arena = new Arena();
+        var others = rejected.Select(key => (long)key.ToValue(arena).Hash).ToHashSet();
+        foreach (var key in keys.Where(key => !others.Contains(key)))
+            _notes.AddKey(key);
     }
 
     // SQLite's own check keeps nobody waiting if the database is not in use.

@@ -60,8 +60,8 @@ internal sealed record TargetNote(MergeMarker Marker)
 
 /// <summary>
 /// Remembers the sources as they were, so that only what changed is read. It can be deleted at any time: the ledgers
-/// know what was merged, and all games are compared with them again. It also has the keys of all merged games, to
-/// count those that a lost merged database takes with it.
+/// know what was merged, and all games are compared with them again. It also has the keys of all games that were seen
+/// in a source or a ledger, to count those that the merged databases lack.
 /// </summary>
 internal sealed class MergeNotes : IDisposable
 {
@@ -286,7 +286,7 @@ internal sealed class MergeNotes : IDisposable
         return targets;
     }
 
-    /// <summary>Enters the hash of the key of a merged game, at the latest with the merged databases.</summary>
+    /// <summary>Enters the hash of the key of a game that is or should be merged, at the latest with the merged databases.</summary>
     public void AddKey(long key)
     {
         _keys.Add(key);
@@ -299,8 +299,9 @@ internal sealed class MergeNotes : IDisposable
         using var transaction = _connection.Begin();
         _keys.Sort();
         var insert = _connection.Prepare("INSERT OR IGNORE INTO game VALUES (?1)");
-        foreach (var key in _keys)
-            insert.Bind(1, key).Run();
+        for (var i = 0; i < _keys.Count; i++)
+            if (i == 0 || _keys[i] != _keys[i - 1])
+                insert.Bind(1, _keys[i]).Run();
         _keys.Clear();
         Write(targets);
         transaction.Commit();

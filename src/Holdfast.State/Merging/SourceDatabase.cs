@@ -12,6 +12,7 @@ namespace Holdfast.State.Merging;
 internal sealed partial class SourceDatabase : IDisposable
 {
     private const int MaxMetadataRows = 1000;
+    private const int KeysAtOnce = 50_000;
     private readonly Connection _connection;
     private readonly MergeSource _source;
     private readonly MergeRule _rule;
@@ -304,6 +305,43 @@ internal sealed partial class SourceDatabase : IDisposable
         var key = row.Step() ? GameKey.Of(SqlValue.Read(row, 0, _arena, GameReader.EncodingOf(_connection))) : null;
         row.Reset();
         return key;
+    }
+
+    /// <summary>Changes when another connection has committed.</summary>
+    public long DataVersion => _connection.Scalar("PRAGMA main.data_version");
+
+    /// <summary>The hashes of the keys of all games, or of those that were inserted after one.</summary>
+    public List<long> ListKeys(GameKey? after)
+    {
+        var (keys, encoding) = (new List<long>(), GameReader.EncodingOf(_connection));
+        var (table, key, number) = (Tree.Root.Quoted, Tree.KeyName, Tree.Root.RowId);
+        if (after is not null && number is null)
+            return keys;
+        var first = long.MinValue;
+        if (after is not null)
+        {
+            var row = _connection.Prepare($"SELECT {number} FROM {table} WHERE {key} = ?1");
+            after.ToValue(_arena).Bind(row, 1);
+            first = row.Step() ? row.Int64(0) : first;
+            row.Reset();
+        }
+        // Each statement is a short transaction.
+        for (var count = KeysAtOnce; count == KeysAtOnce; )
+        {
+            var rows = number is null
+                ? _connection.Prepare($"SELECT {key} FROM {table} NOT INDEXED")
+                : _connection.Prepare($"SELECT {key}, {number} FROM {table} WHERE {number} >= ?1 ORDER BY 2 LIMIT ?2");
+            if (number is not null)
+                rows.Bind(1, first).Bind(2, (long)KeysAtOnce);
+            for (count = 0; rows.Step(); count += number is null ? 0 : 1)
+            {
+                _key.Clear();
+                if (SqlValue.Read(rows, 0, _key, encoding) is { IsNull: false } value)
+                    keys.Add((long)value.Hash);
+                first = number is null ? 0 : rows.Int64(1);
+            }
+        }
+        return keys;
     }
 
     /// <summary>

@@ -559,7 +559,7 @@ internal sealed class MergeRun(
             "merged-rows-lost",
             Severity.Warning,
             TreePath.Root,
-            $"a merged database was removed or rolled back, and no source has {HumanFormat.Of(rows, "row")} of it any more",
-            "restore it, or the archived sources; or acknowledge this if it was intended"
+            $"the merged databases lack {HumanFormat.Of(rows, "row")} of those seen in sources",
+            "if one was removed or rolled back, restore it or the archived sources, or acknowledge this"
         );
 }

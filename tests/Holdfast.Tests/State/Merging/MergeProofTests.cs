@@ -138,6 +138,7 @@ public sealed class MergeProofTests
             var games = _played.Keys.Where(place => place[0] == 'g').Select(GameOf).ToHashSet();
             var neverMerged = _refused.Except(merged.Select(line => GameOf(line.Place))).Except(_deleted).Count();
             Assert.Equal(games.Count, _lab.Rows.Values.Sum() + _lab.Removed + neverMerged);
+            Assert.True(_lab.EverMerged <= _lab.Rows.Values.Sum() + _lab.Removed, "games count as missing");
             var again = _lab.Merge(isPlan: random.Next(2) == 0 && _refused.Count == 0);
             Assert.Equal((0, 0), (again.Added, again.Replaced));
 

@@ -392,6 +392,31 @@ public sealed class MergedDatabaseTests : IDisposable
         Assert.Equal((5, 4), (_lab.EverMerged, _lab.Rows["all.db"]));
     }
 
+    [Fact]
+    public void A_game_that_merging_overlooks_counts_as_seen_and_a_rejected_one_does_not()
+    {
+        _lab.Rule = _lab.Rule with { Where = "board = 'hex'" };
+        Source("a.db", TwoGames);
+        _lab.Merge();
+        Source("a.db", "INSERT INTO games (game_id, board) VALUES ('3', 'hex')");
+        // With the hashes of another job, no page seems to have changed.
+        using var other = new MergeFixture { Rule = _lab.Rule };
+        File.Copy(_lab.From("a.db"), other.From("a.db"));
+        other.Merge();
+        MergeFixture.Execute(
+            _lab.Notes("notes.db"),
+            $"ATTACH '{other.Notes("notes.db")}' AS other; REPLACE INTO main.hashes SELECT * FROM other.hashes"
+        );
+
+        _lab.Merge();
+        Assert.Equal((3, 2), (_lab.EverMerged, _lab.Rows["all.db"]));
+
+        Source("a.db", "INSERT INTO games (game_id, board) VALUES ('4', 'square')");
+        _lab.Time.Advance(TimeSpan.FromDays(1));
+        _lab.Merge();
+        Assert.Equal((3, 3), (_lab.EverMerged, _lab.Rows["all.db"]));
+    }
+
     [Theory]
     [InlineData("hex", false)]
     [InlineData("hex", true)]
