@@ -20,6 +20,7 @@ namespace Holdfast.Daemon.Cluster;
 [JsonSerializable(typeof(PartAnswer))]
 [JsonSerializable(typeof(ChangesAnswer))]
 [JsonSerializable(typeof(ArchivedAmount))]
+[JsonSerializable(typeof(IReadOnlyList<string>))]
 [JsonSerializable(typeof(NodeFile))]
 internal sealed partial class ClusterJson : JsonSerializerContext;
 

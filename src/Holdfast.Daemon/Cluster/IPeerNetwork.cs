@@ -40,6 +40,9 @@ internal interface IPeerNetwork : IAsyncDisposable
     /// <exception cref="StoreException">The node cannot be reached, or does not have the tree.</exception>
     ValueTask<TreeChanges> ChangesAsync(string node, TreeId tree, TreePosition? after, TimeSpan patience, CancellationToken cancellation);
 
+    /// <summary>Asks a holder for <see cref="ISharedTrees.FindChecked"/>; null if it is away, or has an earlier version.</summary>
+    ValueTask<IReadOnlyList<string>?> FindCheckedAsync(string node, TreeId tree, TimeSpan within, CancellationToken cancellation);
+
     /// <summary>Asks the node of a tree how much was archived from it lately; nothing if it cannot say.</summary>
     ValueTask<ArchivedAmount> ArchivedAsync(TreeId tree, TimeSpan within, CancellationToken cancellation);
 }

@@ -9,6 +9,9 @@ internal interface ISharedTrees
 {
     /// <summary>Finds a tree; null when this node does not have it.</summary>
     ISharedTree? Find(TreeId tree);
+
+    /// <summary>The stores in which a recent check found this node's copy of a tree intact. The others are checked soon.</summary>
+    IReadOnlyList<string> FindChecked(TreeId tree, TimeSpan within) => [];
 }
 
 /// <summary>A tree that other nodes may read.</summary>

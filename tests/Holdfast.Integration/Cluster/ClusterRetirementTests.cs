@@ -58,6 +58,10 @@ public sealed class ClusterRetirementTests : IDisposable
         var drained = await draining;
         Assert.True(drained.Code == 0, drained.Error + drained.Output);
         Assert.Equal("first", await File.ReadAllTextAsync(Assert.Single(next.FindCopies("first.txt"))));
+        // The last check of this copy still says that it has the file.
+        File.Delete(Assert.Single(next.FindCopies("first.txt")));
+        Assert.Equal(0, (await hub.RunAsync("cluster", "drain", "old")).Code);
+        Assert.Single(next.FindCopies("first.txt"));
         var revoked = await hub.RunAsync("cluster", "revoke", "old");
         Assert.True(revoked.Code == 0, revoked.Error);
 

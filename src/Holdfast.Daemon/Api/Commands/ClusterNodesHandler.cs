@@ -1,6 +1,7 @@
 using System.Globalization;
 using Holdfast.Contracts;
 using Holdfast.Contracts.Commands;
+using Holdfast.Daemon.Cluster.Agent;
 using Holdfast.Daemon.Cluster.Identity;
 using Holdfast.Engine.Cluster;
 using Holdfast.Engine.Model;
@@ -11,6 +12,9 @@ namespace Holdfast.Daemon.Api.Commands;
 internal static class ClusterNodesHandler
 {
     private static readonly TimeSpan LookEvery = TimeSpan.FromSeconds(2);
+
+    // How long a command that is not meant to wait gives the holders to check their copies.
+    private static readonly TimeSpan CheckTime = TimeSpan.FromMinutes(1);
 
     public static async Task<ExitCode> NodesAsync(CommandCall call, CancellationToken cancellation)
     {
@@ -32,16 +36,11 @@ internal static class ClusterNodesHandler
         await registry.SetStateAsync(node.Id, NodeState.Draining, cancellation);
         node = node with { State = NodeState.Draining };
         await call.NoteAsync("cluster drain", node.Name);
-        string? waiting = null;
-        await PeriodicTask.PollAsync(LookEvery, call.Services.Time, async () =>
+        if (await WaitAsync(call, registry, node, !call.Has("no-wait"), cancellation) is { Count: > 0 } left)
         {
-            var left = await LeftAsync(registry, node, call.Services.Time.GetUtcNow(), cancellation);
-            var text = left.Count == 0 ? null : $"Waiting for copies of {string.Join(", ", left)}";
-            if (text is not null && text != waiting) await call.Sink.OutputAsync(text, cancellation);
-            waiting = text;
-            return waiting is null || call.Has("no-wait");
-        }, cancellation);
-        if (waiting is not null) return ExitCode.Failed;
+            await call.Sink.OutputAsync(Waiting(left), cancellation);
+            return ExitCode.Failed;
+        }
         await call.Sink.OutputAsync($"Nothing is only on {node.Name} any more. It can be switched off; then run: holdfast cluster revoke {node.Name}", cancellation);
         return ExitCode.Done;
     }
@@ -50,8 +49,7 @@ internal static class ClusterNodesHandler
     {
         var (registry, node) = await FindAsync(call, cancellation);
         if (node.Id == ClusterIdentity.Load(call.Services.Config.StateDirectory, call.Services.Time)?.Id) throw new UsageException($"{node.Name} is this machine; run the command on another coordinator");
-        var left = await LeftAsync(registry, node, call.Services.Time.GetUtcNow(), cancellation);
-        if (left.Count > 0 && !call.Has("force"))
+        if (!call.Has("force") && await WaitAsync(call, registry, node, waitsForCopies: false, cancellation) is { Count: > 0 } left)
             throw new UsageException($"{node.Name} may have the only copies of {string.Join(", ", left)}; run 'holdfast cluster drain {node.Name}' first, or add --force if the machine is gone for good");
         await registry.SetStateAsync(node.Id, NodeState.Revoked, cancellation);
         await call.NoteAsync("cluster revoke", node.Name);
@@ -77,14 +75,43 @@ internal static class ClusterNodesHandler
         return ExitCode.Done;
     }
 
-    // Trees of the node with too few copies elsewhere, and trees of others of which it holds a copy that still counts.
-    private static async Task<IReadOnlyList<string>> LeftAsync(IRegistry registry, ClusterNode node, DateTimeOffset now, CancellationToken cancellation)
+    // Returns the trees that still depend on the node. When all have enough other copies, their holders check those.
+    private static async Task<IReadOnlyList<string>> WaitAsync(
+        CommandCall call, IRegistry registry, ClusterNode node, bool waitsForCopies, CancellationToken cancellation)
     {
-        var names = (await registry.ReadAsync(cancellation)).Nodes.ToDictionary(one => one.Id, one => one.Name, StringComparer.Ordinal);
-        return [.. (await registry.TreesAsync(now, cancellation))
-            .Where(tree => !tree.IsForgotten && (tree.Tree.Node == node.Id || tree.Holders.Any(copy => copy.Node == node.Id)) && (tree.Rule is null ? tree.Tree.Node == node.Id : tree.FilesAtRisk > 0 || tree.IsUnknown || Remaining(tree, node) < tree.Copies))
-            .Select(tree => $"{tree.Tree.Share} of {names.GetValueOrDefault(tree.Tree.Node) ?? ClusterNode.ShortId(tree.Tree.Node)}{(tree.Rule is null ? " (no replication job names it)" : tree.Reason is { } reason ? $" ({reason})" : "")}").Order(StringComparer.Ordinal)];
+        var (time, began, told) = (call.Services.Time, call.Services.Time.GetTimestamp(), "");
+        var checks = new CopyConfirmation(node.Id, call.Services.Parts?.Network is { } network ? network.FindCheckedAsync : null, time);
+        string[] left = [];
+        await PeriodicTask.PollAsync(LookEvery, time, async () =>
+        {
+            var names = (await registry.ReadAsync(cancellation)).Nodes.ToDictionary(one => one.Id, one => one.Name, StringComparer.Ordinal);
+            var trees = (await registry.TreesAsync(time.GetUtcNow(), cancellation))
+                .Where(tree => !tree.IsForgotten && (tree.Tree.Node == node.Id || tree.Holders.Any(copy => copy.Node == node.Id))).ToArray();
+            left = [.. trees.Where(tree => Lacks(tree, node)).Select(tree => Describe(tree.Tree, tree.Rule is null ? "no replication job names it" : tree.Reason))];
+            var isChecking = left.Length == 0;
+            if (isChecking)
+            {
+                var unconfirmed = await checks.FindUnconfirmedAsync(registry, trees.ToDictionary(tree => tree.Tree, tree => tree.Copies), cancellation);
+                left = [.. unconfirmed.Select(tree => Describe(tree, "its other copies were not checked just now"))];
+            }
+            Array.Sort(left, StringComparer.Ordinal);
+            var isBrief = isChecking && time.GetElapsedTime(began) < CheckTime;
+            if (left.Length == 0 || !(waitsForCopies || isBrief)) return true;
+            var text = isBrief ? "Checking the other copies" : Waiting(left);
+            if (text != told) await call.Sink.OutputAsync(told = text, cancellation);
+            return false;
+
+            string Describe(TreeId tree, string? reason) =>
+                $"{tree.Share} of {names.GetValueOrDefault(tree.Node) ?? ClusterNode.ShortId(tree.Node)}{(reason is null ? "" : $" ({reason})")}";
+        }, cancellation);
+        return left;
     }
+
+    private static string Waiting(IReadOnlyList<string> left) => $"Waiting for copies of {string.Join(", ", left)}";
+
+    // A tree of the node with too few copies elsewhere, or one of another node whose copy here still counts.
+    private static bool Lacks(TreeStatus tree, ClusterNode node) =>
+        tree.Rule is null ? tree.Tree.Node == node.Id : tree.FilesAtRisk > 0 || tree.IsUnknown || Remaining(tree, node) < tree.Copies;
 
     // The copies of a node that is draining are not counted any more.
     private static int Remaining(TreeStatus tree, ClusterNode node) => tree.Current - (node.State == NodeState.Active && tree.Holders.Any(copy => copy.Node == node.Id && copy.IsCurrent) ? 1 : 0);

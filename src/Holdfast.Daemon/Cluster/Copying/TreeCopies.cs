@@ -171,6 +171,21 @@ internal sealed class TreeCopies
         lock (_gate) _doubted.Add(place);
     }
 
+    /// <summary>See <see cref="ISharedTrees.FindChecked"/>.</summary>
+    public IReadOnlyList<string> FindChecked(TreeId tree, TimeSpan within)
+    {
+        var stores = new List<string>();
+        lock (_gate)
+        {
+            foreach (var (copy, confirmed) in _copies.Values.Where(one => one.Copy.Tree == tree))
+            {
+                if (confirmed == 0 || _time.GetElapsedTime(confirmed) > within) _doubted.Add(copy.Place.Name);
+                else if (copy is { Session: not null, Drop: null, IsUnreadable: false, Lost.Count: 0 }) stores.Add(copy.Store);
+            }
+        }
+        return stores;
+    }
+
     /// <summary>Whether a check was asked for since the last call.</summary>
     public bool TakeDoubt(HeldCopy copy)
     {

@@ -180,6 +180,15 @@ internal sealed class PeerNetwork : IPeerNetwork
     }
 
     /// <inheritdoc/>
+    public async ValueTask<IReadOnlyList<string>?> FindCheckedAsync(string node, TreeId tree, TimeSpan within, CancellationToken cancellation)
+    {
+        if (node == _identity.Id) return _options.Trees.FindChecked(tree, within);
+        var request = new HttpRequestMessage(HttpMethod.Post, FormattableString.Invariant($"{AddressOf(tree)}/check?within={(long)within.TotalMilliseconds}"));
+        try { return await SendAsync(node, request, ClusterJson.Default.IReadOnlyListString, Patience, cancellation); }
+        catch (Exception e) when (e is PeerException || IsOfConnection(e, cancellation)) { return null; }
+    }
+
+    /// <inheritdoc/>
     public async ValueTask<ArchivedAmount> ArchivedAsync(TreeId tree, TimeSpan within, CancellationToken cancellation)
     {
         if (tree.Node == _identity.Id) return _options.Trees.Find(tree) is { } own ? await own.ArchivedAsync(within, cancellation) : ArchivedAmount.None;

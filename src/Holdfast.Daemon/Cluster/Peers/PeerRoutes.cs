@@ -49,6 +49,7 @@ internal sealed class PeerRoutes(ClusterIdentity identity, OpenTrees open, IShar
         tree.MapPost("/content", Tree((context, lease) => SendAsync(context, lease, false))).WithMetadata(new PeerAccess(NodeRole.Storage, Large));
         tree.MapPost("/changes-of-content", Tree((context, lease) => SendAsync(context, lease, true))).WithMetadata(new PeerAccess(NodeRole.Storage, null));
         tree.MapGet("/changes", Answer(ChangesAsync)).WithMetadata(new PeerAccess(NodeRole.Storage, Small));
+        tree.MapPost("/check", Answer(CheckAsync)).WithMetadata(new PeerAccess(NodeRole.Storage, Small));
         tree.MapGet("/archived", Answer(TellArchivedAsync)).WithMetadata(new PeerAccess(NodeRole.Storage, Small));
     }
 
@@ -153,6 +154,12 @@ internal sealed class PeerRoutes(ClusterIdentity identity, OpenTrees open, IShar
         var patience = TimeSpan.FromMilliseconds(Number(query["patience"]));
         var changes = await found.ChangesAsync(after, patience < LongestPatience ? patience : LongestPatience, context.RequestAborted);
         await WriteAsync(context, new ChangesAnswer(changes.Position, changes.Scope.Items, changes.IsOfCopy), ClusterJson.Default.ChangesAnswer);
+    }
+
+    private Task CheckAsync(HttpContext context)
+    {
+        var within = TimeSpan.FromMilliseconds(Number(context.Request.Query["within"]));
+        return WriteAsync(context, trees.FindChecked(TreeOf(context), within), ClusterJson.Default.IReadOnlyListString);
     }
 
     private async Task TellArchivedAsync(HttpContext context) =>

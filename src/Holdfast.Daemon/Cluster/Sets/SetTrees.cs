@@ -52,6 +52,9 @@ internal sealed class SetTrees(
     }
 
     /// <inheritdoc/>
+    public IReadOnlyList<string> FindChecked(TreeId tree, TimeSpan within) => trees.FindChecked(tree, within);
+
+    /// <inheritdoc/>
     public ISharedTree? Find(TreeId tree)
     {
         if (SetName.Parse(tree.Share) is not { } name)

@@ -38,6 +38,9 @@ internal sealed class NodeTrees(string node, IReadOnlyList<ShareWatch> shares, T
         return FindCopy(tree) is { } held ? new HeldTree(held, copies, runs, Inspector, time) : null;
     }
 
+    /// <inheritdoc/>
+    public IReadOnlyList<string> FindChecked(TreeId tree, TimeSpan within) => copies.FindChecked(tree, within);
+
     /// <summary>Opens a tree as the best copy of this node last saw it; null without a copy.</summary>
     public Func<CancellationToken, ValueTask<IStore>>? FindLastState(TreeId tree) => FindCopy(tree) is not { } copy ? null : async cancellation =>
     {

@@ -33,6 +33,7 @@ public sealed class PeerRoutesTests
         [$"POST {Tree}/content"] = ("401", "403", "403", "in", "in"),
         [$"POST {Tree}/changes-of-content"] = ("401", "403", "403", "in", "in"),
         [$"GET {Tree}/changes"] = ("401", "403", "403", "in", "in"),
+        [$"POST {Tree}/check"] = ("401", "403", "403", "in", "in"),
         [$"GET {Tree}/archived"] = ("401", "403", "403", "in", "in"),
     };
 

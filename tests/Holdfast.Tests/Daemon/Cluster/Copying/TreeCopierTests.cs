@@ -121,6 +121,21 @@ public sealed class TreeCopierTests : CopyFixture
         Assert.Null(Assert.Single(Copies.Report()).Session);
     }
 
+    [Fact]
+    public async Task A_copy_passes_for_checked_only_after_a_recent_check_that_found_all_its_files()
+    {
+        var copy = await CopyAsync("games") with { Session = "s" };
+        Copies.Save(copy);
+        Time.Advance(TimeSpan.FromSeconds(5));
+
+        Assert.Equal(["copies"], Copies.FindChecked(copy.Tree, TimeSpan.FromSeconds(6)));
+        Assert.False(Copies.TakeDoubt(copy));
+        Assert.Empty(Copies.FindChecked(copy.Tree, TimeSpan.FromSeconds(4)));
+        Assert.True(Copies.TakeDoubt(copy));
+        Copies.Save(copy with { Lost = [TreePath.From("one")] });
+        Assert.Empty(Copies.FindChecked(copy.Tree, TimeSpan.FromSeconds(4)));
+    }
+
     private async Task AdvanceUntilAsync(Func<bool> condition, string what) =>
         await Eventually.PollAsync(
             () =>
@@ -192,6 +207,9 @@ public sealed class TreeCopierTests : CopyFixture
             if (after?.Generation == Generation) await Task.Delay(Timeout.Infinite, cancellation);
             return new TreeChanges(new TreePosition("session", Generation), Scope.All);
         }
+
+        public ValueTask<IReadOnlyList<string>?> FindCheckedAsync(string node, TreeId tree, TimeSpan within, CancellationToken cancellation) =>
+            throw new NotSupportedException();
 
         public ValueTask<ArchivedAmount> ArchivedAsync(TreeId tree, TimeSpan within, CancellationToken cancellation) => ValueTask.FromResult(ArchivedAmount.None);
 
