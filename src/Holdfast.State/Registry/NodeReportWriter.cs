@@ -110,6 +110,8 @@ internal sealed class NodeReportWriter(RegistryTransaction transaction, NodeRepo
                 """,
                 report.Node, store.Name, store.Place, store.Total, store.Free, store.MaxFull, store.TargetFull, store.MinFree, store.IsPresent, store.IsPresent || !isKnown ? _now : before.PresentAt, store.Machine);
             _hasNewLayout |= !isKnown || before.Store with { Free = store.Free } != store;
+            // Copies begin to move before anybody sees that the store is too full.
+            _hasNewLayout |= isKnown && IsFull(store) && !IsFull(before.Store);
         }
         foreach (var gone in known.Keys)
         {
@@ -117,6 +119,8 @@ internal sealed class NodeReportWriter(RegistryTransaction transaction, NodeRepo
             _hasNewLayout = true;
         }
     }
+
+    private static bool IsFull(StoreReport store) => store.Total - store.Free > store.Total * (store.MaxFull / 100);
 
     private async Task WriteTreesAsync(bool isNewEpoch)
     {

@@ -87,9 +87,14 @@ internal sealed class ClusterReader(string stateDirectory, Func<CancellationToke
         if (open is null) return ([], []);
         var registry = await open(cancellation);
         var names = (await registry.ReadAsync(cancellation)).Nodes.ToDictionary(node => node.Id, StringComparer.Ordinal);
+        var leaving = (await registry.CopiesAsync(null, cancellation)).SelectMany(one => one.Copies)
+            .Where(copy => copy.IsMoving || copy.Surplus is not null).ToLookup(copy => copy.Holder?.Store.Place, copy => copy.Bytes);
         return
         (
-            [.. (await registry.StoresAsync(cancellation)).Select(one => new HeldStore(NameOf(one.Node, names), one.Store, names.GetValueOrDefault(one.Node)?.Seen is { } seen && time.GetUtcNow() - seen <= Silence))],
+            [.. (await registry.StoresAsync(cancellation)).Select(one => new HeldStore(NameOf(one.Node, names), one.Store, names.GetValueOrDefault(one.Node)?.Seen is { } seen && time.GetUtcNow() - seen <= Silence)
+            {
+                Leaving = leaving[one.Store.Place].Sum(),
+            })],
             [.. (await registry.TreesAsync(time.GetUtcNow(), cancellation)).Where(tree => tree is { Deleted: not null, IsForgotten: false }).Select(tree => new DeletedTree(NameOf(tree.Tree.Node, names), tree.Tree.Share, tree.Rule, tree.Deleted!))]
         );
     }
@@ -192,7 +197,11 @@ internal sealed class ClusterReader(string stateDirectory, Func<CancellationToke
 /// <param name="Node">Name of its node.</param>
 /// <param name="Store">The store.</param>
 /// <param name="IsOnline">Whether the node reports.</param>
-internal sealed record HeldStore(string Node, StoreReport Store, bool IsOnline);
+internal sealed record HeldStore(string Node, StoreReport Store, bool IsOnline)
+{
+    /// <summary>Bytes of its copies that are moving to other stores, or being dropped.</summary>
+    public long Leaving { get; init; }
+}
 
 /// <summary>A tree of which many files were deleted.</summary>
 /// <param name="Node">Name of its node.</param>

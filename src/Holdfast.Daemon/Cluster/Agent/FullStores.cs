@@ -22,9 +22,11 @@ internal static class FullStores
             if (Fill(store) is not { } fill || fill <= (known.Contains(path) ? store.Store.TargetFull : store.Store.MaxFull)) continue;
             var effect = !hasRoom ? "no other store for copies has room, so its copies are still updated, but new shares are copied only from ephemeral nodes"
                 : string.Create(CultureInfo.InvariantCulture, $"new copies go to other stores, and its largest ones move there until it is {store.Store.TargetFull:0.#} % full");
-            yield return new Finding(Code, hasRoom ? Severity.Warning : Severity.Error, path,
+            // Nobody has to act while the copies that leave are enough.
+            var isRelieved = hasRoom && fill - (100.0 * store.Leaving / store.Store.Total) <= store.Store.MaxFull;
+            yield return new Finding(Code, isRelieved ? Severity.Info : hasRoom ? Severity.Warning : Severity.Error, path,
                 string.Create(CultureInfo.InvariantCulture, $"{store.Store.Name} of {store.Node} is {fill:0.#} % full, and may be {store.Store.MaxFull:0.#} % (max-full): {effect}"),
-                "free space there, or add a store for copies");
+                isRelieved ? null : "free space there, or add a store for copies");
         }
     }
 

@@ -146,6 +146,24 @@ public sealed class ClusterReaderTests : IAsyncDisposable
         }
     }
 
+    [Theory]
+    [InlineData(250_000, Severity.Info)]
+    [InlineData(150_000, Severity.Warning)]
+    public async Task A_full_store_needs_nobody_while_enough_of_its_copies_move_away(long free, Severity severity)
+    {
+        var origin = new FakeNode("origin", NodeRole.Source);
+        await JoinAsync(_other);
+        await JoinAsync(origin);
+        origin.Share(files: 100);
+        var store = new StoreReport { Name = "copies", Place = "disk", Total = 1_000_000, Free = 500_000, MaxFull = 70, TargetFull = 60 };
+        _other.With(store).Copy(origin);
+        foreach (var node in new[] { origin, _other, _hub.WithStore() }) await node.ReportAsync(_registry, _time, Cancellation);
+
+        await _other.With(store with { Free = free }).ReportAsync(_registry, _time, Cancellation);
+
+        Assert.Equal(severity, Assert.Single(await CheckAsync(), finding => finding.Code == "store-full").Severity);
+    }
+
     [Fact]
     public async Task A_mass_deletion_is_reported_while_a_copy_has_the_files()
     {
