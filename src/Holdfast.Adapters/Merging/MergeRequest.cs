@@ -8,7 +8,7 @@ namespace Holdfast.Adapters.Merging;
 /// <summary>What the process that merges databases is asked: one line of JSON, then one line for each file, then an empty line.</summary>
 public sealed record MergeRequest
 {
-    private const int Version = 4;
+    private const int Version = 5;
 
     /// <summary>The directory with the databases.</summary>
     public required string From { get; init; }
@@ -74,6 +74,7 @@ public sealed record MergeRequest
                 json.WriteNumber("modified", fetched.Modified);
                 json.WriteBoolean("earlier", fetched.IsEarlier);
                 json.WriteBase64String("changed", fetched.Changed.Span);
+                json.WriteNumber("size", fetched.Size);
             }
             json.WriteBoolean("plan", IsPlan);
             json.WriteEndObject();
@@ -109,7 +110,7 @@ public sealed record MergeRequest
                     TreePath.FromBytes(fetched.GetBytesFromBase64()),
                     root.GetProperty("modified").GetInt64(),
                     root.GetProperty("earlier").GetBoolean())
-                { Changed = root.GetProperty("changed").GetBytesFromBase64() }
+                { Changed = root.GetProperty("changed").GetBytesFromBase64(), Size = root.GetProperty("size").GetInt64() }
                 : null,
             IsPlan = root.GetProperty("plan").GetBoolean(),
         };
@@ -119,11 +120,14 @@ public sealed record MergeRequest
 /// <summary>A database that is not a file of a local store.</summary>
 /// <param name="Path">The path that its copy has, or would have, in a store.</param>
 /// <param name="Modified">When it was last modified, in nanoseconds since 1970.</param>
-/// <param name="IsEarlier">Whether it is an earlier version.</param>
+/// <param name="IsEarlier">Whether it is an earlier version. That is read from a <see cref="ServedFile"/>.</param>
 public sealed record FetchedFile(TreePath Path, long Modified, bool IsEarlier)
 {
     /// <summary>A bit for each block that may differ from the version that the same process has read before.</summary>
     public ReadOnlyMemory<byte> Changed { get; init; }
+
+    /// <summary>The bytes of an earlier version.</summary>
+    public long Size { get; init; }
 }
 
 /// <summary>A file that may be a database.</summary>

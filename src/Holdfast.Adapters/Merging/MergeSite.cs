@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Net.Sockets;
 using System.Text;
 using Holdfast.Adapters.Captures;
 using Holdfast.Adapters.Files;
@@ -17,6 +18,7 @@ public sealed class MergeSite : IDisposable
     private static readonly string[] Endings = [".db", ".db3", ".sqlite", ".sqlite3"];
     private readonly List<IDisposable> _held = [];
     private TreeRoot _from = null!;
+    private NetworkStream? _served;
     private int _to;
     private int _notes;
     private readonly bool _isConfined;
@@ -63,6 +65,7 @@ public sealed class MergeSite : IDisposable
             site._from = site.Keep(TreeRoot.Open(Calls, Encoding.UTF8.GetBytes(request.From), request.Mounts));
             site._to = site.Keep(TreeRoot.Open(Calls, Encoding.UTF8.GetBytes(request.To), MountRule.Skip)).Number;
             site._notes = site.Keep(TreeRoot.Open(Calls, Encoding.UTF8.GetBytes(request.Notes), MountRule.Skip)).Number;
+            if (request.Fetched is { IsEarlier: true }) site._served = site.Keep(ServedFile.Connect(site._from.Number));
             if (!isConfined && Calls.GetEuid() == 0) site.BecomeOwner();
             return site;
         }
@@ -82,6 +85,10 @@ public sealed class MergeSite : IDisposable
     /// <summary>Holds a database, to be read: the one that has the name now. Copies of other nodes' databases are replaced each time these change.</summary>
     /// <exception cref="CaptureException">It cannot or must not be read.</exception>
     public CaptureSite Hold(MergeFile file) => CaptureSite.OpenAsThisUser(_from, file.Path, FindInode(file), _notes, _isConfined);
+
+    /// <summary>Reads from the <see cref="ServedFile"/> in the directory with the databases.</summary>
+    /// <exception cref="IOException">It cannot be read.</exception>
+    public int ReadServed(Span<byte> buffer, long offset) => ServedFile.Read(_served!, buffer, offset);
 
     /// <inheritdoc/>
     public void Dispose()

@@ -41,6 +41,16 @@ public sealed record MergeSource(TreePath Path, string Uri, string Stamp)
     /// Whether its path is a name in the directory of the merged databases, so that it may have to become one.
     /// </summary>
     public bool IsBesideMerged { get; init; }
+
+    /// <summary>
+    /// A database that does not change, and whose bytes come from a function. It replaces the one before, and needs
+    /// <see cref="MergePlaces.Hold"/>.
+    /// </summary>
+    public static MergeSource Compose(TreePath path, long size, Func<Span<byte>, long, int> read)
+    {
+        ComposedFile.Define(size, read);
+        return new MergeSource(path, $"file:{ComposedFile.Placeholder}?immutable=1", "") { IsUnused = () => true };
+    }
 }
 
 /// <summary>Where merged databases and notes are.</summary>

@@ -79,7 +79,7 @@ public static class MergeProgram
             Tables = request.Tables,
         };
         var places = MergePlaces.Hold(site.To, site.Notes) with { Source = request.Source, Store = request.Store };
-        files.RemoveAll(file => !site.IsDatabase(file));
+        if (request.Fetched is not { IsEarlier: true }) files.RemoveAll(file => !site.IsDatabase(file));
 #pragma warning disable RS0030 // merged databases get identities that were never used before
         using var merger = new DatabaseMerger(rule, places, request.IsPlan, () => Guid.NewGuid().ToString("D"), () => Say(output, CaptureAnswer.Beat));
 #pragma warning restore RS0030
@@ -109,7 +109,7 @@ public static class MergeProgram
         foreach (var file in files)
         {
             Say(output, CaptureAnswer.Beat);
-            Read(site, file, time, source =>
+            Read(request, site, file, time, source =>
             {
                 newness[file] = merger.Learn(Named(request, source));
                 return new MergeResult();
@@ -120,12 +120,12 @@ public static class MergeProgram
         {
             Say(output, CaptureAnswer.Beat);
             var (path, modified) = (request.Fetched?.Path ?? file.Path, 0L);
-            var result = Read(site, file, time, source =>
+            var result = Read(request, site, file, time, source =>
             {
                 modified = Named(request, source).Modified;
                 return merger.Merge(Named(request, source));
             });
-            var isForeign = result.Problem is not null && site.IsForeign(file);
+            var isForeign = result.Problem is not null && request.Fetched is null && site.IsForeign(file);
             Say(output, (ReportOf(result) with { Database = path, Modified = modified, IsForeign = isForeign }).Write());
             foreach (var row in result.Rejected.OrderBy(row => row.IsByRule).Take(MaxRejected - listed))
             {
@@ -174,12 +174,18 @@ public static class MergeProgram
         Problem = merged.Problem,
     };
 
-    private static MergeResult Read(MergeSite site, MergeFile file, TimeProvider time, Func<MergeSource, MergeResult> work)
+    private static MergeResult Read(
+        MergeRequest request, MergeSite site, MergeFile file, TimeProvider time, Func<MergeSource, MergeResult> work)
     {
         for (var tries = 1; ; tries++)
         {
-            // After an application came to it in the middle, it is read with locks.
-            try { return ReadOnce(site, file, isInUse: tries > 1, time, work); }
+            try
+            {
+                // After an application came to it in the middle, it is read with locks.
+                return request.Fetched is { IsEarlier: true } version
+                    ? work(MergeSource.Compose(file.Path, version.Size, site.ReadServed))
+                    : ReadOnce(site, file, isInUse: tries > 1, time, work);
+            }
             catch (MergeException failure) when (tries < MaxTries && failure.IsInUseNow) { }
             catch (CaptureException failure) when (tries < MaxTries && failure.Fault == CaptureFault.Busy) { }
             catch (CaptureException failure) { return new MergeResult { Problem = failure.Message, Waiting = null }; }

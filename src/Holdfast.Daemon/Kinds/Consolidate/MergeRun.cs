@@ -275,7 +275,7 @@ internal sealed class MergeRun(
             try
             {
                 await using var content = await tree.OpenReadAsync(file, cancellation);
-                using var scratch = MakeScratch();
+                await using var scratch = MakeScratch();
                 var fetched = new FetchedFile(path, content.Entry.Mtime, IsEarlier: false);
                 var report = await scratch.FillAsync(content, cancellation)
                     ? await MergeAsync(scratch, fetched, null, cancellation)
@@ -337,7 +337,7 @@ internal sealed class MergeRun(
         }
     }
 
-    /// <summary>Merges the unread versions of a file, the newest first, from one temporary copy.</summary>
+    /// <summary>Merges the unread versions of a file, the newest first, in one process.</summary>
     private async Task MergeChainAsync(
         StoreConfig copy,
         TreePath path,
@@ -347,10 +347,11 @@ internal sealed class MergeRun(
     {
         if (chain.Count == 0)
             return;
-        using var scratch = MakeScratch();
+        await using var scratch = MakeScratch();
         var (failures, file) = (0, default(FetchedFile));
         if (await AdvanceAsync(null) is not { } first)
             return;
+        await using var served = ServedFile.Listen(scratch.Directory, scratch.Read);
         var last = await MergeAsync(scratch, first, AdvanceAsync, cancellation);
         // The process has not asked for another version, so it could not open this one.
         if (file is not null)
@@ -378,7 +379,7 @@ internal sealed class MergeRun(
                     if (file is null)
                         await scratch.TryFollowAsync(kept, one.Version.Place, cancellation);
                     else if (await scratch.BecomeAsync(kept, one.Version.Place, cancellation))
-                        return file with { Changed = scratch.TakeChanged() };
+                        return file with { Changed = scratch.TakeChanged(), Size = scratch.Size };
                     else
                         Enter(NoDatabase(file));
                 }

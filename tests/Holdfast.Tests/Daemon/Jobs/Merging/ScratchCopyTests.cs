@@ -41,7 +41,7 @@ public sealed class ScratchCopyTests : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        _scratch.Dispose();
+        await _scratch.DisposeAsync();
         await _store.DisposeAsync();
         _directory.Dispose();
         _lab.Dispose();
@@ -62,7 +62,9 @@ public sealed class ScratchCopyTests : IAsyncDisposable
         var steps = await MergeVersionsAsync(isReduced);
 
         Assert.Equal(Games, steps[0].Result.Duplicates);
-        Assert.All(steps[1..], step => Assert.InRange(step.Blocks, 1, steps[0].Blocks / 10));
+        Assert.All(steps[1..], step => Assert.InRange(step.Blocks, 1, _scratch.Size / MergeSource.BlockSize / 10));
+        var written = await File.ReadAllBytesAsync(Scratch, Cancellation);
+        Assert.InRange(written.Count(value => value != 0), 0, _scratch.Size / 10);
         Assert.All(steps[1..], step => Assert.InRange(step.Result.Duplicates, 0, Games / 10));
     }
 
@@ -135,15 +137,35 @@ public sealed class ScratchCopyTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task A_version_that_is_stored_as_changes_can_follow_any_other()
+    {
+        await BeginAsync(1024, "");
+        for (var i = 0; i < 4; i++)
+            await PlayAsync(Add(Invariant($"more{i}"), 2));
+        await ReduceAsync();
+
+        foreach (var (place, content) in ((int[])[3, 1, 0, 2, 3, 2]).Select(at => _versions[at]))
+        {
+            Assert.True(await _scratch.BecomeAsync(_store, place, Cancellation));
+            var found = new byte[content.Length];
+            Assert.Equal(content.Length - 1, _scratch.Read(found, 1));
+            Assert.True(content.AsSpan(1).SequenceEqual(found.AsSpan(..^1)), $"{place} has another content");
+        }
+    }
+
+    [Fact]
     public async Task No_copy_is_made_that_would_fill_the_disk()
     {
         await BeginAsync(4096, "");
         await PlayAsync(Add("more", 1));
+        await PlayAsync(Add("most", 1));
+        await ReduceAsync();
         _free = _versions[0].Content.Length;
 
         await Assert.ThrowsAsync<IOException>(() => _scratch.BecomeAsync(_store, _versions[0].Place, Cancellation));
 
-        Assert.Equal(0, new FileInfo(Scratch).Length);
+        Assert.False(File.Exists(Scratch));
+        Assert.True(await _scratch.BecomeAsync(_store, _versions[1].Place, Cancellation));
     }
 
     private static string Add(string name, int count) =>
@@ -210,11 +232,17 @@ public sealed class ScratchCopyTests : IAsyncDisposable
         foreach (var (place, content) in Enumerable.Reverse(_versions))
         {
             Assert.True(await _scratch.BecomeAsync(_store, place, Cancellation));
-            var found = await File.ReadAllBytesAsync(Scratch, Cancellation);
+            var found = new byte[_scratch.Size];
+            _scratch.Read(found, 0);
+            await File.WriteAllBytesAsync(_lab.Notes("version"), found, Cancellation);
             Assert.True(content.AsSpan().SequenceEqual(found), $"{place} has another content");
             var changed = _scratch.TakeChanged();
             var result = merger.Merge(
-                new MergeSource(Database, $"file:{Scratch}?mode=ro", "") { IsEarlier = true, Changed = changed }
+                new MergeSource(Database, $"file:{_lab.Notes("version")}?mode=ro", "")
+                {
+                    IsEarlier = true,
+                    Changed = changed,
+                }
             );
             Assert.Null(result.Problem);
             steps.Add((changed.Sum(bits => BitOperations.PopCount(bits)), result));
