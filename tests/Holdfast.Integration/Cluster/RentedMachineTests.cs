@@ -57,6 +57,7 @@ public sealed class RentedMachineTests : IDisposable
         next.Write("made/kept", "its own");
         var token = await hub.RunAsync("cluster", "token", "--replaces", "maker");
         var joined = await next.RunAsync(token.Output, ["cluster", "join", "--fetch"]);
+        Assert.Matches("(?s)Fetching .*Fetched ", joined.Output);
         Assert.True(
             joined.Code == 1 && joined.Error.Contains("which stay: kept", StringComparison.Ordinal),
             joined.Output + joined.Error

@@ -104,10 +104,18 @@ internal static class ClusterReplacement
                 );
                 continue;
             }
+            await call.Sink.OutputAsync($"Fetching {share} into {store.Path ?? store.Name}.", cancellation);
             string? problem;
+            ProgressReporter? reporter = null;
             try
             {
-                var (run, kept) = await fetcher.FetchAsync(tree, store, cancellation);
+                var (run, kept) = await fetcher.FetchAsync(
+                    tree,
+                    store,
+                    (record, progress) =>
+                        reporter = new ProgressReporter(call.Sink, call.Services.Time, record, progress),
+                    cancellation
+                );
                 await call.Sink.OutputAsync(
                     $"Fetched {share} into {store.Path ?? store.Name}: {HumanFormat.Bytes(run.Tally.BytesDone)}.",
                     cancellation
@@ -123,6 +131,10 @@ internal static class ClusterReplacement
             catch (StoreException e)
             {
                 problem = $"{e.Message}; run the command again to continue";
+            }
+            finally
+            {
+                reporter?.Dispose();
             }
             if (problem is null)
                 continue;

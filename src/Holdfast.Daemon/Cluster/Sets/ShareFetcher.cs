@@ -48,6 +48,7 @@ internal sealed class ShareFetcher(
     public async Task<(RunRecord Run, IReadOnlyList<TreePath> Kept)> FetchAsync(
         InheritedTree tree,
         StoreConfig place,
+        Action<RunRecord, RunProgress> begun,
         CancellationToken cancellation
     )
     {
@@ -59,30 +60,29 @@ internal sealed class ShareFetcher(
         try
         {
             await using var scratch = SqliteStateDb.Open(Path.Combine(above, Name));
-            var run = await new SyncEngine(scratch, time).RunAsync(
-                new RunRequest
+            var request = new RunRequest
+            {
+                Run = new RunRecord
                 {
-                    Run = new RunRecord
-                    {
-                        Id = newRun(),
-                        Job = Name,
-                        Kind = "copy",
-                        Source = source.Facts.Name,
-                        Destination = place.Name,
-                        Started = time.GetUtcNow(),
-                        WasFull = true,
-                    },
-                    Source = source,
-                    Destination = store,
-                    Before = await StoresBefore.ReadAsync(scratch.Stores, cancellation),
-                    Planner = new MirrorPlanner(
-                        new MirrorRules { IsCopy = true, Conflict = ConflictRule.Keep },
-                        Fidelity.Common(source.Facts.Fidelity, store.Facts.Fidelity)
-                    ),
-                    Guards = new GuardRules { AllowsEmptySource = true, MinFreePercent = place.MinFree },
+                    Id = newRun(),
+                    Job = Name,
+                    Kind = "copy",
+                    Source = source.Facts.Name,
+                    Destination = place.Name,
+                    Started = time.GetUtcNow(),
+                    WasFull = true,
                 },
-                cancellation
-            );
+                Source = source,
+                Destination = store,
+                Before = await StoresBefore.ReadAsync(scratch.Stores, cancellation),
+                Planner = new MirrorPlanner(
+                    new MirrorRules { IsCopy = true, Conflict = ConflictRule.Keep },
+                    Fidelity.Common(source.Facts.Fidelity, store.Facts.Fidelity)
+                ),
+                Guards = new GuardRules { AllowsEmptySource = true, MinFreePercent = place.MinFree },
+            };
+            begun(request.Run, request.Progress);
+            var run = await new SyncEngine(scratch, time).RunAsync(request, cancellation);
             cancellation.ThrowIfCancellationRequested();
             var findings = await scratch.Findings.OpenAsync(Name, int.MaxValue, cancellation);
             return (
