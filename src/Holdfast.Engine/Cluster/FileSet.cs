@@ -220,7 +220,7 @@ public sealed record SetDelivery
             Set = set with { Names = needsNames ? set.Names : [], Oldest = [] },
             Replaced = [],
             // A copy of the share serves a set like a store that has received it, also to nodes of earlier versions.
-            From = set.IsCombined ? From : [.. From.Union(Places.Select(place => place.Node), StringComparer.Ordinal)],
+            From = set.IsCombined ? From : [.. From.Union(Places.Where(place => place.Part is null).Select(place => place.Node), StringComparer.Ordinal)],
         };
     }
 }
@@ -251,7 +251,12 @@ public sealed record KnownSet(ClusterNode Node, SetReport Report, TimeSpan Silen
 /// <param name="Node">Id of that node.</param>
 /// <param name="Origin">Id of the node whose share it is, or is a copy of. For a received set, that of the serving node.</param>
 /// <param name="Set">Id of a received set, or the selection of the job.</param>
-public sealed record SetPlace(string Node, string Origin, string Set);
+public sealed record SetPlace(string Node, string Origin, string Set)
+{
+    /// <summary>For the copy of a part of the share, the name of that part; otherwise null.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public string? Part { get; init; }
+}
 
 /// <summary>What a node last reported of a store that receives sets.</summary>
 /// <param name="Node">The node.</param>

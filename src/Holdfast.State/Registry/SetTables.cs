@@ -55,7 +55,7 @@ internal static class SetTables
         var copied = await FindAsync(
             """
             SELECT c.node, t.share, t.node AS has FROM trees t JOIN copies c ON c.tree = t.id
-            WHERE c.held = 1 AND c.dropping IS NULL AND t.share IN (SELECT share FROM receivers)
+            WHERE c.held = 1 AND c.dropping IS NULL AND EXISTS (SELECT 1 FROM receivers r WHERE t.share = r.share OR t.share LIKE r.share || '.%')
             """);
         return [.. deliveries.Select(Locate)];
 
@@ -64,7 +64,13 @@ internal static class SetTables
             if (delivery.Set is not { } set) return delivery;
             var (share, selection) = (delivery.Share, delivery.Selection);
             var origins = set.Names.Select(file => file.Origin).Append(set.IsCombined ? null : delivery.Origin).ToHashSet(StringComparer.Ordinal);
-            var copies = copied[share].Where(one => origins.Contains(one.Has)).Select(one => new SetPlace(one.Node, one.Has, selection));
+            IEnumerable<SetPlace> PlacesOf(string tree) => copied[tree].Where(one => origins.Contains(one.Has))
+                .Select(one => new SetPlace(one.Node, one.Has, selection) { Part = tree == share ? null : tree });
+            // The parts of a share serve only together.
+            var parts = copied.Select(tree => tree.Key).Where(tree => SharePart.ShareOf(tree) == share).Order(StringComparer.Ordinal).SelectMany(PlacesOf)
+                .GroupBy(place => (place.Origin, SharePart.Parse(place.Part!)!.Value.Part.Count))
+                .Where(same => same.DistinctBy(place => place.Part).Count() == same.Key.Count);
+            var copies = PlacesOf(share).Concat(parts.SelectMany(same => same));
             return delivery with
             {
                 From = [.. received[share].Where(one => one.Has == set.Id).Select(one => one.Node)],

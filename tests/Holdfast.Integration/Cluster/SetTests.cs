@@ -50,6 +50,44 @@ public sealed class SetTests : IDisposable
         Assert.All(trainers[..2], trainer => Assert.Equal(2, Directory.GetFiles(trainer.At("sets", "current")).Length));
     }
 
+    [Theory]
+    [InlineData("")]
+    [InlineData(", combine: files")]
+    [Trait("lane", "long")]
+    public async Task A_set_whose_node_is_gone_comes_from_the_copies_of_its_parts(string options)
+    {
+        var hub = _scene.Make("hub", $$"""
+            cluster: { listen: "127.0.0.1:{{ClusterFixture.FreePort()}}" }
+            stores:
+              copies: { kind: local, path: "{data}/copies", max-full: 99%, target-full: 98%, min-free: 1% }
+            jobs:
+              keep: { kind: replicate, shares: training, to: copies, copies: 1 }
+              sets: { kind: distribute, from: training, to: role:trainer, quiet: 2s, every: 2s{{options}} }
+            """);
+        var maker = _scene.Make("maker", """
+            stores:
+              training: { kind: local, path: "{data}/training", share: training, parts: 3 }
+            """);
+        Directory.CreateDirectory(hub.At("copies"));
+        Write(maker, "first");
+        maker.Write("training/below/8", "first");
+        Assert.Equal(0, (await hub.RunAsync("cluster", "init", "--name", "hub")).Code);
+        await hub.StartAsync();
+        await ClusterFixture.JoinAsync(hub, maker, "ephemeral");
+        await hub.UntilAsync(
+            row => row.Trees.Count(tree => tree.State == "safe") == 3
+                && row.Jobs.Any(job => job.Summary?.Contains("no store accepts", StringComparison.Ordinal) == true),
+            "copies of all parts, and a set");
+        await maker.Daemon!.KillAsync();
+
+        var trainer = Node("one", "trainer");
+        await ClusterFixture.JoinAsync(hub, trainer, "ephemeral");
+
+        await Eventually.PollAsync(
+            () => Task.FromResult(File.Exists(trainer.At("sets", "current", "below", "8"))), isThere => isThere, _ => "the set has not arrived", ClusterFixture.Patience);
+        Assert.Equal(Enumerable.Repeat("first", 8), Directory.GetFiles(trainer.At("sets", "current")).Select(File.ReadAllText));
+    }
+
     private ClusterMachine Node(string name, string label)
     {
         var machine = _scene.Make(name, $$"""

@@ -26,7 +26,9 @@ internal sealed class SetFinder(string self, OpenPeerTree open, Random random)
         SetRoute[] routes = [.. delivery.From.Select(node => Whole(delivery, node)), Origin(delivery)];
         lock (random)
             random.Shuffle(routes);
-        var direct = routes.OrderByDescending(route => (route.Node ?? delivery.Origin) == delivery.Sender);
+        var direct = routes
+            .OrderByDescending(route => (route.Node ?? delivery.Origin) == delivery.Sender)
+            .Concat(FromParts(delivery));
         var isTried = delivery.Relay == self || routes.Any(route => route.Node == delivery.Relay);
         return delivery.Relay is { } relay && !isTried ? direct.Append(Whole(delivery, relay)) : direct;
     }
@@ -36,13 +38,14 @@ internal sealed class SetFinder(string self, OpenPeerTree open, Random random)
     public async ValueTask<IStore> RelayAsync(SetDelivery delivery, CancellationToken cancellation)
     {
         var copies = delivery
-            .Places.Where(place => place.Node == self && !delivery.Set!.IsCombined)
+            .Places.Where(place => place.Node == self && place.Part is null && !delivery.Set!.IsCombined)
             .Select(place => RouteTo(delivery, place));
         StoreException? failure = null;
         foreach (
             var route in copies
                 .Concat(delivery.From.Where(node => node != self).Select(node => Whole(delivery, node)))
                 .Append(Origin(delivery))
+                .Concat(FromParts(delivery))
         )
         {
             IStore? tree = null;
@@ -76,11 +79,52 @@ internal sealed class SetFinder(string self, OpenPeerTree open, Random random)
             (basis, cancellation) =>
                 open(
                     place.Node,
-                    new TreeId(place.Origin, new SetName(delivery.Share, place.Set).ToString()),
+                    new TreeId(place.Origin, new SetName(place.Part ?? delivery.Share, place.Set).ToString()),
                     basis,
                     cancellation
                 )
         );
+
+    // A combined set takes files from each part by itself.
+    private IEnumerable<SetRoute> FromParts(SetDelivery delivery) =>
+        delivery
+            .Places.Where(place => place.Part is not null && !delivery.Set!.IsCombined)
+            .GroupBy(place => SharePart.Parse(place.Part!)?.Part.Count)
+            .Select(places => new SetRoute(null, (basis, token) => JoinAsync(delivery, places, basis, token)));
+
+    private async ValueTask<IStore> JoinAsync(
+        SetDelivery delivery,
+        IEnumerable<SetPlace> places,
+        IStore? basis,
+        CancellationToken cancellation
+    )
+    {
+        var parts = new List<IStore>();
+        try
+        {
+            foreach (var part in places.GroupBy(place => place.Part).OrderBy(part => part.Key, StringComparer.Ordinal))
+                parts.Add(await OpenAnyAsync([.. part.OrderBy(place => place.Node != self)]));
+            return new JoinedParts(new SetName(delivery.Share, delivery.Set!.Id).ToString(), parts);
+        }
+        catch
+        {
+            foreach (var part in parts)
+                await part.DisposeAsync();
+            throw;
+        }
+
+        async ValueTask<IStore> OpenAnyAsync(SetPlace[] holders)
+        {
+            try
+            {
+                return await RouteTo(delivery, holders[0]).Open(basis, cancellation);
+            }
+            catch (StoreException) when (holders.Length > 1)
+            {
+                return await OpenAnyAsync(holders[1..]);
+            }
+        }
+    }
 
     private async ValueTask<IStore> CombineAsync(SetDelivery delivery, IStore? basis, CancellationToken cancellation)
     {

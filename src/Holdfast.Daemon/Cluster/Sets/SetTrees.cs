@@ -60,13 +60,15 @@ internal sealed class SetTrees(
         if (SetName.Parse(tree.Share) is not { } name)
             return trees.Find(tree);
         // Other data of this node is not for everybody.
-        var jobs = deliveries().Where(delivery => delivery.Share == name.Share);
+        var whole = SharePart.ShareOf(name.Share);
+        var jobs = deliveries().Where(delivery => delivery.Share == (whole ?? name.Share));
         if (jobs.MaxBy(job => job.Set?.Id == name.Set || job.Selection == name.Set) is not { } delivery)
             return null;
         if (receivers.FirstOrDefault(receiver => receiver.CanServe(name.Share, name.Set)) is { } receiver)
             return new StaticTree(receiver.OpenSetAsync);
         var own = tree.Node == node ? trees.Shares.FirstOrDefault(share => share.Name == name.Share) : null;
-        if (delivery.Relay == node && delivery.Set is { } set && set.Id == name.Set && (own is null || set.IsCombined))
+        var mayRelay = whole is null && delivery.Relay == node;
+        if (mayRelay && delivery.Set is { } set && set.Id == name.Set && (own is null || set.IsCombined))
             return new StaticTree(cancellation => finder.RelayAsync(delivery, cancellation));
         var open = own is not null ? own.OpenWholeAsync : trees.FindLastState(tree with { Share = name.Share });
         return open is null ? null : new StaticTree(cancellation => SelectAsync(open, delivery, cancellation));
