@@ -27,7 +27,7 @@ internal static class BlockHashes
     public const long UpTo = 256L << 30;
 
     /// <summary>Hashes a block; the last of a file is shorter.</summary>
-    public static void OfBlock(ReadOnlySpan<byte> block, Span<byte> hash) => XxHash128.Hash(block, hash);
+    public static UInt128 OfBlock(ReadOnlySpan<byte> block) => XxHash128.HashToUInt128(block);
 
     /// <summary>Hashes each piece of a block; those behind its end become 0.</summary>
     public static void OfPieces(ReadOnlySpan<byte> block, Span<ulong> pieces)

@@ -1,9 +1,7 @@
 using System.Buffers;
+using System.Buffers.Binary;
 using System.IO.Pipelines;
 using System.Runtime.InteropServices;
-using Holdfast.Adapters.Chains;
-using Holdfast.Engine.Abstractions;
-using Holdfast.Engine.Model;
 
 namespace Holdfast.Adapters.Peers;
 
@@ -11,69 +9,60 @@ namespace Holdfast.Adapters.Peers;
 /// Sends of a file what differs from an earlier copy on the other node. It is read once, from start to end: the other node sends the hashes of its blocks
 /// meanwhile, and is asked in rounds which pieces of the blocks that differ it lacks.
 /// </summary>
-internal sealed class DifferenceSender(IContentReader reader, Stream basis, PipeWriter output)
+internal sealed class DifferenceSender(BlockScan scan, Stream basis, PipeWriter output)
 {
     // Blocks that differ are held until the answer comes: the round trip is paid once for so many.
     private const int MaxHeld = 16;
     private const int MaxBlocks = 64;
     private readonly Queue<byte[]> _hashes = new();
-    private readonly List<(byte[] Block, int Length)> _held = [];
-    private readonly BlockReader _content = new(reader);
+    private readonly List<ScannedBlock> _held = [];
+
+    // The blocks that this sender has read, and not released.
+    private readonly HashSet<ScannedBlock> _own = [];
     private bool _basisEnded;
     private int _blocks;
 
     /// <summary>Sends the content and its end.</summary>
     public async Task SendAsync(CancellationToken cancellation)
     {
-        using var whole = new ContentHasher(HashKind.Sha256);
-        var block = ArrayPool<byte>.Shared.Rent(BlockHashes.Block);
         try
         {
-            while (await FillAsync(block, cancellation) is (> 0, _) filled)
+            for (var number = 0; await scan.ReadAsync(number, cancellation) is ({ } block, var isNew); number++)
             {
-                if (filled.IsHole) whole.AppendHole(filled.Length);
-                else whole.Append(block.AsSpan(0, filled.Length));
+                if (isNew) _own.Add(block);
                 if (await NextHashAsync(cancellation) is not { } theirs)
                 {
                     await EndRoundAsync(cancellation);
-                    await SendPlainAsync(block, filled, cancellation);
+                    Head(block.IsHole ? FrameKind.Hole : FrameKind.Data, block.Length);
+                    await SendPiecesAsync([(block, block.IsHole ? 0 : block.All)], cancellation);
                     continue;
                 }
-                if (Compare(block, filled, theirs)) block = ArrayPool<byte>.Shared.Rent(BlockHashes.Block);
+                Compare(block, theirs);
                 if (++_blocks == MaxBlocks || _held.Count == MaxHeld) await EndRoundAsync(cancellation);
             }
             await EndRoundAsync(cancellation);
-            PeerFormat.Frame(output, FrameKind.End, PeerFormat.Of(await reader.StatAsync(cancellation)));
-            output.Write(whole.Finish().Value.Span);
+            PeerFormat.Frame(output, FrameKind.End, PeerFormat.Of(scan.End!.Value.Entry));
+            output.Write(scan.End.Value.Hash.Value.Span);
         }
         finally
         {
-            ArrayPool<byte>.Shared.Return(block);
-            foreach (var (held, _) in _held) ArrayPool<byte>.Shared.Return(held);
+            foreach (var block in _own) scan.Release(block, block.All);
         }
     }
 
-    // Says how a block compares; true when it is held until the other node has answered.
-    private bool Compare(byte[] block, (int Length, bool IsHole) filled, byte[] theirs)
+    // Says how a block compares. One that differs is held until the other node has answered.
+    private void Compare(ScannedBlock block, byte[] theirs)
     {
-        if (filled.IsHole)
+        if (block.IsHole || block.Hash == BinaryPrimitives.ReadUInt128BigEndian(theirs))
         {
-            Head(FrameKind.SameHole, filled.Length);
-            return false;
+            Head(block.IsHole ? FrameKind.SameHole : FrameKind.Same, block.Length);
+            if (_own.Remove(block)) scan.Release(block, 0);
+            return;
         }
-        Span<byte> hash = stackalloc byte[BlockHashes.Length];
-        BlockHashes.OfBlock(block.AsSpan(0, filled.Length), hash);
-        if (hash.SequenceEqual(theirs))
-        {
-            Head(FrameKind.Same, filled.Length);
-            return false;
-        }
-        Span<ulong> pieces = stackalloc ulong[BlockHashes.Pieces];
-        BlockHashes.OfPieces(block.AsSpan(0, filled.Length), pieces);
-        Head(FrameKind.Differs, filled.Length);
-        output.Write(MemoryMarshal.AsBytes(pieces));
-        _held.Add((block, filled.Length));
-        return true;
+        var pieces = scan.HashPieces(block);
+        Head(FrameKind.Differs, block.Length);
+        output.Write(MemoryMarshal.AsBytes(pieces.AsSpan()));
+        _held.Add(block);
     }
 
     private async Task EndRoundAsync(CancellationToken cancellation)
@@ -82,26 +71,23 @@ internal sealed class DifferenceSender(IContentReader reader, Stream basis, Pipe
         _blocks = 0;
         Head(FrameKind.Round, _held.Count);
         await TreeServer.FlushAsync(output, cancellation);
-        var wanted = new ulong[_held.Count];
-        for (var i = 0; i < wanted.Length; i++) wanted[i] = await AnswerAsync(cancellation);
-        for (var i = 0; i < wanted.Length; i++)
-        {
-            var (block, length) = _held[i];
-            for (var piece = 0; piece < BlockHashes.CountOf(length); piece++)
-            {
-                if ((wanted[i] & (1UL << piece)) != 0) output.Write(block.AsSpan(piece * BlockHashes.Piece, BlockHashes.LengthOf(piece, length)));
-            }
-            await TreeServer.FlushAsync(output, cancellation);
-        }
-        foreach (var (block, _) in _held) ArrayPool<byte>.Shared.Return(block);
+        var wanted = new List<(ScannedBlock, ulong)>();
+        foreach (var block in _held) wanted.Add((block, await AnswerAsync(cancellation)));
         _held.Clear();
+        await SendPiecesAsync(wanted, cancellation);
     }
 
-    private async Task SendPlainAsync(byte[] block, (int Length, bool IsHole) filled, CancellationToken cancellation)
+    // The other node takes an error only after the bytes that were announced.
+    private async Task SendPiecesAsync(List<(ScannedBlock, ulong)> wanted, CancellationToken cancellation)
     {
-        Head(filled.IsHole ? FrameKind.Hole : FrameKind.Data, filled.Length);
-        if (!filled.IsHole) output.Write(block.AsSpan(0, filled.Length));
-        await TreeServer.FlushAsync(output, cancellation);
+        var hasAll = true;
+        foreach (var (block, pieces) in wanted)
+        {
+            hasAll &= scan.TryWrite(block, pieces, output);
+            if (_own.Remove(block)) scan.Release(block, pieces);
+            await TreeServer.FlushAsync(output, cancellation);
+        }
+        if (!hasAll) throw scan.Fail();
     }
 
     private void Head(FrameKind kind, long number)
@@ -109,10 +95,6 @@ internal sealed class DifferenceSender(IContentReader reader, Stream basis, Pipe
         PeerFormat.Head(output.GetSpan(PeerFormat.FrameHead), kind, number);
         output.Advance(PeerFormat.FrameHead);
     }
-
-    // The next block of the file: a hole when all of it is one, else with zeros where holes are.
-    private async ValueTask<(int Length, bool IsHole)> FillAsync(byte[] block, CancellationToken cancellation) =>
-        (await _content.FillAsync(block.AsMemory(0, BlockHashes.Block), cancellation), !_content.HadData);
 
     private async ValueTask<byte[]?> NextHashAsync(CancellationToken cancellation)
     {

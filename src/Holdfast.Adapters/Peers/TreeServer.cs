@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Buffers.Binary;
 using System.IO.Compression;
 using System.IO.Pipelines;
+using Holdfast.Adapters.Captures;
 using Holdfast.Adapters.Files;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
@@ -102,36 +103,53 @@ public static class TreeServer
         catch (EndOfStreamException e) { throw new InvalidDataException("the request ends before the entry does", e); }
     }
 
-    /// <summary>Checks the format of a file that is about to replace a copy on another node.</summary>
-    /// <exception cref="StoreException">It is damaged.</exception>
-    public static ValueTask CheckFormatAsync(IStore store, byte[] request, CancellationToken cancellation)
-    {
-        ArgumentNullException.ThrowIfNull(store);
-        var formats = store.GetCapability<IFormatCheckingStore>();
-        return formats?.CheckFormatAsync(PeerFormat.EntryOf(request), cancellation) ?? ValueTask.CompletedTask;
-    }
-
     /// <summary>Sends the content of a file.</summary>
     /// <param name="store">The store.</param>
-    /// <param name="request">The entry, from <see cref="ReadEntryAsync"/>.</param>
-    /// <param name="basis">Hashes of the earlier copy that the other node has, and its answers; null for none.</param>
+    /// <param name="request">The request.</param>
     /// <param name="output">Takes the answer.</param>
     /// <param name="cancellation">Gives up.</param>
     /// <exception cref="StoreException">The file cannot be opened; nothing was sent.</exception>
     /// <exception cref="InvalidDataException">The request is not valid.</exception>
-    public static async Task SendAsync(IStore store, byte[] request, Stream? basis, PipeWriter output, CancellationToken cancellation)
+    public static async Task SendAsync(
+        IStore store, ContentRequest request, PipeWriter output, CancellationToken cancellation)
     {
         ArgumentNullException.ThrowIfNull(store);
+        ArgumentNullException.ThrowIfNull(request);
         ArgumentNullException.ThrowIfNull(output);
-        await using var reader = await store.OpenReadAsync(PeerFormat.EntryOf(request), cancellation);
-        PeerFormat.Frame(output, FrameKind.Opened, PeerFormat.Of(reader.Entry));
-        try
+        var file = PeerFormat.EntryOf(request.Entry.Span);
+        if (request is { Basis: not null, IsChecked: true, Scans: { } scans })
         {
-            if (basis is null) await SendAllAsync(reader, output, cancellation);
-            else await new DifferenceSender(reader, basis, output).SendAsync(cancellation);
+            await scans.UseAsync(store.Facts.Name, file, OpenAsync, SendDifferencesAsync, cancellation);
+            return;
         }
-        catch (StoreException e) { PeerFormat.Frame(output, FrameKind.Error, PeerFormat.Of(e)); }
-        await FlushAsync(output, cancellation);
+        // The next update of this copy must not get an older state than this one.
+        request.Scans?.Forget(Scope.Of([new ScopeItem(file.Path, false)]));
+        if (request.Basis is not null)
+        {
+            using var own = new BlockScan(store.Facts.Name, file.Path);
+            await own.RunAsync(OpenAsync, SendDifferencesAsync, cancellation);
+            return;
+        }
+        await using var whole = await OpenAsync();
+        await AnswerAsync(whole.Entry, () => SendAllAsync(whole, output, cancellation));
+
+        async ValueTask<IContentReader> OpenAsync()
+        {
+            var reader = await store.OpenReadAsync(file, cancellation);
+            if (request.IsChecked) (reader as IDatabaseReader)?.RequireIntact();
+            return reader;
+        }
+
+        Task SendDifferencesAsync(BlockScan scan) =>
+            AnswerAsync(scan.Entry, () => new DifferenceSender(scan, request.Basis!, output).SendAsync(cancellation));
+
+        async Task AnswerAsync(Entry opened, Func<Task> send)
+        {
+            PeerFormat.Frame(output, FrameKind.Opened, PeerFormat.Of(opened));
+            try { await send(); }
+            catch (StoreException e) { PeerFormat.Frame(output, FrameKind.Error, PeerFormat.Of(e)); }
+            await FlushAsync(output, cancellation);
+        }
     }
 
     /// <summary>Sends what was written.</summary>
@@ -157,6 +175,18 @@ public static class TreeServer
         }
         PeerFormat.Frame(output, FrameKind.End, PeerFormat.Of(await reader.StatAsync(cancellation)));
     }
+}
+
+/// <summary>A request for the content of a file.</summary>
+/// <param name="Entry">The file, from <see cref="TreeServer.ReadEntryAsync"/>.</param>
+/// <param name="Basis">Hashes of the earlier copy that the other node has, and its answers; null for none.</param>
+public sealed record ContentRequest(ReadOnlyMemory<byte> Entry, Stream? Basis)
+{
+    /// <summary>Whether a damaged database fails, because it would replace a copy.</summary>
+    public bool IsChecked { get; init; }
+
+    /// <summary>The scans that it may share with other requests; null for none.</summary>
+    public SharedScans? Scans { get; init; }
 }
 
 /// <summary>What is asked of one entry.</summary>

@@ -8,9 +8,12 @@ namespace Holdfast.Adapters.Stores;
 /// <param name="captured">The state.</param>
 /// <param name="entry">The database as it is shown.</param>
 /// <param name="store">Name of its store.</param>
-internal sealed class CapturedReader(CapturedDatabase captured, Entry entry, string store) : ContentReader(entry)
+internal sealed class CapturedReader(CapturedDatabase captured, Entry entry, string store) : ContentReader(entry), IDatabaseReader
 {
     private long _offset;
+
+    /// <summary>Does nothing: each captured state is checked.</summary>
+    public void RequireIntact() { }
 
     /// <inheritdoc/>
     public override async ValueTask<ContentBlock> ReadAsync(Memory<byte> buffer, CancellationToken cancellation)

@@ -1,3 +1,4 @@
+using Holdfast.Adapters.Peers;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Cluster;
 using Holdfast.Engine.Model;
@@ -17,6 +18,9 @@ internal interface ISharedTrees
 /// <summary>A tree that other nodes may read.</summary>
 internal interface ISharedTree
 {
+    /// <summary>The passes over its databases that update several copies; null if each reader makes its own.</summary>
+    SharedScans? Scans => null;
+
     /// <summary>Opens the tree for reading; databases in use are read as consistent snapshots. The caller disposes it.</summary>
     /// <exception cref="StoreException">It is not there or cannot be opened.</exception>
     ValueTask<IStore> OpenAsync(CancellationToken cancellation);

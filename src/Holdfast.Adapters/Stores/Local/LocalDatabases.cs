@@ -30,7 +30,9 @@ internal sealed class LocalDatabases(LocalTree tree, IDatabaseCapture capture, s
         try
         {
             var isUnused = IsQuiet(reader) && (HasLogFormat(reader) || !_changing.ContainsKey(expected.Path));
-            if (isUnused) return new UnusedDatabaseReader(reader, () => IsQuiet(reader), () => _changing[expected.Path] = true);
+            if (isUnused)
+                return new UnusedDatabaseReader(
+                    reader, () => IsQuiet(reader), () => _changing[expected.Path] = true, token => AskSqliteAsync(reader, token));
             var seen = Pairing.Pair(reader.Entry);
             var captured = await TryCaptureAsync(reader.Entry, seen.Inode != reader.Entry.Inode, cancellation);
             if (captured is null) return reader;
@@ -50,16 +52,22 @@ internal sealed class LocalDatabases(LocalTree tree, IDatabaseCapture capture, s
     {
         await using var reader = LocalContentReader.Open(tree, expected, false);
         if (!reader.StartsAs(DatabaseFiles.Magic) || !IsQuiet(reader) || HasValidPages(reader, cancellation)) return;
+        await AskSqliteAsync(reader, cancellation);
+    }
+
+    private async ValueTask AskSqliteAsync(LocalContentReader reader, CancellationToken cancellation)
+    {
         var file = reader.Entry;
         var place = PlaceOf(file, file.Size);
-        try { await capture.CheckAsync(place, cancellation); }
+        try { if (await IsUnchangedAsync()) await capture.CheckAsync(place, cancellation); }
         catch (CaptureException failure)
         {
-            // A file that is being written looks damaged. Its reader notices the change.
-            var isChanging = !IsQuiet(reader) || (await reader.StatAsync(cancellation)).Mtime != file.Mtime;
-            if (isChanging || failure.Fault == CaptureFault.NotADatabase) return;
+            if (!await IsUnchangedAsync() || failure.Fault == CaptureFault.NotADatabase) return;
             throw CaptureErrors.Translate(failure, tree.Name, file.Path);
         }
+
+        // A file that is being written looks damaged. Its reader notices the change.
+        async Task<bool> IsUnchangedAsync() => IsQuiet(reader) && (await reader.StatAsync(cancellation)).Mtime == file.Mtime;
     }
 
     private DatabasePlace PlaceOf(Entry file, long size)

@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Buffers.Binary;
 using System.Net;
 using System.Runtime.InteropServices;
 using System.Threading.Channels;
@@ -163,7 +164,7 @@ internal sealed class BasisReader : IAsyncDisposable
             while (await blocks.FillAsync(block.AsMemory(0, BlockHashes.Block), _end.Token) is > 0 and var filled)
             {
                 var pieces = new ulong[BlockHashes.Pieces];
-                BlockHashes.OfBlock(block.AsSpan(0, filled), hash);
+                BinaryPrimitives.WriteUInt128BigEndian(hash, BlockHashes.OfBlock(block.AsSpan(0, filled)));
                 BlockHashes.OfPieces(block.AsSpan(0, filled), pieces);
                 lock (_gate) _pieces.Add(pieces);
                 Send(BasisMessage.Hash, hash);

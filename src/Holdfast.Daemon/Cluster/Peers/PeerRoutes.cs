@@ -136,10 +136,14 @@ internal sealed class PeerRoutes(ClusterIdentity identity, OpenTrees open, IShar
     {
         var cancellation = context.RequestAborted;
         var entry = await TreeServer.ReadEntryAsync(context.Request.Body, cancellation);
-        if (context.Request.Query.ContainsKey("check")) await TreeServer.CheckFormatAsync(lease.Store, entry, cancellation);
         var isLarge = TreeServer.IsLarge(entry);
+        var request = new ContentRequest(entry, hasBasis ? context.Request.Body : null)
+        {
+            IsChecked = context.Request.Query.ContainsKey("check"),
+            Scans = isLarge ? trees.Find(TreeOf(context))?.Scans : null,
+        };
         if (isLarge) await _transfers.WaitAsync(cancellation);
-        try { await TreeServer.SendAsync(lease.Store, entry, hasBasis ? context.Request.Body : null, context.Response.BodyWriter, cancellation); }
+        try { await TreeServer.SendAsync(lease.Store, request, context.Response.BodyWriter, cancellation); }
         finally
         {
             if (isLarge) _transfers.Release();

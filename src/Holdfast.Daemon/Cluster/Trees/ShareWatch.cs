@@ -94,6 +94,12 @@ internal sealed class ShareWatch : IWatchSource
     /// <summary>Ends when the files were counted, or could not be.</summary>
     public Task Counted => _counted.Task;
 
+    /// <summary>Whether the rules of the cluster ask for more than one copy.</summary>
+    public bool HasSeveralCopies { get; private set; }
+
+    /// <summary>The directory for temporary files.</summary>
+    public string TemporaryDirectory => _stores.TemporaryDirectory;
+
     /// <summary>Which files others copy.</summary>
     public FilterSet Filters => _filters;
 
@@ -104,8 +110,9 @@ internal sealed class ShareWatch : IWatchSource
     }
 
     /// <summary>Follows the rules of the cluster: what all of them leave out is not copied.</summary>
-    public void Follow(IEnumerable<ReplicationRule> rules)
+    public void Follow(IReadOnlyList<ReplicationRule> rules)
     {
+        HasSeveralCopies = rules.Where(rule => rule.Covers(Name)).Sum(rule => rule.Copies) > 1;
         var filters = OwnFilters ?? ReplicationRule.FiltersFor(_store.Share!, rules);
         if (filters.SequenceEqual(_followed, StringComparer.Ordinal)) return;
         _followed = filters;

@@ -1,3 +1,4 @@
+using Holdfast.Adapters.Peers;
 using Holdfast.Daemon.Jobs.Scheduling;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Cluster;
@@ -21,11 +22,16 @@ internal sealed class SharedTree(ShareWatch watch, string share, SharePart part,
     private const int MaxNames = 100_000;
     private const int MaxReported = 1_000;
     private volatile ChangeJournal _journal = new(session, MaxNames, time);
+    private readonly SharedScans _scans =
+        new(watch.TemporaryDirectory, () => new DriveInfo(watch.TemporaryDirectory).AvailableFreeSpace, time);
     private long _reported;
     private long _copied = -1;
 
     /// <summary>Name of the tree.</summary>
     public string Name { get; } = part.NameIn(share);
+
+    /// <inheritdoc/>
+    public SharedScans? Scans => watch.HasSeveralCopies ? _scans : null;
 
     /// <summary>How large it is; null before its files were counted.</summary>
     public TreeSize? Size { get; set; }
@@ -47,6 +53,7 @@ internal sealed class SharedTree(ShareWatch watch, string share, SharePart part,
     public void Restart(string newSession)
     {
         (_reported, _copied) = (0, -1);
+        _scans.Forget(Scope.All);
         _journal = new ChangeJournal(newSession, MaxNames, time);
     }
 
@@ -54,7 +61,12 @@ internal sealed class SharedTree(ShareWatch watch, string share, SharePart part,
 
     /// <summary>Records changes.</summary>
     /// <param name="scope">The names; the whole tree when changes were missed.</param>
-    public void Add(Scope scope) => _journal.Add(scope);
+    public void Add(Scope scope)
+    {
+        // First, so that no holder knows of a change and still gets the state before it.
+        _scans.Forget(scope);
+        _journal.Add(scope);
+    }
 
     /// <inheritdoc/>
     public async ValueTask<IStore> OpenAsync(CancellationToken cancellation)

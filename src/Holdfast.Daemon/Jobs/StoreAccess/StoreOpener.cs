@@ -41,6 +41,9 @@ public sealed class StoreOpener(HoldfastConfig config, TimeProvider time, string
     /// <summary>A directory of ours for what is needed for a while; null for the system's.</summary>
     public string? Temporary { get; init; }
 
+    /// <summary>The directory for large temporary files: <see cref="Temporary"/>, or that of the state.</summary>
+    public string TemporaryDirectory => Temporary ?? config.StateDirectory;
+
     /// <summary>A directory of ours for the lists of Drives, which spare listing them at each start; null for none.</summary>
     public string? Lists { get; init; }
 

@@ -18,6 +18,9 @@ internal sealed class PeerLoopback(IStore store)
     /// <summary>What it waits for before it sends a content.</summary>
     public Func<Task> Prepare { get; init; } = () => Task.CompletedTask;
 
+    /// <summary>The scans that requests share.</summary>
+    public SharedScans? Scans { get; init; }
+
     /// <summary>The clock of the store.</summary>
     public TimeProvider Time { get; init; } = TimeProvider.System;
 
@@ -51,7 +54,7 @@ internal sealed class PeerLoopback(IStore store)
                 _ = Task.Run(async () =>
                 {
                     Exception? failure = null;
-                    try { await TreeServer.SendAsync(store, entry, stream, down.Writer, CancellationToken.None); }
+                    try { await TreeServer.SendAsync(store, Request(entry, stream), down.Writer, CancellationToken.None); }
                     catch (Exception e) { failure = e; }
                     await down.Writer.CompleteAsync(failure);
                 }, CancellationToken.None);
@@ -69,7 +72,7 @@ internal sealed class PeerLoopback(IStore store)
                 default:
                     await Prepare().WaitAsync(cancellation);
                     var writer = PipeWriter.Create(output, new StreamPipeWriterOptions(leaveOpen: true));
-                    await TreeServer.SendAsync(store, await TreeServer.ReadEntryAsync(new MemoryStream(body), cancellation), null, writer, cancellation);
+                    await TreeServer.SendAsync(store, Request(await TreeServer.ReadEntryAsync(new MemoryStream(body), cancellation), null), writer, cancellation);
                     await writer.CompleteAsync();
                     break;
             }
@@ -77,6 +80,9 @@ internal sealed class PeerLoopback(IStore store)
             return Answer(new MemoryStream(output.ToArray(), 0, (int)Math.Min(output.Length, Cut ?? long.MaxValue)));
         }
         catch (StoreException e) { return new HttpResponseMessage(HttpStatusCode.Conflict) { Content = new ByteArrayContent(TreeServer.Describe(e)) }; }
+
+        ContentRequest Request(byte[] entry, Stream? basis) =>
+            new(entry, basis) { IsChecked = request.RequestUri.Query.Contains("check", StringComparison.Ordinal), Scans = Scans };
     }
 
     private static HttpResponseMessage Answer(Stream content) => new(HttpStatusCode.OK) { Content = new StreamContent(content) };
