@@ -24,7 +24,7 @@ internal sealed class ExtraEntries(
 )
 {
     // A snapshot that is not exact can lack files that were there. They are older than it is.
-    // One that is reconstructed does not tell what its job left out, nor does one whose source had files with rules.
+    // One that is reconstructed does not tell what its job left out. A file with rules may have excluded itself.
     private readonly long _olderStay = tree
         .Parts.Select(part => part.Found?.Snapshot)
         .Where(snapshot =>
@@ -51,6 +51,9 @@ internal sealed class ExtraEntries(
 
     /// <summary>What an update changes; null for other restores.</summary>
     public OlderFiles? Older { get; init; }
+
+    /// <summary>What the jobs save by the rules in files too. An entry stays if any of these lists lacks it.</summary>
+    public IReadOnlyList<IReadOnlyList<Selection>> WithRuleFiles { get; init; } = [];
 
     /// <summary>
     /// Before an exact restore, removes the immutable and append-only flags that the snapshot does not have. Nothing
@@ -157,6 +160,7 @@ internal sealed class ExtraEntries(
         if (
             !IsSavedBy(selections)
             || !IsSavedBy(request.Selections)
+            || !WithRuleFiles.All(IsSavedBy)
             || isBackup
             || there.IsMountPoint
             || there.Unlisted is not null

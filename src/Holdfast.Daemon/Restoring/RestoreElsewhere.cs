@@ -116,7 +116,11 @@ internal sealed class RestoreElsewhere(IStateDb state, IStateDb record, Func<str
         }
         var older = request.Updates
             ? await OlderFiles.FindAsync(state, past, saved.Tree, to, Around(top), cancellation) : null;
-        var extra = new ExtraEntries(request, top, saved.Tree, selections, backup?.Inode ?? 0) { Older = older };
+        var extra = new ExtraEntries(request, top, saved.Tree, selections, backup?.Inode ?? 0)
+        {
+            Older = older,
+            WithRuleFiles = await WithRuleFilesAsync(request, selections, from, to, cancellation),
+        };
         await extra.UnprotectAsync(past, to, Around(top), planOnly, cancellation);
         var result = await CopyAsync(request, past, to, before, Around(top), planOnly, begun, cancellation, extra,
             new RestoreMark(top, RestoreCommandLine.Of(request, from, to.Facts, IsOfBackup), time.GetUtcNow())
@@ -152,6 +156,22 @@ internal sealed class RestoreElsewhere(IStateDb state, IStateDb record, Func<str
                 .. extra.Findings(),
             ],
         };
+    }
+
+    private async Task<List<IReadOnlyList<Selection>>> WithRuleFilesAsync(
+        RestoreRequest request, List<Selection> recorded, IStore copy, IStore to, CancellationToken cancellation)
+    {
+        var files = recorded.Concat(request.Selections).SelectMany(one => one.Filters.Rules)
+            .Select(rule => rule.File).OfType<RuleFile>().ToList();
+        if (files.Count == 0 || !(request.IsExact || request.Updates)) return [];
+        // A view of its own: what it finds damaged or expired is not a part of what is restored.
+        var past = await SnapshotStore.OpenAsync(copy, state, request, null, cancellation);
+        return
+        [
+            .. from rules in await RestoredRules.ReadAsync(files, request, past, to, cancellation)
+            from jobs in new[] { recorded, request.Selections }
+            select jobs.Select(job => job with { Filters = job.Filters.With(rules.Find) }).ToList(),
+        ];
     }
 
     // The snapshot was chosen before the store was opened, by a state that may not have known its last runs.

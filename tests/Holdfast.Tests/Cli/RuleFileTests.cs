@@ -53,4 +53,38 @@ public sealed class RuleFileTests : IDisposable
         Assert.Equal(kept.Select(path => $"{path}="), _backup.Tree("one/data").Where(file => file.EndsWith('=')));
         Assert.Contains("line 5", await _backup.RunAsync((ExitCode?)null, "findings"), StringComparison.Ordinal);
     }
+
+    [Theory]
+    [InlineData("data/.", "data")]
+    [InlineData("data/u/d", "data/u")]
+    public async Task An_exact_restore_leaves_what_the_files_of_the_snapshot_or_of_the_place_exclude(
+        string path,
+        string place
+    )
+    {
+        File.WriteAllText(
+            _backup.Place("holdfast.yaml"),
+            $$"""
+            stores:
+              data: { kind: local, path: {{_backup.Place("data")}}, exclude-caches: true, ignore-files: [.ignore] }
+              one: { kind: local, path: {{_backup.Place("one")}} }
+            jobs:
+              backup: { kind: backup, from: [data], to: one }
+            """
+        );
+        _backup.Write("data/.ignore", "*.log");
+        _backup.Write("data/u/d/cache/CACHEDIR.TAG", "Signature: 8a477f597d28d172789f06886806bc55");
+        _backup.Write("data/u/d/own/.ignore", "*");
+        await _backup.DayAsync();
+        File.Delete(_backup.Place("data/.ignore"));
+        File.Delete(_backup.Place("data/u/d/cache/CACHEDIR.TAG"));
+        string[] excluded = ["cache/f", "own/f", "x.log"];
+        foreach (var name in excluded.Append("extra"))
+            _backup.Write($"data/u/d/{name}", "");
+
+        string[] restore = ["restore", "--backup", _backup.Place("one"), path, "--to", _backup.Place(place), "--exact"];
+        await _backup.RunAsync(ExitCode.Done, restore);
+
+        Assert.Equal(excluded.Select(name => $"{name}="), _backup.Tree("data/u/d").Where(file => file.EndsWith('=')));
+    }
 }

@@ -20,7 +20,7 @@ public sealed partial class LocalStore
         ArgumentNullException.ThrowIfNull(request);
         // The copies of files with rules say nothing about a destination.
         if (_options.IsSource && request.Filters.Rules.Any(rule => rule.File is not null))
-            request = request with { Filters = request.Filters.With(new DirectoryRules(_tree.Root, _tree.Name, request.Warn).Find) };
+            request = request with { Filters = new DirectoryRules(_tree.Root, _tree.Name, request.Warn).AddTo(request.Filters) };
         var groups = WalkAsync(request, cancellation);
         return new GroupedListing<Entry>(_databases is null ? groups : _databases.Pairing.PairAsync(groups, request, cancellation), cancellation) { IsPacked = Packs(request) };
     }
