@@ -1,4 +1,3 @@
-using System.Buffers.Binary;
 using System.Text;
 using Holdfast.Engine.Model;
 
@@ -12,9 +11,6 @@ namespace Holdfast.Adapters.Files;
 internal sealed class FrozenTree(TreeRoot live, SnapshotSlot slot) : IDisposable
 {
     private const ulong SubvolumeInode = 256;
-
-    // The empty directory that a snapshot has in the place of a subvolume.
-    private const ulong PlaceholderInode = 2;
     private readonly Dictionary<TreePath, Part> _parts = [];
     private readonly HashSet<TreePath> _parents = [];
 
@@ -48,7 +44,7 @@ internal sealed class FrozenTree(TreeRoot live, SnapshotSlot slot) : IDisposable
                     live.Calls,
                     SystemCallException.Check(live.TryOpenLive(path, OpenFlags.Directory), "openat2", path)
                 );
-                if (IsBtrfs(live.Calls, directory.Number))
+                if (Subvolumes.IsBtrfs(live.Calls, directory.Number))
                     _parts[path] = new Part(Snapshot(path, directory.Number), stat, 0);
                 else
                     missing.Add((path, "it is not on btrfs"));
@@ -67,7 +63,7 @@ internal sealed class FrozenTree(TreeRoot live, SnapshotSlot slot) : IDisposable
             var made = OpenSnapshot(directory);
             try
             {
-                Enqueue(SubvolumesIn(directory).Select(inner => SourceList.Join(path, inner)));
+                Enqueue(Subvolumes.In(live.Calls, directory).Select(inner => SourceList.Join(path, inner)));
                 return made;
             }
             catch
@@ -77,10 +73,6 @@ internal sealed class FrozenTree(TreeRoot live, SnapshotSlot slot) : IDisposable
             }
         }
     }
-
-    /// <summary>Whether an open directory is on btrfs.</summary>
-    public static bool IsBtrfs(ISystemCalls calls, int directory) =>
-        calls.FStatFs(directory, out var stat) >= 0 && stat.Type == StatFs.Btrfs;
 
     /// <summary>The snapshot that has a name, and its path there; null if it is read in its usual place.</summary>
     public (TreeRoot Root, TreePath Path)? Locate(TreePath path)
@@ -113,10 +105,10 @@ internal sealed class FrozenTree(TreeRoot live, SnapshotSlot slot) : IDisposable
             stat = part.Stat;
             return part.Result;
         }
-        if (stat is not { Inode: PlaceholderInode, Type: FileType.Directory } || Locate(directory) is null)
+        if (stat is not { Inode: Subvolumes.PlaceholderInode, Type: FileType.Directory } || Locate(directory) is null)
             return 0;
         // A subvolume that was moved meanwhile is unknown, not empty. A tree that was a snapshot has such directories.
-        return LookAtLive(directory.Child(name), out var now) >= 0 && now.Inode == PlaceholderInode ? 0 : -Errno.EAGAIN;
+        return LookAtLive(directory.Child(name), out var now) >= 0 && now.Inode == Subvolumes.PlaceholderInode ? 0 : -Errno.EAGAIN;
     }
 
     /// <inheritdoc/>
@@ -160,39 +152,6 @@ internal sealed class FrozenTree(TreeRoot live, SnapshotSlot slot) : IDisposable
             break;
         }
         throw new IOException($"the top of the subvolume of {Encoding.UTF8.GetString(place)} is not mounted above it");
-    }
-
-    private List<TreePath> SubvolumesIn(int directory)
-    {
-        // struct btrfs_ioctl_get_subvol_rootref_args: where to continue, 255 pairs of subvolume and directory, a count.
-        var (found, pairs) = (new List<TreePath>(), new byte[4096]);
-        int result;
-        do
-        {
-            result = live.Calls.Inquire(directory, FileSystemRequests.InnerSubvolumes, pairs);
-            if (result != -Errno.EOVERFLOW)
-                SystemCallException.Check(result, "ioctl (listing subvolumes)", TreePath.Root);
-            for (var index = 0; index < pairs[4088]; index++)
-            {
-                if (PathOf(directory, pairs.AsSpan(8 + (16 * index), 16)) is { } path)
-                    found.Add(path);
-            }
-        } while (result == -Errno.EOVERFLOW);
-        return found;
-    }
-
-    // Null for a subvolume that is not below the directory. Should it be, it is reported when it is listed.
-    private TreePath? PathOf(int directory, ReadOnlySpan<byte> pair)
-    {
-        // struct btrfs_ioctl_ino_lookup_user_args: directory, subvolume, its name, and the path to it with a last slash.
-        var answer = new byte[4096];
-        BinaryPrimitives.WriteUInt64LittleEndian(answer, BinaryPrimitives.ReadUInt64LittleEndian(pair[8..]));
-        pair[..8].CopyTo(answer.AsSpan(8));
-        if (live.Calls.Inquire(directory, FileSystemRequests.SubvolumePath, answer) < 0)
-            return null;
-        return TreePath.Trusted([.. Text(answer.AsSpan(272)), .. Text(answer.AsSpan(16))]);
-
-        static ReadOnlySpan<byte> Text(ReadOnlySpan<byte> field) => field[..field.IndexOf((byte)0)];
     }
 
     /// <param name="Snapshot">Where it is read; null for its usual place.</param>

@@ -10,12 +10,18 @@ public static class HostAbilities
     public static bool MayBecomeRoot => Privilege.MayChangeUser(LinuxSystemCalls.Instance);
 
     /// <summary>Whether a directory is on a file system that has snapshots; false if it cannot be opened.</summary>
-    public static bool HasSnapshots(string path)
+    public static bool HasSnapshots(string path) => Ask(path, root => Subvolumes.IsBtrfs(root.Calls, root.Number));
+
+    /// <summary>Whether a directory only stands for a btrfs subvolume, so that nothing can be created in it.</summary>
+    public static bool IsPlaceholder(string path) =>
+        Ask(path, root => Subvolumes.IsPlaceholder(root, EntryStat.Of(root.Calls, root.Number, TreePath.Root, out _)));
+
+    private static bool Ask(string path, Func<TreeRoot, bool> question)
     {
         try
         {
             using var root = TreeRoot.Open(LinuxSystemCalls.Instance, Encoding.UTF8.GetBytes(path), MountRule.Skip);
-            return FrozenTree.IsBtrfs(root.Calls, root.Number);
+            return question(root);
         }
         catch (SystemCallException)
         {

@@ -23,15 +23,18 @@ internal sealed class LostStoreDirectory : IAsyncDisposable
     {
         if (config.FindStore(name) is not { IsLocal: true, Path: { } configured, Removable: false }) return null;
         var resolved = paths.Resolve(configured);
-        if (resolved.Exists || resolved.Trouble is not null) return null;
+        var isPlaceholder = resolved.Exists && HostAbilities.IsPlaceholder(resolved.Path);
+        if ((resolved.Exists && !isPlaceholder) || resolved.Trouble is not null) return null;
         var known = (await state.Stores.ListAsync(cancellation)).Where(store => store.Name == name).MaxBy(store => store.SeenAt);
         var parent = resolved.Path;
         while (!Directory.Exists(parent)) parent = Path.GetDirectoryName(parent)!;
         await using (var above = await stores.OpenDirectoryAsync(parent, writable: false, cancellation))
         {
-            if (known is null || known.FileSystemId != above.Facts.FileSystemId)
+            // The place of a lost subvolume is on the right disk, although its id is another one.
+            if (known is null || (!isPlaceholder && known.FileSystemId != above.Facts.FileSystemId))
                 throw new StoreException(name, TreePath.Root, StoreFault.Unavailable, $"{configured} does not exist, and may be on a file system that is not mounted. If the directory is lost, create it and repeat the restore: mkdir -p {ShellWord.Of(resolved.Path)}");
         }
+        if (isPlaceholder) Directory.Delete(resolved.Path);
         // Closed to others until it has its own mode again.
         var outer = Directory.CreateDirectory(Path.GetDirectoryName(resolved.Path)!).FullName;
         PrivateTree.Make(outer, Path.GetFileName(resolved.Path));

@@ -254,7 +254,7 @@ internal sealed class RestoreElsewhere(IStateDb state, IStateDb record, Func<str
         if (extra?.Older is not null) request = request with { Force = true };
         if (request.Force) to.GetCapability<IPrivilegeStore>()?.AllowSpecialFiles();
         var metadata = new RestoredMetadata(state, past, to, request);
-        var (refused, databases) = await FindLogsAsync(past, to, scope, cancellation);
+        var (refused, databases) = await PrepareAsync(past, to, scope, planOnly, cancellation);
         var standing = request.Force || past is not RestoredView ? []
             : await StandingNames.FindAsync(past, to, new ListRequest(scope, request.Filters), cancellation);
         var asked = new RunRequest
@@ -318,14 +318,19 @@ internal sealed class RestoreElsewhere(IStateDb state, IStateDb record, Func<str
     private async ValueTask<IReadOnlyCollection<TreePath>> CreatedAsync(string run, CancellationToken cancellation) =>
         await record.Runs.OutcomesAsync(run, cancellation).Where(outcome => outcome is { Kind: OutcomeKind.Done, Operation.Kind: OperationKind.MakeDirectory }).Select(outcome => outcome.Operation.Path).ToListAsync(cancellation);
 
-    // The files that logs keep from being restored, and the databases that are there with logs.
-    private static async ValueTask<(Dictionary<TreePath, string> Refused, HashSet<TreePath> Databases)> FindLogsAsync(
-        IStore past, IStore to, Scope scope, CancellationToken cancellation)
+    // Finds the files that logs keep from being restored, and the databases that are there with logs.
+    // Removes placeholders, so that real directories are created in their place.
+    private static async ValueTask<(Dictionary<TreePath, string> Refused, HashSet<TreePath> Databases)> PrepareAsync(
+        IStore past, IStore to, Scope scope, bool planOnly, CancellationToken cancellation)
     {
         var (stale, refused, databases) = (new StaleLogs(to), new Dictionary<TreePath, string>(), new HashSet<TreePath>());
+        var local = planOnly ? null : to.GetCapability<IPrivilegeStore>();
         // The place it goes to is mostly empty; what is brought back may be a long list of a server.
         await foreach (var there in to.ListAsync(new ListRequest(scope, FilterSet.Empty), cancellation))
         {
+            if (!there.Path.IsRoot && local?.IsPlaceholder(there) == true
+                && await past.StatAsync(there.Path, cancellation) is not null)
+                await to.DeleteAsync(there, cancellation);
             // A store that lists a database and its log as one file does not know the size of that file.
             var database = there.IsSizeUnknown ? there.Path : DatabaseFiles.OwnerOf(there.Path);
             if (!there.IsFile || database is not { } path) continue;

@@ -57,7 +57,11 @@ internal sealed class SinglePathPlan : IPlanSink
     private static async ValueTask<DiffOptions> OptionsAsync(IStateDb state, RunRequest request, SyncPair? pair, CancellationToken cancellation) =>
         new(request.CommonFidelity, IncludesSettled: true)
         {
-            MissingMounts = pair is null ? [] : [.. (await MissingMounts.FindAsync(state, request.Source, request.Filters, pair, cancellation)).Select(mount => mount.Path)],
+            MissingMounts = pair is null ? [] :
+            [
+                .. (await MissingMounts.FindAsync(state, request.Source, request.Filters, pair, null, cancellation))
+                    .Missing.Select(mount => mount.Path),
+            ],
         };
 
     private static async ValueTask<Entry?> LookAsync(IStore store, TreePath path, CancellationToken cancellation)

@@ -11,8 +11,11 @@ public interface IPrivilegeStore
     /// <summary>Lets FIFOs, devices and sockets be replaced, moved to the trash and given other metadata.</summary>
     void AllowSpecialFiles();
 
-    /// <summary>The mount points inside the store; none if it skips them.</summary>
+    /// <summary>The mount points and subvolumes inside the store; none if it skips them.</summary>
     IReadOnlyList<TreePath> ListMounts();
+
+    /// <summary>Whether an entry only stands for a btrfs subvolume. It is empty, and nothing can be created in it.</summary>
+    bool IsPlaceholder(Entry entry);
 
     /// <summary>Lets the file systems be changed that are mounted in the store, if it includes them.</summary>
     /// <param name="skipped">Mount points that are neither listed nor changed.</param>

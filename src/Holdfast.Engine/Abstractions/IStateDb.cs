@@ -166,7 +166,11 @@ public readonly record struct StatusChange(TreePath Path, bool IsDirectory, ulon
 /// <summary>A file system that is mounted in a source.</summary>
 /// <param name="Path">The mount point.</param>
 /// <param name="FileSystem">Its id; empty if unknown.</param>
-public sealed record KnownMount(TreePath Path, string FileSystem);
+public sealed record KnownMount(TreePath Path, string FileSystem)
+{
+    /// <summary>Ends the id of a subvolume that is part of the file system around it, and cannot be unmounted.</summary>
+    public const string Nested = " nested";
+}
 
 /// <summary>A change of a baseline row.</summary>
 /// <param name="Path">The path.</param>

@@ -67,6 +67,9 @@ public sealed class RunRecorder(IStateDb state, RunRecord run, SyncPair? pair, b
     /// <summary>Whether a file was read, or found missing, that changed after the run began.</summary>
     public bool SawChanges { get; private set; }
 
+    /// <summary>The moment that the source shows, if that is later than the start of the run.</summary>
+    public DateTimeOffset? FrozenAt { get; init; }
+
     /// <summary>Whether another attempt may succeed soon.</summary>
     public bool MayPass { get; private set; }
 
@@ -136,7 +139,8 @@ public sealed class RunRecorder(IStateDb state, RunRecord run, SyncPair? pair, b
 
     private void Count(Outcome outcome)
     {
-        SawChanges |= outcome.HasVanished || FileTimes.HasChanged(outcome.SourceRead, run.Started, time.GetUtcNow());
+        SawChanges |= outcome.HasVanished
+            || FileTimes.HasChanged(outcome.SourceRead, FrozenAt ?? run.Started, time.GetUtcNow());
         if (outcome.HasVanished)
         {
             _undone.Add(outcome.Operation);

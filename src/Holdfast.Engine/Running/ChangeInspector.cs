@@ -33,7 +33,7 @@ internal sealed class ChangeInspector(RunRequest request, Fidelity common, TimeP
 
     /// <summary>Whether the source of a change was changed after the run began.</summary>
     public bool IsOfLaterMoment(Change change) =>
-        FileTimes.HasChanged(change.Source, request.Run.Started, time.GetUtcNow());
+        FileTimes.HasChanged(change.Source, request.FrozenAt ?? request.Run.Started, time.GetUtcNow());
 
     /// <summary>Whether content must be read to decide on a change. Remote stores have version numbers, or are compared during the transfer.</summary>
     public bool Reads(Change change) => !request.IsReadOnly && (ReadsSource(change) || ReadsDestination(change));

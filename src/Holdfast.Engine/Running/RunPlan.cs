@@ -210,7 +210,10 @@ internal sealed class RunPlan(IStateDb state, RunRequest request, SyncPair? pair
 
     private async IAsyncEnumerable<IReadOnlyList<Operation>> ChunksAsync([EnumeratorCancellation] CancellationToken cancellation)
     {
-        var missing = pair is null ? [] : await MissingMounts.FindAsync(state, request.Source, request.Filters, pair, cancellation);
+        var former = await FindFormerSourceAsync(cancellation);
+        var changes = pair is null ? new MountChanges()
+            : await MissingMounts.FindAsync(state, request.Source, request.Filters, pair, former, cancellation);
+        var missing = changes.Missing;
         if (request.MountsAreGone && missing.Count > 0)
         {
             _stored.ApprovedMounts = [.. missing.Select(mount => mount.Path)];
@@ -218,7 +221,13 @@ internal sealed class RunPlan(IStateDb state, RunRequest request, SyncPair? pair
             missing = [];
         }
         var mounts = pair is null ? [] : await state.Baselines.MountsAsync(pair, cancellation);
-        var fileSystems = new SourceFileSystems(mounts.Select(mount => mount.Path)) { Former = await FindFormerSourceAsync(cancellation) };
+        var fileSystems = new SourceFileSystems(mounts.Select(mount => mount.Path).Union(changes.Moved.Values))
+        {
+            Former = former,
+            Moved = changes.Moved,
+        };
+        if (changes.Ended.Count > 0 && request is { PlanOnly: false, IsReadOnly: false })
+            await state.Baselines.RemoveMountsAsync(pair!, changes.Ended, cancellation);
         _builder = new PlanBuilder(state, request, pair, _inspector, _stored.TopLevels, missing, fileSystems) { AppliesWhileListing = Streams };
         await foreach (var chunk in _builder.BuildAsync(cancellation))
         {

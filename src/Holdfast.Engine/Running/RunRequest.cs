@@ -159,6 +159,9 @@ public sealed record RunRequest
     /// <summary>Tells whether the source has changes that the run did not take; null when nobody knows.</summary>
     public Func<bool>? IsBehind { get; init; }
 
+    /// <summary>When the snapshots of the source's file systems had been made; null if there are none.</summary>
+    public DateTimeOffset? FrozenAt { get; init; }
+
     /// <summary>What earlier runs did not save; null when nobody follows that.</summary>
     public MissedChanges? Missed { get; init; }
 

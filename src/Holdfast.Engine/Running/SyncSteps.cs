@@ -31,6 +31,7 @@ internal sealed class SyncSteps(
         field ??= new(state, _run, pair, request.KeepsVersions, time)
         {
             Recorded = log.Recorded,
+            FrozenAt = request.FrozenAt,
             ListsOnlyProblems = request.IsReadOnly,
             Top = request.IsReadOnly
                 ? null
@@ -304,9 +305,11 @@ internal sealed class SyncSteps(
             .Again([.. unread, .. Recorder.Failing], unread.Count > 0 || Recorder.MayPass)
             .Missing([.. plan?.MissedNames ?? [], .. Recorder.Missed], unlisted);
         run = run.WithNote(held?.Reclaimed);
-        // A mirror gives way to others' files. A backup that does so has failed.
+        // A mirror gives way to others' files, and waits for a missing mount. A backup that does so has failed.
         var isBackup = request is { KeepsVersions: true, EmptiesSource: false };
-        var unsaved = plan?.Findings.FirstOrDefault(one => one.IsUnsaved && (isBackup || one.Code != Finding.Conflict));
+        var unsaved = plan?.Findings.FirstOrDefault(one =>
+            isBackup ? one.IsUnsaved || one.Code == MissingMounts.Finding : one.IsUnsaved && one.Code != Finding.Conflict
+        );
         return unsaved is null ? run : run.Incomplete($"{unsaved.Path}: {unsaved.Message}");
     }
 

@@ -23,6 +23,19 @@ public sealed record MissingMount(TreePath Path, string Reason)
     public static string Remedy(string run) => $"mount it again; if it is gone for good: holdfast approve {run}";
 }
 
+/// <summary>How the file systems in a source differ from the recorded ones.</summary>
+public sealed class MountChanges
+{
+    /// <summary>Those that are missing.</summary>
+    public List<MissingMount> Missing { get; } = [];
+
+    /// <summary>Recorded paths at which no file system is expected any more.</summary>
+    public List<TreePath> Ended { get; } = [];
+
+    /// <summary>The present paths of those that were recorded before the job got further sources.</summary>
+    public Dictionary<TreePath, TreePath> Moved { get; } = [];
+}
+
 /// <summary>
 /// Finds file systems that were mounted in a source when files below them were copied, and are not mounted now: the empty directory
 /// left at a mount point would look as if all files had been deleted.
@@ -35,22 +48,33 @@ public static class MissingMounts
     // Prefix of ids that stay the same when the file system is mounted again; other ids change with each mount.
     private const string LastingId = "uuid:";
 
-    /// <summary>Finds the file systems that are not mounted in a source, in canonical order.</summary>
+    /// <summary>Compares the recorded file systems of a source with those that it has now.</summary>
     /// <param name="state">Knows what was mounted when the pair was synchronized.</param>
     /// <param name="source">The source; null for jobs on one store.</param>
     /// <param name="filters">The job's filters: what they exclude is not missed.</param>
     /// <param name="pair">The pair of stores.</param>
+    /// <param name="former">See <see cref="SourceFileSystems.Former"/>.</param>
     /// <param name="cancellation">Cancels the search.</param>
-    public static async ValueTask<IReadOnlyList<MissingMount>> FindAsync(IStateDb state, IStore? source, FilterSet filters, SyncPair pair, CancellationToken cancellation)
+    public static async ValueTask<MountChanges> FindAsync(
+        IStateDb state, IStore? source, FilterSet filters, SyncPair pair, TreePath? former,
+        CancellationToken cancellation)
     {
         ArgumentNullException.ThrowIfNull(state);
         ArgumentNullException.ThrowIfNull(filters);
-        if (source?.GetCapability<IMountStore>() is not { } mounts) return [];
-        var (missing, joined) = (new List<MissingMount>(), source.GetCapability<IJoinedStore>());
-        foreach (var known in await state.Baselines.MountsAsync(pair, cancellation))
+        var changes = new MountChanges();
+        if (source?.GetCapability<IMountStore>() is not { } mounts) return changes;
+        var (missing, joined) = (changes.Missing, source.GetCapability<IJoinedStore>());
+        var recorded = await state.Baselines.MountsAsync(pair, cancellation);
+        var idOfSources = former is null ? null : await mounts.FileSystemAtAsync(former.Value, cancellation);
+        foreach (var known in recorded)
         {
-            if (missing.Exists(above => known.Path.IsBelow(above.Path)) || !filters.DecideFromRoot(known.Path, true).Included) continue;
-            if (joined is not null && known.Path.Depth == 1)
+            // It was recorded before the job got further sources.
+            var isMoved = former is not null
+                && !recorded.Any(one => one.FileSystem == idOfSources && one.Path.Bytes.SequenceEqual(known.Path.Top));
+            var path = isMoved ? former!.Value.Child(known.Path.Bytes) : known.Path;
+            if (missing.Exists(above => path.IsBelow(above.Path)) || !filters.DecideFromRoot(path, true).Included)
+                continue;
+            if (joined is not null && path.Depth == 1)
             {
                 var cause = await mounts.FileSystemAtAsync(known.Path, cancellation) is null ? "it is no longer among the sources of the job"
                     : await HasLostAllAsync(state, source, pair, known.Path, cancellation) ? "it is empty, but had files at the last run"
@@ -58,26 +82,50 @@ public static class MissingMounts
                 if (cause is not null) missing.Add(new MissingMount(known.Path, cause) { IsSource = true });
                 continue;
             }
-            if (joined?.HasFailed(known.Path) == true) continue;
+            if (joined?.HasFailed(path) == true) continue;
+            var (found, reason) = await CheckAsync(known, path);
+            if (reason is not null)
+                missing.AddRange(new[] { path, known.Path }.Distinct().Select(one => new MissingMount(one, reason)));
+            else if (found is null || isMoved) changes.Ended.Add(known.Path);
+            // Below the name of another source, the old path cannot be told from that source's files.
+            var top = TreePath.FromBytes(known.Path.Top.ToArray());
+            if (isMoved && await mounts.FileSystemAtAsync(top, cancellation) is null)
+                changes.Moved[known.Path] = path;
+        }
+        return changes;
+
+        async ValueTask<(string? Found, string? Reason)> CheckAsync(KnownMount known, TreePath path)
+        {
             string? found;
-            try { found = await mounts.FileSystemAtAsync(known.Path, cancellation); }
+            try { found = await mounts.FileSystemAtAsync(path, cancellation); }
             catch (StoreException e) when (e.Fault != StoreFault.Unavailable)
             {
-                missing.Add(new MissingMount(known.Path, $"the file system mounted here does not answer ({e.Cause})"));
-                continue;
+                return (null, $"the file system mounted here does not answer ({e.Cause})");
             }
-            var reason = found is null ? "no file system is mounted here now"
-                : IsLasting(known.FileSystem) && found.Length > 0 && found != known.FileSystem ? "another file system is mounted here now"
-                : !IsLasting(known.FileSystem) && await IsEmptiedAsync(state, source, pair, known.Path, cancellation) ? "the file system mounted here now is empty"
-                : null;
-            if (reason is not null) missing.Add(new MissingMount(known.Path, reason));
+            var isSame = found is "" || (found is not null && IdOf(found) == IdOf(known.FileSystem));
+            // Nothing is hidden below a subvolume, so files in its place are its successors, as after a restore.
+            if (known.FileSystem.EndsWith(KnownMount.Nested, StringComparison.Ordinal))
+                return (found, !isSame && await IsEmptiedAsync() ? "the subvolume is gone, with all its files" : null);
+            return (found, found is null ? "no file system is mounted here now"
+                : IsLasting(known.FileSystem) ? isSame ? null : "another file system is mounted here now"
+                : await IsEmptiedAsync() ? "the file system mounted here now is empty"
+                : null);
+
+            async ValueTask<bool> IsEmptiedAsync() =>
+                !await source.ListAsync(new ListRequest(Below(path), FilterSet.Empty), cancellation)
+                    .AnyAsync(entry => entry.Path != path || entry.Unlisted is not null, cancellation)
+                && await state.Baselines.ReadAsync(pair, Below(known.Path), cancellation)
+                    .AnyAsync(row => row.Path != known.Path && row.GoneAt == 0, cancellation);
         }
-        return missing;
     }
+
+    private static Scope Below(TreePath path) => Scope.Of([new ScopeItem(path, true)]);
+
+    private static string IdOf(string id) => id.Replace(KnownMount.Nested, "", StringComparison.Ordinal);
 
     private static async ValueTask<bool> HasLostAllAsync(IStateDb state, IStore source, SyncPair pair, TreePath path, CancellationToken cancellation)
     {
-        var below = Scope.Of([new ScopeItem(path, true)]);
+        var below = Below(path);
         var entries = source.ListAsync(new ListRequest(below, FilterSet.Empty) { AsksForFailures = true }, cancellation);
         return !await entries.AnyAsync(entry => !entry.IsDirectory || entry.Unlisted is not null, cancellation)
             && !source.GetCapability<IJoinedStore>()!.HasFailed(path)
@@ -85,14 +133,4 @@ public static class MissingMounts
     }
 
     private static bool IsLasting(string id) => id.StartsWith(LastingId, StringComparison.Ordinal);
-
-    private static async ValueTask<bool> IsEmptiedAsync(IStateDb state, IStore source, SyncPair pair, TreePath path, CancellationToken cancellation)
-    {
-        var below = Scope.Of([new ScopeItem(path, true)]);
-        await foreach (var entry in source.ListAsync(new ListRequest(below, FilterSet.Empty), cancellation))
-            if (entry.Path != path || entry.Unlisted is not null) return false;
-        await foreach (var row in state.Baselines.ReadAsync(pair, below, cancellation))
-            if (row.Path != path) return true;
-        return false;
-    }
 }

@@ -14,6 +14,9 @@ internal sealed class SourceFileSystems(IEnumerable<TreePath> mounts)
     /// </summary>
     public TreePath? Former { get; init; }
 
+    /// <summary>See <see cref="MountChanges.Moved"/>. The files of these keep their numbers too.</summary>
+    public Dictionary<TreePath, TreePath> Moved { get; init; } = [];
+
     /// <summary>Adds a directory on which a file system is mounted.</summary>
     public void Add(TreePath mount)
     {
@@ -29,6 +32,7 @@ internal sealed class SourceFileSystems(IEnumerable<TreePath> mounts)
             if (path.IsBelow(_mounts[i]) && (deepest < 0 || _mounts[i].IsBelow(_mounts[deepest]))) deepest = i;
         }
         if (deepest >= 0 && _mounts[deepest] == Former) return 0;
+        if (deepest >= 0 && Moved.TryGetValue(_mounts[deepest], out var now)) deepest = _mounts.IndexOf(now);
         // Spread over all bits, so that it can be combined with an inode number.
         return (ulong)(deepest + 1) * 0x9E37_79B9_7F4A_7C15;
     }

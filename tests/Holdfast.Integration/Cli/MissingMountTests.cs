@@ -35,7 +35,8 @@ public sealed class MissingMountTests : IDisposable
         if (isRemoved) Directory.Delete(MountPoint);
         else File.WriteAllText(Path.Combine(MountPoint, "1"), "left behind in the empty directory");
         _lab.Write("new", "beside the disk");
-        for (var run = 0; run < 3; run++) (await _lab.RunAsync("run", "job")).Ended(isRemoved ? 0 : 1);
+        var code = isRemoved && !job.Contains("backup", StringComparison.Ordinal) ? 0 : 1;
+        for (var run = 0; run < 3; run++) (await _lab.RunAsync("run", "job")).Ended(code);
 
         Assert.Contains("incomplete", (await _lab.RunAsync("snapshots", "copy", "--limit", "1")).Ended(0).Output, StringComparison.Ordinal);
         Assert.Equal(20, Directory.GetFiles(_lab.Copy("proj/data")).Length);

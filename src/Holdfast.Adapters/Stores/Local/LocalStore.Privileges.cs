@@ -1,3 +1,4 @@
+using Holdfast.Adapters.Files;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
 
@@ -10,7 +11,10 @@ public sealed partial class LocalStore : IPrivilegeStore, IAccountStore
     public void AllowSpecialFiles() => _tree.ChangesSpecialFiles = true;
 
     /// <inheritdoc/>
-    public IReadOnlyList<TreePath> ListMounts() => _areas.ListMounts();
+    public IReadOnlyList<TreePath> ListMounts() => Do(TreePath.Root, _areas.ListMounts, CancellationToken.None);
+
+    /// <inheritdoc/>
+    public bool IsPlaceholder(Entry entry) => Subvolumes.IsPlaceholder(_tree.Root, entry);
 
     /// <inheritdoc/>
     public void AllowMounts(IReadOnlySet<TreePath> skipped) =>

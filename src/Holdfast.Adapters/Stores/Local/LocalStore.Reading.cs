@@ -105,7 +105,8 @@ public sealed partial class LocalStore
         var number = SystemCallException.Check(_tree.Root.TryOpenLive(path, OpenFlags.Directory), "openat2", path);
         using var directory = new Descriptor(_tree.Calls, number);
         SystemCallException.Check(_tree.Calls.StatX(directory.Number, [], At.EmptyPath, EntryStat.Mask, out var stat), "statx", path);
-        return FileSystemIdentity.Id(_tree.Calls, directory.Number, stat.Device);
+        var isNested = (stat.Attributes & StatXFlags.MountRoot) == 0 && Subvolumes.IsBtrfs(_tree.Calls, number);
+        return FileSystemIdentity.Id(_tree.Calls, directory.Number, stat.Device) + (isNested ? KnownMount.Nested : "");
     }, cancellation));
 
     /// <inheritdoc/>

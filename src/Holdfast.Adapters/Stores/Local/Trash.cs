@@ -73,7 +73,8 @@ internal sealed class Trash(LocalTree tree)
             var found = tree.Look(parent, expected.Path.Name, expected.Path);
             if (tree.IsUntouchable(found)) throw tree.Refused(expected.Path, "special files are never changed");
             if (found is null || !EntryIdentity.IsUntouched(expected, found)) throw tree.Changed(expected.Path, EntryIdentity.Difference(expected, found));
-            if (found.IsMountPoint) throw tree.Refused(expected.Path, TreeNames.OtherFileSystem);
+            if (found.IsMountPoint && !Subvolumes.IsPlaceholder(tree.Root, found))
+                throw tree.Refused(expected.Path, TreeNames.OtherFileSystem);
             return parent;
         }
         catch

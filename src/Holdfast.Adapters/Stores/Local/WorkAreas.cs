@@ -41,8 +41,26 @@ internal sealed class WorkAreas(LocalTree tree, string location, LocalStoreOptio
 
     private bool EntersMounts => tree.Root.Mounts == MountRule.Include;
 
-    /// <summary>The mount points that may be entered.</summary>
-    public List<TreePath> ListMounts() => EntersMounts ? [.. MountPoints.Below(tree.Calls, tree.Root.Number)] : [];
+    /// <summary>The mount points and subvolumes that may be entered.</summary>
+    public List<TreePath> ListMounts()
+    {
+        if (!EntersMounts)
+            return [];
+        List<TreePath> found = [TreePath.Root, .. MountPoints.Below(tree.Calls, tree.Root.Number)];
+        for (var i = 0; i < found.Count; i++)
+        {
+            var path = found[i];
+            // Only btrfs is opened for reading: another file system may have to be mounted for that.
+            using var held = TryOpen(path, OpenFlags.Path);
+            var isBtrfs = held is not null && Subvolumes.IsBtrfs(tree.Calls, held.Number);
+            using var top = isBtrfs ? TryOpen(path, OpenFlags.Directory) : null;
+            if (top is not null)
+                found.AddRange([
+                    .. Subvolumes.In(tree.Calls, top.Number).Select(inner => path.Child(inner.Bytes)).Except(found),
+                ]);
+        }
+        return found[1..];
+    }
 
     /// <summary>The area that changes a path.</summary>
     public WorkArea For(TreePath path)
@@ -81,15 +99,11 @@ internal sealed class WorkAreas(LocalTree tree, string location, LocalStoreOptio
     public List<StatFs> MeasureMounts()
     {
         var sizes = new List<StatFs>();
-        foreach (var path in ChangesMounts ? ListMounts().Except(tree.Root.SkippedMounts) : [])
+        var mounts = ChangesMounts && EntersMounts ? MountPoints.Below(tree.Calls, tree.Root.Number) : [];
+        foreach (var path in mounts.Except(tree.Root.SkippedMounts))
         {
-            // From the top, because a path below a dead mount cannot be opened.
-            if (!path.AndAbove().Reverse().All(above => above.IsRoot || Answers(above)))
-                continue;
-            if (tree.Root.TryOpen(path, OpenFlags.Path) is not (>= 0 and var number))
-                continue;
-            using var top = new Descriptor(tree.Calls, number);
-            if (tree.Calls.FStatFs(number, out var stat) >= 0)
+            using var top = TryOpen(path, OpenFlags.Path);
+            if (top is not null && tree.Calls.FStatFs(top.Number, out var stat) >= 0)
                 sizes.Add(stat);
         }
         return sizes;
@@ -117,6 +131,13 @@ internal sealed class WorkAreas(LocalTree tree, string location, LocalStoreOptio
         new Descriptor(area.Tree.Calls, number).Dispose();
         return true;
     }
+
+    // From the top, because a path below a dead mount cannot be opened.
+    private Descriptor? TryOpen(TreePath path, ulong flags) =>
+        path.AndAbove().Reverse().All(above => above.IsRoot || Answers(above))
+        && tree.Root.TryOpen(path, flags) is >= 0 and var number
+            ? new Descriptor(tree.Calls, number)
+            : null;
 
     private bool Answers(TreePath directory)
     {

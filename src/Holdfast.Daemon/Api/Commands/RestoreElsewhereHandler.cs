@@ -52,6 +52,7 @@ internal static class RestoreElsewhereHandler
     {
         if (Path.Exists(place) && !Directory.Exists(place))
             throw new RestoreException($"{place} is a file; --to needs the directory to restore into");
+        if (!call.Has("dry-run") && HostAbilities.IsPlaceholder(place)) Directory.Delete(place);
         var made = new List<string>();
         for (var at = Path.GetFullPath(place); !Path.Exists(at); at = Path.GetDirectoryName(at)!) made.Add(at);
         Directory.CreateDirectory(place);

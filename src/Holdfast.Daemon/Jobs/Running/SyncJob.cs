@@ -126,7 +126,7 @@ internal sealed class SyncJob(Func<RunRequest, RunRequest>? adjust = null) : IJo
         }
 
         // Not before restores have ended: a snapshot would keep them unfinished.
-        request = Freeze(job, request);
+        request = Freeze(job, request, time);
 
         var retention = new Retention(config, state, services.Ids.Next, time);
         RunRecord ended;
@@ -165,7 +165,7 @@ internal sealed class SyncJob(Func<RunRequest, RunRequest>? adjust = null) : IJo
             MayEmptyRecent = asked.HasFlag(RunReasons.RecentTrash),
         };
         run.Show();
-        request = Freeze(run.Job, request);
+        request = Freeze(run.Job, request, services.Time);
         var ended = await new SyncEngine(services.State, services.Time).ApplyPlanAsync(request, cancellation);
         if (!ended.IsApplied)
             return ended;
@@ -205,7 +205,7 @@ internal sealed class SyncJob(Func<RunRequest, RunRequest>? adjust = null) : IJo
         };
     }
 
-    private static RunRequest Freeze(JobConfig job, RunRequest request)
+    private static RunRequest Freeze(JobConfig job, RunRequest request, TimeProvider time)
     {
         if (request.PlanOnly || job.IsReadOnly || request.Source?.GetCapability<IFreezingStore>() is not { } source)
             return request;
@@ -216,11 +216,13 @@ internal sealed class SyncJob(Func<RunRequest, RunRequest>? adjust = null) : IJo
         var hasSnapshot = SourceList.Is(job.From)
             ? job.Sources.Any(name => !findings.Any(one => one.Path == TreePath.From(name)))
             : !findings.Any(one => one.Path.IsRoot);
+        hasSnapshot &= job.SourceSnapshot != SourceSnapshotRule.Off;
         return request with
         {
             Noted = [.. request.Noted, .. findings],
+            FrozenAt = hasSnapshot ? time.GetUtcNow() : null,
             // Files that change during the run are not in the snapshot.
-            FindChanges = hasSnapshot && job.SourceSnapshot != SourceSnapshotRule.Off ? null : request.FindChanges,
+            FindChanges = hasSnapshot ? null : request.FindChanges,
         };
 
         bool IsRead(TreePath directory) =>
