@@ -93,7 +93,18 @@ internal sealed class RestoreElsewhere(IStateDb state, IStateDb record, Func<str
             Disks ?? state, state, from.Facts, request, mayBeOlder: !request.IsExact, cancellation);
         var saved = await SnapshotStore.OpenAsync(from, state, request, request.TakesChanged ? changed.Enqueue : null, cancellation);
         var owners = await OwnerMap.OpenAsync(state, saved.Tree, request, to, cancellation);
-        var past = new RestoredView(saved, request) { Owners = owners, IncludesTop = request.IsWhole, Target = getsAbove ? null : await TopAsync(to, cancellation) };
+        var inner = request is { IsWhole: true, Top.IsRoot: false, KeepsPath: false }
+            ? await saved.StatAsync(request.Top, cancellation) : null;
+        if (inner is { IsDirectory: false })
+            throw new RestoreException($"{request.Store}:{request.Path} is no directory; name it without '/.'");
+        var past = new RestoredView(saved, request)
+        {
+            Owners = owners,
+            IncludesTop = request.IsWhole,
+            Target = getsAbove ? null : await TopAsync(to, cancellation),
+            LimitsTop = getsAbove && inner is not null
+                && (request.IsNewPlace || (await TopAsync(to, cancellation)).Mode != inner.Mode),
+        };
         if (!await HasAnyAsync(past, cancellation) && !(request is { Path.IsRoot: true, At: not null, Only: null })
             && !(request is { IsWhole: true, Top.IsRoot: false, Only: null } && await saved.Tree.FindAsync(request.Top, cancellation) is not null))
             throw newer is null ? Nothing(request)

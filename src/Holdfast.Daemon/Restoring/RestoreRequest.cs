@@ -15,10 +15,10 @@ public sealed record RestoreRequest
     /// <summary>The name that is brought back, with what lies below it.</summary>
     public TreePath Path { get; init; }
 
-    /// <summary>The directory that was the top of the source: one of a <see cref="SourceList"/>, or the root.</summary>
+    /// <summary>The top of what is restored: the root, one of several sources, or the DIRECTORY of DIRECTORY/.</summary>
     public TreePath Top { get; init; }
 
-    /// <summary>Whether a whole source is restored, whose content gets no directory of its own.</summary>
+    /// <summary>Whether the content of the top is restored, without a directory around it.</summary>
     internal bool IsWhole => Path == Top;
 
     /// <summary>The directory that the place of the restore stands for.</summary>

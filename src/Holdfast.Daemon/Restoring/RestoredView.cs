@@ -59,6 +59,9 @@ internal sealed class RestoredView(SnapshotStore past, RestoreRequest request)
     /// </summary>
     public Entry? Target { get; init; }
 
+    /// <summary>Whether the top is closed to those whom the directories above it kept out.</summary>
+    public bool LimitsTop { get; init; }
+
     /// <summary>Whether entries were listed with less access for that reason.</summary>
     public bool HasLimited { get; private set; }
 
@@ -244,7 +247,10 @@ internal sealed class RestoredView(SnapshotStore past, RestoreRequest request)
     private async ValueTask<Entry?> ShowAsync(Entry entry, ListRequest listing, CancellationToken cancellation)
     {
         if (entry.Path == request.Top)
-            return await WithOwnersAsync(entry, cancellation) with { Path = TreePath.Root };
+        {
+            var top = await WithOwnersAsync(entry, cancellation) with { Path = TreePath.Root };
+            return LimitsTop ? await ProtectAsync(top, top, cancellation) : top;
+        }
         var path = Outside(entry.Path);
         var isChosen =
             _chosen is null

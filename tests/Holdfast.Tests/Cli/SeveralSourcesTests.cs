@@ -1,4 +1,5 @@
 using Holdfast.Contracts;
+using Holdfast.Engine.Model;
 using Holdfast.TestKit;
 
 namespace Holdfast.Tests.Cli;
@@ -46,15 +47,20 @@ public sealed class SeveralSourcesTests : IDisposable
     }
 
     [Fact]
-    public async Task Only_a_whole_source_is_restored_without_a_directory_around_it()
+    public async Task The_content_of_any_directory_is_restored_without_it_and_stays_as_protected_as_it_was()
     {
+        File.SetUnixFileMode(_backup.Place("a-b"), (UnixFileMode)Modes.O700);
+        File.SetUnixFileMode(_backup.Place("a-b/d"), (UnixFileMode)Modes.O755);
         await _backup.DayAsync();
 
-        var (code, told) = await _backup.TryAsync("restore", "one:a-b/d/.", "--to", _backup.Place("new"));
+        await _backup.RunAsync(ExitCode.Done, "restore", "one:a-b/d/.", "--to", _backup.Place("new"));
+        await _backup.RunAsync(ExitCode.Done, "restore", "one:a-b/d/.", "--to", _backup.Place("a-b/d"), "--exact");
+        var (code, _) = await _backup.TryAsync("restore", "one:a/f/.", "--to", _backup.Place("file"));
 
+        Assert.Equal(["f=of a-b"], _backup.Tree("new"));
+        Assert.Equal((UnixFileMode)Modes.O700, File.GetUnixFileMode(_backup.Place("new")));
+        Assert.Equal((UnixFileMode)Modes.O755, File.GetUnixFileMode(_backup.Place("a-b/d")));
         Assert.NotEqual(ExitCode.Done, code);
-        Assert.Contains("only a whole source", told, StringComparison.Ordinal);
-        Assert.Empty(_backup.Tree("new"));
     }
 
     [Theory]

@@ -26,7 +26,7 @@ internal static class RestoreHandler
             throw new UsageException("restore: --backup requires a directory to restore to, such as: --to ./back");
         await using var lost = call.Option("to") is null && request.Store is { } where ? await services.CreateLostAsync(where, cancellation) : null;
         if (lost is not null) request = request with { IsNewPlace = true };
-        if (await IsContentOfSourceAsync(call, request, cancellation)) request = request with { Top = request.Path };
+        if (IsContentOnly(call, request)) request = request with { Top = request.Path };
         if (from is not null)
         {
             if (request.Store is null) throw new UsageException("restore: --from requires a path; it cannot be combined with --run");
@@ -42,17 +42,11 @@ internal static class RestoreHandler
         return await FromTrashAsync(call, request, cancellation);
     }
 
-    // One of several sources, by its own name or as DIRECTORY/. of a copy.
-    private static async Task<bool> IsContentOfSourceAsync(CommandCall call, RestoreRequest request, CancellationToken cancellation)
-    {
-        if (request is not { Path.IsRoot: false, Store: { } store } || call.Option("to") is null) return false;
-        if (SourceList.Is(store)) return request.Path.Depth == 1;
-        if (call.Request.Args is not [var text, ..] || !text.EndsWith("/.", StringComparison.Ordinal)) return false;
-        var copies = await call.Services.State.Versions.CopiesAsync(store, cancellation);
-        if (!copies.Any(copy => SourceList.Is(copy.Source))) return false;
-        return request.Path.Depth == 1 ? true : throw new UsageException(
-            $"restore: only a whole source can end in '/.'; restore {request.Path} to the directory above its place");
-    }
+    // One of several sources by its own name, or DIRECTORY/.
+    private static bool IsContentOnly(CommandCall call, RestoreRequest request) =>
+        request is { Path.IsRoot: false, Store: { } store } && call.Option("to") is not null
+        && ((SourceList.Is(store) && request.Path.Depth == 1)
+            || (call.Request.Args is [var text, ..] && text.EndsWith("/.", StringComparison.Ordinal)));
 
     /// <summary>Restores from the trash of the store itself.</summary>
     public static async Task<ExitCode> FromTrashAsync(CommandCall call, RestoreRequest request, CancellationToken cancellation)
