@@ -88,17 +88,39 @@ internal static class SnapshotFindings
             );
     }
 
+    /// <summary>The runs whose incomplete snapshots have all of the source that is restored.</summary>
+    public static async Task<HashSet<string>> FindSufficientAsync(
+        SavedTree tree,
+        RestoreRequest request,
+        IStore store,
+        CancellationToken cancellation
+    )
+    {
+        var runs = new HashSet<string>();
+        foreach (var part in tree.Parts.Where(part => !request.Path.IsRoot && SourceList.Is(part.Copy.Source)))
+        {
+            if (
+                part.Found is { Snapshot: { IsComplete: false, Run: var run } }
+                && (await CompleteSources.FindAsync(store, run, cancellation)).Contains(TreePath.Show(request.Path.Top))
+            )
+                runs.Add(run);
+        }
+        return runs;
+    }
+
     /// <param name="tree">What was read.</param>
     /// <param name="request">What was asked for.</param>
     /// <param name="deleted">Number of restored files that their source had lost before.</param>
     /// <param name="latest">See <see cref="SavedTree.FindLatestAsync"/>.</param>
     /// <param name="isFile">Whether one file is restored, and the snapshot has it.</param>
+    /// <param name="sufficient">See <see cref="FindSufficientAsync"/>.</param>
     public static IEnumerable<Finding> Of(
         SavedTree tree,
         RestoreRequest request,
         long deleted,
         IReadOnlyList<Snapshot> latest,
-        bool isFile
+        bool isFile,
+        HashSet<string> sufficient
     )
     {
         if (latest.Any(snapshot => snapshot.IsDoubtful))
@@ -142,7 +164,7 @@ internal static class SnapshotFindings
                     $"a part of the catalog was damaged, so {name} may lack files or have others",
                     "another copy may be intact"
                 );
-            else if (!snapshot.IsComplete && !snapshot.IsReconstructed)
+            else if (!snapshot.IsComplete && !snapshot.IsReconstructed && !sufficient.Contains(snapshot.Run))
                 yield return Of(
                     isFile ? Note : Doubtful,
                     $"{name} is incomplete: its run did not save every change",

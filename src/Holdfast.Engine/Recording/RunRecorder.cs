@@ -12,7 +12,9 @@ namespace Holdfast.Engine.Recording;
 /// <param name="time">The clock.</param>
 public sealed class RunRecorder(IStateDb state, RunRecord run, SyncPair? pair, bool keepsVersions, TimeProvider time)
 {
-    private const int KeptMessages = 1000;
+    /// <summary>The most findings that are kept.</summary>
+    public const int KeptMessages = 1000;
+
     private readonly long _began = run.Started.ToUnixTimeSeconds();
     private const int KeptFailing = 10_000;
     private const int DirectorySize = 4096;

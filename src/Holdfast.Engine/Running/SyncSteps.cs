@@ -197,6 +197,8 @@ internal sealed class SyncSteps(
                     cancellation
                 );
             await EndSnapshotAsync(run, plan, held, findings, cancellation);
+            if (request.Joined is { } joined && plan is not null && run.Blocked == 0 && held is null or { Count: 0 })
+                await RecordCompleteSourcesAsync(joined, run, findings, cancellation);
         }
 
         run = await log.WriteCatalogAsync(pair, run, isComplete: isFull && plan!.SawAll, cancellation);
@@ -282,6 +284,40 @@ internal sealed class SyncSteps(
         await state.Snapshots.EndAsync(pair!, run.Id, savedAll, isWhole, isChanging || !missed.IsEmpty, cancellation);
         if (isExplained && await state.Snapshots.ListAsync(pair!, long.MaxValue, 1, cancellation) is [var last])
             missed.Explain(pair!, last);
+    }
+
+    private async Task RecordCompleteSourcesAsync(
+        IJoinedStore joined,
+        RunRecord run,
+        IReadOnlyList<Finding> findings,
+        CancellationToken cancellation
+    )
+    {
+        var last = await state.Snapshots.ListAsync(pair!, long.MaxValue, 2, cancellation);
+        // Of very many findings, some are not kept.
+        if (
+            last is not [{ IsComplete: false } made, ..]
+            || made.Run != run.Id
+            || findings.Count >= RunRecorder.KeptMessages
+            || Recorder.Unsaved is not { } unsaved
+        )
+            return;
+        var lacking = findings
+            .Where(one => one.Severity > Severity.Info || one.Code == "changed" || FileLimits.IsCode(one.Code))
+            .Where(one => one.Code != "mount-skipped")
+            .Select(one => one.Path)
+            .Concat(unsaved.Select(name => name.Item.Path))
+            .Select(path => TreePath.Show(path.Top))
+            .ToHashSet();
+        var sources = joined.Available.Select(store => store.Name).Except(lacking);
+        if (!request.Scope.IsAll && last is not [_, { IsComplete: true }])
+            sources = sources.Intersect(
+                last is [_, var before]
+                    ? await CompleteSources.FindAsync(request.Destination, before.Run, cancellation)
+                    : []
+            );
+        if (!findings.Any(one => one is { Path.IsRoot: true, Severity: Severity.Error }))
+            await CompleteSources.AddAsync(request.Destination, run.Id, [.. sources], cancellation);
     }
 
     // Null if single names are not all that the run has missed.

@@ -91,6 +91,9 @@ public sealed class SeveralSourcesTests : IDisposable
             _backup.Place("back")
         );
         Assert.Equal(["a-b/d/f=of a-b", "a/f=newer of a"], _backup.Tree("back"));
+        string[] restore = ["restore", "--backup", _backup.Place("one"), "--to", _backup.Place("single")];
+        await _backup.RunAsync(ExitCode.Done, [.. restore, "a"]);
+        await _backup.RunAsync(ExitCode.Failed, [.. restore, "a-b"]);
     }
 
     [Fact]
