@@ -6,30 +6,41 @@ namespace Holdfast.State;
 /// <summary>Accounts, tokens, and what they changed.</summary>
 internal sealed class AccountsDb(Gate writer, Gate reader) : IAccountsDb
 {
-    private const string User = "name, role, password, created, changed";
+    private const string User = "name, role, password, created, changed, quota, email, notified";
+    private const string Insert = $"INSERT INTO users ({User}) SELECT ?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8 WHERE NOT EXISTS ";
     private const string Token = "id, name, role, digest, created, creator, expires, used";
 
     public ValueTask<IReadOnlyList<UserRecord>> UsersAsync(CancellationToken cancellation) =>
-        reader.ListAsync(connection => connection.Prepare($"SELECT {User} FROM users ORDER BY name"), ReadUser, cancellation);
-
-    public ValueTask<UserRecord?> FindUserAsync(string name, CancellationToken cancellation) =>
-        reader.RunAsync(connection => connection.Prepare($"SELECT {User} FROM users WHERE name = ?1").Bind(1, name).FirstOrDefault(ReadUser), cancellation);
-
-    public ValueTask<bool> AddUserAsync(UserRecord user, CancellationToken cancellation) =>
-        writer.WriteAsync(connection => Bind(connection.Prepare($"INSERT INTO users ({User}) VALUES (?1, ?2, ?3, ?4, ?5) ON CONFLICT DO NOTHING"), user).Run() > 0, cancellation);
-
-    public ValueTask<bool> AddFirstUserAsync(UserRecord user, CancellationToken cancellation) =>
-        writer.WriteAsync(
-            connection => Bind(connection.Prepare($"INSERT INTO users ({User}) SELECT ?1, ?2, ?3, ?4, ?5 WHERE NOT EXISTS (SELECT 1 FROM users)"), user).Run() > 0,
+        reader.ReadAsync<IReadOnlyList<UserRecord>>(
+            connection => connection.Prepare($"SELECT {User} FROM users ORDER BY name").All(row => ReadUser(connection, row)),
             cancellation);
 
-    public ValueTask<bool> UpdateUserAsync(UserRecord user, CancellationToken cancellation) =>
+    public ValueTask<UserRecord?> FindUserAsync(string name, CancellationToken cancellation) =>
+        reader.ReadAsync(connection => FindUser(connection, name), cancellation);
+
+    public ValueTask<bool> AddUserAsync(UserRecord user, CancellationToken cancellation) =>
+        writer.WriteAsync(one => Put(one, Insert + "(SELECT 1 FROM users WHERE name = ?1)", user), cancellation);
+
+    public ValueTask<bool> AddFirstUserAsync(UserRecord user, CancellationToken cancellation) =>
+        writer.WriteAsync(connection => Put(connection, Insert + "(SELECT 1 FROM users)", user), cancellation);
+
+    public ValueTask<UserRecord?> UpdateUserAsync(
+        string name, Func<UserRecord, UserRecord> change, CancellationToken cancellation) =>
         writer.WriteAsync(
             connection =>
             {
-                connection.Prepare("DELETE FROM sign_ins WHERE user = ?1").Bind(1, user.Name).Run();
-                return Bind(connection.Prepare("UPDATE users SET role = ?2, password = ?3, created = ?4, changed = ?5 WHERE name = ?1"), user).Run() > 0;
+                const string Update = $"UPDATE users SET ({User}) = (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8) WHERE name = ?1";
+                if (FindUser(connection, name) is not { } before) return null;
+                var user = change(before);
+                connection.Prepare("DELETE FROM sign_ins WHERE user = ?1").Bind(1, name).Run();
+                Put(connection, Update, user);
+                return user;
             },
+            cancellation);
+
+    public ValueTask NotifiedAsync(string name, DateTimeOffset time, CancellationToken cancellation) =>
+        writer.ChangeAsync(
+            one => one.Prepare("UPDATE users SET notified = ?2 WHERE name = ?1").Bind(1, name).Bind(2, time).Run(),
             cancellation);
 
     public ValueTask<bool> RemoveUserAsync(string name, CancellationToken cancellation) =>
@@ -42,14 +53,13 @@ internal sealed class AccountsDb(Gate writer, Gate reader) : IAccountsDb
             cancellation);
 
     public ValueTask<(SignInRecord SignIn, UserRecord User)?> FindSignInAsync(byte[] digest, CancellationToken cancellation) =>
-        reader.RunAsync<(SignInRecord, UserRecord)?>(
+        reader.ReadAsync<(SignInRecord, UserRecord)?>(
             connection =>
             {
-                var row = connection.Prepare("SELECT u.name, u.role, u.password, u.created, u.changed, s.since, s.seen, s.address FROM sign_ins s JOIN users u ON u.name = s.user WHERE s.digest = ?1").Bind(1, digest);
-                if (!row.Step()) return null;
-                var found = (new SignInRecord(digest, row.Text(0), row.Moment(5), row.Moment(6), row.Text(7)), ReadUser(row));
-                row.Reset();
-                return found;
+                var signIn = connection.Prepare("SELECT user, since, seen, address FROM sign_ins WHERE digest = ?1")
+                    .Bind(1, digest)
+                    .FirstOrDefault(row => new SignInRecord(digest, row.Text(0), row.Moment(1), row.Moment(2), row.Text(3)));
+                return signIn is not null && FindUser(connection, signIn.User) is { } user ? (signIn, user) : null;
             },
             cancellation);
 
@@ -99,10 +109,35 @@ internal sealed class AccountsDb(Gate writer, Gate reader) : IAccountsDb
                 .Bind(1, before).Bind(2, most).Run(),
             cancellation);
 
-    private static Statement Bind(Statement statement, UserRecord user) =>
-        statement.Bind(1, user.Name).Bind(2, user.Role).Bind(3, user.Password).Bind(4, user.Created).Bind(5, user.Changed);
+    private static bool Put(Connection connection, string sql, UserRecord user)
+    {
+        var put = connection.Prepare(sql).Bind(1, user.Name).Bind(2, user.Role).Bind(3, user.Password);
+        put.Bind(4, user.Created).Bind(5, user.Changed).Bind(6, user.Quota).Bind(7, user.Email).Bind(8, user.Notified);
+        if (put.Run() == 0) return false;
+        connection.Prepare("DELETE FROM user_directories WHERE user = ?1").Bind(1, user.Name).Run();
+        foreach (var (store, path, uid, gid) in user.Directories)
+        {
+            connection.Prepare("INSERT INTO user_directories (user, store, path, uid, gid) VALUES (?1, ?2, ?3, ?4, ?5)")
+                .Bind(1, user.Name).Bind(2, store).Bind(3, path.Bytes).Bind(4, uid).Bind(5, gid).Run();
+        }
+        return true;
+    }
 
-    private static UserRecord ReadUser(Statement row) => new(row.Text(0), row.Text(1), row.Text(2), row.Moment(3), row.Moment(4));
+    private static UserRecord? FindUser(Connection connection, string name) =>
+        connection.Prepare($"SELECT {User} FROM users WHERE name = ?1").Bind(1, name)
+            .FirstOrDefault(row => ReadUser(connection, row));
+
+    private static UserRecord ReadUser(Connection connection, Statement row) =>
+        new(row.Text(0), row.Text(1), row.Text(2), row.Moment(3), row.Moment(4))
+        {
+            Quota = row.Int64OrNull(5),
+            Email = row.TextOrNull(6),
+            Notified = row.MomentOrNull(7),
+            Directories = connection
+                .Prepare("SELECT store, path, uid, gid FROM user_directories WHERE user = ?1 ORDER BY rowid")
+                .Bind(1, row.Text(0))
+                .All(one => new AllowedDirectory(one.Text(0), one.Path(1), one.Int32(2), one.Int32(3))),
+        };
 
     private static TokenRecord ReadToken(Statement row) =>
         new(row.Text(0), row.Text(1), row.Text(2), row.Bytes(3).ToArray(), row.Moment(4), row.Text(5), row.MomentOrNull(6), row.MomentOrNull(7));

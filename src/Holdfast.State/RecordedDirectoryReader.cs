@@ -31,7 +31,11 @@ internal sealed class RecordedDirectoryReader(Connection connection, DirectoryQu
     {
         var found = new List<RecordedEntry>();
         var end = query.Directory.IsRoot ? ScopeRanges.Last : Behind(_top);
-        var from = query.After is { } after ? Behind(after) : ScopeRanges.Behind(_top);
+        // The position comes from a client, and can be before the directory.
+        var from =
+            query.After is { } after && after.AsSpan().SequenceCompareTo(_top) > 0
+                ? Behind(after)
+                : ScopeRanges.Behind(_top);
         var (lasting, ended) = (Next(NextLasting, from), Next(NextEnded, from));
         while (found.Count < query.Limit && Lesser(lasting, ended) is { } key)
         {

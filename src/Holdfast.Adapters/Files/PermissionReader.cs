@@ -59,6 +59,15 @@ public static class PermissionReader
         var number = root.TryOpen(path, OpenFlags.Path | OpenFlags.NoFollow);
         if (number < 0) return [];
         using var held = new Descriptor(Calls, number);
+        return AccessList(held);
+    }
+
+    /// <summary>Who may open what a descriptor holds.</summary>
+    internal static FilePermissions Of(Descriptor held, Entry entry) =>
+        new(entry.Uid, entry.Gid, entry.Mode) { AccessList = AccessList(held) };
+
+    private static IReadOnlyList<AccessListEntry> AccessList(Descriptor held)
+    {
         Span<byte> value = stackalloc byte[512];
         var length = Calls.GetXattr(held.ProcPath, "system.posix_acl_access"u8, value);
         if (length == -Errno.ERANGE) length = Calls.GetXattr(held.ProcPath, "system.posix_acl_access"u8, value = new byte[LargestList]);

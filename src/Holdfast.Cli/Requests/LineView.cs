@@ -44,7 +44,12 @@ internal sealed class LineView(Screen screen) : IView
                 Event(happened);
                 break;
             case RowTypes.User when data.Deserialize(RowJson.Default.UserRow) is { } user:
-                screen.Line($"{user.Name.PadRight(24)} {user.Role.PadRight(9)} {screen.Paint($"since {user.Created.ToLocalTime():yyyy-MM-dd}", Tone.Faint)}");
+                screen.Line($"{user.Name.PadRight(24)} {user.Role.PadRight(9)} {screen.Paint($"since {user.Created.ToLocalTime():yyyy-MM-dd}", Tone.Faint)}{Limits(user)}");
+                break;
+            case RowTypes.ImportedUser when data.Deserialize(RowJson.Default.ImportedUserRow) is { } made:
+                var result = made.Problem is { } problem ? $"skipped: {problem}"
+                    : made.Password is { } password ? $"password: {password}" : "would be created";
+                screen.Line(Printable.Text($"{made.Name,-24} {string.Join(", ", made.Directories)}  {result}"));
                 break;
             case RowTypes.Token when data.Deserialize(RowJson.Default.TokenRow) is { } token:
                 Token(token);
@@ -119,6 +124,11 @@ internal sealed class LineView(Screen screen) : IView
         var time = happened.Time.ToLocalTime().ToString("yyyy-MM-dd HH:mm:ss", System.Globalization.CultureInfo.InvariantCulture);
         screen.Line($"{screen.Paint($"{happened.Number,6}  {time}", Tone.Faint)}  {severity} {happened.Name.PadRight(18)} {Printable.Text(happened.Message)}");
     }
+
+    private static string Limits(UserRow user) => user.Directories is null ? "" : Printable.Text(
+        $"  {string.Join(", ", user.Directories.Select(one => $"{one.Store}:{one.Path} as {one.Owner}"))}"
+        + (user.UsedBytes is { } used ? $"  {HumanFormat.Bytes(used)}" : "")
+        + (user.Quota is { } quota ? $"  quota {HumanFormat.Bytes(quota)}" : ""));
 
     private void Token(TokenRow token)
     {

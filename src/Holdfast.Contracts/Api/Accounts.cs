@@ -16,7 +16,7 @@ public sealed record Identity
     /// <summary>Name of the account or token.</summary>
     public required string Name { get; init; }
 
-    /// <summary><c>viewer</c>, <c>operator</c> or <c>admin</c>.</summary>
+    /// <summary><c>limited</c>, <c>viewer</c>, <c>operator</c> or <c>admin</c>.</summary>
     public required string Role { get; init; }
 
     /// <summary><c>user</c> or <c>token</c>.</summary>

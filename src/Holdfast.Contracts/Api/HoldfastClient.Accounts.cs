@@ -18,6 +18,18 @@ public sealed partial class HoldfastClient
     public Task<UserRow> ChangeUserAsync(string name, UserChange change, CancellationToken cancellation) =>
         AskAsync(HttpMethod.Patch, $"api/v1/users/{Part(name)}", Body(change, ApiJson.Default.UserChange), ApiJson.Default.UserRow, cancellation);
 
+    /// <summary>Creates a limited account for each home directory. Only this response contains the passwords.</summary>
+    public Task<Listing<ImportedUserRow>> ImportUsersAsync(UserImport import, CancellationToken cancellation) => PostAsync(
+        "api/v1/user-imports", import, ApiJson.Default.UserImport, ApiJson.Default.ListingImportedUserRow, cancellation);
+
+    /// <summary>The account that is signed in, with its directories.</summary>
+    public Task<UserRow> AccountAsync(CancellationToken cancellation) =>
+        GetAsync("api/v1/account", ApiJson.Default.UserRow, cancellation);
+
+    /// <summary>Changes the password of that account, and ends its sessions.</summary>
+    public Task<UserRow> ChangePasswordAsync(PasswordChange change, CancellationToken cancellation) => PostAsync(
+        "api/v1/account/password", change, ApiJson.Default.PasswordChange, ApiJson.Default.UserRow, cancellation);
+
     /// <summary>Removes an account.</summary>
     public Task RemoveUserAsync(string name, CancellationToken cancellation) => DeleteAsync($"api/v1/users/{Part(name)}", cancellation);
 

@@ -6,11 +6,23 @@ public sealed record NewUser
     /// <summary>Its name.</summary>
     public required string Name { get; init; }
 
-    /// <summary><c>viewer</c>, <c>operator</c> or <c>admin</c>.</summary>
+    /// <summary><c>limited</c>, <c>viewer</c>, <c>operator</c> or <c>admin</c>.</summary>
     public required string Role { get; init; }
 
     /// <summary>Its password: at least 12 characters.</summary>
     public required string Password { get; init; }
+
+    /// <summary>The directories of a limited account, each STORE:PATH or an absolute path.</summary>
+    public IReadOnlyList<string>? Directories { get; init; }
+
+    /// <summary>USER or USER:GROUP as whom it reads and restores files in them; null for their owners.</summary>
+    public string? Owner { get; init; }
+
+    /// <summary>Bytes in its directories above which its user is notified; 0 for no limit.</summary>
+    public long? Quota { get; init; }
+
+    /// <summary>The mail address for that; empty for none.</summary>
+    public string? Email { get; init; }
 }
 
 /// <summary>Changes to an account; null values are not changed.</summary>
@@ -21,6 +33,41 @@ public sealed record UserChange
 
     /// <summary>The new password.</summary>
     public string? Password { get; init; }
+
+    /// <summary>The directories of a limited account, each STORE:PATH or an absolute path.</summary>
+    public IReadOnlyList<string>? Directories { get; init; }
+
+    /// <summary>USER or USER:GROUP as whom it reads and restores files in them; null for their owners.</summary>
+    public string? Owner { get; init; }
+
+    /// <summary>Bytes in its directories above which its user is notified; 0 for no limit.</summary>
+    public long? Quota { get; init; }
+
+    /// <summary>The mail address for that; empty for none.</summary>
+    public string? Email { get; init; }
+}
+
+/// <summary>Creates a limited account for each home directory.</summary>
+public sealed record UserImport
+{
+    /// <summary>The directory of the homes; null for those that jobs of kind <c>orphans</c> look at.</summary>
+    public string? Directory { get; init; }
+
+    /// <summary>The quota of the new accounts in bytes; null for none.</summary>
+    public long? Quota { get; init; }
+
+    /// <summary>Shows the accounts without creating them.</summary>
+    public bool DryRun { get; init; }
+}
+
+/// <summary>Changes the password of the account that is signed in.</summary>
+public sealed record PasswordChange
+{
+    /// <summary>The present password.</summary>
+    public required string Current { get; init; }
+
+    /// <summary>The new one: at least 12 characters.</summary>
+    public required string Password { get; init; }
 }
 
 /// <summary>A new token.</summary>

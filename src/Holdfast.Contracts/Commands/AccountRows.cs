@@ -9,7 +9,7 @@ public sealed record UserRow
     /// <summary>Its name.</summary>
     public required string Name { get; init; }
 
-    /// <summary><c>viewer</c>, <c>operator</c> or <c>admin</c>.</summary>
+    /// <summary><c>limited</c>, <c>viewer</c>, <c>operator</c> or <c>admin</c>.</summary>
     public required string Role { get; init; }
 
     /// <summary>When it was made.</summary>
@@ -17,6 +17,50 @@ public sealed record UserRow
 
     /// <summary>When its role or password was last set.</summary>
     public required DateTimeOffset Changed { get; init; }
+
+    /// <summary>The directories of a limited account; null for others.</summary>
+    public IReadOnlyList<AccountDirectory>? Directories { get; init; }
+
+    /// <summary>Bytes in them, as the last runs recorded; null if not known.</summary>
+    public long? UsedBytes { get; init; }
+
+    /// <summary>Bytes above which its user is notified; null for no limit.</summary>
+    public long? Quota { get; init; }
+
+    /// <summary>The mail address for that; null for none.</summary>
+    public string? Email { get; init; }
+}
+
+/// <summary>A directory of a limited account.</summary>
+public sealed record AccountDirectory
+{
+    /// <summary>Name of the source that it is in.</summary>
+    public required string Store { get; init; }
+
+    /// <summary>Its path there.</summary>
+    public required string Path { get; init; }
+
+    /// <summary>UID:GID as whom the account reads and restores files there.</summary>
+    public required string Owner { get; init; }
+}
+
+/// <summary>The result of an import of users for one user or directory.</summary>
+public sealed record ImportedUserRow
+{
+    /// <summary>What kind of row it is.</summary>
+    public string Type { get; init; } = RowTypes.ImportedUser;
+
+    /// <summary>Name of the account; empty if it is not known whose the directory is.</summary>
+    public required string Name { get; init; }
+
+    /// <summary>Its directories, as STORE:PATH.</summary>
+    public required IReadOnlyList<string> Directories { get; init; }
+
+    /// <summary>Its password, which is shown only once; null if it was not created.</summary>
+    public string? Password { get; init; }
+
+    /// <summary>Why it cannot be created; null if it can.</summary>
+    public string? Problem { get; init; }
 }
 
 /// <summary>An API token.</summary>

@@ -120,6 +120,8 @@ public static class CommandNames
 
     /// <summary>
     /// Accounts. Args: <c>list</c>; or <c>add</c>, <c>password</c>, <c>role</c> or <c>remove</c> and a name. Options: <c>role</c>, <c>password</c>. Rows: <see cref="UserRow"/>.
+    /// <c>add</c> and <c>set</c> take directories as further args, and the options <c>as</c>, <c>quota</c> and <c>email</c>.
+    /// <c>import</c> takes a directory or none, <c>quota</c> and <c>dry-run</c>. Rows: <see cref="ImportedUserRow"/>.
     /// Or <c>setup</c>; rows: one <see cref="SetupRow"/>.
     /// </summary>
     public const string User = "user";

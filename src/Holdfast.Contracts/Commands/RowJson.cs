@@ -44,6 +44,9 @@ public static class RowTypes
     /// <summary>A <see cref="UserRow"/>.</summary>
     public const string User = "user";
 
+    /// <summary>An <see cref="ImportedUserRow"/>.</summary>
+    public const string ImportedUser = "imported_user";
+
     /// <summary>A <see cref="TokenRow"/>.</summary>
     public const string Token = "token";
 
@@ -89,6 +92,7 @@ public static class RowTypes
 [JsonSerializable(typeof(ReportRow))]
 [JsonSerializable(typeof(ProgressRow))]
 [JsonSerializable(typeof(UserRow))]
+[JsonSerializable(typeof(ImportedUserRow))]
 [JsonSerializable(typeof(TokenRow))]
 [JsonSerializable(typeof(JoinTokenRow))]
 [JsonSerializable(typeof(SetupRow))]

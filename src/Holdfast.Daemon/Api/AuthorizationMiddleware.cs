@@ -40,7 +40,8 @@ internal sealed class AuthorizationMiddleware(ApiContext parts)
         context.Items[Key] = who;
         var changes = (!HttpMethods.IsGet(context.Request.Method) && !HttpMethods.IsHead(context.Request.Method)) || route.Metadata.GetMetadata<AuditedRoute>() is not null;
         if (requiredRole.Role is null && context.Features.Get<IHttpMaxRequestBodySizeFeature>() is { IsReadOnly: false } size) size.MaxRequestBodySize = MaxAnonymous;
-        if (requiredRole.Role is { } role && !(who?.Role >= role))
+        var opened = who is { Role: Role.Limited } ? route.Metadata.GetMetadata<LimitedRoute>() : null;
+        if (requiredRole.Role is { } role && !(who?.Role >= role) && opened is null)
         {
             // Whoever is not known is not written down: anybody could fill the log.
             if (changes && who is not null) await NoteAsync(context, route, who, $"{StatusCodes.Status403Forbidden}");
@@ -49,12 +50,12 @@ internal sealed class AuthorizationMiddleware(ApiContext parts)
         }
         if (!changes)
         {
-            await next(context);
+            await HandleAsync();
             return;
         }
         try
         {
-            await next(context);
+            await HandleAsync();
             await NoteAsync(context, route, who, $"{context.Response.StatusCode}");
             if (!context.Items.ContainsKey(LeftOut)) parts.Overview.Forget();
         }
@@ -73,6 +74,12 @@ internal sealed class AuthorizationMiddleware(ApiContext parts)
         {
             await NoteAsync(context, route, who, "failed");
             throw;
+        }
+
+        Task HandleAsync()
+        {
+            if (opened is not null) LimitedAccess.Check(context, parts, opened, who!);
+            return next(context);
         }
     }
 

@@ -1,7 +1,10 @@
+using System.Text;
+using Holdfast.Adapters.Files;
 using Holdfast.Daemon.Api.Commands;
 using Holdfast.Daemon.Jobs.Logging;
 using Holdfast.Daemon.Restoring;
 using Holdfast.Engine.Abstractions;
+using Holdfast.Engine.Model;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.Net.Http.Headers;
@@ -20,7 +23,10 @@ internal static class DownloadsApi
         var past = await SnapshotsApi.FindMomentAsync(parts, where.Store, at, snapshot, context.RequestAborted);
         AuthorizationMiddleware.SetDetail(context, $"{where.Store}:{where.Path}{(past?.Time is { } moment ? $" at {moment:yyyy-MM-dd HH:mm:ss zzz}" : "")}");
         if (isCheck) AuthorizationMiddleware.LeaveOut(context);
-        await using var download = await FindAsync(parts.Services, where, past, context.RequestAborted);
+        var wanted = new RestoreRequest { Store = where.Store, Path = where.Path, Limit = LimitedAccess.Of(context) };
+        if (past is not null) wanted = wanted.Of(past.Value);
+        else if (wanted.Limit is { } limit && await TrySendCurrentAsync(parts, context, limit, where.Path, isCheck)) return;
+        await using var download = await FindAsync(parts.Services, wanted, context.RequestAborted);
         if (!download.Entry.IsFile && !download.Entry.IsDirectory) throw ProblemDetailsException.Wrong($"{where.Store}:{where.Path} is neither a file nor a directory");
         if (isCheck)
         {
@@ -29,9 +35,7 @@ internal static class DownloadsApi
             return;
         }
         var extension = download.Entry.IsFile ? "" : $".{format ?? "tar"}";
-        var disposition = new ContentDispositionHeaderValue("attachment");
-        disposition.SetHttpFileName(download.Name + extension);
-        context.Response.Headers.ContentDisposition = disposition.ToString();
+        SetName(context, download.Name + extension);
         context.Response.ContentType = extension switch { ".tar" => "application/x-tar", ".zip" => "application/zip", _ => "application/octet-stream" };
         if (download.Entry.IsFile) context.Response.ContentLength = download.Entry.Size;
         // The framework writes the headers in a .zip synchronously; contents are not.
@@ -55,23 +59,56 @@ internal static class DownloadsApi
         }
     }
 
-    private static async Task<FileDownload> FindAsync(Services services, StorePath where, Moment? past, CancellationToken cancellation)
+    private static void SetName(HttpContext context, string name)
     {
-        try { return await OpenAsync(services, where, past, cancellation); }
-        catch (RestoreException e) { throw ProblemDetailsException.NotFound(e.Message); }
+        var disposition = new ContentDispositionHeaderValue("attachment");
+        disposition.SetHttpFileName(name);
+        context.Response.Headers.ContentDisposition = disposition.ToString();
+    }
+
+    // The file as it is in its source now, if the user of a limited account could open it there.
+    private static async Task<bool> TrySendCurrentAsync(
+        ApiContext parts, HttpContext context, ReadLimit limit, TreePath path, bool isCheck)
+    {
+        if (parts.Services.Config.FindStore(limit.Directory.Store) is not { Path: { } root } store) return false;
+        using var file = UserTree.TryOpenFile(root, store.Mounts, limit.Directory, limit.InStore(path));
+        if (file is null) return false;
+        if (isCheck)
+        {
+            context.Response.StatusCode = StatusCodes.Status204NoContent;
+            return true;
+        }
+        SetName(context, Encoding.UTF8.GetString(path.Name));
+        (context.Response.ContentType, context.Response.ContentLength) = ("application/octet-stream", file.Size);
+        while (file.Read(int.MaxValue) is { IsEmpty: false } bytes)
+            await context.Response.Body.WriteAsync(bytes, context.RequestAborted);
+        return true;
+    }
+
+    /// <summary>Opens a path of a store for reading.</summary>
+    public static async Task<FileDownload> FindAsync(Services services, RestoreRequest wanted, CancellationToken cancellation)
+    {
+        const string ForLimited = "no copy of it that you may read is kept of that time";
+        try { return await OpenAsync(services, wanted, cancellation); }
+        catch (RestoreException e) { throw ProblemDetailsException.NotFound(wanted.Limit is null ? e.Message : ForLimited); }
     }
 
     // What a source no longer has is read from its copies, the next one where one cannot be read.
-    private static async Task<FileDownload> OpenAsync(Services services, StorePath where, Moment? past, CancellationToken cancellation)
+    private static async Task<FileDownload> OpenAsync(Services services, RestoreRequest wanted, CancellationToken cancellation)
     {
-        var (at, snapshot) = (past?.Time, past?.Snapshot);
+        var (where, at) = (new StorePath(wanted.Store!, wanted.Path), wanted.At);
         var finder = new CopyFinder(services.Config, services.State);
-        var isSource = finder.IsSource(where.Store);
-        FoundCopy[] copies = [.. at is null || !isSource ? [new FoundCopy(where.Store, at)] : Array.Empty<FoundCopy>(), .. isSource ? await finder.FindAsync(where.Store, where.Path, at, cancellation) : finder.Siblings(where.Store).Select(other => new FoundCopy(other, at))];
-        if (copies.Length == 0) throw RestoreElsewhere.Nothing(new RestoreRequest { Store = where.Store, Path = where.Path, At = at });
+        // A limited account reads only copies: the record tells whose files they are.
+        var isSource = finder.IsSource(where.Store) || wanted.Limit is not null;
+        FoundCopy[] copies = [.. (at is null && wanted.Limit is null) || !isSource ? [new FoundCopy(where.Store, at)] : Array.Empty<FoundCopy>(), .. isSource ? await finder.FindAsync(where.Store, where.Path, at, cancellation) : finder.Siblings(where.Store).Select(other => new FoundCopy(other, at))];
+        if (copies.Length == 0) throw RestoreElsewhere.Nothing(wanted);
+        // Other copies have a snapshot of about that time only.
+        if (isSource && wanted.Snapshot is { } named
+            && await services.State.Versions.CopiesToAsync(named.StoreUuid, cancellation) is [var own, ..])
+            copies = [.. copies.OrderByDescending(copy => copy.Store == own.Destination)];
         for (var i = 0; ; i++)
         {
-            try { return await OpenAsync(services, copies[i], where, snapshot, [.. copies[(i + 1)..].Select(copy => (Func<CancellationToken, Task<FileDownload>>)(token => OpenAsync(services, copy, where, snapshot, [], token)))], cancellation); }
+            try { return await OpenAsync(services, copies[i], wanted, [.. copies[(i + 1)..].Select(copy => (Func<CancellationToken, Task<FileDownload>>)(token => OpenAsync(services, copy, wanted, [], token)))], cancellation); }
             catch (Exception e) when (i < copies.Length - 1 && e is StoreException or RestoreException)
             {
                 services.Log.Warn("api", "a copy cannot be read, trying the next one", ("store", copies[i].Store), ("error", e.Message));
@@ -79,12 +116,12 @@ internal static class DownloadsApi
         }
     }
 
-    private static async Task<FileDownload> OpenAsync(Services services, FoundCopy copy, StorePath where, SnapshotId? snapshot, IReadOnlyList<Func<CancellationToken, Task<FileDownload>>> others, CancellationToken cancellation)
+    private static async Task<FileDownload> OpenAsync(Services services, FoundCopy copy, RestoreRequest wanted, IReadOnlyList<Func<CancellationToken, Task<FileDownload>>> others, CancellationToken cancellation)
     {
-        var request = new RestoreRequest { Store = copy.Store, Path = where.Path, At = copy.At, Snapshot = snapshot };
+        var request = wanted with { Store = copy.Store, At = copy.At };
         var opened = await services.OpenCopyAsync(request, cancellation);
         var store = await services.WithRecordsAsync(opened, request, cancellation);
-        try { return await FileDownload.OpenAsync(store, where.Path, copy.At, others, cancellation); }
+        try { return await FileDownload.OpenAsync(store, wanted.Path, copy.At, others, cancellation); }
         catch
         {
             await store.DisposeAsync();

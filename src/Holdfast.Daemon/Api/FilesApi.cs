@@ -29,6 +29,7 @@ internal sealed class FilesApi(ApiContext parts)
         api.MapGet(
                 "/files/browse",
                 (
+                    HttpContext context,
                     string? path,
                     string? path_b64,
                     string store,
@@ -43,6 +44,7 @@ internal sealed class FilesApi(ApiContext parts)
                     BrowseAsync(
                         Find(parts, path ?? ".", path_b64, store),
                         store,
+                        LimitedAccess.Of(context),
                         at,
                         snapshot,
                         deleted ?? false,
@@ -52,6 +54,7 @@ internal sealed class FilesApi(ApiContext parts)
                         cancellation
                     )
             )
+            .OpenInOwnDirectories("at", "snapshot", "deleted", "sort", "after", "limit")
             .Describe(
                 Role.Viewer,
                 "listDirectory",
@@ -80,6 +83,7 @@ internal sealed class FilesApi(ApiContext parts)
                     )
             )
             .WithMetadata(new AuditedRoute())
+            .OpenInOwnDirectories("at", "snapshot", "format", "check")
             .Produces<string>(StatusCodes.Status200OK, "application/octet-stream")
             .Describe(
                 Role.Operator,
@@ -104,8 +108,12 @@ internal sealed class FilesApi(ApiContext parts)
             .Describe(Role.Viewer, "getFileHistory", "History of a file, newest first.");
         api.MapPost(
                 "/files/restore",
-                (FileRestore restore, CancellationToken cancellation) => RestoreAsync(restore, cancellation)
+                (HttpContext context, FileRestore restore, CancellationToken cancellation) =>
+                    AuthorizationMiddleware.Of(context) is { Role: Role.Limited } who
+                        ? LimitedRestore.RunAsync(parts, context, who, restore)
+                        : RestoreAsync(restore, cancellation)
             )
+            .OpenForOwnAccount()
             .Describe(
                 Role.Operator,
                 "restoreFile",
@@ -117,12 +125,16 @@ internal sealed class FilesApi(ApiContext parts)
                     RestoreAsync(id, restore, cancellation)
             )
             .Describe(Role.Operator, "undoRun", "Undoes a run. Returns before that completes.");
-        api.MapGet("/restores/{id}", (string id) => parts.Restores.Find(id) ?? throw UnknownRestore())
+        api.MapGet("/restores/{id}", FindRestore)
+            .OpenForOwnAccount()
             .Describe(Role.Operator, "getRestore", "The result of a restore or an undo, by the id in its response.");
     }
 
-    private static ProblemDetailsException UnknownRestore() =>
-        ProblemDetailsException.NotFound("restore not found: results are kept until the daemon restarts; see its runs");
+    private RestoreReport FindRestore(HttpContext context, string id) =>
+        parts.Restores.Find(id, AuthorizationMiddleware.Of(context) is { Role: Role.Limited } who ? who.Name : null)
+        ?? throw ProblemDetailsException.NotFound(
+            "restore not found: results are kept until the daemon restarts; see its runs"
+        );
 
     private async Task<Listing<FileRow>> SearchAsync(
         string? q,
@@ -190,6 +202,7 @@ internal sealed class FilesApi(ApiContext parts)
     private async Task<Listing<EntryRow>> BrowseAsync(
         StorePath where,
         string store,
+        ReadLimit? own,
         DateTimeOffset? at,
         string? snapshot,
         bool deleted,
@@ -213,9 +226,20 @@ internal sealed class FilesApi(ApiContext parts)
                 ?? throw ProblemDetailsException.Wrong("after must be the value of next in an earlier response");
         order = await order.ForAsync(List, from, cancellation);
         var found = await order.TakeAsync(List, from, most + 1, cancellation);
-        return Paging.Cut(found, most, one => where.Store == store ? Rows.Of(one) : InSource(one), order.Cursor);
+        return Paging.Cut(found, most, Row, order.Cursor);
 
-        IAsyncEnumerable<ListedEntry> List(byte[]? key) => tree.ListAsync(where.Path, deleted, key, cancellation);
+        // A limited account knows only its source.
+        EntryRow Row(ListedEntry listed)
+        {
+            var row = where.Store == store ? Rows.Of(listed) : InSource(listed);
+            return own is null ? row : row with { Copy = store, Origin = store };
+        }
+
+        IAsyncEnumerable<ListedEntry> List(byte[]? key)
+        {
+            var all = tree.ListAsync(where.Path, deleted, key, cancellation);
+            return own is null ? all : all.Where((one, token) => own.ShowsAsync(records.State, one.Entry.Path, token));
+        }
 
         // One source of a list was asked for.
         EntryRow InSource(ListedEntry listed)

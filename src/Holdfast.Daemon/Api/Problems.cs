@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text.Json;
 using Holdfast.Contracts.Api;
+using Holdfast.Daemon.Api.Accounts;
 using Holdfast.Daemon.Api.Commands;
 using Holdfast.Daemon.Configuration;
 using Holdfast.Daemon.Jobs.Logging;
@@ -31,6 +32,14 @@ internal sealed class Problems(ILog log)
         {
             var (status, detail) = Classify(e);
             if (status >= 500) log.Error("api", "a request failed", ("method", context.Request.Method), ("route", RouteOf(context)), ("error", e.Message), ("kind", e.GetType().Name));
+            // Messages of other layers can name paths, hosts and settings.
+            if (AuthorizationMiddleware.Of(context) is { Role: Role.Limited }
+                && e is not (ProblemDetailsException or BadHttpRequestException or UsageException))
+            {
+                detail = e is RestoreException ? "no version of that time is kept"
+                    : "the request failed; the administrator finds the reason in the log";
+                if (status < 500) log.Info("api", "a request failed", ("route", RouteOf(context)), ("error", e.Message));
+            }
             context.Response.Clear();
             if (e is ProblemDetailsException { RetryAfter: { } wait }) context.Response.Headers.RetryAfter = Math.Ceiling(wait.TotalSeconds).ToString(CultureInfo.InvariantCulture);
             await WriteAsync(context, status, detail);

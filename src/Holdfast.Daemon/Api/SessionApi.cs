@@ -15,9 +15,10 @@ internal static class SessionApi
     {
         api.MapPost("/session", (HttpContext context, SignIn signIn, CancellationToken cancellation) => SignInAsync(context, parts, signIn, cancellation)).AllowAnyone()
             .WithName("signIn").WithSummary("Signs in and sets the session cookie.");
-        api.MapGet("/session", (HttpContext context) => Of(AuthorizationMiddleware.Of(context)!))
+        api.MapGet("/session", (HttpContext context) => Of(AuthorizationMiddleware.Of(context)!)).OpenForOwnAccount()
             .Describe(Role.Viewer, "getSession", "The account that is signed in.");
         api.MapDelete("/session", (HttpContext context, CancellationToken cancellation) => SignOutAsync(context, parts, cancellation))
+            .OpenForOwnAccount()
             .Describe(Role.Viewer, "signOut", "Signs out.");
         api.MapGet("/setup", (CancellationToken cancellation) => SetupStateAsync(parts, cancellation)).AllowAnyone()
             .WithName("getSetup").WithSummary("Whether the first account has yet to be created.");
@@ -55,7 +56,7 @@ internal static class SessionApi
         if (context.Connection.RemoteIpAddress is { } address && !System.Net.IPAddress.IsLoopback(address)) throw new ProblemDetailsException(StatusCodes.Status403Forbidden, "create the first account on the machine that runs the daemon");
         if (!(await SetupStateAsync(parts, cancellation)).Needed) throw ProblemDetailsException.Conflict("an account already exists");
         if (!parts.SetupCode.IsTyped(setup.Code)) throw new ProblemDetailsException(StatusCodes.Status403Forbidden, "wrong setup code; show it with 'holdfast user setup'");
-        await parts.Services.Accounts.AddAsync(setup.Username, Roles.Word(Role.Admin), setup.Password, onlyFirst: true, cancellation);
+        await parts.Services.Accounts.AddAsync(setup.Username, Roles.Word(Role.Admin), setup.Password, default, cancellation, onlyFirst: true);
         parts.SetupCode.Forget();
         return await SignInAsync(context, parts, new SignIn { Username = setup.Username, Password = setup.Password }, cancellation);
     }

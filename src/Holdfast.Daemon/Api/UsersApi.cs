@@ -1,6 +1,7 @@
 using Holdfast.Contracts.Api;
 using Holdfast.Contracts.Commands;
 using Holdfast.Daemon.Api.Accounts;
+using Holdfast.Daemon.Api.Commands;
 using Holdfast.Engine.Abstractions;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
@@ -14,11 +15,30 @@ internal sealed class UsersApi(ApiContext parts)
 {
     public void Map(IEndpointRouteBuilder api)
     {
-        var book = parts.Services.Accounts;
+        var (book, limited) = (parts.Services.Accounts, new LimitedAccounts(parts.Services));
+        api.MapGet(
+                "/account",
+                async (HttpContext context, CancellationToken _) => AccountStore.Of(await OwnAsync(context))
+            )
+            .OpenForOwnAccount()
+            .Describe(Role.Viewer, "getAccount", "The account that is signed in, with its directories and quota.");
+        api.MapPost("/account/password", ChangePasswordAsync)
+            .OpenForOwnAccount()
+            .Describe(Role.Viewer, "changePassword", "Changes the password of that account, and ends its sessions.");
+        api.MapPost(
+                "/user-imports",
+                async (UserImport import, CancellationToken cancellation) =>
+                    new Listing<ImportedUserRow> { Items = await limited.ImportAsync(import, null, cancellation) }
+            )
+            .Describe(
+                Role.Admin,
+                "importUsers",
+                "Creates a limited account for each home directory. Only this response contains the passwords."
+            );
         api.MapGet(
                 "/users",
                 async (CancellationToken cancellation) =>
-                    new Listing<UserRow> { Items = await book.UsersAsync(cancellation) }
+                    new Listing<UserRow> { Items = await limited.ListAsync(cancellation) }
             )
             .Describe(Role.Admin, "listUsers", "All accounts by name.");
         api.MapPost(
@@ -26,19 +46,31 @@ internal sealed class UsersApi(ApiContext parts)
                 async (NewUser user, CancellationToken cancellation) =>
                     TypedResults.Created(
                         $"/api/v1/users/{user.Name}",
-                        await book.AddAsync(user.Name, user.Role, user.Password, onlyFirst: false, cancellation)
+                        await book.AddAsync(
+                            user.Name,
+                            user.Role,
+                            user.Password,
+                            new AccountLimits(limited.Find(user.Directories, user.Owner), user.Quota, user.Email),
+                            cancellation
+                        )
                     )
             )
             .Describe(Role.Admin, "createUser", "Creates an account.");
         api.MapPatch(
                 "/users/{name}",
                 async (string name, UserChange change, CancellationToken cancellation) =>
-                    await book.ChangeAsync(name, change.Role, change.Password, cancellation)
+                    await book.ChangeAsync(
+                        name,
+                        change.Role,
+                        change.Password,
+                        new AccountLimits(limited.Find(change.Directories, change.Owner), change.Quota, change.Email),
+                        cancellation
+                    )
             )
             .Describe(
                 Role.Admin,
                 "updateUser",
-                "Changes the role or the password of an account, and ends its sessions."
+                "Changes the role, the password or the limits of an account, and ends its sessions."
             );
         api.MapDelete(
                 "/users/{name}",
@@ -67,6 +99,33 @@ internal sealed class UsersApi(ApiContext parts)
             )
             .Describe(Role.Admin, "revokeToken", "Revokes a token.");
         api.MapGet("/audit", AuditAsync).Describe(Role.Admin, "listAuditEntries", "Audit log, newest first.");
+    }
+
+    private async Task<UserRecord> OwnAsync(HttpContext context) =>
+        AuthorizationMiddleware.Of(context) is { IsToken: false, IsLocal: false } who
+        && await parts.Services.State.Access.FindUserAsync(who.Name, context.RequestAborted) is { } user
+            ? user
+            : throw ProblemDetailsException.NotFound("tokens and commands have no account; sign in");
+
+    private async Task<UserRow> ChangePasswordAsync(
+        HttpContext context,
+        PasswordChange change,
+        CancellationToken cancellation
+    )
+    {
+        var name = (await OwnAsync(context)).Name;
+        if (Passwords.Problem(change.Password) is { } problem)
+            throw ProblemDetailsException.Wrong(problem);
+        // Counts as an attempt to sign in, so that a session is no way to guess the password.
+        var address = context.Connection.RemoteIpAddress?.ToString() ?? "socket";
+        var attempt = await parts.Door.SignInAsync(name, change.Current, address, cancellation);
+        if (attempt.Principal is null)
+            throw ProblemDetailsException.Wrong(
+                attempt.Wait > TimeSpan.Zero
+                    ? "too many failed attempts; try again later"
+                    : "the present password is wrong"
+            );
+        return await parts.Services.Accounts.ChangeAsync(name, null, change.Password, default, cancellation);
     }
 
     private async Task<Created<TokenRow>> CreateTokenAsync(

@@ -7,6 +7,7 @@ using Holdfast.Daemon.Restoring;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
 using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
 
 namespace Holdfast.Daemon.Api;
@@ -24,14 +25,23 @@ internal sealed class VersionsApi(ApiContext parts)
         api.MapGet(
                 "/files/versions",
                 (
+                    HttpContext context,
                     string? path,
                     string? path_b64,
                     string store,
                     string? after,
                     int? limit,
                     CancellationToken cancellation
-                ) => ListAsync(FilesApi.Find(parts, path, path_b64, store), after, limit, cancellation)
+                ) =>
+                    ListAsync(
+                        FilesApi.Find(parts, path, path_b64, store),
+                        LimitedAccess.Of(context),
+                        after,
+                        limit,
+                        cancellation
+                    )
             )
+            .OpenInOwnDirectories("after", "limit")
             .Describe(Role.Viewer, "listFileVersions", "The contents that a file had in snapshots, newest first.");
 
     /// <summary>The name that a version gets beside the current file: <c>report (2026-11-21 14.03.59).txt</c>.</summary>
@@ -50,17 +60,23 @@ internal sealed class VersionsApi(ApiContext parts)
 
     private async Task<FileVersions> ListAsync(
         StorePath where,
+        ReadLimit? own,
         string? after,
         int? limit,
         CancellationToken cancellation
     )
     {
         await using var records = await parts.Records.OpenAsync(where.Store, cancellation);
-        var versions = new SavedVersions(records.State, where);
+        var versions = new SavedVersions(records.State, where) { Limit = own };
         var page = await Paging.SkipAsync(versions.ListAsync(cancellation), after, limit, cancellation);
         if (page.Items is not [var newest, ..])
             return new FileVersions { Items = [], State = "unknown" };
-        var (state, current) = await FindCurrentAsync(newest.Copy.Source, where.Path, cancellation);
+        var (source, path) = (own?.Directory.Store ?? newest.Copy.Source, own?.InStore(where.Path) ?? where.Path);
+        // Servers follow links, which can lead out of the directory of a limited account.
+        var (state, current) =
+            own is not null && parts.Services.Config.FindStore(source) is not { IsLocal: true }
+                ? ("unknown", null)
+                : await FindCurrentAsync(source, path, cancellation);
         var rows = new List<VersionRow>();
         foreach (var version in page.Items)
         {
@@ -68,8 +84,8 @@ internal sealed class VersionsApi(ApiContext parts)
             rows.Add(
                 new VersionRow
                 {
-                    Store = version.Copy.Destination,
-                    Origin = version.Copy.Source,
+                    Store = own is null ? version.Copy.Destination : source,
+                    Origin = own is null ? version.Copy.Source : source,
                     Snapshot = SnapshotNames.NameOf(version.Snapshot),
                     Saved = version.Snapshot.Time,
                     Kind = Rows.Word(row.Kind),
@@ -86,8 +102,8 @@ internal sealed class VersionsApi(ApiContext parts)
         {
             Items = rows,
             Next = page.Next,
-            Path = Rows.Text(where.Path),
-            PathB64 = Rows.Base64(where.Path),
+            Path = Rows.Text(path),
+            PathB64 = Rows.Base64(path),
             State = state,
             Bytes = current?.Size,
         };

@@ -43,6 +43,12 @@ internal sealed class FileDownload : IAsyncDisposable
         return new FileDownload(store, path, path.IsRoot ? new Entry { Path = path, Kind = EntryKind.Directory } : first, others);
     }
 
+    /// <summary>See <see cref="SnapshotStore.Withheld"/>.</summary>
+    public long Withheld => _store.Past.Withheld;
+
+    /// <summary>The file, or the directory with all in it.</summary>
+    public IAsyncEnumerable<Entry> ListAsync(CancellationToken cancellation) => ListAsync(_store, cancellation);
+
     /// <summary>Sends the content of the file.</summary>
     public Task SendAsync(Stream to, CancellationToken cancellation) => SendAsync(Entry, to, cancellation);
 
@@ -112,7 +118,7 @@ internal sealed class FileDownload : IAsyncDisposable
     }
 
     // What was sent cannot be taken back: where another copy can replace a damaged one, content is read before it is sent.
-    private async Task<IContentReader> OpenIntactAsync(Entry entry, CancellationToken cancellation)
+    public async Task<IContentReader> OpenIntactAsync(Entry entry, CancellationToken cancellation)
     {
         if (_others.Count == 0 || entry.Size > MaxReadTwice || _store.GetCapability<IRemoteStore>() is not null) return await _store.OpenReadAsync(entry, cancellation);
         try

@@ -18,6 +18,9 @@ public sealed record RestoreRequest
     /// <summary>The top of what is restored: the root, one of several sources, or the DIRECTORY of DIRECTORY/.</summary>
     public TreePath Top { get; init; }
 
+    /// <summary>What may be read, if a limited account asks; null for everything.</summary>
+    public ReadLimit? Limit { get; init; }
+
     /// <summary>Whether the content of the top is restored, without a directory around it.</summary>
     internal bool IsWhole => Path == Top;
 

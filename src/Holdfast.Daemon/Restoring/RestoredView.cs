@@ -44,6 +44,9 @@ internal sealed class RestoredView(SnapshotStore past, RestoreRequest request)
             },
         };
 
+    /// <summary>What the view shows a part of.</summary>
+    public SnapshotStore Past => past;
+
     /// <summary>Translates owners and groups; null to keep their numbers.</summary>
     public OwnerMap? Owners { get; init; }
 

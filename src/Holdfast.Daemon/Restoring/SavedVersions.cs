@@ -14,6 +14,9 @@ internal sealed record SavedVersion(RecordedCopy Copy, SavedState State, Snapsho
 /// <summary>Finds the contents that a file had in the snapshots of a store, also under earlier names.</summary>
 internal sealed class SavedVersions(IStateDb state, StorePath where)
 {
+    /// <summary>Leaves out the versions that a limited account may not see; null for none.</summary>
+    public ReadLimit? Limit { get; init; }
+
     /// <summary>The versions, the newest first. One that several destinations have is listed once.</summary>
     public async IAsyncEnumerable<SavedVersion> ListAsync([EnumeratorCancellation] CancellationToken cancellation)
     {
@@ -62,6 +65,11 @@ internal sealed class SavedVersions(IStateDb state, StorePath where)
             : earlier.SelectMany(name => name.States).Where(one => one.Pair == copy.Pair.Id).Select(one => one.State);
         // What had the name in a snapshot comes before what got it later.
         var states = own.Concat(former.Where(one => !own.Exists(other => other.Spans(one.Since))));
+        if (Limit is { } limit)
+            states = await states
+                .ToAsyncEnumerable()
+                .Where((one, token) => limit.ShowsAsync(state, copy.Pair, one, token))
+                .ToListAsync(cancellation);
         foreach (var saved in Join(states.Where(one => !one.Row.IsDirectory).OrderBy(one => one.Since)).Reverse())
         {
             if (await FindSnapshotAsync(copy.Pair, saved, cancellation) is { } snapshot)

@@ -16,6 +16,7 @@ internal sealed class SnapshotStore : IAsyncDisposable
     private const int MaxListed = 50_000;
 
     private readonly IStore _store;
+    private readonly IStateDb _state;
     private readonly RestoreRequest _request;
     private readonly SavedContent _contents;
     private readonly Substitutes _substitutes;
@@ -33,7 +34,7 @@ internal sealed class SnapshotStore : IAsyncDisposable
         Action<TreePath>? returnsChanged
     )
     {
-        (_store, Tree, _request) = (store, tree, request);
+        (_store, _state, Tree, _request) = (store, state, tree, request);
         _contents = new SavedContent(store, state) { ReturnsChanged = returnsChanged, AwaitsRuns = request.AwaitsRuns };
         _substitutes = new Substitutes(store, state, tree, _contents);
         _hashes = new RecordedHashes(state, store);
@@ -54,6 +55,9 @@ internal sealed class SnapshotStore : IAsyncDisposable
 
     /// <summary>Listed files whose content has expired, with the version that is returned instead; null for none.</summary>
     public IReadOnlyDictionary<TreePath, Entry?> Inexact => _inexact;
+
+    /// <summary>The number of entries that <see cref="RestoreRequest.Limit"/> has kept out of the last listing.</summary>
+    public long Withheld { get; private set; }
 
     /// <summary>Whether a run was replacing a file that was read, and had not recorded it yet.</summary>
     public bool MetRun => _contents.MetRun;
@@ -80,6 +84,12 @@ internal sealed class SnapshotStore : IAsyncDisposable
             past._added = await past._substitutes.DeletedAsync(scope, cancellation);
         else if (request.At is { } at && !await tree.ReadAsync(scope, cancellation).AnyAsync(cancellation))
             past._added = await past._substitutes.RenamedAsync(request.Path, at, cancellation);
+        // What had another name may have been in the directory of another user.
+        foreach (var (path, saved) in past._added)
+        {
+            if (request.Limit is { } limit && !await limit.AllowsAsync(state, saved, cancellation))
+                past._added.Remove(path);
+        }
         return past;
     }
 
@@ -182,12 +192,17 @@ internal sealed class SnapshotStore : IAsyncDisposable
             return listed;
         var saved = await Tree.FindAsync(path, cancellation);
         var file = _request.At is null ? await _store.StatAsync(path, cancellation) : null;
-        return await CombineAsync(
+        var item = await CombineAsync(
             saved is null || file is null || saved.Row.IsDirectory == file.IsDirectory ? saved : null,
             file,
             cancellation
         );
+        return item is not null && await IsAllowedAsync(item, cancellation) ? item : null;
     }
+
+    private async ValueTask<bool> IsAllowedAsync(Item item, CancellationToken cancellation) =>
+        _request.Limit is not { } limit
+        || (item is { Saved: { } saved, IsOther: false } && await limit.AllowsAsync(_state, saved, cancellation));
 
     private async IAsyncEnumerable<Item> ItemsAsync(
         Scope scope,
@@ -198,6 +213,8 @@ internal sealed class SnapshotStore : IAsyncDisposable
         var isKnown = Tree.Parts.Any(part =>
             part.Copy.Pair is { Entries: > 0 } pair && pair.DestinationFileSystem == _store.Facts.FileSystemId
         );
+        if (_request.Limit is not null)
+            Withheld = 0;
         var listing = new ListRequest(scope, FilterSet.Empty)
         {
             Known = isKnown
@@ -214,8 +231,12 @@ internal sealed class SnapshotStore : IAsyncDisposable
             )
         )
         {
-            if (await CombineAsync(saved, file, cancellation) is { } item)
+            if (await CombineAsync(saved, file, cancellation) is not { } item)
+                continue;
+            if (await IsAllowedAsync(item, cancellation))
                 yield return item;
+            else if (saved is not null)
+                Withheld++;
         }
     }
 
@@ -235,7 +256,7 @@ internal sealed class SnapshotStore : IAsyncDisposable
             return null;
         if (
             saved.Row.Kind == EntryKind.File
-            && _request is { At: { } at, ExpectsAll: false }
+            && _request is { At: { } at, ExpectsAll: false, Limit: null }
             && !await _contents.IsKeptAsync(saved, cancellation)
         )
         {

@@ -1,12 +1,38 @@
+using Holdfast.Engine.Model;
+
 namespace Holdfast.Engine.Abstractions;
 
 /// <summary>An account.</summary>
 /// <param name="Name">Its name.</param>
-/// <param name="Role">Its role: <c>viewer</c>, <c>operator</c> or <c>admin</c>.</param>
+/// <param name="Role">Its role: <c>limited</c>, <c>viewer</c>, <c>operator</c> or <c>admin</c>.</param>
 /// <param name="Password">Hash of the password.</param>
 /// <param name="Created">When it was created.</param>
 /// <param name="Changed">When its role or password was last changed.</param>
-public sealed record UserRecord(string Name, string Role, string Password, DateTimeOffset Created, DateTimeOffset Changed);
+public sealed record UserRecord(string Name, string Role, string Password, DateTimeOffset Created, DateTimeOffset Changed)
+{
+    /// <summary>The directories of a limited account.</summary>
+    public IReadOnlyList<AllowedDirectory> Directories { get; init; } = [];
+
+    /// <summary>Bytes in them above which the user is notified; null for no limit.</summary>
+    public long? Quota { get; init; }
+
+    /// <summary>The mail address of the user; null for none.</summary>
+    public string? Email { get; init; }
+
+    /// <summary>When the user was last told that the quota is exceeded; null for never.</summary>
+    public DateTimeOffset? Notified { get; init; }
+}
+
+/// <summary>A directory of a limited account.</summary>
+/// <param name="Store">Name of a source.</param>
+/// <param name="Path">The directory in it.</param>
+/// <param name="Uid">The user as whom the account reads and restores files there.</param>
+/// <param name="Gid">The group of that user.</param>
+public sealed record AllowedDirectory(string Store, TreePath Path, int Uid, int Gid)
+{
+    /// <summary>That user.</summary>
+    public ProcessIdentity User => new(Uid, Gid, []);
+}
 
 /// <summary>A session of a browser.</summary>
 /// <param name="Digest">SHA-256 of the cookie.</param>
@@ -55,9 +81,13 @@ public interface IAccountsDb
     /// <returns>False if there is one.</returns>
     ValueTask<bool> AddFirstUserAsync(UserRecord user, CancellationToken cancellation);
 
-    /// <summary>Changes an account and ends its sessions.</summary>
-    /// <returns>Whether it exists.</returns>
-    ValueTask<bool> UpdateUserAsync(UserRecord user, CancellationToken cancellation);
+    /// <summary>Reads and changes an account in one transaction, and ends its sessions.</summary>
+    /// <returns>The changed account; null if it does not exist.</returns>
+    ValueTask<UserRecord?> UpdateUserAsync(
+        string name, Func<UserRecord, UserRecord> change, CancellationToken cancellation);
+
+    /// <summary>Records that a user was told that the quota is exceeded.</summary>
+    ValueTask NotifiedAsync(string name, DateTimeOffset time, CancellationToken cancellation);
 
     /// <summary>Deletes an account and ends its sessions.</summary>
     /// <returns>Whether it existed.</returns>

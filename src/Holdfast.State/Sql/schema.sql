@@ -371,13 +371,14 @@ CREATE TABLE cursors (
 ) STRICT;
 
 -- Who may use the API. password: as the framework's hasher writes it.
+-- quota: bytes in the directories of a limited account above which its user is notified. notified: when that was last done.
 CREATE TABLE users (
   name TEXT NOT NULL PRIMARY KEY,
   role TEXT NOT NULL,
   password TEXT NOT NULL,
   created TEXT NOT NULL,
   changed TEXT NOT NULL
-) STRICT;
+, quota INTEGER, email TEXT, notified TEXT) STRICT;
 
 -- Browsers that signed in. digest: SHA-256 of the cookie's value, which is not kept.
 CREATE TABLE sign_ins (
@@ -539,3 +540,13 @@ CREATE INDEX states_until ON states (leg, until);
 CREATE INDEX states_since ON states (leg, since) WHERE since > 1;
 CREATE INDEX baseline_since ON baseline (leg, since) WHERE since > 1;
 CREATE INDEX operations_renamed ON operations (key) WHERE kind = 3 AND outcome <> 0;
+
+-- The directories of limited accounts. uid, gid: as whom the account reads and restores files there.
+CREATE TABLE user_directories (
+  user TEXT NOT NULL REFERENCES users (name) ON DELETE CASCADE,
+  store TEXT NOT NULL,
+  path BLOB NOT NULL,
+  uid INTEGER NOT NULL,
+  gid INTEGER NOT NULL,
+  PRIMARY KEY (user, store, path)
+) STRICT;

@@ -4,7 +4,7 @@ import { SetupPage } from "./pages/signin/SetupPage";
 import { SignInPage } from "./pages/signin/SignInPage";
 import { ErrorNotice } from "./components/ErrorNotice";
 import { Loading } from "./components/Loading";
-import { AppRoutes } from "./routes";
+import { AppRoutes, OwnRoutes } from "./routes";
 import { Shell } from "./shell/Shell";
 
 /** The dashboard: the sign-in or setup form, or the shell with a page in it. */
@@ -17,7 +17,7 @@ export function App(): ReactNode {
   return (
     <UserContext value={session.data}>
       <Shell>
-        <AppRoutes />
+        {session.data.role === "limited" ? <OwnRoutes /> : <AppRoutes />}
       </Shell>
     </UserContext>
   );

@@ -1,5 +1,5 @@
 import { lazy, Suspense, type ReactNode } from "react";
-import { Route, Routes } from "react-router";
+import { Navigate, Route, Routes } from "react-router";
 import { OverviewPage } from "./pages/overview/OverviewPage";
 import { NotFoundPage } from "./pages/NotFoundPage";
 import { Loading } from "./components/Loading";
@@ -11,6 +11,7 @@ const RunPage = lazy(() => import("./pages/runs/RunPage"));
 const FilesPage = lazy(() => import("./pages/files/FilesPage"));
 const FilePage = lazy(() => import("./pages/files/FilePage"));
 const TimelinePage = lazy(() => import("./pages/timeline/TimelinePage"));
+const OwnFilesPage = lazy(() => import("./pages/own/OwnFilesPage"));
 const FoldersPage = lazy(() => import("./pages/folders/FoldersPage"));
 const StoresPage = lazy(() => import("./pages/stores/StoresPage"));
 const ClusterPage = lazy(() => import("./pages/cluster/ClusterPage"));
@@ -26,6 +27,19 @@ const StartPage = lazy(() => import("./pages/start/StartPage"));
 const AccountsPage = lazy(() => import("./pages/accounts/AccountsPage"));
 const AuditPage = lazy(() => import("./pages/audit/AuditPage"));
 const ReferencePage = lazy(() => import("./pages/reference/ReferencePage"));
+
+/** The routes of a limited account. */
+export function OwnRoutes(): ReactNode {
+  return (
+    <Suspense fallback={<Loading what="the page" />}>
+      <Routes>
+        <Route path="files" element={<OwnFilesPage />} />
+        <Route path="files/:store" element={<FilePage />} />
+        <Route path="*" element={<Navigate to="/files" replace />} />
+      </Routes>
+    </Suspense>
+  );
+}
 
 /** The routes. The overview is part of the first load, every other page is loaded when it is opened. */
 export function AppRoutes(): ReactNode {

@@ -104,7 +104,8 @@ internal sealed class Authenticator(IAccountsDb accounts, Passwords passwords, T
         var end = signIn.Since + Longest;
         if (now >= end || now >= signIn.Seen + Idle) return null;
         if (now >= signIn.Seen + NotedEvery) await accounts.SeenSignInAsync(digest, now, cancellation);
-        return new Known(new Principal(user.Name, role, IsToken: false), Earlier(now + NotedEvery, end));
+        var principal = new Principal(user.Name, role, IsToken: false) { Directories = user.Directories };
+        return new Known(principal, Earlier(now + NotedEvery, end));
     }
 
     private async ValueTask<Known?> LookUpTokenAsync(string secret, CancellationToken cancellation)

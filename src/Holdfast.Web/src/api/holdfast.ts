@@ -1,6 +1,6 @@
 import { runCommand } from "./command";
 import type { Schema } from "../configuration/schema";
-import type { DraftTest, FileRestore, FirstSettings, Role } from "./model";
+import type { DraftTest, FileRestore, FirstSettings, Role, UserChange, UserImport } from "./model";
 import { api, dataOf } from "./request";
 import type { paths } from "./schema";
 
@@ -32,6 +32,11 @@ export const holdfast = {
     get: (signal: Signal) => dataOf(api.GET("/api/v1/session", { signal })),
     begin: (username: string, password: string) => dataOf(api.POST("/api/v1/session", { body: { username, password } })),
     end: () => dataOf(api.DELETE("/api/v1/session")),
+  },
+  account: {
+    get: (signal: Signal) => dataOf(api.GET("/api/v1/account", { signal })),
+    changePassword: (current: string, password: string) =>
+      dataOf(api.POST("/api/v1/account/password", { body: { current, password } })),
   },
   setup: {
     get: (signal: Signal) => dataOf(api.GET("/api/v1/setup", { signal })),
@@ -125,8 +130,10 @@ export const holdfast = {
   directories: (path: string, signal?: Signal) => dataOf(api.GET("/api/v1/directories", { params: { query: { path } }, signal })),
   users: {
     list: (signal: Signal) => dataOf(api.GET("/api/v1/users", { signal })),
-    add: (name: string, role: Role, password: string) => dataOf(api.POST("/api/v1/users", { body: { name, role, password } })),
-    change: (name: string, what: { role?: Role; password?: string }) => dataOf(api.PATCH("/api/v1/users/{name}", { params: { path: { name } }, body: what })),
+    add: (name: string, role: Role, password: string, limits: UserChange) =>
+      dataOf(api.POST("/api/v1/users", { body: { ...limits, name, role, password } })),
+    import: (body: UserImport) => dataOf(api.POST("/api/v1/user-imports", { body })),
+    change: (name: string, what: UserChange) => dataOf(api.PATCH("/api/v1/users/{name}", { params: { path: { name } }, body: what })),
     remove: (name: string) => dataOf(api.DELETE("/api/v1/users/{name}", { params: { path: { name } } })),
   },
   tokens: {

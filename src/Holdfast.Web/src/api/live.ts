@@ -7,9 +7,10 @@ import type { StreamMessage } from "./eventStreamParser";
 import { listen } from "./stream";
 
 /** Keeps the page up to date: every event refreshes the queries it affects. */
-export function useLiveEvents(): void {
+export function useLiveEvents(isAllowed: boolean): void {
   const client = useQueryClient();
   useEffect(() => {
+    if (!isAllowed) return undefined;
     const end = new AbortController();
     const later = new Refresher(client);
     void listen(
@@ -23,7 +24,7 @@ export function useLiveEvents(): void {
       end.abort();
       later.end();
     };
-  }, [client]);
+  }, [client, isAllowed]);
 }
 
 function take(message: StreamMessage, later: Refresher): void {

@@ -3,6 +3,7 @@ import type { components } from "./schema";
 
 type Schemas = components["schemas"];
 
+export type AccountDirectory = Plain<Schemas["AccountDirectory"]>;
 export type AuditEntry = Plain<Schemas["AuditRow"]>;
 export type Channel = Plain<Schemas["ChannelRow"]>;
 export type ChannelTest = Plain<Schemas["ChannelTest"]>;
@@ -30,6 +31,7 @@ export type FileVersions = Plain<Schemas["FileVersions"]>;
 export type Finding = Plain<Schemas["FindingRow"]>;
 export type FirstSettings = Plain<Schemas["FirstSettings"]>;
 export type Identity = Plain<Schemas["Identity"]>;
+export type ImportedUser = Plain<Schemas["ImportedUserRow"]>;
 export type Job = Plain<Schemas["JobDetail"]>;
 export type JobPreview = Plain<Schemas["JobPreview"]>;
 export type JobStatus = Plain<Schemas["JobStatus"]>;
@@ -52,12 +54,14 @@ export type StoreRow = Plain<Schemas["StoreRow"]>;
 export type StoreTest = Plain<Schemas["StoreTest"]>;
 export type Tally = Plain<Schemas["TallyRow"]>;
 export type Token = Plain<Schemas["TokenRow"]>;
+export type UserChange = Plain<Schemas["UserChange"]>;
+export type UserImport = Plain<Schemas["UserImport"]>;
 export type UserDirectory = Plain<Schemas["UserDirectoryRow"]>;
 export type Version = Plain<Schemas["VersionRow"]>;
 export type User = Plain<Schemas["UserRow"]>;
 
 /** What somebody may do; every role may what those before it may. */
-export type Role = "viewer" | "operator" | "admin";
+export type Role = "limited" | "viewer" | "operator" | "admin";
 
 /** A piece of a list. */
 export interface Listing<T> {

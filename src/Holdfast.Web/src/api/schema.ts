@@ -1131,6 +1131,57 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/api/v1/account": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /** The account that is signed in, with its directories and quota. */
+        get: operations["getAccount"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v1/account/password": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /** Changes the password of that account, and ends its sessions. */
+        post: operations["changePassword"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v1/user-imports": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /** Creates a limited account for each home directory. Only this response contains the passwords. */
+        post: operations["importUsers"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/api/v1/users": {
         parameters: {
             query?: never;
@@ -1163,7 +1214,7 @@ export interface paths {
         delete: operations["deleteUser"];
         options?: never;
         head?: never;
-        /** Changes the role or the password of an account, and ends its sessions. */
+        /** Changes the role, the password or the limits of an account, and ends its sessions. */
         patch: operations["updateUser"];
         trace?: never;
     };
@@ -1788,6 +1839,11 @@ export interface components {
             message: string;
             advice: string;
         };
+        AccountDirectory: {
+            store: string;
+            path: string;
+            owner: string;
+        };
         Acknowledgement: {
             note?: null | string;
         };
@@ -2283,6 +2339,13 @@ export interface components {
             role: string;
             kind: string;
         };
+        ImportedUserRow: {
+            type: string;
+            name: string;
+            directories: string[];
+            password?: null | string;
+            problem?: null | string;
+        };
         JobDetail: {
             name: string;
             kind: string;
@@ -2379,6 +2442,10 @@ export interface components {
             items: components["schemas"]["FindingRow"][];
             next?: null | string;
         };
+        ListingOfImportedUserRow: {
+            items: components["schemas"]["ImportedUserRow"][];
+            next?: null | string;
+        };
         ListingOfJobDetail: {
             items: components["schemas"]["JobDetail"][];
             next?: null | string;
@@ -2442,6 +2509,11 @@ export interface components {
             name: string;
             role: string;
             password: string;
+            directories?: null | string[];
+            owner?: null | string;
+            /** Format: int64 */
+            quota?: null | number;
+            email?: null | string;
         };
         OperationRow: {
             type: string;
@@ -2503,6 +2575,10 @@ export interface components {
             runs: components["schemas"]["RunRow"][];
             findings: components["schemas"]["FindingRow"][];
             finding_groups: components["schemas"]["FindingRow"][];
+        };
+        PasswordChange: {
+            current: string;
+            password: string;
         };
         PathAccessRow: {
             environment: string;
@@ -2964,6 +3040,11 @@ export interface components {
         UserChange: {
             role?: null | string;
             password?: null | string;
+            directories?: null | string[];
+            owner?: null | string;
+            /** Format: int64 */
+            quota?: null | number;
+            email?: null | string;
         };
         UserDirectoryRow: {
             store: string;
@@ -2973,6 +3054,12 @@ export interface components {
             environments: string[];
             removal?: null | components["schemas"]["DirectoryRemovalRow"];
         };
+        UserImport: {
+            directory?: null | string;
+            /** Format: int64 */
+            quota?: null | number;
+            dry_run?: boolean;
+        };
         UserRow: {
             type: string;
             name: string;
@@ -2981,6 +3068,12 @@ export interface components {
             created: string;
             /** Format: date-time */
             changed: string;
+            directories?: null | components["schemas"]["AccountDirectory"][];
+            /** Format: int64 */
+            used_bytes?: null | number;
+            /** Format: int64 */
+            quota?: null | number;
+            email?: null | string;
         };
         VersionRow: {
             store: string;
@@ -5316,6 +5409,101 @@ export interface operations {
                 };
                 content: {
                     "application/json": components["schemas"]["DirectoryListing"];
+                };
+            };
+            /** @description Error. */
+            default: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    getAccount: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description OK */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["UserRow"];
+                };
+            };
+            /** @description Error. */
+            default: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    changePassword: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody: {
+            content: {
+                "application/json": components["schemas"]["PasswordChange"];
+            };
+        };
+        responses: {
+            /** @description OK */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["UserRow"];
+                };
+            };
+            /** @description Error. */
+            default: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    importUsers: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody: {
+            content: {
+                "application/json": components["schemas"]["UserImport"];
+            };
+        };
+        responses: {
+            /** @description OK */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["ListingOfImportedUserRow"];
                 };
             };
             /** @description Error. */

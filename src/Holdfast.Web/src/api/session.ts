@@ -32,7 +32,7 @@ export function useUser(): Identity {
   return user;
 }
 
-const order: readonly string[] = ["viewer", "operator", "admin"] satisfies Role[];
+const order: readonly string[] = ["limited", "viewer", "operator", "admin"] satisfies Role[];
 
 /** Whether the user has at least a role. The daemon decides in any case; the dashboard only disables what it would refuse. */
 export function useHasRole(role: Role): boolean {

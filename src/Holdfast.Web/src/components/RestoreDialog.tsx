@@ -1,6 +1,7 @@
 import { Stack, Text } from "@mantine/core";
 import { useQuery } from "@tanstack/react-query";
 import type { ReactNode } from "react";
+import { useIsLimited } from "../api/account";
 import type { Operation, RestoreAnswer } from "../api/model";
 import { counted } from "../formatting/amounts";
 import { effect } from "../formatting/operations";
@@ -44,9 +45,10 @@ export function RestoreDialog({ title, id, close, children, nothing, isBlocked =
     enabled: !isBlocked,
   });
   const report = useRestoreResult();
+  const isLimited = useIsLimited();
   const act = useAction({
     act: () => send(false),
-    done: () => "Restore started. See its progress under Runs.",
+    done: () => (isLimited ? "Restore started." : "Restore started. See its progress under Runs."),
     changes: ["runs", "files", "status"],
     then: (answers) => {
       close();
@@ -82,13 +84,16 @@ function summaryOf(totals: readonly number[]): string {
 }
 
 function Steps({ changes, skipped, totals, hasMore }: ReturnType<typeof previewOf>): ReactNode {
+  const replaced = useIsLimited()
+    ? " Files that it replaces stay beside them, with the date in their names."
+    : " Files that it replaces or removes are moved to the trash first, so you can undo it.";
   return (
     <Stack gap="sm">
       {changes.length > 0 && (
         <>
           <Text>
             {summaryOf(totals)}
-            {changes.some(mayReplace) && " Files that it replaces or removes are moved to the trash first, so you can undo it."}
+            {changes.some(mayReplace) && replaced}
           </Text>
           <div className={layout.scrolling} role="group" aria-label="Changes" tabIndex={0}>
             <OperationTable operations={changes} hasOutcomes={false} />

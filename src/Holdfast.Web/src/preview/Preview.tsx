@@ -1,6 +1,7 @@
 import { IconEyeOff } from "@tabler/icons-react";
 import { useQuery } from "@tanstack/react-query";
 import { useState, type ReactNode } from "react";
+import { useFileRole } from "../api/account";
 import { holdfast } from "../api/holdfast";
 import { useHasRole } from "../api/session";
 import { Notice } from "../components/Notice";
@@ -72,7 +73,7 @@ function useContent(place: Place) {
   return useQuery({
     queryKey: [isPast ? "content" : "files", "content", query],
     queryFn: async ({ signal }) => readContent(place.path, await holdfast.files.content(query, signal)),
-    enabled: useHasRole("operator"),
+    enabled: useHasRole(useFileRole()),
     staleTime: isPast ? Infinity : 0,
     gcTime: 30_000,
     refetchOnWindowFocus: false,

@@ -1,12 +1,14 @@
 import { Menu, UnstyledButton, VisuallyHidden } from "@mantine/core";
-import { IconChevronUp, IconDownload, IconFileCertificate, IconLogout, IconUserCircle } from "@tabler/icons-react";
+import { IconChevronUp, IconDownload, IconFileCertificate, IconKey, IconLogout, IconUserCircle } from "@tabler/icons-react";
 import { useMutation } from "@tanstack/react-query";
-import type { ReactNode } from "react";
+import { lazy, Suspense, useState, type ReactNode } from "react";
 import { holdfast } from "../api/holdfast";
 import { useSetSession, useHasRole, useUser } from "../api/session";
 import { useToast } from "../components/toast";
 import { ColorSchemeControl } from "./ColorSchemeControl";
 import css from "./Footer.module.css";
+
+const PasswordDialog = lazy(() => import("./PasswordDialog"));
 
 /** The footer of the navigation: colour scheme and account menu. */
 export function Footer(): ReactNode {
@@ -14,6 +16,7 @@ export function Footer(): ReactNode {
   const setSession = useSetSession();
   const toast = useToast();
   const isAdmin = useHasRole("admin");
+  const [isChanging, setChanging] = useState(false);
   const leave = useMutation({
     mutationFn: () => holdfast.session.end(),
     onSuccess: () => setSession("signed-out"),
@@ -43,11 +46,15 @@ export function Footer(): ReactNode {
           <Menu.Item component="a" href="/licenses.md" target="_blank" leftSection={<IconFileCertificate size={16} />}>
             Licences
           </Menu.Item>
+          <Menu.Item leftSection={<IconKey size={16} />} onClick={() => setChanging(true)}>
+            Change password
+          </Menu.Item>
           <Menu.Item leftSection={<IconLogout size={16} />} onClick={() => leave.mutate()}>
             Sign out
           </Menu.Item>
         </Menu.Dropdown>
       </Menu>
+      <Suspense>{isChanging && <PasswordDialog close={() => setChanging(false)} />}</Suspense>
     </div>
   );
 }

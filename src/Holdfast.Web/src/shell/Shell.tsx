@@ -1,10 +1,12 @@
 import { useDisclosure } from "@mantine/hooks";
 import { useEffect, type ReactNode } from "react";
 import { useLocation } from "react-router";
+import { useIsLimited } from "../api/account";
 import { useLiveEvents } from "../api/live";
 import { ErrorBoundary } from "../components/ErrorBoundary";
 import { ConnectionBanner } from "./ConnectionBanner";
 import { Navigation } from "./Navigation";
+import { OwnNavigation } from "./OwnNavigation";
 import { TopBar } from "./TopBar";
 import css from "./Shell.module.css";
 
@@ -12,7 +14,8 @@ import css from "./Shell.module.css";
 export function Shell({ children }: { readonly children: ReactNode }): ReactNode {
   const [isOpen, { toggle, close }] = useDisclosure(false);
   const { pathname } = useLocation();
-  useLiveEvents();
+  const isLimited = useIsLimited();
+  useLiveEvents(!isLimited);
   useEffect(close, [pathname, close]);
   return (
     <div className={css.shell}>
@@ -21,7 +24,7 @@ export function Shell({ children }: { readonly children: ReactNode }): ReactNode
       </a>
       <TopBar isOpen={isOpen} toggle={toggle} />
       <aside className={css.side} data-open={isOpen || undefined} id="navigation" onKeyDown={(key) => key.key === "Escape" && close()}>
-        <Navigation />
+        {isLimited ? <OwnNavigation /> : <Navigation />}
       </aside>
       {isOpen && <div className={css.veil} onClick={close} aria-hidden />}
       <div className={css.main}>

@@ -26,7 +26,7 @@ export function CreateTokenDialog({ close }: { readonly close: () => void }): Re
     <ConfirmDialog title="Create token" isOpen close={close} yes="Create" isBusy={act.isPending} isBlocked={name === ""} onYes={() => act.mutate()}>
       <div className={layout.stack}>
         <TextInput label="Name" description="The program that uses the token, such as a script." data-autofocus autoComplete="off" value={name} onChange={(event) => setName(event.currentTarget.value)} />
-        <RoleField value={role} onChange={setRole} />
+        <RoleField isOfToken value={role} onChange={setRole} />
         <NativeSelect label="Valid for" value={days} onChange={(event) => setDays(event.currentTarget.value)} data={spans} />
       </div>
     </ConfirmDialog>

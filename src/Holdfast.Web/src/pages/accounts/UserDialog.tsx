@@ -6,6 +6,8 @@ import { ConfirmDialog } from "../../components/ConfirmDialog";
 import layout from "../../components/layout.module.css";
 import { useAction } from "../../components/useAction";
 import { counted } from "../../formatting/amounts";
+import { LimitFields } from "./LimitFields";
+import { changesOf, limitsOf } from "./limits";
 import { RoleField } from "./RoleField";
 
 const shortest = 12;
@@ -16,24 +18,30 @@ interface Props {
   readonly close: () => void;
 }
 
-/** Adds an account, or changes the role or the password of one. */
+/** Adds an account, or changes one. */
 export function UserDialog({ user, close }: Props): ReactNode {
   const [name, setName] = useState(user?.name ?? "");
   const [role, setRole] = useState<Role>((user?.role ?? "viewer") as Role);
   const [password, setPassword] = useState("");
+  const [limits, setLimits] = useState(() => limitsOf(user));
+  const changes = role === "limited" ? changesOf(limitsOf(user), limits) : {};
   const isLong = password.length >= shortest;
   const act = useAction({
-    act: () => (user === undefined ? holdfast.users.add(name, role, password) : holdfast.users.change(user.name, { ...(role !== user.role && { role }), ...(password !== "" && { password }) })),
+    act: () => (user === undefined ? holdfast.users.add(name, role, password, changes) : holdfast.users.change(user.name, { ...changes, ...(role !== user.role && { role }), ...(password !== "" && { password }) })),
     done: () => (user === undefined ? `Account ${name} added.` : `Account ${user.name} updated.`),
     changes: ["users", "audit"],
     then: close,
   });
-  const isReady = user === undefined ? name !== "" && isLong : (role !== user.role || password !== "") && (password === "" || isLong);
+  const isChanged = role !== user?.role || password !== "" || Object.keys(changes).length > 0;
+  const isReady =
+    (user === undefined ? name !== "" && isLong : isChanged && (password === "" || isLong)) &&
+    (role !== "limited" || limits.directories.trim() !== "");
   return (
     <ConfirmDialog title={user === undefined ? "Add account" : `Edit account ${user.name}`} isOpen close={close} yes={user === undefined ? "Add" : "Save"} isBusy={act.isPending} isBlocked={!isReady} onYes={() => act.mutate()}>
       <div className={layout.stack}>
         {user === undefined && <TextInput label="Name" data-autofocus autoComplete="off" value={name} onChange={(event) => setName(event.currentTarget.value)} />}
         <RoleField value={role} onChange={setRole} />
+        {role === "limited" && <LimitFields value={limits} onChange={setLimits} />}
         <PasswordInput
           label={user === undefined ? "Password" : "New password"}
           description={user === undefined ? `At least ${shortest} characters.` : "Leave empty to keep the current password. A new password signs the account out everywhere."}

@@ -1,6 +1,7 @@
 import { IconFile, IconFolder, IconLink, type Icon } from "@tabler/icons-react";
 import type { ReactNode } from "react";
 import { Link } from "react-router";
+import { useIsLimited } from "../../api/account";
 import type { Entry } from "../../api/model";
 import layout from "../../components/layout.module.css";
 import { FileLink } from "../../components/links";
@@ -62,10 +63,12 @@ function Name({ entry, directory }: { readonly entry: Entry; readonly directory:
 }
 
 function Actions({ place, entry, at }: { readonly place: Place; readonly entry: Entry; readonly at: string | undefined }): ReactNode {
+  // A limited account restores from one snapshot.
+  const restored = useIsLimited() ? place : { ...place, at };
   return (
     <span className={css.actions}>
       <DownloadButton place={place} isDirectory={entry.kind === "directory"} size="xs" />
-      <FileRestore place={{ ...place, at }} origin={entry.origin} isDirectory={entry.kind === "directory"} size="xs" />
+      <FileRestore place={restored} origin={entry.origin} isDirectory={entry.kind === "directory"} size="xs" />
     </span>
   );
 }

@@ -1,6 +1,7 @@
 import { Button, Menu, Tooltip, VisuallyHidden } from "@mantine/core";
 import { IconDownload } from "@tabler/icons-react";
 import type { ReactNode } from "react";
+import { useFileRole } from "../../api/account";
 import { holdfast } from "../../api/holdfast";
 import { useHasRole } from "../../api/session";
 import { ActionButton } from "../../components/ActionButton";
@@ -15,7 +16,8 @@ interface Props {
 
 /** Downloads a file as it is, or a directory as an archive. */
 export function DownloadButton({ place, isDirectory, size = "sm" }: Props): ReactNode {
-  const may = useHasRole("operator");
+  const role = useFileRole();
+  const may = useHasRole(role);
   const query = { store: place.store, ...placeQuery(place) };
   // The browser says nothing of why a download is refused, so it is asked for first.
   const start = useAction({
@@ -30,7 +32,7 @@ export function DownloadButton({ place, isDirectory, size = "sm" }: Props): Reac
   const icon = <IconDownload size={size === "xs" ? 15 : 17} />;
   if (!isDirectory)
     return (
-      <ActionButton needs="operator" size={size} leftSection={icon} about={about} loading={start.isPending} onClick={() => start.mutate(undefined)}>
+      <ActionButton needs={role} size={size} leftSection={icon} about={about} loading={start.isPending} onClick={() => start.mutate(undefined)}>
         Download
       </ActionButton>
     );

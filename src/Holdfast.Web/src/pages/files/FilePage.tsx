@@ -1,12 +1,15 @@
 import { Button } from "@mantine/core";
+import { IconFileOff } from "@tabler/icons-react";
 import { useInfiniteQuery, useQuery } from "@tanstack/react-query";
 import type { ReactNode } from "react";
 import { useParams, useSearchParams } from "react-router";
+import { useIsLimited } from "../../api/account";
 import { holdfast } from "../../api/holdfast";
 import type { Version } from "../../api/model";
 import { ToneBadge } from "../../components/Badge";
 import { Card } from "../../components/Card";
 import { Disclosure } from "../../components/Disclosure";
+import { Notice } from "../../components/Notice";
 import { Page } from "../../components/Page";
 import { QueryResult } from "../../components/QueryResult";
 import { Timeline, TimelineLayout } from "../../components/Timeline";
@@ -23,6 +26,7 @@ export default function FilePage(): ReactNode {
   const { store = "" } = useParams();
   const [query] = useSearchParams();
   const place = placeOf(query, store);
+  const isLimited = useIsLimited();
   const versions = useInfiniteQuery({
     queryKey: ["files", "versions", store, place.bytes ?? place.path],
     queryFn: ({ pageParam, signal }) => holdfast.files.versions({ ...pathQuery(place), store, after: pageParam }, signal),
@@ -35,14 +39,15 @@ export default function FilePage(): ReactNode {
         {({ pages }) => {
           const all = pages.flatMap(({ items }) => items);
           const [file, selected] = [pages[0], select(all, place)];
-          if (file === undefined || selected === undefined) return <Details place={place} />;
+          if (file === undefined || selected === undefined)
+            return isLimited ? <Notice icon={IconFileOff} title="No saved version" /> : <Details place={place} />;
           const points = all.map((version) => ({
             to: fileAddress({ ...place, at: version.saved, snapshot: version.snapshot }),
             time: version.saved,
             isSelected: version === selected,
             tone: version.kept ? undefined : ("calm" as const),
             badge: version.current ? <ToneBadge tone="good">Current</ToneBadge> : !version.kept && <ToneBadge tone="calm">Expired</ToneBadge>,
-            summary: `${bytes(version.bytes)}, in ${version.store}`,
+            summary: isLimited ? bytes(version.bytes) : `${bytes(version.bytes)}, in ${version.store}`,
           }));
           const more = versions.hasNextPage && (
             <Button variant="subtle" fullWidth loading={versions.isFetchingNextPage} onClick={() => void versions.fetchNextPage()}>
@@ -54,9 +59,11 @@ export default function FilePage(): ReactNode {
               <TimelineLayout list={<><Timeline label="Versions" points={points} />{more}</>}>
                 <VersionCard file={file} version={selected} previous={all.slice(all.indexOf(selected) + 1).find(({ kept }) => kept)} />
               </TimelineLayout>
-              <Disclosure title="Copies, rules and history">
-                <Details place={place} />
-              </Disclosure>
+              {!isLimited && (
+                <Disclosure title="Copies, rules and history">
+                  <Details place={place} />
+                </Disclosure>
+              )}
             </>
           );
         }}

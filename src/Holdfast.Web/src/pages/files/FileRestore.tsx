@@ -3,11 +3,13 @@ import { useDisclosure } from "@mantine/hooks";
 import { IconArrowBackUp } from "@tabler/icons-react";
 import { useQuery } from "@tanstack/react-query";
 import { useState, type ReactNode } from "react";
+import { useFileRole } from "../../api/account";
 import { holdfast } from "../../api/holdfast";
 import { ActionButton } from "../../components/ActionButton";
 import { RestoreDialog } from "../../components/RestoreDialog";
 import { SelectField } from "../../components/SelectField";
 import { fieldValue, momentOf, pathQuery, versionAt, type Place } from "../../formatting/places";
+import { OwnRestoreDialog } from "./OwnRestoreDialog";
 import { restoreCommand } from "./restoreCommand";
 
 interface Props {
@@ -22,12 +24,14 @@ interface Props {
 /** Restores a file or directory to where it was copied from, to another store or directory, or an older version of the copy itself. */
 export function FileRestore({ place, origin, isDirectory = false, size = "sm" }: Props): ReactNode {
   const [isOpen, window] = useDisclosure(false);
+  const role = useFileRole();
   return (
     <>
-      <ActionButton needs="operator" size={size} leftSection={<IconArrowBackUp size={size === "xs" ? 15 : 17} />} about={place.path === "" ? place.store : place.path} onClick={window.open}>
+      <ActionButton needs={role} size={size} leftSection={<IconArrowBackUp size={size === "xs" ? 15 : 17} />} about={place.path === "" ? place.store : place.path} onClick={window.open}>
         Restore…
       </ActionButton>
-      {isOpen && <Dialog place={place} origin={origin} isDirectory={isDirectory} close={window.close} />}
+      {isOpen && role === "limited" && <OwnRestoreDialog place={place} isDirectory={isDirectory} close={window.close} />}
+      {isOpen && role !== "limited" && <Dialog place={place} origin={origin} isDirectory={isDirectory} close={window.close} />}
     </>
   );
 }

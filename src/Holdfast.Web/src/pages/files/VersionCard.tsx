@@ -3,6 +3,7 @@ import { IconArrowBackUp, IconClockOff, IconCopy, IconLink } from "@tabler/icons
 import { useMutation } from "@tanstack/react-query";
 import { useState, type ReactNode } from "react";
 import { useNavigate, useParams, useSearchParams } from "react-router";
+import { useFileRole } from "../../api/account";
 import { holdfast } from "../../api/holdfast";
 import type { FileVersions, Version } from "../../api/model";
 import { ActionButton } from "../../components/ActionButton";
@@ -109,9 +110,14 @@ function Actions({ file, version, place }: Pick<Props, "file" | "version"> & { r
     },
     onError: toast.problem,
   });
+  const role = useFileRole();
+  const replaced =
+    role === "limited"
+      ? "A file that is replaced stays beside it, with the date in its name."
+      : `A file that is replaced moves to the trash of ${version.origin}, so you can undo this.`;
   const isThere = file.state !== "absent";
   const button = (keepsBoth: boolean) => ({
-    needs: "operator" as const,
+    needs: role,
     disabled: restore.isPending,
     loading: restore.isPending && restore.variables === keepsBoth,
     onClick: () => restore.mutate(keepsBoth),
@@ -135,7 +141,7 @@ function Actions({ file, version, place }: Pick<Props, "file" | "version"> & { r
         {version.current
           ? `The file in ${version.origin} is this version.`
           : isThere
-            ? `A file that is replaced moves to the trash of ${version.origin}, so you can undo this.`
+            ? replaced
             : `${version.origin} no longer has this file.`}
       </span>
     </>

@@ -1,0 +1,110 @@
+using System.Collections.Concurrent;
+using Holdfast.Engine.Abstractions;
+using Holdfast.Engine.Model;
+
+namespace Holdfast.Daemon.Restoring;
+
+/// <summary>
+/// What one request of a limited account may see of the past: what was recorded in its directory, and its user could see
+/// there. A backup also has what the user could not, such as a hard link to a file of root or the names in a private
+/// directory of another user.
+/// </summary>
+/// <param name="directory">The directory of the account.</param>
+/// <param name="saved">The name that the directory has in the record.</param>
+/// <param name="hasOwners">Whether its source is a file system, so that an entry without an owner is in doubt.</param>
+public sealed class ReadLimit(AllowedDirectory directory, StorePath saved, bool hasOwners)
+{
+    private readonly ConcurrentDictionary<(long Pair, TreePath Directory), long> _closedUntil = new();
+    private IReadOnlyList<RecordedCopy>? _copies;
+
+    /// <summary>The directory of the account.</summary>
+    public AllowedDirectory Directory => directory;
+
+    /// <summary>The name that the directory has in the record.</summary>
+    public StorePath Saved => saved;
+
+    /// <summary>Whether a path of the record is the directory, or is in it.</summary>
+    public bool Contains(TreePath path) => path == saved.Path || path.IsBelow(saved.Path);
+
+    /// <summary>The path in the store of a path of the record, which has a directory for each source of a list.</summary>
+    public TreePath InStore(TreePath path) => saved.Store == directory.Store ? path : SourceList.Within(path);
+
+    /// <summary>Whether the name of an entry may be shown.</summary>
+    internal async ValueTask<bool> ShowsAsync(IStateDb state, TreePath path, CancellationToken cancellation)
+    {
+        foreach (var copy in _copies ??= await state.Versions.CopiesAsync(saved.Store, cancellation))
+        {
+            var closed = await ClosedUntilAsync(state, copy.Pair, path.Parent, cancellation);
+            if (closed == 0)
+                continue;
+            // A job that never had the entry, such as one that no longer runs, does not hide it.
+            var states = await ReadAsync(state, copy.Pair, path, cancellation).ToListAsync(cancellation);
+            if (states.Count > 0 && !states.Exists(one => Outlasts(one, closed)))
+                return false;
+        }
+        return Contains(path);
+    }
+
+    /// <summary>Whether a state of an entry may be shown.</summary>
+    internal async ValueTask<bool> ShowsAsync(
+        IStateDb state,
+        SyncPair pair,
+        SavedState one,
+        CancellationToken cancellation
+    ) =>
+        Contains(one.Row.Path) && Outlasts(one, await ClosedUntilAsync(state, pair, one.Row.Path.Parent, cancellation));
+
+    /// <summary>Whether an entry may be downloaded and restored.</summary>
+    internal async ValueTask<bool> AllowsAsync(IStateDb state, SavedEntry entry, CancellationToken cancellation) =>
+        entry.Part.Copy.Source == saved.Store
+        && (entry.Row.Kind != EntryKind.File || Allows(entry.Row, AccessKinds.Read))
+        && await ShowsAsync(state, entry.Part.Copy.Pair, entry.State, cancellation);
+
+    // What a directory had only while it was closed stays hidden when it is opened, or another one gets its name.
+    private static bool Outlasts(SavedState one, long closed) =>
+        closed == 0 || (closed < long.MaxValue && (one.Until == 0 ? one.Row.GoneAt == 0 : one.Until > closed));
+
+    private static IAsyncEnumerable<SavedState> ReadAsync(
+        IStateDb state,
+        SyncPair pair,
+        TreePath path,
+        CancellationToken cancellation
+    ) =>
+        state
+            .Snapshots.ReadAllAsync(pair, Scope.Of([new ScopeItem(path, false)]), cancellation)
+            .Where(one => one.Row.Path == path);
+
+    // The snapshot since which the user can list a directory; 0 if always, and the greatest number if not yet.
+    private async ValueTask<long> ClosedUntilAsync(
+        IStateDb state,
+        SyncPair pair,
+        TreePath path,
+        CancellationToken cancellation
+    )
+    {
+        if (path.IsRoot || !Contains(path))
+            return 0;
+        if (_closedUntil.TryGetValue((pair.Id, path), out var until))
+            return until;
+        until = await ClosedUntilAsync(state, pair, path.Parent, cancellation);
+        await foreach (var one in ReadAsync(state, pair, path, cancellation))
+        {
+            if (one.Row.IsDirectory && !Allows(one.Row, AccessKinds.Read | AccessKinds.Enter))
+                until = Math.Max(until, one.Until == 0 ? long.MaxValue : one.Until);
+        }
+        return _closedUntil[(pair.Id, path)] = until;
+    }
+
+    private bool Allows(BaselineEntry row, AccessKinds wanted)
+    {
+        if (!row.KnowsOwner)
+            return !hasOwners;
+        var entry = row.AsSaved();
+        var access = new FilePermissions(entry.Uid, entry.Gid, entry.Mode)
+        {
+            AccessList = entry.Xattrs?.AccessList ?? [],
+        };
+        // Owners can change the mode. With an access control list that is not recorded, the mode does not tell.
+        return entry.Uid == directory.Uid || (!entry.LacksAcl && access.Allows(directory.User, wanted));
+    }
+}
