@@ -49,6 +49,7 @@ internal static class CommandTree
             ("Find, restore and verify files",
             [
                 ListCommand.Make(globals),
+                SearchCommands.MakeFind(globals),
                 SnapshotCommands.MakeList(globals),
                 SnapshotCommands.MakeDiff(globals),
                 SnapshotCommands.MakePin(globals),

@@ -23,7 +23,8 @@ internal sealed class Catalogs(Gate writer, Gate reader) : ICatalogs, IDisposabl
     private const string WriteAgain = $"UPDATE snapshots SET segment = {SnapshotRows.Unwritten} WHERE (leg, number) IN "
         + "(SELECT leg, (SELECT max(number) FROM snapshots s WHERE s.leg = catalogs.leg) FROM catalogs WHERE";
 
-    private static readonly string[] TablesOfLegs = ["baseline", "states", "snapshots", "catalogs"];
+    private static readonly string[] TablesOfLegs =
+        ["baseline", "states", "snapshots", "catalogs", "name_blocks"];
 
     // Used by the writer alone, inside its turn.
     private readonly OperationRows _rows = new();
@@ -140,6 +141,7 @@ internal sealed class Catalogs(Gate writer, Gate reader) : ICatalogs, IDisposabl
                 BaselineWriter.FoldAll(connection, pair.Id);
                 connection.Prepare("DELETE FROM baseline WHERE leg = ?1").Bind(1, pair.Id).Run();
                 SnapshotRows.Clear(connection, pair.Id);
+                RecordIndexes.Rebuild(connection, pair.Id);
                 connection.Prepare("DELETE FROM catalogs WHERE leg = ?1").Bind(1, pair.Id).Run();
                 connection.Prepare("UPDATE legs SET entries = 0 WHERE id = ?1").Bind(1, pair.Id).Run();
                 connection.Prepare("UPDATE operations SET trash = NULL WHERE trash IS NOT NULL AND run IN (SELECT number FROM runs WHERE destination_uuid = ?1 AND job = ?2)").Bind(1, pair.DestinationUuid).Bind(2, pair.Job).Run();
@@ -195,13 +197,14 @@ internal sealed class Catalogs(Gate writer, Gate reader) : ICatalogs, IDisposabl
                 }
                 connection.Prepare("INSERT OR REPLACE INTO catalogs (leg, name, through_run, through_drop, pruned_run, last_segment, unconfirmed) VALUES (?1, ?4, 0, 0, 0, ?2, ?3)")
                     .Bind(1, pair.Id).Bind(4, name).Bind(2, segments.Select(segment => segment.Last).DefaultIfEmpty().Max()).Bind(3, header is null ? 0 : 1).Run();
+                if (header is not null) CatalogImport.End(connection, pair.Id, header, isDamaged);
+                RecordIndexes.Rebuild(connection, pair.Id);
                 if (header is null) return;
                 if (header.Keep is { } keep)
                 {
                     connection.Prepare("UPDATE catalogs SET keep = ?2, inherited_unix = ?3 WHERE leg = ?1")
                         .Bind(1, pair.Id).Bind(2, KeepJson.Encode(keep)).Bind(3, header.Written.ToUnixTimeSeconds()).Run();
                 }
-                CatalogImport.End(connection, pair.Id, header, isDamaged);
                 // Time goes on from the last run that is told of, as it would have done in the state that was lost: at most 7 days have passed since.
                 connection.Prepare(
                     "UPDATE runs SET steady_unix = min(runs.steady_unix, last.steady_unix + min(max(strftime('%s', substr(runs.started, 1, 19)) - strftime('%s', substr(last.started, 1, 19)), 0), 604800)) "

@@ -6,124 +6,236 @@ using Holdfast.State.Sqlite;
 
 namespace Holdfast.State;
 
-/// <summary>Searches names in the baseline, then among deleted files in the trash, a limited number of rows at a time: other queries do not wait for long.</summary>
-internal sealed class FileSearch(Gate reader)
+/// <summary>
+/// Searches the paths of all snapshots, and then those that only a trash has. It reads a limited number of rows at a
+/// time, so that other queries do not wait for long.
+/// </summary>
+internal sealed class FileSearch(Gate reader, FileQuery query)
 {
-    private const int Stretch = 50_000;
+    private const int RowsAtATime = 50_000;
+    private const int BlocksAtATime = 2_000;
+    private const string TrashCursor = "deleted.";
 
-    private const string StoreName = "coalesce((SELECT name FROM stores s WHERE s.uuid = l.destination_uuid ORDER BY seen DESC LIMIT 1), '')";
+    // The wanted store is ?4, and ?5 are the jobs that copy from it. Parts of a job have names such as JOB.3-of-16.
+    private const string IsCopying =
+        "EXISTS (SELECT 1 FROM json_each(?5) j WHERE job = j.value OR job GLOB j.value || '.*-of-*')";
 
-    // Jobs that copy from the wanted store. Parts of a job have names such as JOB.3-of-16.
-    private const string LegCopies = "EXISTS (SELECT 1 FROM json_each(?7) j WHERE l.job = j.value OR l.job GLOB j.value || '.*-of-*')";
-    private const string RunCopies = "EXISTS (SELECT 1 FROM json_each(?7) j WHERE r.job = j.value OR r.job GLOB j.value || '.*-of-*')";
-    private const string FailedCopies = "EXISTS (SELECT 1 FROM json_each(?6) j WHERE r.job = j.value OR r.job GLOB j.value || '.*-of-*')";
+    // Those with the latest snapshots first.
+    private const string Legs =
+        "SELECT l.id, job, destination_uuid, coalesce((SELECT name FROM stores s WHERE s.uuid = l.destination_uuid "
+        + $"ORDER BY seen DESC LIMIT 1), '') AS store FROM legs l WHERE ?4 IS NULL OR store = ?4 OR {IsCopying} "
+        + "ORDER BY (SELECT max(time_ns) FROM snapshots WHERE leg = l.id) DESC, l.id";
 
-    private const string Kept =
-        $"SELECT b.leg, b.key, coalesce(u.kind, b.kind), coalesce(u.size, b.size), coalesce(u.mtime_ns, b.mtime_ns), l.job, {StoreName} AS store, b.gone_unix "
-        + "FROM (SELECT leg, key, kind, size, mtime_ns, gone_unix FROM baseline WHERE (leg, key) > (?1, ?2) ORDER BY leg, key LIMIT ?6) b JOIN legs l ON l.id = b.leg LEFT JOIN baseline_updates u ON u.leg = b.leg AND u.key = b.key "
-        + $"WHERE instr(lower(CAST(b.key AS TEXT)), lower(?3)) > 0 AND b.key <> x'' AND (?8 = 0 OR b.gone_unix > 0) AND (?4 IS NULL OR store = ?4 OR {LegCopies}) ORDER BY b.leg, b.key LIMIT ?5";
+    private const string GoneKeys =
+        "SELECT key FROM baseline INDEXED BY baseline_gone WHERE leg = ?1 AND gone_unix > 0 AND key >= ?2 AND key < ?3 "
+        + "ORDER BY key";
 
-    private const string End = "SELECT leg, key FROM baseline WHERE (leg, key) > (?1, ?2) ORDER BY leg, key LIMIT 1 OFFSET ?3";
+    private const string TrashKeys =
+        "SELECT key FROM operations INDEXED BY operations_kept WHERE trash IS NOT NULL AND key >= ?1 AND key < ?2 "
+        + "ORDER BY key";
 
-    // The newest version of each file that a job deleted from a store.
-    private const string Deleted =
-        Versions.Columns + ", r.job, r.destination "
-        + "FROM (SELECT rowid AS number, key FROM operations INDEXED BY operations_kept WHERE trash IS NOT NULL AND (key, rowid) > (?2, ?1) ORDER BY key, rowid LIMIT ?6) k JOIN operations o ON o.rowid = k.number JOIN runs r ON r.number = o.run "
-        + $"WHERE instr(lower(CAST(k.key AS TEXT)), lower(?3)) > 0 AND (?4 IS NULL OR r.destination = ?4 OR {RunCopies}) "
-        + "AND NOT EXISTS (SELECT 1 FROM operations n INDEXED BY operations_kept JOIN runs m ON m.number = n.run WHERE n.trash IS NOT NULL AND n.key = k.key AND n.rowid > k.number AND m.destination_uuid = r.destination_uuid) "
-        + $"AND NOT EXISTS (SELECT 1 FROM legs l JOIN baseline b ON b.leg = l.id AND b.key = k.key WHERE l.destination_uuid = r.destination_uuid) ORDER BY k.key, k.number LIMIT ?5";
+    // The newest version of the key ?1 in each store that no longer has the file. Without ?3, no snapshot has it.
+    private const string Trashed =
+        $"{Versions.Columns}, r.job, r.destination FROM operations o JOIN runs r ON r.number = o.run WHERE o.rowid IN ("
+        + "SELECT max(k.rowid) FROM operations k INDEXED BY operations_kept JOIN runs m ON m.number = k.run "
+        + "WHERE k.trash IS NOT NULL AND k.key = ?1 AND NOT EXISTS (SELECT 1 FROM legs l "
+        + "WHERE l.destination_uuid = m.destination_uuid AND (EXISTS (SELECT 1 FROM baseline WHERE leg = l.id AND key = ?1) "
+        + "OR NOT ?3 AND EXISTS (SELECT 1 FROM states WHERE leg = l.id AND key = ?1))) GROUP BY m.destination_uuid) "
+        + $"AND o.rowid > ?2 AND (?4 IS NULL OR r.destination = ?4 OR {IsCopying}) ORDER BY o.rowid";
 
-    private const string DeletedEnd = "SELECT rowid, key FROM operations INDEXED BY operations_kept WHERE trash IS NOT NULL AND (key, rowid) > (?2, ?1) ORDER BY key, rowid LIMIT 1 OFFSET ?3";
-
-    private const string DeletedCursor = "deleted.";
-
-    // What the latest run of a job to a store could not carry, it or a later one tries again.
+    // What the latest run of a job to a store could not copy.
     private const string Failed =
-        "SELECT r.number, o.seq, o.key, o.bytes, o.message, r.job, r.destination FROM operations o JOIN runs r ON r.number = o.run "
-        + "WHERE r.number IN (SELECT max(number) FROM runs WHERE ended IS NOT NULL GROUP BY job, destination) AND o.outcome = 3 AND (r.number, o.seq) > (?1, ?2) "
-        + $"AND instr(lower(CAST(o.key AS TEXT)), lower(?3)) > 0 AND (?4 IS NULL OR r.destination = ?4 OR {FailedCopies}) ORDER BY r.number, o.seq LIMIT ?5";
+        "SELECT r.number, o.seq, o.key, o.bytes, o.message, r.job, r.destination FROM operations o "
+        + "JOIN runs r ON r.number = o.run "
+        + "WHERE r.number IN (SELECT max(number) FROM runs WHERE ended IS NOT NULL GROUP BY job, destination) "
+        + $"AND o.outcome = 3 AND (r.number, o.seq) > (?1, ?2) AND (?4 IS NULL OR r.destination = ?4 OR {IsCopying}) "
+        + "ORDER BY r.number, o.seq";
 
-    public async ValueTask<IReadOnlyList<FoundFile>> FindAsync(FileQuery query, CancellationToken cancellation)
-    {
-        var isBehindKept = query.After?.StartsWith(DeletedCursor, StringComparison.Ordinal) == true;
-        var (first, rest) = Cursor(isBehindKept ? query.After![DeletedCursor.Length..] : query.After);
-        if (query.Failed) return await reader.RunAsync(connection => ReadFailed(connection, query, first, long.TryParse(rest, NumberStyles.None, CultureInfo.InvariantCulture, out var seq) ? seq : -1), cancellation);
-        var found = new List<FoundFile>();
-        if (!isBehindKept) await ReadAllAsync(ReadKept, End, (first, Key(rest)));
-        await ReadAllAsync(ReadDeleted, DeletedEnd, isBehindKept ? (first, Key(rest)) : (-1, []));
-        return found;
+    private static readonly Comparer<byte[]> KeyOrder = Comparer<byte[]>.Create(
+        static (left, right) => left.AsSpan().SequenceCompareTo(right)
+    );
 
-        async Task ReadAllAsync(Action<Connection, FileQuery, long, byte[], List<FoundFile>> read, string end, (long Number, byte[] Key)? from)
+    private readonly SearchTerms _terms = new(query.Text);
+
+    private readonly KeyRange _range = query.Directory.IsRoot
+        ? new KeyRange([0], ScopeRanges.Last)
+        : ScopeRanges.Below(CanonicalOrder.Key(query.Directory, true)) with
         {
-            while (from is { } at && found.Count < query.Limit)
-            {
-                cancellation.ThrowIfCancellationRequested();
-                from = await reader.RunAsync(
-                    connection =>
-                    {
-                        read(connection, query, at.Number, at.Key, found);
-                        return EndOf(connection, end, at.Number, at.Key);
-                    },
-                    cancellation);
-            }
+            First = ScopeRanges.Behind(CanonicalOrder.Key(query.Directory, true)),
+        };
+
+    public async ValueTask<IReadOnlyList<FoundFile>> FindAsync(CancellationToken cancellation)
+    {
+        var isInTrash = query.After?.StartsWith(TrashCursor, StringComparison.Ordinal) == true;
+        var (number, rest) = ParseCursor(isInTrash ? query.After![TrashCursor.Length..] : query.After);
+        if (query.Failed)
+        {
+            var seq = long.TryParse(rest, NumberStyles.None, CultureInfo.InvariantCulture, out var given) ? given : -1;
+            return await reader.RunAsync(connection => ReadFailed(connection, number, seq), cancellation);
         }
+        var after = (Key: ParseKey(rest), Number: query.IsDistinct ? long.MaxValue : number);
+        var found = isInTrash ? [] : await FindRecordedAsync(after, cancellation);
+        after = isInTrash ? after : ([], 0);
+        var first = query.OnlyRecorded ? null : Later(after.Key, _range.First);
+        while (found.Count < query.Limit && first is { } from)
+            first = await reader.RunAsync(connection => ReadTrash(connection, from, after, found), cancellation);
+        return [.. found.Take(query.Limit)];
     }
 
-    private static void ReadKept(Connection connection, FileQuery query, long leg, byte[] key, List<FoundFile> found)
+    private async Task<List<FoundFile>> FindRecordedAsync(
+        (byte[] Key, long Number) after,
+        CancellationToken cancellation
+    )
     {
-        var row = connection.Prepare(Kept).Bind(1, leg).Bind(2, key.AsSpan()).Bind(3, query.Text).Bind(4, query.Store).Bind(5, query.Limit - found.Count).Bind(6, Stretch).Bind(7, Jobs(query)).Bind(8, query.OnlyDeleted ? 1 : 0);
-        while (row.Step())
+        var legs = await reader.ListAsync(
+            connection => WithStore(connection.Prepare(Legs)),
+            row => new Leg(row.Int64(0), row.Text(1), row.Text(2), row.Text(3)),
+            cancellation
+        );
+        var found = new List<Match>();
+        foreach (var leg in legs)
         {
-            var name = row.Bytes(1).ToArray();
-            var cursor = string.Create(CultureInfo.InvariantCulture, $"{row.Int64(0)}.{Convert.ToHexStringLower(name)}");
-            found.Add(new FoundFile(cursor, row.Text(5), row.Text(6), Values.Path(name), (EntryKind)row.Int32(2), row.Int64(3), DateTimeOffset.UnixEpoch.AddTicks(row.Int64(4) / 100), null) { Deleted = row.Int64(7) is > 0 and var gone ? DateTimeOffset.FromUnixTimeSeconds(gone) : null });
+            var end = found.Count < query.Limit ? _range.End! : ScopeRanges.Behind(found[^1].Key);
+            var own = new List<Match>();
+            var first = Later(leg.Id > after.Number ? after.Key : ScopeRanges.Behind(after.Key), _range.First);
+            while (own.Count < query.Limit && KeyOrder.Compare(first, end) < 0)
+                first = await reader.ReadAsync(connection => ReadNext(connection, leg, first, end, own), cancellation);
+            var all = query.IsDistinct
+                ? found.Concat(own).DistinctBy(match => TreePath.Trusted(match.Key))
+                : found.Concat(own);
+            found = [.. all.OrderBy(match => match.Key, KeyOrder).ThenBy(match => match.Leg).Take(query.Limit)];
         }
+        return [.. found.Select(match => match.File)];
     }
 
-    private static void ReadDeleted(Connection connection, FileQuery query, long after, byte[] key, List<FoundFile> found)
+    // Returns the key at which the search goes on.
+    private byte[] ReadNext(Connection connection, Leg leg, byte[] first, byte[] end, List<Match> found)
     {
-        var row = connection.Prepare(Deleted).Bind(1, after).Bind(2, key.AsSpan()).Bind(3, query.Text).Bind(4, query.Store).Bind(5, query.Limit - found.Count).Bind(6, Stretch).Bind(7, Jobs(query));
-        while (row.Step())
+        var range = query.OnlyDeleted
+            ? new KeyRange(first, end)
+            : new NameIndex(connection, leg.Id).Find(_terms, first, end, BlocksAtATime);
+        if (range is null)
+            return end;
+        var row = connection.Prepare(query.OnlyDeleted ? GoneKeys : NameIndex.Keys);
+        for (row.Bind(1, leg.Id).Bind(2, range.First).Bind(3, range.End!); found.Count < query.Limit && row.Step(); )
         {
-            var (version, name, number) = Versions.ReadWithCursor(connection, row);
-            var cursor = string.Create(CultureInfo.InvariantCulture, $"{DeletedCursor}{number}.{Convert.ToHexStringLower(name)}");
-            DateTimeOffset? modified = version.Was is { } was ? DateTimeOffset.UnixEpoch.AddTicks(was.Mtime / 100) : null;
-            found.Add(new FoundFile(cursor, row.Text(Versions.NextColumn), row.Text(Versions.NextColumn + 1), version.Path, version.Was?.Kind, version.Was?.Size ?? 0, modified, null) { Deleted = DateTimeOffset.FromUnixTimeSeconds(version.Span.Until) });
+            if (!_terms.Matches(row.Bytes(0)))
+                continue;
+            var key = row.Bytes(0).ToArray();
+            if (Describe(connection, leg, key) is { } file)
+                found.Add(new Match(key, leg.Id, file));
         }
-    }
-
-    private static (long Number, byte[] Key)? EndOf(Connection connection, string query, long number, byte[] key)
-    {
-        var row = connection.Prepare(query).Bind(1, number).Bind(2, key.AsSpan()).Bind(3, Stretch - 1);
-        if (!row.Step()) return null;
-        var end = (row.Int64(0), row.Bytes(1).ToArray());
         row.Reset();
-        return end;
+        return range.End!;
     }
 
-    private static List<FoundFile> ReadFailed(Connection connection, FileQuery query, long run, long seq)
+    // Null if no copy is left.
+    private static FoundFile? Describe(Connection connection, Leg leg, byte[] key)
+    {
+        var current = StateRows.Current(connection, leg.Id, key);
+        if ((current ?? StateRows.Latest(connection, leg.Id, key, long.MaxValue)) is not { Row: var row } state)
+            return null;
+        DateTimeOffset? deleted = row.GoneAt > 0 ? DateTimeOffset.FromUnixTimeSeconds(row.GoneAt) : null;
+        if (current is null)
+        {
+            // The files of a directory are found by its name, too.
+            if (row.IsDirectory || new ContentPlaces(connection, leg.Uuid).Find(row).Count == 0)
+                return null;
+            deleted = SnapshotRows.From(connection, leg.Id, state.Until)?.Time;
+        }
+        var modified = TimeOf(row.AsSaved().Mtime);
+        return new FoundFile(CursorOf(leg.Id, key), leg.Job, leg.Store, row.Path, row.Kind, row.Size, modified, null)
+        {
+            Deleted = deleted,
+        };
+    }
+
+    // Returns the key at which the search goes on; null at the end.
+    private byte[]? ReadTrash(
+        Connection connection,
+        byte[] first,
+        (byte[] Key, long Number) after,
+        List<FoundFile> found
+    )
+    {
+        var keys = connection.Prepare(TrashKeys).Bind(1, first).Bind(2, _range.End!);
+        byte[] key = [];
+        for (var count = 0; keys.Step(); count++)
+        {
+            if (keys.Bytes(0).SequenceEqual(key))
+                continue;
+            key = keys.Bytes(0).ToArray();
+            if (count >= RowsAtATime || found.Count >= query.Limit)
+            {
+                keys.Reset();
+                return key;
+            }
+            if (!_terms.Matches(key))
+                continue;
+            var row = WithStore(connection.Prepare(Trashed)).Bind(1, key).Bind(3, query.OnlyDeleted ? 1 : 0);
+            row.Bind(2, key.AsSpan().SequenceEqual(after.Key) ? after.Number : -1);
+            var versions = row.All(one => DescribeVersion(connection, one));
+            found.AddRange(query.IsDistinct ? versions.Take(1) : versions);
+        }
+        return null;
+    }
+
+    private static FoundFile DescribeVersion(Connection connection, Statement row)
+    {
+        var (version, key, number) = Versions.ReadWithCursor(connection, row);
+        return new FoundFile(
+            TrashCursor + CursorOf(number, key),
+            row.Text(Versions.NextColumn),
+            row.Text(Versions.NextColumn + 1),
+            version.Path,
+            version.Was?.Kind,
+            version.Was?.Size ?? 0,
+            version.Was is { } was ? TimeOf(was.Mtime) : null,
+            null
+        )
+        {
+            Deleted = DateTimeOffset.FromUnixTimeSeconds(version.Span.Until),
+        };
+    }
+
+    private List<FoundFile> ReadFailed(Connection connection, long run, long seq)
     {
         var found = new List<FoundFile>();
-        var row = connection.Prepare(Failed).Bind(1, run).Bind(2, seq).Bind(3, query.Text).Bind(4, query.Store).Bind(5, query.Limit).Bind(6, Jobs(query));
-        while (row.Step())
+        var row = WithStore(connection.Prepare(Failed)).Bind(1, run).Bind(2, seq);
+        while (found.Count < query.Limit && row.Step())
         {
+            var path = Values.Path(row.Bytes(2));
+            if (!_terms.Matches(row.Bytes(2)) || !(query.Directory.IsRoot || path.IsBelow(query.Directory)))
+                continue;
             var cursor = string.Create(CultureInfo.InvariantCulture, $"{row.Int64(0)}.{row.Int64(1)}");
-            found.Add(new FoundFile(cursor, row.Text(5), row.Text(6), Values.Path(row.Bytes(2)), null, row.Int64(3), null, row.TextOrNull(4) ?? ""));
+            found.Add(new FoundFile(cursor, row.Text(5), row.Text(6), path, null, row.Int64(3), null, row.Text(4)));
         }
+        row.Reset();
         return found;
     }
 
-    private static string Jobs(FileQuery query) => new JsonArray([.. query.Jobs.Select(job => JsonValue.Create(job))]).ToJsonString();
+    private Statement WithStore(Statement statement) =>
+        statement
+            .Bind(4, query.Store)
+            .Bind(5, new JsonArray([.. query.Jobs.Select(job => JsonValue.Create(job))]).ToJsonString());
 
-    private static (long Number, string Tail) Cursor(string? after)
-    {
-        var dot = after?.IndexOf('.', StringComparison.Ordinal) ?? -1;
-        return dot > 0 && long.TryParse(after.AsSpan(0, dot), NumberStyles.None, CultureInfo.InvariantCulture, out var number) ? (number, after![(dot + 1)..]) : (-1, "");
-    }
+    private static byte[] Later(byte[] left, byte[] right) => KeyOrder.Compare(left, right) > 0 ? left : right;
 
-    private static byte[] Key(string hex)
-    {
-        var bytes = new byte[hex.Length / 2];
-        return Convert.FromHexString(hex, bytes, out _, out var written) == System.Buffers.OperationStatus.Done && written == bytes.Length ? bytes : [];
-    }
+    private static DateTimeOffset TimeOf(long nanoseconds) => DateTimeOffset.UnixEpoch.AddTicks(nanoseconds / 100);
+
+    private static string CursorOf(long number, byte[] key) =>
+        string.Create(CultureInfo.InvariantCulture, $"{number}.{Convert.ToHexStringLower(key)}");
+
+    private static (long Number, string Tail) ParseCursor(string? after) =>
+        after?.Split('.', 2) is [var head, var tail]
+        && long.TryParse(head, NumberStyles.None, CultureInfo.InvariantCulture, out var number)
+            ? (number, tail)
+            : (-1, "");
+
+    private static byte[] ParseKey(string hex) =>
+        hex.Length % 2 == 0 && hex.All(char.IsAsciiHexDigit) ? Convert.FromHexString(hex) : [];
+
+    private sealed record Leg(long Id, string Job, string Uuid, string Store);
+
+    private sealed record Match(byte[] Key, long Leg, FoundFile File);
 }

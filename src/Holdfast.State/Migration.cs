@@ -22,7 +22,14 @@ internal sealed record Migration(int Version, string Name, Lazy<string> Script)
 
     /// <summary>All migrations, in order.</summary>
     public static IReadOnlyList<Migration> All { get; } =
-        [.. Load("Holdfast.State.Sql.migrations.").Select(one => one.Name == "snapshots" ? one with { Convert = Reconstruction.Run } : one)];
+    [
+        .. Load("Holdfast.State.Sql.migrations.").Select(one => one.Version switch
+        {
+            18 => one with { Convert = Reconstruction.Run },
+            20 => one with { Convert = RecordIndexes.Rebuild },
+            _ => one,
+        }),
+    ];
 
     /// <summary>The schema a new database is made from.</summary>
     public static string Schema { get; } = Text("Holdfast.State.Sql.schema.sql");

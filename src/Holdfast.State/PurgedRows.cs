@@ -87,6 +87,7 @@ internal static class PurgedRows
         foreach (var leg in legs)
         {
             BaselineWriter.Recount(connection, leg);
+            RecordIndexes.Rebuild(connection, leg);
             connection.Prepare("UPDATE catalogs SET through_run = 0 WHERE leg = ?1").Bind(1, leg).Run();
         }
         // Purges stay in the history with names and sizes, but attributes can hold secrets.

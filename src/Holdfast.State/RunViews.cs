@@ -25,9 +25,9 @@ internal sealed class RunViews(Gate reader) : IRunViews
         + "FROM operations WHERE run = (SELECT number FROM runs WHERE id = ?1) AND outcome = 0 GROUP BY 1, 2, 3, 4 ORDER BY 1, 2, 3, 4";
 
     private const string Operations =
-        OperationRows.Select + "FROM operations o WHERE o.run = (SELECT number FROM runs WHERE id = ?1) AND o.seq > ?2 "
-        + "AND (?3 IS NULL OR o.outcome = ?3) AND (?4 IS NULL OR o.kind = ?4) "
-        + "AND (?6 = '' OR instr(lower(CAST(o.key AS TEXT)), lower(?6)) > 0 OR instr(lower(CAST(coalesce(o.from_path, x'') AS TEXT)), lower(?6)) > 0) ORDER BY o.seq LIMIT ?5";
+        OperationRows.Select + ", o.key, o.from_path FROM operations o "
+        + "WHERE o.run = (SELECT number FROM runs WHERE id = ?1) AND o.seq > ?2 "
+        + "AND (?3 IS NULL OR o.outcome = ?3) AND (?4 IS NULL OR o.kind = ?4) ORDER BY o.seq";
 
     // What counts as carried, and as failed, is the same in reports.
     private const string Sums =
@@ -57,9 +57,20 @@ internal sealed class RunViews(Gate reader) : IRunViews
             cancellation);
 
     public ValueTask<IReadOnlyList<Outcome>> OperationsAsync(OperationQuery query, CancellationToken cancellation) =>
-        reader.ListAsync(
-            connection => connection.Prepare(Operations).Bind(1, query.Run).Bind(2, query.After).Bind(3, (long?)query.Outcome).Bind(4, (long?)query.Kind).Bind(5, query.Limit).Bind(6, query.Text),
-            OperationRows.Read,
+        reader.RunAsync<IReadOnlyList<Outcome>>(
+            connection =>
+            {
+                var (found, terms) = (new List<Outcome>(), new SearchTerms(query.Text));
+                var row = connection.Prepare(Operations).Bind(1, query.Run).Bind(2, query.After);
+                var key = row.Bind(3, (long?)query.Outcome).Bind(4, (long?)query.Kind).Columns - 2;
+                while (found.Count < query.Limit && row.Step())
+                {
+                    if (terms.Matches(row.Bytes(key)) || (!row.IsNull(key + 1) && terms.Matches(row.Bytes(key + 1))))
+                        found.Add(OperationRows.Read(row));
+                }
+                row.Reset();
+                return found;
+            },
             cancellation);
 
     public ValueTask<IReadOnlyList<PlanShare>> SharesAsync(string run, long pieceSize, CancellationToken cancellation) =>
@@ -68,7 +79,7 @@ internal sealed class RunViews(Gate reader) : IRunViews
             row => new PlanShare((OperationKind)row.Int32(0), row.Int64(1) != 0, row.Int64(2) != 0, row.Int64(3), row.Int64(4), row.Int64(5)),
             cancellation);
 
-    public ValueTask<IReadOnlyList<FoundFile>> FilesAsync(FileQuery query, CancellationToken cancellation) => new FileSearch(reader).FindAsync(query, cancellation);
+    public ValueTask<IReadOnlyList<FoundFile>> FilesAsync(FileQuery query, CancellationToken cancellation) => new FileSearch(reader, query).FindAsync(cancellation);
 
     public ValueTask<RunSums> SumAsync(CancellationToken cancellation) =>
         reader.RunAsync(

@@ -13,6 +13,7 @@ internal sealed class StateTracker
     private readonly long _leg;
     private readonly Snapshot? _snapshot;
     private readonly List<BaselineEntry> _displaced = [];
+    private readonly NameIndex _names;
     private bool _hasChanged;
     private long _files;
     private long _bytes;
@@ -26,6 +27,7 @@ internal sealed class StateTracker
     public StateTracker(Connection connection, long leg, string run)
     {
         (_connection, _leg) = (connection, leg);
+        _names = new NameIndex(connection, leg);
         var last = SnapshotRows.Last(connection, leg);
         var isOpen = last?.Run == run && SnapshotRows.IsOpen(connection, leg, last.Number);
         Number = isOpen ? last!.Number : (last?.Number ?? 0) + 1;
@@ -46,6 +48,8 @@ internal sealed class StateTracker
     {
         if (before?.Row is { Kind: EntryKind.File } old && (after is null || !SavedState.HasSameContent(old, after)))
             _displaced.Add(old);
+        if (before is null && after is not null)
+            _names.Add(CanonicalOrder.Key(after.Path, after.IsDirectory));
         var ended = before is { Row.GoneAt: 0 } ? before : null;
         var begun = after is { GoneAt: 0 } ? after : null;
         if (ended is null ? begun is null : begun is not null && SavedState.IsSame(ended.Row, begun))
@@ -69,6 +73,7 @@ internal sealed class StateTracker
     /// <summary>Records the snapshot with what was taken, if that changed a state.</summary>
     public void Save()
     {
+        _names.Save();
         if (!_hasChanged)
             return;
         _connection

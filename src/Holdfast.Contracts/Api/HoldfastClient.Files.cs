@@ -25,7 +25,7 @@ public sealed record DirectoryChoice
 public sealed partial class HoldfastClient
 {
     /// <summary>Files by name and state.</summary>
-    /// <param name="search">Text in the name; null for any.</param>
+    /// <param name="search">Words and patterns in the path; null for any.</param>
     /// <param name="store">Only those of a store; null for all.</param>
     /// <param name="state">Only those in a state; null for any.</param>
     /// <param name="page">The page.</param>

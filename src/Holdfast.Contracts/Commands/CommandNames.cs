@@ -63,6 +63,12 @@ public static class CommandNames
     /// <summary>List a directory as runs recorded it. Args and options: as for <see cref="Explain"/>; <c>at</c> (ISO 8601 with offset), as it was then; <c>deleted</c>, with what was deleted before. Rows: <see cref="EntryRow"/>.</summary>
     public const string List = "ls";
 
+    /// <summary>
+    /// Search the paths of all snapshots. Args: none, or a directory as for <see cref="Explain"/>. Options:
+    /// <c>words</c>, <c>deleted</c>. Rows: <see cref="EntryRow"/>.
+    /// </summary>
+    public const string Find = "find";
+
     /// <summary>The snapshots of a store, the newest first. Args: the store. Options: <c>limit</c>, <c>all</c>. Rows: <see cref="SnapshotRow"/>.</summary>
     public const string Snapshots = "snapshots";
 

@@ -5,7 +5,6 @@ using Holdfast.Daemon.Api.Accounts;
 using Holdfast.Daemon.Api.Commands;
 using Holdfast.Daemon.Configuration;
 using Holdfast.Daemon.Restoring;
-using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
@@ -20,12 +19,6 @@ internal sealed class FilesApi(ApiContext parts)
 
     public void Map(IEndpointRouteBuilder api)
     {
-        api.MapGet("/files", SearchAsync)
-            .Describe(
-                Role.Viewer,
-                "searchFiles",
-                "Searches synced, deleted and failed files and directories by name. store selects those copied from or to a store."
-            );
         api.MapGet(
                 "/files/browse",
                 (
@@ -136,69 +129,6 @@ internal sealed class FilesApi(ApiContext parts)
             "restore not found: results are kept until the daemon restarts; see its runs"
         );
 
-    private async Task<Listing<FileRow>> SearchAsync(
-        string? q,
-        string? store,
-        string? state,
-        string? after,
-        int? limit,
-        CancellationToken cancellation
-    )
-    {
-        var most = Paging.Limit(limit);
-        if (state is not (null or "kept" or "failed" or "deleted"))
-            throw ProblemDetailsException.Wrong("state must be kept, failed or deleted");
-        var top = TreePath.Root;
-        if (store is not null)
-            (store, top) = Find(parts, ".", null, store);
-        var copying = parts.Services.Config.Jobs.Where(job =>
-            store is not null && job.From == store && job.KindInfo.Effect == JobEffect.CopiesFiles
-        );
-        var query = new FileQuery(q ?? "", store, state == "failed", after, most + 1)
-        {
-            OnlyDeleted = state == "deleted",
-            Jobs = [.. copying.Select(job => job.Name)],
-        };
-        await using var records =
-            store is null || state == "failed" ? null : await parts.Records.OpenAsync(store, cancellation);
-        var found = await (records?.State ?? parts.Services.State).Views.FilesAsync(query, cancellation);
-        await using var returned = parts.Services.ReturnedTo(store ?? "");
-        var back = new HashSet<string>(StringComparer.Ordinal);
-        foreach (var file in found.Where(file => file.Deleted is not null))
-            if (await returned.HasAsync(file.Job, file.Path, cancellation))
-                back.Add(file.Cursor);
-        var page = Paging.Cut(
-            found,
-            most,
-            file =>
-                (
-                    file.Cursor,
-                    Row: Row(file) with
-                    {
-                        Origin = parts.Services.Config.FindJob(file.Job)?.From,
-                        Deleted = back.Contains(file.Cursor) ? null : file.Deleted,
-                    }
-                ),
-            file => file.Cursor
-        );
-        // The other sources of a list.
-        var others = found
-            .Where(file => !top.IsRoot && !file.Path.Top.SequenceEqual(top.Bytes))
-            .Select(file => file.Cursor)
-            .ToHashSet(StringComparer.Ordinal);
-        return new Listing<FileRow>
-        {
-            Items =
-            [
-                .. page
-                    .Items.Where(item => state != "deleted" || !back.Contains(item.Cursor))
-                    .Where(item => !others.Contains(item.Cursor))
-                    .Select(item => item.Row),
-            ],
-            Next = page.Next,
-        };
-    }
-
     private async Task<Listing<EntryRow>> BrowseAsync(
         StorePath where,
         string store,
@@ -248,21 +178,6 @@ internal sealed class FilesApi(ApiContext parts)
             return Rows.Of(listed) with { Path = Rows.Text(path), PathB64 = Rows.Base64(path), Origin = store };
         }
     }
-
-    private static FileRow Row(FoundFile file) =>
-        new()
-        {
-            Job = file.Job,
-            Store = file.Store,
-            Path = Rows.Text(file.Path),
-            PathB64 = Rows.Base64(file.Path),
-            Kind = file.Kind is { } kind ? Rows.Word(kind) : null,
-            Bytes = file.Bytes,
-            Modified = file.Modified,
-            Deleted = file.Deleted,
-            State = file.Failure is null ? "kept" : "failed",
-            Message = file.Failure,
-        };
 
     // A path of a store, in any bytes.
     internal static StorePath Find(ApiContext parts, string? path, string? bytes, string store)

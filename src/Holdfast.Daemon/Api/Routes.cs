@@ -18,6 +18,7 @@ internal static class Routes
         EnvironmentsApi.Map(api, parts);
         ClusterApi.Map(api, parts);
         new ConnectApi(parts).Map(root, api);
+        new SearchApi(parts).Map(api);
         new FilesApi(parts).Map(api);
         new SnapshotsApi(parts).Map(api);
         new VersionsApi(parts).Map(api);

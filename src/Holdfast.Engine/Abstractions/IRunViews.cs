@@ -40,7 +40,7 @@ public sealed record RunQuery(string? Job, RunState? State, string? After, int L
 /// <param name="Limit">At most this many.</param>
 public sealed record OperationQuery(string Run, OutcomeKind? Outcome, OperationKind? Kind, long After, int Limit)
 {
-    /// <summary>Part of their names or former names, ignoring the case of ASCII letters. Empty for all.</summary>
+    /// <summary>Words and patterns in their paths or former paths, see <see cref="SearchTerms"/>.</summary>
     public string Text { get; init; } = "";
 }
 
@@ -59,7 +59,7 @@ public sealed record RunSums(long Runs, long Failures, long Files, long FilesFai
 }
 
 /// <summary>Selects files.</summary>
-/// <param name="Text">Part of their names, ignoring the case of ASCII letters.</param>
+/// <param name="Text">Words and patterns, see <see cref="SearchTerms"/>.</param>
 /// <param name="Store">Only in this store; null for all.</param>
 /// <param name="Failed">Files that the latest run of a job could not copy, instead of stored ones.</param>
 /// <param name="After">Only files after this cursor; null for the first page.</param>
@@ -68,6 +68,15 @@ public sealed record FileQuery(string Text, string? Store, bool Failed, string? 
 {
     /// <summary>Whether only files are selected that were deleted in the source and can be restored.</summary>
     public bool OnlyDeleted { get; init; }
+
+    /// <summary>Only what is below this directory.</summary>
+    public TreePath Directory { get; init; }
+
+    /// <summary>Whether a path is found once, in the copy with the latest snapshot, instead of in each copy.</summary>
+    public bool IsDistinct { get; init; }
+
+    /// <summary>Whether to leave out files in a trash that no snapshot has, such as those that others put there.</summary>
+    public bool OnlyRecorded { get; init; }
 
     /// <summary>Jobs that copy from the store. Their files count as files of the store too.</summary>
     public IReadOnlyList<string> Jobs { get; init; } = [];
@@ -91,7 +100,7 @@ public sealed record FoundFile(string Cursor, string Job, string Store, TreePath
 /// <summary>Queries of the dashboard about runs and files.</summary>
 public interface IRunViews
 {
-    /// <summary>Files whose names contain a text, by job and name.</summary>
+    /// <summary>Files that match a search and have a copy, also if only earlier snapshots have them, by path.</summary>
     ValueTask<IReadOnlyList<FoundFile>> FilesAsync(FileQuery query, CancellationToken cancellation);
 
     /// <summary>Runs, the newest first.</summary>

@@ -5,8 +5,8 @@ namespace Holdfast.Engine.Model;
 /// <summary>Matches byte names against shell patterns, without regular expressions: linear memory, no recursion over input.</summary>
 internal static class Glob
 {
-    /// <summary>Whether the whole name matches the whole pattern.</summary>
-    public static bool Matches(ReadOnlySpan<byte> pattern, ReadOnlySpan<byte> name)
+    /// <summary>Whether the whole name matches the whole pattern. In text, <c>?</c> is a character of UTF-8.</summary>
+    public static bool Matches(ReadOnlySpan<byte> pattern, ReadOnlySpan<byte> name, bool isText = false)
     {
         int p = 0, n = 0;
         int starP = -1, starN = -1, deepP = -1, deepN = -1;
@@ -27,6 +27,12 @@ internal static class Glob
                 continue;
             }
             if (n == name.Length && p == pattern.Length) return true;
+            if (isText && pattern[p..] is [(byte)'?', ..] && name[n..] is [>= 0x80, ..])
+            {
+                Rune.DecodeFromUtf8(name[n..], out _, out var length);
+                (p, n) = (p + 1, n + length);
+                continue;
+            }
             if (n < name.Length && p < pattern.Length && MatchOne(pattern, ref p, name[n])) { n++; continue; }
             // Go back to the innermost star that can still take one byte more.
             if (starP >= 0 && starN < name.Length && name[starN] != (byte)'/') { n = ++starN; p = starP; continue; }

@@ -18,6 +18,9 @@ internal sealed record CommandCall(ControlRequest Request, IControlSink Sink, Se
     /// <exception cref="UsageException">There is none.</exception>
     public string FirstArg(string what) => Request.Args.Count > 0 ? Request.Args[0] : throw new UsageException($"{Request.Command}: {what} is required");
 
+    /// <summary>Whether a path was given.</summary>
+    public bool HasPath => Request.Args.Count > 0 || Option("path-b64") is not null;
+
     /// <summary>The name of a store that is meant.</summary>
     /// <exception cref="UsageException">None was given, or it is not what it should be.</exception>
     /// <exception cref="JobException">It is not inside a configured store.</exception>

@@ -2,6 +2,17 @@
 ALTER TABLE runs ADD COLUMN gone INTEGER NOT NULL DEFAULT 0;
 ALTER TABLE runs ADD COLUMN directory_times INTEGER NOT NULL DEFAULT 0;
 
+-- The names of the keys in baseline and states, for searches. A block has the keys from first until before the next
+-- block. names: each key, folded (NameFolding), with a zero byte behind it. A key is written whole behind a slash, or
+-- as its last name if it is in the directory of the key before it. Keys that were deleted can still be there.
+CREATE TABLE name_blocks (
+  leg INTEGER NOT NULL REFERENCES legs (id) ON DELETE CASCADE,
+  first BLOB NOT NULL,
+  keys INTEGER NOT NULL,
+  names BLOB NOT NULL,
+  UNIQUE (leg, first)
+) STRICT;
+
 -- The directories of limited accounts. uid, gid: as whom the account reads and restores files there.
 CREATE TABLE user_directories (
   user TEXT NOT NULL REFERENCES users (name) ON DELETE CASCADE,

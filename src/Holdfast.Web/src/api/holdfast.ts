@@ -85,7 +85,7 @@ export const holdfast = {
   },
   events: (query: Paging & { name?: string; job?: string }, signal: Signal) => dataOf(api.GET("/api/v1/events", { params: { query }, signal })),
   files: {
-    search: (query: Paging & { q?: string; store?: string; state?: string }, signal: Signal) => dataOf(api.GET("/api/v1/files", { params: { query }, signal })),
+    search: (query: Paging & { q?: string; store?: string; path?: string; state?: string }, signal: Signal) => dataOf(api.GET("/api/v1/files", { params: { query }, signal })),
     browse: (query: Paging & FilePath & { at?: string; snapshot?: string; deleted: boolean; sort?: string }, signal: Signal) => dataOf(api.GET("/api/v1/files/browse", { params: { query }, signal })),
     checkDownload: (query: Download) => dataOf(api.GET("/api/v1/files/download", { params: { query: { ...query, check: true } }, parseAs: "text" })),
     downloadAddress: (query: Download) => `/api/v1/files/download?${new URLSearchParams({ ...query }).toString()}`,

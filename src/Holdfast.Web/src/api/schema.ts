@@ -473,7 +473,7 @@ export interface paths {
             path?: never;
             cookie?: never;
         };
-        /** Searches synced, deleted and failed files and directories by name. store selects those copied from or to a store. */
+        /** Searches synced, deleted and failed files and directories by words and patterns in their paths. store selects those copied from or to a store, and path a directory of it. distinct lists a path once instead of for each copy. */
         get: operations["searchFiles"];
         put?: never;
         post?: never;
@@ -4069,7 +4069,10 @@ export interface operations {
             query?: {
                 q?: string;
                 store?: string;
+                path?: string;
+                path_b64?: string;
                 state?: string;
+                distinct?: boolean;
                 after?: string;
                 limit?: number;
             };

@@ -205,12 +205,12 @@ public sealed class BrowseTests
         await RunAsync(stage);
         var client = await stage.TokenAsync(Role.Operator);
 
-        Assert.Equal(["d/labels-3", "d/labels-1 deleted 1", "labels-2 deleted 7"], await FoundAsync());
+        Assert.Equal(["d/labels-1 deleted 1", "d/labels-3", "labels-2 deleted 7"], await FoundAsync());
         Assert.Equal("changed", await client.GetStringAsync($"/api/v1/files/download?store={stage.Config.Stores[1].Name}&path=labels-2&at={Uri.EscapeDataString(stage.Time.GetUtcNow().AddSeconds(-3).ToString("o"))}", Cancellation));
 
         await stage.WriteAsync("labels-2", "back");
         await RunAsync(stage);
-        Assert.Equal(["d/labels-3", "labels-2", "d/labels-1 deleted 1"], await FoundAsync());
+        Assert.Equal(["d/labels-1 deleted 1", "d/labels-3", "labels-2"], await FoundAsync());
 
         // One at a time: each page goes on where the one before it ended.
         async Task<List<string>> FoundAsync()

@@ -185,6 +185,7 @@ public sealed partial class LimitedAccountTests : IAsyncLifetime
             [
                 "DELETE /api/v1/session",
                 "GET /api/v1/account",
+                "GET /api/v1/files",
                 "GET /api/v1/files/browse",
                 "GET /api/v1/files/download",
                 "GET /api/v1/files/versions",
@@ -232,12 +233,16 @@ public sealed partial class LimitedAccountTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_user_compares_and_restores_a_file_and_what_it_replaces_stays_beside_it()
+    public async Task A_user_finds_compares_and_restores_a_file_and_what_it_replaces_stays_beside_it()
     {
         await BackUpAsync();
         Write("al/work/Analysis.ipynb", "second one", Al);
 
-        var file = "store=homes&path=al/work/Analysis.ipynb";
+        var found = (await GetAsync("files?store=homes&path=al&q=ANALYSIS"))
+            .GetProperty("items")
+            .EnumerateArray()
+            .Single();
+        var file = $"store={found.GetProperty("store")}&path={found.GetProperty("path")}";
         var snapshot = (await GetAsync($"files/versions?{file}"))
             .GetProperty("items")[0]
             .GetProperty("snapshot")
@@ -277,7 +282,7 @@ public sealed partial class LimitedAccountTests : IAsyncLifetime
         Write("al/shared/z-own", "his own", Al);
         await BackUpAsync();
 
-        foreach (var route in new[] { "files/browse?deleted=true&limit=1&" })
+        foreach (var route in new[] { "files?limit=1&", "files/browse?deleted=true&limit=1&" })
         {
             var page = await GetAsync($"{route}store=homes&path=al/shared");
             Assert.Equal("al/shared/z-own", page.GetProperty("items")[0].GetProperty("path").GetString());

@@ -25,26 +25,30 @@ const columns: readonly Column<FileRow>[] = [
   { name: "Actions", kind: "actions", cell: (file) => file.state === "kept" && <Actions file={file} /> },
 ];
 
+const ownColumns = columns.filter(({ name }) => name !== "Store" && name !== "State");
+
 interface Props {
   readonly name: string;
   readonly store: string;
+  /** The directory of a limited account; undefined for others. */
+  readonly path?: string;
   readonly state: string;
 }
 
-/** Files of all directories with a text in their path. */
-export function SearchResults({ name, store, state }: Props): ReactNode {
+/** Files of all directories whose paths match words and patterns. */
+export function SearchResults({ name, store, path, state }: Props): ReactNode {
   return (
     <PagedList
-      query={["files", name, store, state]}
+      query={["files", name, store, path, state]}
       what="the files"
-      ask={(after, signal) => holdfast.files.search({ q: name, store, state, after, limit: 100 }, signal)}
+      ask={(after, signal) => holdfast.files.search({ q: name, store, path, state, after, limit: 100 }, signal)}
       empty={
         <Notice icon={IconFileSearch} title="No files found">
-          {name === "" ? "No run has recorded such a file." : `No recorded file name contains "${name}".`}
+          {name === "" ? "No run has recorded such a file." : `No recorded path matches "${name}".`}
         </Notice>
       }
     >
-      {(files) => <Table label="Search results" columns={columns} rows={files} rowKey={(file) => `${file.job} ${file.store} ${file.path_b64 ?? file.path}`} isFaint={(file) => file.deleted !== undefined} />}
+      {(files) => <Table label="Search results" columns={path === undefined ? columns : ownColumns} rows={files} rowKey={(file) => `${file.job} ${file.store} ${file.path_b64 ?? file.path}`} isFaint={(file) => file.deleted !== undefined} />}
     </PagedList>
   );
 }

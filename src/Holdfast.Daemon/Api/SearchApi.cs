@@ -1,0 +1,103 @@
+using Holdfast.Contracts.Api;
+using Holdfast.Contracts.Commands;
+using Holdfast.Daemon.Api.Accounts;
+using Holdfast.Daemon.Api.Commands;
+using Holdfast.Engine.Abstractions;
+using Holdfast.Engine.Model;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Routing;
+
+namespace Holdfast.Daemon.Api;
+
+/// <summary>Where a file is.</summary>
+internal sealed class SearchApi(ApiContext parts)
+{
+    public void Map(IEndpointRouteBuilder api)
+    {
+        api.MapGet("/files", SearchAsync)
+            .OpenInOwnDirectories("q", "distinct", "after", "limit")
+            .Describe(
+                Role.Viewer,
+                "searchFiles",
+                "Searches synced, deleted and failed files and directories by words and patterns in their paths. store selects those copied from or to a store, and path a directory of it. distinct lists a path once instead of for each copy."
+            );
+    }
+
+    private async Task<Listing<FileRow>> SearchAsync(
+        HttpContext context,
+        string? q,
+        string? store,
+        string? path,
+        string? path_b64,
+        string? state,
+        bool? distinct,
+        string? after,
+        int? limit,
+        CancellationToken cancellation
+    )
+    {
+        var (most, hasPath) = (Paging.Limit(limit), (path ?? path_b64) is not null);
+        var own = LimitedAccess.Of(context);
+        if (state is not (null or "kept" or "failed" or "deleted"))
+            throw ProblemDetailsException.Wrong("state must be kept, failed or deleted");
+        if (hasPath && store is null)
+            throw ProblemDetailsException.Wrong("path requires store");
+        var query = store is null
+            ? new FileQuery(q ?? "", null, false, null, most + 1)
+            : FindHandler.Query(
+                parts.Services.Config,
+                FilesApi.Find(parts, path ?? ".", path_b64, store),
+                q ?? "",
+                most + 1
+            );
+        query = query with
+        {
+            After = after,
+            Failed = state == "failed",
+            OnlyDeleted = state == "deleted",
+            IsDistinct = own is not null || distinct == true,
+            OnlyRecorded = own is not null,
+        };
+        await using var records =
+            query.Store is null || query.Failed ? null : await parts.Records.OpenAsync(query.Store, cancellation);
+        var recorded = records?.State ?? parts.Services.State;
+        // Before the page is cut: its cursor has a name.
+        var found = await FindHandler
+            .ReadAsync(recorded, query, cancellation)
+            .Where(async (file, token) => own is null || await own.ShowsAsync(recorded, file.Path, token))
+            .Take(most + 1)
+            .ToListAsync(cancellation);
+        await using var returned = parts.Services.ReturnedTo(query.Store ?? "");
+        var rows = new List<FileRow>();
+        foreach (var file in found.Take(most))
+        {
+            var isBack = file.Deleted is not null && await returned.HasAsync(file.Job, file.Path, cancellation);
+            var row = Row(isBack ? file with { Deleted = null } : file, hasPath && query.Store != store, store);
+            // A limited account knows only its source.
+            if (!(isBack && query.OnlyDeleted))
+                rows.Add(own is null ? row : row with { Store = store!, Origin = store });
+        }
+        return new Listing<FileRow> { Items = rows, Next = found.Count > most ? found[most - 1].Cursor : null };
+    }
+
+    // A directory of one source of a list has paths as in that source.
+    private FileRow Row(FoundFile file, bool isInList, string? store)
+    {
+        var path = isInList ? SourceList.Within(file.Path) : file.Path;
+        return new FileRow
+        {
+            Job = file.Job,
+            Store = file.Store,
+            Path = Rows.Text(path),
+            PathB64 = Rows.Base64(path),
+            Kind = file.Kind is { } kind ? Rows.Word(kind) : null,
+            Bytes = file.Bytes,
+            Modified = file.Modified,
+            Deleted = file.Deleted,
+            Origin = isInList ? store : parts.Services.Config.FindJob(file.Job)?.From,
+            State = file.Failure is null ? "kept" : "failed",
+            Message = file.Failure,
+        };
+    }
+}
