@@ -50,6 +50,7 @@ internal static class CommandTree
             [
                 ListCommand.Make(globals),
                 SearchCommands.MakeFind(globals),
+                SearchCommands.MakeUsage(globals),
                 SnapshotCommands.MakeList(globals),
                 SnapshotCommands.MakeDiff(globals),
                 SnapshotCommands.MakePin(globals),

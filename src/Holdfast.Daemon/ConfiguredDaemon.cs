@@ -123,6 +123,8 @@ internal sealed class ConfiguredDaemon(HoldfastConfig config, ConfigReloader rel
             taskSupervisor.KeepAsync("the health checks", new CheckResults(services.Health(isDeep: false)).RunAsync, cancellation),
             config.Environments.Count > 0 ? taskSupervisor.KeepAsync("the check of environments", new EnvironmentMonitor(config, token => services.EnvironmentReader.ReadAsync(isDeep: false, token), services.State.Findings, time).RunAsync, cancellation) : Task.CompletedTask,
             config.Jobs.Any(job => job.Kind == JobKind.Permissions) ? taskSupervisor.KeepAsync("the check for unsuitable modes", new ModeMonitor(config, (job, token) => services.Stores.OpenAsync(job.Store!, job, writable: false, token), services.State.Findings, time).RunAsync, cancellation) : Task.CompletedTask,
+            taskSupervisor.KeepAsync("the check of quotas", new QuotaMonitor(config, services.State, new(config, services.Paths),
+                new Notifiers(services.Secrets, Environment.MachineName, time).OpenAsync, time).RunAsync, cancellation),
             taskSupervisor.KeepAsync("the stall detector", new StallDetector(config.Watchdog, services.Live, scheduler.Restart, () => Count(scheduler), services.Events, log, time).RunAsync, cancellation),
             taskSupervisor.KeepAsync("the connection to the cluster", ClusterOf(services, log).RunAsync, cancellation),
             config.Cluster.Registry is null ? Task.CompletedTask : taskSupervisor.KeepAsync("the check of the registry", new RegistryMonitor(token => OpenRegistryAsync(services, token), services.State.Findings, log, time).RunAsync, cancellation),

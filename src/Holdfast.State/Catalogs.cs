@@ -24,7 +24,7 @@ internal sealed class Catalogs(Gate writer, Gate reader) : ICatalogs, IDisposabl
         + "(SELECT leg, (SELECT max(number) FROM snapshots s WHERE s.leg = catalogs.leg) FROM catalogs WHERE";
 
     private static readonly string[] TablesOfLegs =
-        ["baseline", "states", "snapshots", "catalogs", "name_blocks"];
+        ["baseline", "states", "snapshots", "catalogs", "name_blocks", "directory_sizes"];
 
     // Used by the writer alone, inside its turn.
     private readonly OperationRows _rows = new();

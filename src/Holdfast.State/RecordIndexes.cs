@@ -16,5 +16,6 @@ internal static class RecordIndexes
     public static void Rebuild(Connection connection, long leg)
     {
         new NameIndex(connection, leg).Rebuild();
+        new DirectorySizes(connection, leg).Rebuild();
     }
 }

@@ -25,6 +25,7 @@ internal sealed class RecordedDirectoryReader(Connection connection, DirectoryQu
 
     private readonly long _leg = query.Pair.Id;
     private readonly byte[] _top = CanonicalOrder.Key(query.Directory, true);
+    private readonly bool _isLast = SnapshotRows.From(connection, query.Pair.Id, query.Snapshot + 1) is null;
 
     /// <summary>The entries, in canonical order.</summary>
     public List<RecordedEntry> Read()
@@ -87,7 +88,10 @@ internal sealed class RecordedDirectoryReader(Connection connection, DirectoryQu
             state?.Row.AsSaved().Mtime ?? 0,
             isDirectory ? 0 : copies,
             deleted?.Time.ToUnixTimeSeconds() ?? 0
-        );
+        )
+        {
+            TotalSize = isDirectory && isThere && _isLast ? new UsageReader(connection, _leg, path).Size().Bytes : null,
+        };
     }
 
     // Stores without directories have no states for them.

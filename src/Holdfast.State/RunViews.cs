@@ -81,6 +81,28 @@ internal sealed class RunViews(Gate reader) : IRunViews
 
     public ValueTask<IReadOnlyList<FoundFile>> FilesAsync(FileQuery query, CancellationToken cancellation) => new FileSearch(reader, query).FindAsync(cancellation);
 
+    public ValueTask<Snapshot?> FirstSnapshotAsync(SyncPair pair, CancellationToken cancellation) =>
+        reader.RunAsync(connection => SnapshotRows.From(connection, pair.Id, 0), cancellation);
+
+    public ValueTask<DirectorySize> SizeAsync(SyncPair pair, TreePath directory, CancellationToken cancellation) =>
+        reader.RunAsync(connection => new UsageReader(connection, pair.Id, directory).Size(), cancellation);
+
+    public ValueTask<Dictionary<TreePath, DirectorySize>> SubdirectoriesAsync(
+        SyncPair pair, TreePath directory, CancellationToken cancellation) =>
+        reader.ReadAsync(connection => new UsageReader(connection, pair.Id, directory).Subdirectories(), cancellation);
+
+    public ValueTask<Dictionary<TreePath, DirectorySize>> LargestFilesAsync(
+        SyncPair pair, TreePath directory, int limit, CancellationToken cancellation) =>
+        reader.ReadAsync(one => new UsageReader(one, pair.Id, directory).LargestFiles(limit), cancellation);
+
+    public ValueTask<Dictionary<TreePath, long>> GrowthAsync(
+        SyncPair pair, TreePath directory, long snapshot, CancellationToken cancellation) =>
+        reader.RunAsync(one => new UsageReader(one, pair.Id, directory).GrowthSince(snapshot), cancellation);
+
+    public ValueTask<Dictionary<TreePath, long>> DeletedBytesAsync(
+        SyncPair pair, TreePath directory, CancellationToken cancellation) =>
+        reader.RunAsync(connection => new UsageReader(connection, pair.Id, directory).Deleted(), cancellation);
+
     public ValueTask<RunSums> SumAsync(CancellationToken cancellation) =>
         reader.RunAsync(
             connection =>

@@ -14,6 +14,7 @@ internal sealed class StateTracker
     private readonly Snapshot? _snapshot;
     private readonly List<BaselineEntry> _displaced = [];
     private readonly NameIndex _names;
+    private readonly DirectorySizes _sizes;
     private bool _hasChanged;
     private long _files;
     private long _bytes;
@@ -27,7 +28,7 @@ internal sealed class StateTracker
     public StateTracker(Connection connection, long leg, string run)
     {
         (_connection, _leg) = (connection, leg);
-        _names = new NameIndex(connection, leg);
+        (_names, _sizes) = (new NameIndex(connection, leg), new DirectorySizes(connection, leg));
         var last = SnapshotRows.Last(connection, leg);
         var isOpen = last?.Run == run && SnapshotRows.IsOpen(connection, leg, last.Number);
         Number = isOpen ? last!.Number : (last?.Number ?? 0) + 1;
@@ -61,6 +62,10 @@ internal sealed class StateTracker
             return Number;
         _files += (begun is null ? 0 : 1) - (ended is null ? 0 : 1);
         _bytes += (begun?.Size ?? 0) - (ended?.Row.Size ?? 0);
+        if (ended is not null)
+            _sizes.Add(ended.Row, -1);
+        if (begun is not null)
+            _sizes.Add(begun, 1);
         if (ended is null)
             _added++;
         else if (begun is null)
@@ -76,6 +81,7 @@ internal sealed class StateTracker
         _names.Save();
         if (!_hasChanged)
             return;
+        _sizes.Save();
         _connection
             .Prepare("UPDATE legs SET files = files + ?2, bytes = bytes + ?3 WHERE id = ?1")
             .Bind(1, _leg)

@@ -6,7 +6,7 @@ using Holdfast.Contracts.Commands;
 
 namespace Holdfast.Cli.Commands;
 
-/// <summary><c>holdfast find</c>.</summary>
+/// <summary><c>holdfast find</c> and <c>holdfast du</c>.</summary>
 internal static class SearchCommands
 {
     /// <summary>Makes <c>find</c>.</summary>
@@ -47,6 +47,38 @@ internal static class SearchCommands
                 var view = new EntryView(globals.Screen(parse)) { ShowsPaths = true };
                 return backup.SendWithoutPathAsync(globals, parse, request, view, cancellation);
             }
+        );
+        return command;
+    }
+
+    /// <summary>Makes <c>du</c>.</summary>
+    public static Command MakeUsage(GlobalOptions globals)
+    {
+        Option[] options =
+        [
+            new Option<int?>("--days") { Description = "Period of the growth. Default: 30.", HelpName = "N" },
+            new Option<string?>("--sort")
+            {
+                Description = "Order: size (default), growth, versions or unused.",
+                HelpName = "ORDER",
+            },
+            new Option<int?>("--limit") { Description = "Number of entries. Default: 20.", HelpName = "N" },
+            new Option<bool>("--sizes-only") { Description = "Leave out growth, versions and the disk. Faster." },
+        ];
+        var command = new Command(CommandNames.Usage, "Show what takes the space, what grew, and when disks are full.");
+        foreach (var option in options)
+            command.Add(option);
+        var path = new BackupOptions();
+        path.AddTo(command);
+        command.SetAction(
+            (parse, cancellation) =>
+                path.SendAsync(
+                    globals,
+                    parse,
+                    RequestForms.Request(CommandNames.Usage).With(parse, options),
+                    new UsageView(globals.Screen(parse)),
+                    cancellation
+                )
         );
         return command;
     }

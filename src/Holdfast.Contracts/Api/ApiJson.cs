@@ -78,6 +78,7 @@ namespace Holdfast.Contracts.Api;
 [JsonSerializable(typeof(UserImport))]
 [JsonSerializable(typeof(PasswordChange))]
 [JsonSerializable(typeof(Listing<ImportedUserRow>))]
+[JsonSerializable(typeof(UsageRow))]
 [JsonSerializable(typeof(Listing<TokenRow>))]
 [JsonSerializable(typeof(NewToken))]
 [JsonSerializable(typeof(Listing<AuditRow>))]

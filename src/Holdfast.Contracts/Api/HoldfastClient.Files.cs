@@ -33,6 +33,11 @@ public sealed partial class HoldfastClient
     public Task<Listing<FileRow>> FilesAsync(string? search, string? store, string? state, Page page, CancellationToken cancellation) =>
         GetAsync(Listed("api/v1/files", page, ("q", search), ("store", store), ("state", state)), ApiJson.Default.ListingFileRow, cancellation);
 
+    /// <summary>What takes the space in a directory. With a number of days also the growth in them, and versions.</summary>
+    public Task<UsageRow> UsageAsync(FileName directory, int? days, CancellationToken cancellation) => GetAsync(
+        Query(FileQuery("api/v1/files/usage", directory), ("days", days is null ? null : $"{days}")),
+        ApiJson.Default.UsageRow, cancellation);
+
     /// <summary>Entries of a directory, as runs recorded them.</summary>
     public Task<Listing<EntryRow>> DirectoryAsync(FileName directory, DirectoryChoice choice, Page page, CancellationToken cancellation)
     {

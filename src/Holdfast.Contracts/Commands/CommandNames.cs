@@ -69,6 +69,12 @@ public static class CommandNames
     /// </summary>
     public const string Find = "find";
 
+    /// <summary>
+    /// What takes the space. Args: none, or a directory as for <see cref="Explain"/>. Options: <c>days</c>,
+    /// <c>sort</c>, <c>limit</c>, <c>sizes-only</c>. Rows: <see cref="UsageRow"/>.
+    /// </summary>
+    public const string Usage = "du";
+
     /// <summary>The snapshots of a store, the newest first. Args: the store. Options: <c>limit</c>, <c>all</c>. Rows: <see cref="SnapshotRow"/>.</summary>
     public const string Snapshots = "snapshots";
 

@@ -36,7 +36,7 @@ public sealed record EntryRow
     /// <summary><c>file</c>, <c>directory</c>, <c>link</c> or <c>special</c>.</summary>
     public required string Kind { get; init; }
 
-    /// <summary>Size of a file in bytes; null otherwise.</summary>
+    /// <summary>Size of a file, or of all files in a directory of the last snapshot; null otherwise.</summary>
     public long? Bytes { get; init; }
 
     /// <summary>When its content was last changed; null when not known.</summary>

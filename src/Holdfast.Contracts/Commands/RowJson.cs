@@ -47,6 +47,9 @@ public static class RowTypes
     /// <summary>An <see cref="ImportedUserRow"/>.</summary>
     public const string ImportedUser = "imported_user";
 
+    /// <summary>A <see cref="UsageRow"/>.</summary>
+    public const string Usage = "usage";
+
     /// <summary>A <see cref="TokenRow"/>.</summary>
     public const string Token = "token";
 
@@ -93,6 +96,7 @@ public static class RowTypes
 [JsonSerializable(typeof(ProgressRow))]
 [JsonSerializable(typeof(UserRow))]
 [JsonSerializable(typeof(ImportedUserRow))]
+[JsonSerializable(typeof(UsageRow))]
 [JsonSerializable(typeof(TokenRow))]
 [JsonSerializable(typeof(JoinTokenRow))]
 [JsonSerializable(typeof(SetupRow))]

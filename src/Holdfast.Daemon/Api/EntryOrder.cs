@@ -21,7 +21,7 @@ internal sealed class EntryOrder
     // Folders, files, and then both again for names that begin with a dot.
     private static readonly EntryOrder ByKind = new(
         "kind", listed => (listed.Entry.Path.Name is [(byte)'.', ..] ? 1 : 3) + (listed.Entry.IsDirectory ? 1 : 0));
-    private static readonly EntryOrder[] All = [ByName, ByKind, new("size", listed => listed.Entry.Size), new("modified", listed => listed.Entry.Mtime)];
+    private static readonly EntryOrder[] All = [ByName, ByKind, new("size", listed => listed.Entry.TotalSize ?? listed.Entry.Size), new("modified", listed => listed.Entry.Mtime)];
     private readonly string _name;
     private readonly Func<ListedEntry, long>? _value;
 

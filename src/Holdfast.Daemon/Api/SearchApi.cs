@@ -10,7 +10,7 @@ using Microsoft.AspNetCore.Routing;
 
 namespace Holdfast.Daemon.Api;
 
-/// <summary>Where a file is.</summary>
+/// <summary>Where a file is, and what takes the space.</summary>
 internal sealed class SearchApi(ApiContext parts)
 {
     public void Map(IEndpointRouteBuilder api)
@@ -22,6 +22,30 @@ internal sealed class SearchApi(ApiContext parts)
                 "searchFiles",
                 "Searches synced, deleted and failed files and directories by words and patterns in their paths. store selects those copied from or to a store, and path a directory of it. distinct lists a path once instead of for each copy."
             );
+        api.MapGet("/files/usage", UsageAsync)
+            .OpenInOwnDirectories("sort", "limit")
+            .Describe(
+                Role.Viewer,
+                "getUsage",
+                "What takes the space in a directory, as runs recorded it. days adds the growth in that period, versions, and when the disk will be full. Sorted by size (default), growth, versions or unused."
+            );
+    }
+
+    private async Task<UsageRow> UsageAsync(
+        HttpContext context,
+        string store,
+        string? path,
+        string? path_b64,
+        int? days,
+        string? sort,
+        int? limit,
+        CancellationToken cancellation
+    )
+    {
+        var where = FilesApi.Find(parts, path ?? ".", path_b64, store);
+        await using var records = await parts.Records.OpenAsync(where.Store, cancellation);
+        var query = new UsageQuery(days, sort, Paging.Limit(limit), LimitedAccess.Of(context));
+        return await UsageHandler.ReadAsync(parts.Services, records.State, where, store, query, cancellation);
     }
 
     private async Task<Listing<FileRow>> SearchAsync(

@@ -18,7 +18,8 @@ internal sealed class UsersApi(ApiContext parts)
         var (book, limited) = (parts.Services.Accounts, new LimitedAccounts(parts.Services));
         api.MapGet(
                 "/account",
-                async (HttpContext context, CancellationToken _) => AccountStore.Of(await OwnAsync(context))
+                async (HttpContext context, CancellationToken cancellation) =>
+                    await limited.DescribeAsync(await OwnAsync(context), cancellation)
             )
             .OpenForOwnAccount()
             .Describe(Role.Viewer, "getAccount", "The account that is signed in, with its directories and quota.");

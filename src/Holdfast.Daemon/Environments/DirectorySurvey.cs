@@ -69,6 +69,19 @@ internal sealed class DirectorySurvey(IStore store, HoldfastConfig config, IPath
         return new DirectoryContents(bytes, Math.Max(0, entries), idle, problem);
     }
 
+    /// <summary>When a file in a directory was last modified, and its bytes; null as soon as a recent file is found.</summary>
+    public async Task<(DateTimeOffset Modified, long Bytes)?> FindUnusedAsync(TreePath path, CancellationToken cancellation)
+    {
+        var (recent, total) = (Nanoseconds(time.GetUtcNow() - DirectorySize.UnusedAfter), default(DirectorySize));
+        var request = new ListRequest(Scope.Of([new ScopeItem(path, true)]), FilterSet.Empty);
+        await foreach (var entry in store.ListAsync(request, cancellation))
+        {
+            if (!entry.IsDirectory) total = total.Plus(new(1, entry.Size, DirectorySize.TimeOf(entry.Mtime, entry.Ctime)));
+            if (total.Newest > recent || entry.Unlisted is not null) return null;
+        }
+        return total.Files == 0 ? null : (DateTimeOffset.UnixEpoch.AddTicks(total.Newest / 100), total.Bytes);
+    }
+
     private string? Inner(DirectoryIdentity directory) =>
         config.Stores.FirstOrDefault(other => other.Path is { } path && paths.Resolve(path).Steps.Select(Identity).Contains(directory)) is { } inner ? $"the store '{inner.Name}' lies in it" : null;
 

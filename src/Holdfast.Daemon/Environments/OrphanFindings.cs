@@ -42,6 +42,12 @@ internal sealed class OrphanFindings(JobConfig job, string store, DateTimeOffset
         _ => null,
     };
 
+    /// <summary>The finding for a directory whose user still exists, but has not worked in it for long.</summary>
+    public static Finding Unused(DirectoryVerdict verdict, DateTimeOffset modified, long bytes) => new(
+        "directory-unused", Severity.Info, verdict.Directory.Path,
+        $"unused: no file was modified since {Day(modified)} ({HumanFormat.Bytes(bytes)}); it is kept, because {verdict.Reason}",
+        "if the user has left, remove the user from the platform; the directory then counts as orphaned");
+
     /// <summary>The finding for a user who came back.</summary>
     public Finding Back(RemovedDirectory removed, string reason) => new(
         Returned, Severity.Warning, removed.Directory, $"{reason}, but the directory was removed on {Day(removed.Removed)}", $"to restore it, run: {RestoreCommand(store, removed.Directory)}");

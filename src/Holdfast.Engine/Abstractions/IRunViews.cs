@@ -103,6 +103,28 @@ public interface IRunViews
     /// <summary>Files that match a search and have a copy, also if only earlier snapshots have them, by path.</summary>
     ValueTask<IReadOnlyList<FoundFile>> FilesAsync(FileQuery query, CancellationToken cancellation);
 
+    /// <summary>The oldest snapshot of a pair; null if it has none.</summary>
+    ValueTask<Snapshot?> FirstSnapshotAsync(SyncPair pair, CancellationToken cancellation);
+
+    /// <summary>The totals of a directory in the last snapshot of a pair.</summary>
+    ValueTask<DirectorySize> SizeAsync(SyncPair pair, TreePath directory, CancellationToken cancellation);
+
+    /// <summary>The same for each directory directly in it that has files.</summary>
+    ValueTask<Dictionary<TreePath, DirectorySize>> SubdirectoriesAsync(
+        SyncPair pair, TreePath directory, CancellationToken cancellation);
+
+    /// <summary>The largest files directly in a directory.</summary>
+    ValueTask<Dictionary<TreePath, DirectorySize>> LargestFilesAsync(
+        SyncPair pair, TreePath directory, int limit, CancellationToken cancellation);
+
+    /// <summary>By how many bytes the entries of a directory have grown since a snapshot.</summary>
+    ValueTask<Dictionary<TreePath, long>> GrowthAsync(
+        SyncPair pair, TreePath directory, long snapshot, CancellationToken cancellation);
+
+    /// <summary>For the entries of a directory, the bytes of deleted files whose copies are still in place.</summary>
+    ValueTask<Dictionary<TreePath, long>> DeletedBytesAsync(
+        SyncPair pair, TreePath directory, CancellationToken cancellation);
+
     /// <summary>Runs, the newest first.</summary>
     ValueTask<IReadOnlyList<RunRecord>> RunsAsync(RunQuery query, CancellationToken cancellation);
 

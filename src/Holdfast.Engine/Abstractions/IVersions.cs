@@ -32,6 +32,9 @@ public sealed record RecordedEntry(TreePath Path, EntryKind Kind, long Size, lon
     /// <summary>Whether it is a directory.</summary>
     public bool IsDirectory => Kind == EntryKind.Directory;
 
+    /// <summary>Bytes of all files below a directory; null for other entries, and in earlier snapshots.</summary>
+    public long? TotalSize { get; init; }
+
     /// <summary>The sort key.</summary>
     public byte[] Key => CanonicalOrder.Key(Path, IsDirectory);
 }

@@ -538,7 +538,7 @@ CREATE TABLE states (
 
 CREATE INDEX states_until ON states (leg, until);
 CREATE INDEX states_since ON states (leg, since) WHERE since > 1;
-CREATE INDEX baseline_since ON baseline (leg, since) WHERE since > 1;
+CREATE INDEX baseline_since ON baseline (leg, since, key, kind, size, gone_unix) WHERE since > 1;
 CREATE INDEX operations_renamed ON operations (key) WHERE kind = 3 AND outcome <> 0;
 
 -- The names of the keys in baseline and states, for searches. A block has the keys from first until before the next
@@ -551,6 +551,17 @@ CREATE TABLE name_blocks (
   names BLOB NOT NULL,
   UNIQUE (leg, first)
 ) STRICT;
+
+-- For each directory with files in it or below it, the totals of those that the source has, like those of legs.
+-- newest_ns: when the last one was modified, also if it has been deleted since.
+CREATE TABLE directory_sizes (
+  leg INTEGER NOT NULL REFERENCES legs (id) ON DELETE CASCADE,
+  key BLOB NOT NULL,
+  files INTEGER NOT NULL,
+  bytes INTEGER NOT NULL,
+  newest_ns INTEGER NOT NULL,
+  PRIMARY KEY (leg, key)
+) STRICT, WITHOUT ROWID;
 
 -- The directories of limited accounts. uid, gid: as whom the account reads and restores files there.
 CREATE TABLE user_directories (

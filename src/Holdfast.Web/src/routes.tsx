@@ -12,6 +12,7 @@ const FilesPage = lazy(() => import("./pages/files/FilesPage"));
 const FilePage = lazy(() => import("./pages/files/FilePage"));
 const TimelinePage = lazy(() => import("./pages/timeline/TimelinePage"));
 const OwnFilesPage = lazy(() => import("./pages/own/OwnFilesPage"));
+const SpacePage = lazy(() => import("./pages/space/SpacePage"));
 const FoldersPage = lazy(() => import("./pages/folders/FoldersPage"));
 const StoresPage = lazy(() => import("./pages/stores/StoresPage"));
 const ClusterPage = lazy(() => import("./pages/cluster/ClusterPage"));
@@ -35,6 +36,7 @@ export function OwnRoutes(): ReactNode {
       <Routes>
         <Route path="files" element={<OwnFilesPage />} />
         <Route path="files/:store" element={<FilePage />} />
+        <Route path="space" element={<SpacePage />} />
         <Route path="*" element={<Navigate to="/files" replace />} />
       </Routes>
     </Suspense>
@@ -54,6 +56,7 @@ export function AppRoutes(): ReactNode {
         <Route path="files" element={<FilesPage />} />
         <Route path="files/:store" element={<FilePage />} />
         <Route path="timeline" element={<TimelinePage />} />
+        <Route path="space" element={<SpacePage />} />
         <Route path="stores" element={<StoresPage />} />
         <Route path="stores/:store/folders" element={<FoldersPage />} />
         <Route path="cluster" element={<ClusterPage />} />

@@ -11,6 +11,7 @@ const pages: readonly (readonly [path: string, heading: string, sign: string])[]
   ["/files", "Files", "datasets"],
   ["/files/second?path=datasets%2Flabels.csv", "labels.csv", "Keep both"],
   ["/timeline", "Timeline", "Go back to this snapshot"],
+  ["/space", "Space", "datasets/"],
   ["/stores", "Stores", "archive"],
   ["/findings", "Findings", "notebooks/analysis.ipynb"],
   ["/events", "Events", "DAEMON_STARTED"],

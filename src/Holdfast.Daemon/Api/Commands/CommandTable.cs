@@ -31,6 +31,7 @@ internal static class CommandTable
         new(CommandNames.Explain, ExplainHandler.RunAsync, Role.Viewer, IsReadOnly: true),
         new(CommandNames.List, BackupCall.Of(ListHandler.RunAsync), Role.Viewer, IsReadOnly: true, ReadsCopies: true),
         new(CommandNames.Find, BackupCall.Of(FindHandler.RunAsync), Role.Viewer, IsReadOnly: true, ReadsCopies: true),
+        new(CommandNames.Usage, BackupCall.Of(UsageHandler.RunAsync), Role.Viewer, IsReadOnly: true, ReadsCopies: true),
         new(CommandNames.Snapshots, BackupCall.Of(SnapshotsHandler.ListAsync), Role.Viewer, IsReadOnly: true, ReadsCopies: true),
         new(CommandNames.Diff, BackupCall.Of(SnapshotsHandler.DiffAsync), Role.Viewer, IsReadOnly: true, ReadsCopies: true),
         new(CommandNames.Versions, VersionsHandler.RunAsync, Role.Viewer, IsReadOnly: true, ReadsCopies: true),

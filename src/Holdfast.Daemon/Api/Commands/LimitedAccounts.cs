@@ -4,6 +4,7 @@ using Holdfast.Contracts.Api;
 using Holdfast.Contracts.Commands;
 using Holdfast.Daemon.Api.Accounts;
 using Holdfast.Daemon.Configuration;
+using Holdfast.Daemon.Monitoring;
 using Holdfast.Daemon.Restoring;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
@@ -36,9 +37,22 @@ internal sealed class LimitedAccounts(Services services)
         return [.. found.DistinctBy(one => (one.Store, one.Path))];
     }
 
+    /// <summary>An account with the space that its directories take.</summary>
+    public async Task<UserRow> DescribeAsync(UserRecord user, CancellationToken cancellation) =>
+        AccountStore.Of(user) with
+        {
+            UsedBytes =
+                user.Directories.Count == 0
+                    ? null
+                    : await QuotaMonitor.UsedAsync(services.State, _paths, user, cancellation),
+        };
+
     /// <summary>All accounts by name.</summary>
     public async Task<IReadOnlyList<UserRow>> ListAsync(CancellationToken cancellation) =>
-        [.. (await services.State.Access.UsersAsync(cancellation)).Select(AccountStore.Of)];
+        await (await services.State.Access.UsersAsync(cancellation))
+            .ToAsyncEnumerable()
+            .Select(async (user, token) => await DescribeAsync(user, token))
+            .ToListAsync(cancellation);
 
     /// <summary>Creates an account with a random password for each home directory that has none.</summary>
     /// <exception cref="JobException">The homes cannot be listed.</exception>

@@ -51,7 +51,7 @@ internal static class Rows
             Path = Text(entry.Path),
             PathB64 = Base64(entry.Path),
             Kind = Word(entry.Kind),
-            Bytes = entry.Kind == EntryKind.File ? entry.Size : null,
+            Bytes = entry.Kind == EntryKind.File ? entry.Size : entry.TotalSize,
             Modified = entry.Mtime > 0 ? DateTimeOffset.UnixEpoch.AddTicks(entry.Mtime / 100) : null,
             Versions = entry.IsDirectory ? null : entry.Versions,
             Deleted = entry.DeletedAt > 0 ? DateTimeOffset.FromUnixTimeSeconds(entry.DeletedAt) : null,

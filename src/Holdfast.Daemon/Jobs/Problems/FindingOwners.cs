@@ -7,6 +7,7 @@ internal static class FindingOwners
     public const string Cluster = "cluster:";
     public const string Notifications = "notifications:";
     public const string Hooks = "hooks:";
+    public const string Accounts = "accounts:";
 
     /// <summary>The store of findings that are about none.</summary>
     public const string NoStore = "";

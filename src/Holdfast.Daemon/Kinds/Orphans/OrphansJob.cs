@@ -89,7 +89,7 @@ internal sealed class OrphansJob(
         }
         progress.Phase = "scan";
         var (directories, verdicts) = await CheckAsync(job, check.Planner, survey, progress, cancellation);
-        await ReportAsync(job, store, check.Planner, verdicts, cancellation);
+        await ReportAsync(job, store, survey, check.Planner, verdicts, cancellation);
         var due = Operations(job, record, verdicts).FindAll(operation => operation.Kind == OperationKind.Remove);
         record = record with
         {
@@ -251,6 +251,7 @@ internal sealed class OrphansJob(
     private async Task ReportAsync(
         JobConfig job,
         IStore store,
+        DirectorySurvey survey,
         OrphanPlanner planner,
         IReadOnlyList<DirectoryVerdict> verdicts,
         CancellationToken cancellation
@@ -259,6 +260,11 @@ internal sealed class OrphansJob(
         var name = store.Facts.Name;
         var texts = new OrphanFindings(job, name, Today);
         var findings = verdicts.Select(texts.Of).OfType<Finding>().ToList();
+        foreach (var verdict in verdicts.Where(verdict => verdict.State == DirectoryState.InUse))
+        {
+            if (await survey.FindUnusedAsync(verdict.Directory.Path, cancellation) is var (modified, bytes))
+                findings.Add(OrphanFindings.Unused(verdict, modified, bytes));
+        }
         if (planner.DoubtNames(verdicts) is { } doubt)
             findings.Add(texts.NamesInDoubt(doubt));
         findings.AddRange(await FindRemovedAsync(job, store, planner, _ => true, cancellation));

@@ -13,6 +13,17 @@ CREATE TABLE name_blocks (
   UNIQUE (leg, first)
 ) STRICT;
 
+-- For each directory with files in it or below it, the totals of those that the source has, like those of legs.
+-- newest_ns: when the last one was modified, also if it has been deleted since.
+CREATE TABLE directory_sizes (
+  leg INTEGER NOT NULL REFERENCES legs (id) ON DELETE CASCADE,
+  key BLOB NOT NULL,
+  files INTEGER NOT NULL,
+  bytes INTEGER NOT NULL,
+  newest_ns INTEGER NOT NULL,
+  PRIMARY KEY (leg, key)
+) STRICT, WITHOUT ROWID;
+
 -- The directories of limited accounts. uid, gid: as whom the account reads and restores files there.
 CREATE TABLE user_directories (
   user TEXT NOT NULL REFERENCES users (name) ON DELETE CASCADE,
@@ -27,3 +38,7 @@ CREATE TABLE user_directories (
 ALTER TABLE users ADD COLUMN quota INTEGER;
 ALTER TABLE users ADD COLUMN email TEXT;
 ALTER TABLE users ADD COLUMN notified TEXT;
+
+-- The growth of directories is read from the index alone.
+DROP INDEX baseline_since;
+CREATE INDEX baseline_since ON baseline (leg, since, key, kind, size, gone_unix) WHERE since > 1;

@@ -87,6 +87,8 @@ export const holdfast = {
   files: {
     search: (query: Paging & { q?: string; store?: string; path?: string; state?: string }, signal: Signal) => dataOf(api.GET("/api/v1/files", { params: { query }, signal })),
     browse: (query: Paging & FilePath & { at?: string; snapshot?: string; deleted: boolean; sort?: string }, signal: Signal) => dataOf(api.GET("/api/v1/files/browse", { params: { query }, signal })),
+    usage: (query: FilePath & { days?: number | undefined; sort?: string | undefined; limit: number }, signal: Signal) =>
+      dataOf(api.GET("/api/v1/files/usage", { params: { query }, signal })),
     checkDownload: (query: Download) => dataOf(api.GET("/api/v1/files/download", { params: { query: { ...query, check: true } }, parseAs: "text" })),
     downloadAddress: (query: Download) => `/api/v1/files/download?${new URLSearchParams({ ...query }).toString()}`,
     /** The content of a file, as it arrives. */

@@ -483,6 +483,23 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/api/v1/files/usage": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /** What takes the space in a directory, as runs recorded it. days adds the growth in that period, versions, and when the disk will be full. Sorted by size (default), growth, versions or unused. */
+        get: operations["getUsage"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/api/v1/files/browse": {
         parameters: {
             query?: never;
@@ -2136,6 +2153,16 @@ export interface components {
             automatic: boolean;
             reason: string;
         };
+        DiskForecast: {
+            /** Format: int64 */
+            total_bytes: number;
+            /** Format: int64 */
+            free_bytes: number;
+            /** Format: int64 */
+            bytes_per_day?: null | number;
+            /** Format: date-time */
+            full?: null | string;
+        };
         DiskRow: {
             name: string;
             uuid: string;
@@ -3036,6 +3063,34 @@ export interface components {
             runs: string[];
             environments: components["schemas"]["PathAccessRow"][];
             message?: null | string;
+        };
+        UsageEntry: {
+            path: string;
+            path_b64?: null | string;
+            kind: string;
+            /** Format: int64 */
+            bytes: number;
+            /** Format: int64 */
+            files: number;
+            /** Format: date-time */
+            modified?: null | string;
+            unused: boolean;
+            /** Format: int64 */
+            growth?: null | number;
+            /** Format: int64 */
+            version_bytes?: null | number;
+        };
+        UsageRow: {
+            type: string;
+            store: string;
+            total: components["schemas"]["UsageEntry"];
+            entries: components["schemas"]["UsageEntry"][];
+            has_more: boolean;
+            /** Format: date-time */
+            recorded?: null | string;
+            /** Format: date-time */
+            since?: null | string;
+            disk?: null | components["schemas"]["DiskForecast"];
         };
         UserChange: {
             role?: null | string;
@@ -4089,6 +4144,42 @@ export interface operations {
                 };
                 content: {
                     "application/json": components["schemas"]["ListingOfFileRow"];
+                };
+            };
+            /** @description Error. */
+            default: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    getUsage: {
+        parameters: {
+            query: {
+                store: string;
+                path?: string;
+                path_b64?: string;
+                days?: number;
+                sort?: string;
+                limit?: number;
+            };
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description OK */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["UsageRow"];
                 };
             };
             /** @description Error. */

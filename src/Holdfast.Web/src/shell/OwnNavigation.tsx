@@ -1,11 +1,14 @@
-import { IconFileSearch } from "@tabler/icons-react";
+import { IconChartBar, IconFileSearch } from "@tabler/icons-react";
 import type { ReactNode } from "react";
 import { NavLink } from "react-router";
 import { Brand } from "./Brand";
 import { Footer } from "./Footer";
 import css from "./Navigation.module.css";
 
-const items = [{ to: "/files", label: "My files", icon: IconFileSearch }];
+const items = [
+  { to: "/files", label: "My files", icon: IconFileSearch },
+  { to: "/space", label: "Space", icon: IconChartBar },
+];
 
 /** Links to the pages of a limited account. */
 export function OwnNavigation(): ReactNode {

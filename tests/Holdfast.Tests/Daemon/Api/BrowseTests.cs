@@ -53,8 +53,8 @@ public sealed class BrowseTests
         Assert.Equal(["d/a", "d/b"], Paths(first));
         Assert.Equal(["d/c", "d/e"], Paths(rest));
         Assert.False(rest.TryGetProperty("next", out _));
-        Assert.Equal(["d/a", "d/c"], Paths(large));
-        Assert.Equal(["d/e", "d/b"], Paths(small));
+        Assert.Equal(["d/a", "d/b"], Paths(large));
+        Assert.Equal(["d/c", "d/e"], Paths(small));
         Assert.Equal((HttpStatusCode.BadRequest, HttpStatusCode.BadRequest), (wrong.StatusCode, lost.StatusCode));
     }
 

@@ -153,7 +153,7 @@ public sealed class ClientTests
             () => c.SaveSecretAsync(new NewSecret { Name = "n", Text = "x" }, t), () => c.TestSettingsAsync(new DraftTest { Text = "x", Store = "s" }, t),
             () => c.ChannelsAsync(t), () => c.TestChannelAsync(new ChannelChoice { Channel = "c" }, t), () => c.LogsAsync("q", "warn", "daemon", page, t), () => c.ReportsAsync(t), () => c.WriteReportAsync(t), () => c.ReportAsync("n", t), () => c.SupportBundleAsync(t),
             () => c.WhoAmIAsync(t), () => c.UsersAsync(t), () => c.AddUserAsync(new NewUser { Name = "n", Role = "viewer", Password = "p" }, t), () => c.ChangeUserAsync("n", new UserChange(), t), () => c.RemoveUserAsync("n", t),
-            () => c.ImportUsersAsync(new UserImport(), t), () => c.AccountAsync(t),
+            () => c.UsageAsync(file, 30, t), () => c.ImportUsersAsync(new UserImport(), t), () => c.AccountAsync(t),
             () => c.ChangePasswordAsync(new PasswordChange { Current = "c", Password = "p" }, t),
             () => c.TokensAsync(t), () => c.CreateTokenAsync(new NewToken { Name = "n", Role = "viewer" }, t), () => c.RevokeTokenAsync("i", t), () => c.AuditAsync(page, t),
             async () => await c.SendAsync(new ControlRequest { Command = CommandNames.Status }, default, t).FirstOrDefaultAsync(t),

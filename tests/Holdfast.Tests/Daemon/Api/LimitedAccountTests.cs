@@ -6,6 +6,7 @@ using System.Text.RegularExpressions;
 using Holdfast.Daemon.Api;
 using Holdfast.Daemon.Api.Accounts;
 using Holdfast.Daemon.Configuration;
+using Holdfast.Daemon.Monitoring;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
 using Holdfast.TestKit;
@@ -188,6 +189,7 @@ public sealed partial class LimitedAccountTests : IAsyncLifetime
                 "GET /api/v1/files",
                 "GET /api/v1/files/browse",
                 "GET /api/v1/files/download",
+                "GET /api/v1/files/usage",
                 "GET /api/v1/files/versions",
                 "GET /api/v1/restores/{id}",
                 "GET /api/v1/session",
@@ -437,6 +439,47 @@ public sealed partial class LimitedAccountTests : IAsyncLifetime
         await SignInAsync("alice", ApiFixture.Password);
     }
 
+    [Fact]
+    public async Task A_user_over_the_quota_gets_one_mail_a_week_and_the_administrator_a_finding()
+    {
+        Write("al/data/large", new string('x', 5000), Al);
+        await BackUpAsync();
+        using var set = await _admin.PatchAsJsonAsync(
+            "/api/v1/users/al",
+            new { quota = 4000, email = "al@example.org" },
+            Cancellation
+        );
+        var (services, mails) = (_stage.Parts.Services, new List<string>());
+        var config = _stage.Config with
+        {
+            Notifications = new([new ChannelConfig { Name = "mail", Kind = ChannelKind.Sendmail }], []),
+        };
+        var monitor = new QuotaMonitor(
+            config,
+            services.State,
+            new(config, services.Paths),
+            (channel, _) => new(new Mailbox(channel, mails)),
+            _stage.Time
+        );
+
+        await monitor.CheckAsync(Cancellation);
+        await monitor.CheckAsync(Cancellation);
+        Assert.Matches(@"(?s)^al@example.org: .*quota of 4\.0 kB.*al/data", Assert.Single(mails));
+        Assert.Equal(
+            QuotaMonitor.Exceeded,
+            Assert.Single(await services.State.Findings.OpenAsync("accounts:", 9, Cancellation)).Finding.Code
+        );
+
+        await _stage.Access.NotifiedAsync("al", _stage.Time.GetUtcNow().AddDays(-7), Cancellation);
+        await monitor.CheckAsync(Cancellation);
+        Assert.Equal(2, mails.Count);
+
+        File.Delete(Home("al/data/large"));
+        await BackUpAsync();
+        await monitor.CheckAsync(Cancellation);
+        Assert.Empty(await services.State.Findings.OpenAsync("accounts:", 9, Cancellation));
+    }
+
     [GeneratedRegex(@"\{[^}]*\}")]
     private static partial Regex Parameter();
 
@@ -512,5 +555,16 @@ public sealed partial class LimitedAccountTests : IAsyncLifetime
         return wait
             ? await client.GetFromJsonAsync<JsonElement>($"/api/v1/restores/{begun.GetProperty("id")}", Cancellation)
             : begun;
+    }
+
+    private sealed class Mailbox(ChannelConfig channel, List<string> mails) : INotifier
+    {
+        public Task SendAsync(Notice notice, CancellationToken cancellation)
+        {
+            mails.Add($"{channel.To.Single()}: {notice.Text}");
+            return Task.CompletedTask;
+        }
+
+        public void Dispose() { }
     }
 }

@@ -39,6 +39,17 @@ public sealed class OrphansJobTests
         Assert.Equal((RunState.Succeeded, 0L), (await bench.RunAsync()) is var next ? (next.State, next.Tally.Removes) : default);
     }
 
+    [Fact]
+    public async Task The_home_of_a_user_who_has_not_worked_for_a_year_is_named()
+    {
+        using var bench = new OrphanFixture();
+        bench.MakeHome("zoe_at_example_com");
+        bench.Time.Advance(TimeSpan.FromDays(300));
+
+        await bench.RunAsync();
+        Assert.Equal("directory-unused", Assert.Single(await bench.FindingsAsync()).Code);
+    }
+
     [Theory]
     [InlineData("auto-clean: on", 0, 14)]
     [InlineData("auto-clean: on", 12, 2)]
