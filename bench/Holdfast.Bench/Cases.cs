@@ -48,6 +48,7 @@ internal static class Cases
         ["restore"] = HistoryCases.Restore(besideRestic: false),
         ["restore-restic"] = HistoryCases.Restore(besideRestic: true),
         ["history"] = HistoryCases.History,
+        ["pages"] = HistoryCases.Pages,
         ["version-database"] = VersionCases.Database(VersionCases.Peer.Restic),
         ["version-database-borg"] = VersionCases.Database(VersionCases.Peer.Borg),
         ["version-log"] = VersionCases.Log(VersionCases.Peer.Restic),

@@ -1,3 +1,6 @@
+using System.Diagnostics;
+using System.Text.Json.Nodes;
+
 namespace Holdfast.Bench;
 
 /// <summary>Restores, and questions about a long history.</summary>
@@ -69,6 +72,71 @@ internal static class HistoryCases
                     .ToArray();
                 Console.WriteLine($"{last, 9:N0} snapshots  {times[times.Length / 2]:0.00} s (goal 0.20)  {command}");
             }
+        }
+    }
+
+    /// <summary>Sends the requests of the dashboard's pages to a daemon with such a record.</summary>
+    public static void Pages(BenchFixture lab)
+    {
+        const string Address = "127.0.0.1:18474";
+        var (place, files) = (Path.Combine(lab.Options.Work, "history"), lab.Options.Files);
+        Shell.Run($"rm -rf {place} && mkdir -p {place}/a {place}/b && echo words > {place}/a/real");
+        // The source does not have the generated files, so the job must not run again.
+        var job = Backup($"{place}/a", $"{place}/b")
+            .Replace("to: [b]", "to: [b], watch: off, cron: '0 0 29 2 *'", StringComparison.Ordinal);
+        var flags = lab.Config("history", job);
+        Shell.Run($"{lab.Holdfast} run mirror {flags}");
+        Fill(lab, flags, Files(files) + Changes(2, Snapshots, files));
+        // A purge builds the indexes of names and sizes anew.
+        var plan = Shell.Read($"{lab.Holdfast} purge b:real --json {flags} || true");
+        var run = JsonNode.Parse(
+            plan.Split('\n').First(line => line.Contains("\"refused\"", StringComparison.Ordinal))
+        )!["id"];
+        Shell.Run($"{lab.Holdfast} approve {run} {flags}");
+
+        using var daemon = DaemonCases.Daemon.Start(lab, $"{flags} --listen {Address}", "history");
+        var token = Shell
+            .Read($"{lab.Holdfast} token create bench --role viewer {flags} 2>&1 | grep ^holdfast_")
+            .Trim();
+        using var client = new HttpClient { BaseAddress = new Uri($"http://{Address}/api/v1/") };
+        client.DefaultRequestHeaders.Authorization = new("Bearer", token);
+        var (middle, last) = (Snapshots / 2, $"F{files - 1:d8}");
+        (double Goal, string Route)[] requests =
+        [
+            (0.3, "files/browse?store=a&sort=kind&deleted=true&limit=200"),
+            (0.3, "files/browse?store=a&sort=size&deleted=true&limit=200"),
+            (0.3, $"files/browse?store=a&sort=kind&deleted=true&limit=200&snapshot={middle}"),
+            (0.3, "files/browse?store=a&path=d0000/s00&sort=kind&deleted=true&limit=200"),
+            (0.3, "runs?store=a&changed=true&limit=200"),
+            (0.3, "files/versions?store=a&path=d0000/s00/f00000001"),
+            (0.3, "snapshots?store=a"),
+            (0.3, $"snapshots?store=a&at={middle}"),
+            (0.3, "snapshots?store=a&mass_change=true&limit=1"),
+            (0.3, $"files/diff?store=a&from={middle}&to={middle + 1}"),
+            (0.3, "files/usage?store=a"),
+            (0.3, "files/usage?store=a&days=30"),
+            (0.3, "files/usage?store=a&path=d0000&days=30"),
+            (1, "files?q=f0"),
+            (1, $"files?q={last}"),
+            (1, "files?q=übersicht"),
+            (1, $"files?q={last}+S"),
+            (1, "files?q=*.md"),
+            (1, "files?q=f*0*s"),
+        ];
+        foreach (var (goal, route) in requests)
+        {
+            Ask(route);
+            var before = daemon.Cpu();
+            var times = Enumerable.Range(0, lab.Options.Pairs).Select(_ => Ask(route)).Order().ToArray();
+            var cpu = (daemon.Cpu() - before) / times.Length;
+            Console.WriteLine($"{times[times.Length / 2]:0.00} s (goal {goal:0.00}), CPU {cpu:0.00} s  {route}");
+        }
+
+        double Ask(string route)
+        {
+            var clock = Stopwatch.StartNew();
+            client.GetStringAsync(route).GetAwaiter().GetResult();
+            return clock.Elapsed.TotalSeconds;
         }
     }
 

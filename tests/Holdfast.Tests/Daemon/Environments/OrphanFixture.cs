@@ -36,7 +36,7 @@ internal sealed class OrphanFixture : IDisposable
     private readonly HoldfastConfig _config;
     private int _questions;
 
-    public OrphanFixture(string words = "auto-clean: on", bool isBackedUp = false)
+    public OrphanFixture(string words = "auto-clean: on")
     {
         _place.Make("users/zoe_at_example_com");
         _place.Make("attic");
@@ -47,11 +47,9 @@ internal sealed class OrphanFixture : IDisposable
                 stores:
                   users: { kind: local, path: {{Users}}, watch: false }
                   attic: { kind: local, path: {{Attic}}, watch: false }
-                  {{(isBackedUp ? $"disk: {{ kind: local, path: {_place.Make("disk")} }}" : "")}}
                 environments: { docker: { kind: docker }, portal: { kind: ai-lab } }
                 jobs:
                   orphans: { kind: orphans, store: users, alive: [docker, portal], directory-names: ai-lab, protect: [default], to: attic, {{words}} }
-                  {{(isBackedUp ? "backup: { kind: backup, from: users, to: disk }" : "")}}
                 """,
             StateDirectory = State,
             Paths = new SystemPathResolver(),
