@@ -69,14 +69,15 @@ internal sealed class DirectorySurvey(IStore store, HoldfastConfig config, IPath
         return new DirectoryContents(bytes, Math.Max(0, entries), idle, problem);
     }
 
-    /// <summary>When a file in a directory was last modified, and its bytes; null as soon as a recent file is found.</summary>
+    /// <summary>When a file in a directory last changed, and its bytes; null as soon as a recent file is found.</summary>
     public async Task<(DateTimeOffset Modified, long Bytes)?> FindUnusedAsync(TreePath path, CancellationToken cancellation)
     {
         var (recent, total) = (Nanoseconds(time.GetUtcNow() - DirectorySize.UnusedAfter), default(DirectorySize));
         var request = new ListRequest(Scope.Of([new ScopeItem(path, true)]), FilterSet.Empty);
         await foreach (var entry in store.ListAsync(request, cancellation))
         {
-            if (!entry.IsDirectory) total = total.Plus(new(1, entry.Size, DirectorySize.TimeOf(entry.Mtime, entry.Ctime)));
+            // Files that were just copied in can have old times of modification.
+            if (!entry.IsDirectory) total = total.Plus(new(1, entry.Size, entry.Ctime > 0 ? entry.Ctime : entry.Mtime));
             if (total.Newest > recent || entry.Unlisted is not null) return null;
         }
         return total.Files == 0 ? null : (DateTimeOffset.UnixEpoch.AddTicks(total.Newest / 100), total.Bytes);

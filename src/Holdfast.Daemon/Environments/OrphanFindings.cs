@@ -45,7 +45,7 @@ internal sealed class OrphanFindings(JobConfig job, string store, DateTimeOffset
     /// <summary>The finding for a directory whose user still exists, but has not worked in it for long.</summary>
     public static Finding Unused(DirectoryVerdict verdict, DateTimeOffset modified, long bytes) => new(
         "directory-unused", Severity.Info, verdict.Directory.Path,
-        $"unused: no file was modified since {Day(modified)} ({HumanFormat.Bytes(bytes)}); it is kept, because {verdict.Reason}",
+        $"unused: no file has changed since {Day(modified)} ({HumanFormat.Bytes(bytes)}); it is kept, because {verdict.Reason}",
         "if the user has left, remove the user from the platform; the directory then counts as orphaned");
 
     /// <summary>The finding for a user who came back.</summary>
