@@ -20,7 +20,7 @@ it("a lost file is found without knowing when it was lost, and back in its place
   await page.getByRole("row", { name: /images-007/ }).waitFor({ state: "detached" });
   await dashboard().open("/files?store=lab");
   await page.getByLabel("Search in all folders").fill("no such name");
-  await page.getByText('No recorded file name contains "no such name"').waitFor();
+  await page.getByText('No recorded path matches "no such name"').waitFor();
   await page.getByLabel("Search in all folders").fill("images-007");
   await page.getByRole("row", { name: /deleted/ }).waitFor();
   await dashboard().screenshot("files-found-light-wide");
