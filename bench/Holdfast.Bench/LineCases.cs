@@ -1,5 +1,3 @@
-using System.Diagnostics;
-
 namespace Holdfast.Bench;
 
 /// <summary>
@@ -8,29 +6,20 @@ namespace Holdfast.Bench;
 /// </summary>
 internal sealed class LineCases : IDisposable
 {
-    private const string User = "holdfast-test";
-    private const string Password = "holdfast-test-secret";
     private const string Flags =
         "--transfers 64 --checkers 64 --fast-list --s3-no-check-bucket --s3-no-head --s3-upload-concurrency 8 "
         + "--s3-upload-cutoff 16M --s3-chunk-size 8M --multi-thread-streams 8 --multi-thread-cutoff 16M "
         + "--multi-thread-chunk-size 8M";
     private readonly BenchFixture _lab;
     private readonly string _directory;
-    private readonly int _port = Servers.FreePorts(1);
-    private readonly Process _server;
+    private readonly MinioServer _server;
     private int _copies;
 
     private LineCases(BenchFixture lab)
     {
         (_lab, _directory) = (lab, Path.Combine(lab.Options.Work, "line"));
         Shell.Run($"rm -rf {_directory} && mkdir -p {_directory}");
-        // In memory, so that the server's disk does not decide.
-        var data = lab.FreshMemory("minio");
-        Directory.CreateDirectory(Path.Combine(data, "bench"));
-        var start =
-            $"MINIO_UPDATE=off MINIO_BROWSER=off MINIO_ROOT_USER={User} MINIO_ROOT_PASSWORD={Password} "
-            + $"exec minio server --address 127.0.0.1:{_port} {data} > {_directory}/minio.log 2>&1";
-        _server = Process.Start("bash", ["-c", start]);
+        _server = new MinioServer(lab);
     }
 
     public static Action<BenchFixture> Small(int milliseconds) =>
@@ -47,8 +36,6 @@ internal sealed class LineCases : IDisposable
 
     public void Dispose()
     {
-        _server.Kill();
-        _server.WaitForExit();
         _server.Dispose();
         Shell.Run($"rm -rf {_directory}");
     }
@@ -56,9 +43,7 @@ internal sealed class LineCases : IDisposable
     private static void Run(BenchFixture lab, string name, double goal, int delay, int? rate, int files, int size)
     {
         using var cases = new LineCases(lab);
-        using var line = new DelayingProxy(cases._port, delay, rate);
-        var health = $"http://127.0.0.1:{cases._port}/minio/health/cluster";
-        Shell.Run($"for i in $(seq 300); do curl -sf {health} && exit; sleep 0.1; done; exit 1");
+        using var line = new DelayingProxy(cases._server.Port, delay, rate);
         cases.Compare(name, goal, line, cases.MakeSource(files, size), isSlow: rate is not null);
     }
 
@@ -68,8 +53,8 @@ internal sealed class LineCases : IDisposable
             type = s3
             provider = Minio
             endpoint = {line.Endpoint}
-            access_key_id = {User}
-            secret_access_key = {Password}
+            access_key_id = {MinioServer.User}
+            secret_access_key = {MinioServer.Password}
             """;
         var rclone = $"{Servers.RcloneConfig(_lab, "far", remote)} copy {Flags}";
         var (flags, theirs) = ("", "");
@@ -108,7 +93,7 @@ internal sealed class LineCases : IDisposable
             stores:
               a: { kind: local, path: {{source}} }
               b: { kind: s3, endpoint: "{{line.Endpoint}}", bucket: bench, prefix: "p{{++_copies}}",
-                   access-key: {{User}}, secret-key: {{Password}} }
+                   access-key: {{MinioServer.User}}, secret-key: {{MinioServer.Password}} }
             jobs:
               copy: { kind: backup, from: a, to: [b], watch: off }
 

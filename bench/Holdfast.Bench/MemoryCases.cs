@@ -39,7 +39,7 @@ internal static class MemoryCases
         Console.WriteLine($"{what,-22} {files,12:N0} files: {cost.Wall:0.0} s ({cost.Wall * 1e6 / files:0.0} µs a file), CPU {cost.Cpu:0.0} s, peak {cost.PeakKiB / 1024:N0} MiB");
 
     // Small files of one page would need more room than they are worth here.
-    private static void MakeEmpty(string tree, int files)
+    public static void MakeEmpty(string tree, int files)
     {
         var clock = Stopwatch.StartNew();
         for (var i = 0; i < files; i++)

@@ -1,4 +1,5 @@
 using Holdfast.Adapters.Dumps;
+using Holdfast.Adapters.Restic;
 using Holdfast.Adapters.Stores;
 using Holdfast.Adapters.Stores.Compressed;
 using Holdfast.Adapters.Stores.Dumps;
@@ -44,6 +45,7 @@ public static class StoreCatalog
         if (settings.Open is { } injected) return injected(settings);
         var kind = Find(settings.Kind) ?? throw new ArgumentException(
             $"store '{settings.Name}': unknown kind '{settings.Kind}', expected one of {string.Join(", ", Kinds.Select(known => known.Name))}", nameof(settings));
+        if (settings.Repository is not null) return await RepositoryStore.OpenAsync(kind, settings, time, cancellation);
         var store = await EncryptionOpener.OpenAsync(kind, settings, time, cancellation);
         if (settings.WholeEvery is not null || store.Facts.HasChanges)
         {

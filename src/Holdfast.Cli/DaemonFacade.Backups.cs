@@ -38,7 +38,8 @@ internal sealed partial class DaemonFacade
                 StoreLocation.Backup,
                 sources,
                 backup.Keys,
-                backup.PassphraseFile
+                backup.PassphraseFile,
+                backup.PasswordFile
             );
             // The server into which dumps are loaded comes from the configuration.
             if (
@@ -60,6 +61,7 @@ internal sealed partial class DaemonFacade
                 backup.Location,
                 .. backup.Keys.SelectMany(key => new[] { "--key", key }),
                 .. backup.PassphraseFile is { } file ? ["--passphrase-file", file] : Array.Empty<string>(),
+                .. backup.PasswordFile is { } password ? ["--password-file", password] : Array.Empty<string>(),
             ];
             var options = new Dictionary<string, string>(request.Options)
             {

@@ -69,6 +69,7 @@ internal sealed class HoldfastProcess : IAsyncDisposable
         {
             Lists = writes ? Path.Combine(config.StateDirectory, StoreOpener.ListsName) : null,
             BlockLists = writes ? Path.Combine(config.StateDirectory, StoreOpener.BlockListsName) : null,
+            State = state,
             SshConnections = new SshConnections(time),
             Adjust = adjust,
             ExpectsMounts = true,

@@ -37,6 +37,8 @@ internal sealed class ContentPlaces(Connection connection, string storeUuid)
     /// <summary>The places of a content: files in the store first, then versions, the newest first.</summary>
     public List<ContentPlace> Find(BaselineEntry row)
     {
+        if (Series.IsRepository(storeUuid))
+            return [new ContentPlace(row.Path, row)];
         var (files, versions) = (new List<ContentPlace>(), new List<ContentPlace>());
         foreach (var name in Names(LaterNames, row.Path.Bytes.ToArray(), row.Hash?.ToString()))
         {
@@ -57,6 +59,8 @@ internal sealed class ContentPlaces(Connection connection, string storeUuid)
     /// <summary>Marks the snapshots as expired that need a content which was under a name, and is no longer kept.</summary>
     public void Expire(ReadOnlySpan<byte> key)
     {
+        if (Series.IsRepository(storeUuid))
+            return;
         foreach (var name in Names(FormerNames, key.ToArray(), null))
         {
             foreach (var leg in _legs)

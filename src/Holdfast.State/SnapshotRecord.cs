@@ -1,4 +1,3 @@
-using System.Globalization;
 using System.Runtime.CompilerServices;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
@@ -20,6 +19,12 @@ internal sealed class SnapshotRecord(Gate writer, Gate reader) : ISnapshots
         + $"UNION ALL SELECT key FROM states INDEXED BY states_since WHERE {Within} AND since > ?2 AND since <= ?3 AND since > 1 "
         + $"UNION ALL SELECT key FROM baseline INDEXED BY baseline_since WHERE {Within} AND since > ?2 AND since <= ?3 AND since > 1 "
         + $"UNION ALL SELECT key FROM baseline_updates WHERE {Within} AND since > ?2 AND since <= ?3 LIMIT ?6";
+
+    public ValueTask BeginAsync(SyncPair pair, Snapshot snapshot, CancellationToken cancellation) =>
+        writer.ChangeLazilyAsync(
+            connection => SnapshotRows.Put(connection, pair.Id, snapshot, hasEnded: false),
+            cancellation
+        );
 
     // The record of how the run ended follows, and makes this durable.
     public ValueTask EndAsync(
@@ -57,12 +62,19 @@ internal sealed class SnapshotRecord(Gate writer, Gate reader) : ISnapshots
         reader.RunAsync(
             connection =>
                 SnapshotRows.One(
-                    long.TryParse(name, NumberStyles.None, CultureInfo.InvariantCulture, out var number)
-                        ? connection.Prepare(SnapshotRows.Select + "AND number = ?2").Bind(1, pair.Id).Bind(2, number)
-                        : connection
-                            .Prepare(SnapshotRows.Select + "AND run = ?2 ORDER BY +number DESC LIMIT 1")
-                            .Bind(1, pair.Id)
-                            .Bind(2, name)
+                    connection
+                        .Prepare(
+                            SnapshotRows.Select
+                                + (
+                                    // The run of a snapshot that restic made ends with its id.
+                                    name.Length == 8
+                                        ? "AND (number = ?2 OR substr(run, 17) = ?2)"
+                                    : name.All(char.IsAsciiDigit) ? "AND number = ?2"
+                                    : "AND run = ?2 ORDER BY +number DESC LIMIT 1"
+                                )
+                        )
+                        .Bind(1, pair.Id)
+                        .Bind(2, name)
                 ),
             cancellation
         );
@@ -248,6 +260,8 @@ internal sealed class SnapshotRecord(Gate writer, Gate reader) : ISnapshots
                     .ToList();
                 foreach (var next in gaps)
                     DeleteStatesInGap(connection, pair.Id, next);
+                if (Series.IsRepository(pair.DestinationUuid))
+                    GoneRows.FollowStates(connection, pair.Id, cancellation);
             },
             cancellation
         );

@@ -1,10 +1,12 @@
 """The model test of snapshots: random histories, each restored and compared with manifests taken at the time.
 
-usage: history.py PROGRAM STORE [--files DIR] [--untrusted] [--seed N] [--count N] [--seconds N]
+usage: history.py PROGRAM STORE [--files DIR] [--untrusted] [--restic PROGRAM REPOSITORY]
+                  [--seed N] [--count N] [--seconds N]
 
 STORE is the destination's configuration, such as "kind: local, path: /mnt/disk/NAME". NAME stands for a name that each
 history gets. DIR, with NAME too, is where the files of that store are on this machine; some histories damage them.
 With --untrusted no file gets set-id bits: others than root can write such a store, so its catalog does not grant them.
+With --restic the store has restic's format. That program judges it after each step, and works in it between them.
 Needs root, rsync and setfacl.
 """
 
@@ -18,6 +20,7 @@ import sys
 import tempfile
 import time
 
+from restic import Restic
 from tree import Tree, differences, manifest
 
 JOBS = [
@@ -44,17 +47,21 @@ class History:
         self.program, self.directory, self.chance = options.program, directory, random.Random(seed)
         name = f"h{seed}-{os.getpid()}"
         self.files = options.files and options.files.replace("NAME", name)
-        self.job = self.chance.choice(JOBS)
+        self.job = self.chance.choice([job for job in JOBS if "backup" in job or not options.restic])
         self.log, self.manifests, self.is_damaged = [self.job], {}, False
         self.source = self.place("source")
         os.makedirs(self.source)
         if self.files:
             os.makedirs(self.files)
         self.tree = Tree(os.fsencode(self.source), self.chance, has_set_ids=not options.untrusted)
+        store, self.restic = options.store.replace("NAME", name), None
+        if options.restic:
+            self.restic = Restic(options.restic[0], options.restic[1].replace("NAME", name), directory, self.log, seed)
+            store += f', format: restic, password: "file:{self.restic.password_file}"'
         with open(self.place("holdfast.yaml"), "w") as file:
             file.write(
                 f"stores:\n  source: {{ kind: local, path: source }}\n"
-                f"  copy: {{ {options.store.replace('NAME', name)} }}\n"
+                f"  copy: {{ {store} }}\n"
                 f"jobs:\n  save: {{ {self.job}, from: source, to: copy, max-overwrite: none }}\n"
             )
 
@@ -86,6 +93,7 @@ class History:
     def live(self):
         """Changes the source and saves it, several times. Some runs are killed, and the state gets lost."""
         duration = 0
+        self.ask_restic(Restic.begin)
         for round in range(RUNS):
             for _ in range(self.chance.randint(1, 6) if round else 12):
                 self.log.append(self.tree.change())
@@ -102,6 +110,9 @@ class History:
                 self.run("run")
             duration = time.monotonic() - began
             self.note_snapshot()
+            self.ask_restic(Restic.check)
+            self.ask_restic(Restic.compare, self.source)
+            self.ask_restic(Restic.work, self.source)
         # The machine can be lost in the middle of a run.
         if self.chance.random() < 0.3:
             self.log += [self.tree.change() for _ in range(6)]
@@ -126,6 +137,11 @@ class History:
             process.kill()
             process.communicate()
             self.log.append(f"killed after {seconds:.3f} s")
+            self.ask_restic(Restic.check)
+
+    def ask_restic(self, step, *arguments):
+        if self.restic:
+            self.expect(list(step(self.restic, *arguments)), f"restic objects in the step '{step.__name__}'")
 
     def note_snapshot(self):
         last = self.rows("snapshots", "copy", "--limit", "1")[0]
@@ -235,6 +251,7 @@ def main():
     parser.add_argument("store")
     parser.add_argument("--files")
     parser.add_argument("--untrusted", action="store_true")
+    parser.add_argument("--restic", nargs=2)
     parser.add_argument("--seed", type=int, default=random.randrange(10**9))
     parser.add_argument("--count", type=int, default=1)
     parser.add_argument("--seconds", type=int, default=0)

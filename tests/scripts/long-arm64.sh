@@ -28,7 +28,7 @@ apt=(-o Dir::State="$place/apt" -o Dir::State::status="$place/apt/status" -o Dir
 mkdir -p "$place/apt/lists/partial" "$place/apt/archives/partial" "$place/packages"
 touch "$place/apt/status"
 apt-get "${apt[@]}" update >"$place/apt.log" 2>&1 || skip "cannot reach the package servers: $(grep -m 1 '^[EW]:' "$place/apt.log")"
-libraries="libc6 libgcc-s1 libssl3 libsqlite3-0"
+libraries="libc6 libgcc-s1 libssl3 libsqlite3-0 libzstd1"
 tools="busybox-static sqlite3 libreadline8 libtinfo6 zlib1g"
 kernel=$(apt-cache "${apt[@]}" depends linux-image-arm64 | awk '/Depends: linux-image/ { print $2 }')
 (cd "$place/packages" && apt-get "${apt[@]}" download "$kernel" $libraries $tools) >>"$place/apt.log" 2>&1 || skip "cannot get packages for arm64: $(grep -m 1 '^E:' "$place/apt.log")"

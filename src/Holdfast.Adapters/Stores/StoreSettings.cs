@@ -25,6 +25,9 @@ public sealed record StoreSettings
     /// <summary>How the content is encrypted before it is stored; null for not at all.</summary>
     public EncryptedStoreOptions? Encrypt { get; init; }
 
+    /// <summary>The options of a repository in restic's format; null for a store of plain files.</summary>
+    public RepositoryOptions? Repository { get; init; }
+
     /// <summary>Reads the secrets that the options refer to.</summary>
     public ISecretReader? Secrets { get; init; }
 

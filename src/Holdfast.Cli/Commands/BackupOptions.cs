@@ -30,6 +30,12 @@ internal sealed class BackupOptions
         HelpName = "FILE",
     };
 
+    private readonly Option<string?> _password = new("--password-file")
+    {
+        Description = "File with the password of a backup in restic's format.",
+        HelpName = "FILE",
+    };
+
     /// <summary>Gives the arguments and options to a command.</summary>
     public void AddTo(Command command)
     {
@@ -43,6 +49,7 @@ internal sealed class BackupOptions
         command.Add(_location);
         command.Add(_keys);
         command.Add(_passphrase);
+        command.Add(_password);
     }
 
     /// <summary>Whether a backup was named.</summary>
@@ -79,9 +86,12 @@ internal sealed class BackupOptions
         var (context, keys) = (globals.Context, parse.GetValue(_keys) ?? []);
         if (parse.GetValue(_location) is not { } location)
         {
-            return keys.Length == 0 && parse.GetValue(_passphrase) is null
+            return keys.Length == 0 && (parse.GetValue(_passphrase) ?? parse.GetValue(_password)) is null
                 ? globals.SendAsync(parse, request, view, cancellation)
-                : throw new CommandException(ExitCode.Usage, "--key and --passphrase-file require --backup");
+                : throw new CommandException(
+                    ExitCode.Usage,
+                    "--key, --passphrase-file and --password-file require --backup"
+                );
         }
         if (parse.GetValue(globals.Server) is not null)
             throw new CommandException(ExitCode.Usage, "--backup cannot be combined with --server");
@@ -89,7 +99,10 @@ internal sealed class BackupOptions
             location.Contains("://", StringComparison.Ordinal) ? location : context.FullPath(location),
             [.. keys.Select(context.FullPath)],
             parse.GetValue(_passphrase) is { } file ? context.FullPath(file) : null
-        );
+        )
+        {
+            PasswordFile = parse.GetValue(_password) is { } password ? context.FullPath(password) : null,
+        };
         var client = new CommandClient(globals.Daemon(parse), null, globals.Screen(parse), context.Time)
         {
             Backup = backup,

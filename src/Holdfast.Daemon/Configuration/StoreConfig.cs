@@ -1,4 +1,5 @@
 using Holdfast.Adapters;
+using Holdfast.Adapters.Secrets;
 using Holdfast.Adapters.Stores;
 using Holdfast.Adapters.Stores.Dumps;
 using Holdfast.Adapters.Stores.GoogleDrive;
@@ -57,6 +58,12 @@ public sealed record StoreConfig
 
     /// <summary>How what it keeps is encrypted; null for not.</summary>
     public EncryptedStoreOptions? Encrypt { get; init; }
+
+    /// <summary>The options of a repository in restic's format; null for a store of plain files.</summary>
+    public RepositoryOptions? Repository { get; init; }
+
+    /// <summary>The key or password without which its data cannot be read; null for none.</summary>
+    internal Secret? Protection => Encrypt?.Keys[0] ?? Repository?.Password;
 
     /// <summary>What its provider charges; null when nobody said.</summary>
     public PricesConfig? Prices { get; init; }

@@ -13,6 +13,7 @@ internal static class StoreFields
     private static readonly string[] Shared = [StoreConfig.LocalKind, "sftp"];
     private static readonly string[] Measured = [StoreConfig.LocalKind, "sftp", "google-drive", "rclone"];
     private static readonly string[] Paid = ["s3", "sftp", "rclone"];
+    private static readonly string[] WithFormat = [StoreConfig.LocalKind, "s3", "sftp", "rclone"];
     private static readonly RecordFields<StoreConfig> Of = new(new StoreConfig { Name = "", Kind = "" });
     private static readonly RecordFields<TrashRules> OfTrash = new(TrashRules.Default);
     private static readonly RecordFields<EncryptedStoreOptions> OfEncryption = new();
@@ -49,7 +50,7 @@ internal static class StoreFields
     public static FieldTable All { get; } = new(
     [
         new("kind", new ChoiceShape([.. StoreCatalog.Kinds.Select(kind => kind.Name)]) { Descriptions = [.. StoreCatalog.Kinds.Select(kind => kind.Description)] }, "Kind of the store.") { RequiredBy = ["*"] },
-        .. KindOptions(),
+        .. KindOptions().Where(field => field.Key != "password"),
         Of.Value("watch", new SwitchShape(), "Watch for changes and sync them at once; otherwise only at intervals. A watched disk cannot be unmounted.", (store, isWatched) => store with { Watch = isWatched }) with
         {
             DefaultInWords = "true; false for a removable store",
@@ -59,6 +60,9 @@ internal static class StoreFields
         Of.Value("exclude-caches", new SwitchShape(), "Leave out the content of directories that have a CACHEDIR.TAG.", store => store.ExcludesCaches, (store, isOn) => store with { ExcludesCaches = isOn }) with { Kinds = Local },
         Of.Values("ignore-files", new TextShape("the name of a file, without a directory") { IsValid = RuleFile.IsName }, "Names of files, in any directory, with patterns to leave out, written as in a .gitignore.", (store, names) => store with { IgnoreFiles = names }) with { Kinds = Local, DefaultInWords = "none" },
         Of.Choice("databases", new ChoiceShape("whole", "as-files"), "How to read SQLite databases in use: as a consistent snapshot (whole), or as plain files (as-files).", store => store.Databases, (store, rule) => store with { Databases = rule }) with { Kinds = Shared },
+        Of.Value("format", new ChoiceShape("files", "restic"), "How backups are stored: as plain files, or compressed, deduplicated and encrypted in a restic repository.", (store, format) => store with { Repository = format == "restic" ? new RepositoryOptions() : null }) with { Kinds = WithFormat, Default = "files" },
+        Of.Value("password", new SecretShape(mayStandHere: true), "Password of the repository, without which its data cannot be read, or of the database user: file:PATH, env:NAME or command:PROGRAM.", (store, password) => store.Repository is { } options ? store with { Repository = options with { Password = password } } : store) with { Kinds = [.. WithFormat, .. KindOptions().Single(field => field.Key == "password").Kinds], DefaultInWords = "required with format: restic; otherwise none, or that of the container" },
+        Of.Value("snapshot-host", new TextShape("a host name"), "Name under which this machine has its snapshots in the repository. A machine that replaces another continues its history under that name.", (store, host) => store.Repository is { } options ? store with { Repository = options with { Host = host } } : store) with { Kinds = WithFormat, DefaultInWords = "the host name" },
         Of.Section("encrypt", Encrypt, "Encrypt files before they leave this machine.", _ => new EncryptedStoreOptions(), (store, options) => store with { Encrypt = options.Keys.Count == 0 ? null : options }),
         Of.Section("prices", Prices, "Prices of the provider, to estimate the cost of plans.", _ => new PricesConfig(), (store, prices) => store with { Prices = prices.HasAny ? prices : null }) with { Kinds = Paid },
         Of.Section("trash", Trash, "Retention of overwritten and removed files.", store => store.Trash, (store, trash) => store with { Trash = trash }),

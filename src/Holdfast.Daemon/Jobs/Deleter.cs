@@ -139,6 +139,23 @@ internal sealed class Deleter(IStateDb state, IStore store, JobConfig job)
         }
     }
 
+    /// <summary>Deletes snapshots of a repository, unless something holds them.</summary>
+    public async Task ForgetAsync(
+        SyncPair pair,
+        IEnumerable<(Snapshot Snapshot, VersionSpan Span)> expired,
+        CancellationToken cancellation
+    )
+    {
+        var free = expired.Where(one =>
+            !one.Snapshot.IsPinned
+            && one.Span.From > _heldUntil
+            && !_questions.Exists(asked => one.Span.From <= asked.Began && one.Span.Until >= asked.Began)
+        );
+        await store
+            .GetCapability<IRepository>()!
+            .ForgetAsync(state, pair, [.. free.Select(one => one.Snapshot.Number)], cancellation);
+    }
+
     /// <summary>The runs in the trash, the oldest first. Directories of users that are not backed up yet are left out.</summary>
     public async Task<IReadOnlyList<TrashedRun>> ListTrashAsync(DateTimeOffset now, CancellationToken cancellation)
     {
@@ -263,6 +280,8 @@ internal sealed class Deleter(IStateDb state, IStore store, JobConfig job)
     /// <summary>Deletes what the plan of a purge lists, whatever holds it. Somebody has approved that.</summary>
     public async Task PurgeAsync(PurgePlan plan, CancellationToken cancellation)
     {
+        if (store.GetCapability<IRepository>() is { } repository)
+            await repository.PurgeAsync(state, plan.Saved, cancellation);
         foreach (var place in plan.Places)
             await store.GetCapability<IVersionStore>()!.DropKeptAsync(place, cancellation);
         // Directories after what is in them. One that has files of others stays.

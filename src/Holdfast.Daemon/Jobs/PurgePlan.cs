@@ -31,6 +31,9 @@ internal sealed class PurgePlan(IStateDb state, IStore store, TreePath path)
     /// <summary>The entries of the store that are deleted, directories before what is in them.</summary>
     public List<(TreePath Path, EntryKind Kind)> Copies { get; } = [];
 
+    /// <summary>The names that it has in snapshots.</summary>
+    public List<SavedPath> Saved { get; } = [];
+
     /// <summary>The names under which other disks of the store keep it.</summary>
     public List<(TreePath Path, KnownDisk Disk)> Elsewhere { get; } = [];
 
@@ -66,6 +69,13 @@ internal sealed class PurgePlan(IStateDb state, IStore store, TreePath path)
                 own.Add((copy.Pair.Id, saved));
         }
         var earlier = await state.Snapshots.FindEarlierNamesAsync(store.Facts.Uuid, path, cancellation);
+        Saved.AddRange(_snapshots.Keys.Select(pair => new SavedPath(pair, path)));
+        Saved.AddRange(
+            from name in earlier
+            from one in name.States
+            join pair in _snapshots.Keys on one.Pair equals pair.Id
+            select new SavedPath(pair, name.Path, one.State.Since, one.State.Until)
+        );
         AddStates(path, own, "");
         await AddCopiesAsync(cancellation);
         await foreach (var version in state.Versions.OfStoreAsync(store.Facts.Uuid, _scope, cancellation))

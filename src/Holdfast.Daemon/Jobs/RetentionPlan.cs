@@ -73,19 +73,23 @@ internal sealed record RetentionPlan(
     public static KeepRules RulesToRecord(HoldfastConfig config, JobConfig job, string store)
     {
         var (_, rules) = RulesOf(config, job, store);
-        if (Retention.IsArchive(config, store))
+        if (HasOwnSnapshots(config, store) ? job.KindInfo.RemovesSource : Retention.IsArchive(config, store))
             return new KeepRules();
         if (!Retention.Governs(config, store) && config.FindStore(store) is { } configured)
             rules = rules with { For = HoldfastConfig.TrashOf(job, configured).Keep };
         return rules with { Deleted = job.KindInfo.KeepsVersions ? job.Keep.Deleted : null };
     }
 
+    // In a repository no job needs what another one has saved.
+    private static bool HasOwnSnapshots(HoldfastConfig config, string store) =>
+        config.FindStore(store)?.Repository is not null;
+
     private static (JobConfig[] Jobs, KeepRules Rules) RulesOf(HoldfastConfig config, JobConfig job, string store)
     {
         var others = config.Jobs.Where(other =>
             other.Name != job.Name && other.WritesDestinations && other.To.Contains(store)
         );
-        JobConfig[] jobs = job.Part is null ? [job, .. others] : [job];
+        JobConfig[] jobs = job.Part is null && !HasOwnSnapshots(config, store) ? [job, .. others] : [job];
         var backups = jobs.Where(one => one.KindInfo.KeepsVersions).Select(one => config.KeepOf(one, store));
         var rules = backups.DefaultIfEmpty(new KeepRules()).Aggregate((all, one) => all.Union(one));
         return (jobs, rules with { MayThin = jobs.All(one => config.KeepOf(one, store).MayThin) });

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Holdfast.Daemon.Jobs.Running;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
 
@@ -21,6 +22,20 @@ internal sealed class BackupCheck(IStateDb state, IStore store, bool isRead)
 
     /// <summary>How many of them cannot be restored.</summary>
     public long Damaged => _damaged;
+
+    /// <summary>Checks the files that a repository consists of. That must come before the checks of its jobs.</summary>
+    /// <param name="reads">Whether one of them is read.</param>
+    /// <param name="progress">Counts what is read.</param>
+    /// <param name="cancellation">Cancels the call.</param>
+    /// <returns>The damaged ones; none for a store of files.</returns>
+    public async Task<IReadOnlyList<Finding>> CheckRepositoryAsync(
+        Func<TreePath, bool> reads,
+        RunProgress progress,
+        CancellationToken cancellation
+    ) =>
+        store.GetCapability<IRepository>() is { } repository
+            ? await repository.CheckAsync(reads, progress, cancellation)
+            : [];
 
     /// <summary>Checks what one job has saved.</summary>
     /// <returns>The first files that cannot be restored.</returns>
@@ -55,6 +70,9 @@ internal sealed class BackupCheck(IStateDb state, IStore store, bool isRead)
                 var message = $"{problem}; it is part of {snapshots}";
                 _findings.Enqueue(
                     new Finding("content", Severity.Error, saved.Row.Path, message, "another copy may be intact")
+                    {
+                        Subject = CheckFindings.SubjectOf([(kept[first], kept[end - 1])]),
+                    }
                 );
             }
         );
@@ -66,6 +84,10 @@ internal sealed class BackupCheck(IStateDb state, IStore store, bool isRead)
 
     private async ValueTask<string?> FindProblemAsync(SavedEntry saved, CancellationToken cancellation)
     {
+        if (store.GetCapability<IRepository>() is { } repository)
+            return await repository.IsIntactAsync(saved.Row, cancellation)
+                ? null
+                : "a part of its content is damaged or missing";
         try
         {
             await using var content = await _contents.OpenAsync(saved, cancellation);

@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Runtime.CompilerServices;
 using Holdfast.Adapters.Programs;
 using Holdfast.Contracts.Commands;
 using Holdfast.Daemon.Configuration;
@@ -96,6 +97,37 @@ internal sealed class CopyTable(TreePath path)
         return rows;
     }
 
+    /// <summary>Earlier versions in repositories, which have no trash.</summary>
+    /// <param name="state">The records.</param>
+    /// <param name="where">The name.</param>
+    /// <param name="origin">As for <see cref="KeptAsync"/>.</param>
+    /// <param name="cancellation">Cancels the call.</param>
+    public async IAsyncEnumerable<CopyRow> SavedAsync(
+        IStateDb state, StorePath where, string? origin, [EnumeratorCancellation] CancellationToken cancellation)
+    {
+        await foreach (var (copy, saved, snapshot) in new SavedVersions(state, where).ListAsync(cancellation))
+        {
+            var (row, modified) = (saved.Row, Moment(saved.Row.Source.Mtime));
+            var isPresent = _rows.GetValueOrDefault(copy.Destination) is { } shown && (shown.Modified, shown.Bytes ?? 0) == (modified, row.Size);
+            if (isPresent || !Series.IsRepository(copy.Pair.DestinationUuid)) continue;
+            var next = await state.Snapshots.FindAsync(copy.Pair, saved.Until.ToString(CultureInfo.InvariantCulture), cancellation);
+            yield return new CopyRow
+            {
+                Store = copy.Destination,
+                Path = Text(row.Path),
+                PathB64 = Base64(row.Path),
+                State = "trash",
+                Bytes = row.Kind == EntryKind.File ? row.Size : null,
+                Modified = modified,
+                Until = next?.Time,
+                Run = next?.Run,
+                Job = copy.Pair.Job,
+                Hash = row.Hash is { Kind: HashKind.Sha256 } hash ? Convert.ToHexStringLower(hash.Value.Span) : null,
+                Message = $"in snapshot {snapshot.Number} ({copy.Pair.Job}); restore it with: {RestoreCommand(copy.Destination, snapshot.Run, snapshot.Run, Text(row.Path), origin)}",
+            };
+        }
+    }
+
     // The ended states of a name in the store that a run changed.
     private static async Task<List<(SyncPair, SavedState)>> StatesAsync(
         IStateDb state, RunRecord run, TreePath name, CancellationToken cancellation)
@@ -128,13 +160,15 @@ internal sealed class CopyTable(TreePath path)
     private static string RestoreCommand(RunRecord run, Snapshot? snapshot, DateTimeOffset until, string path, string? origin)
     {
         // Without a snapshot: the version was in place until the run began, or the source lost it.
-        var at = snapshot?.Run ?? Utc(until.AddSeconds(-1));
-        var own = $"holdfast restore {ShellWord.Of($"{run.Destination}:{path}")}";
-        if (run.Kind == Restorer.Kind) return $"{own} --at {Utc(run.Started.AddSeconds(-1))}";
-        return origin is null || origin == run.Destination
-            ? $"{own} --at {at} --to ./restored-{snapshot?.Run ?? run.Id}"
-            : $"holdfast restore {ShellWord.Of($"{origin}:{path}")} --from {ShellWord.Of(run.Destination)} --at {at}";
+        return run.Kind == Restorer.Kind
+            ? $"holdfast restore {ShellWord.Of($"{run.Destination}:{path}")} --at {Utc(run.Started.AddSeconds(-1))}"
+            : RestoreCommand(run.Destination, snapshot?.Run ?? Utc(until.AddSeconds(-1)), snapshot?.Run ?? run.Id, path, origin);
     }
+
+    private static string RestoreCommand(string store, string at, string label, string path, string? origin) =>
+        origin is null || origin == store
+            ? $"holdfast restore {ShellWord.Of($"{store}:{path}")} --at {at} --to ./restored-{label}"
+            : $"holdfast restore {ShellWord.Of($"{origin}:{path}")} --from {ShellWord.Of(store)} --at {at}";
 
     private static string Utc(DateTimeOffset moment) => moment.UtcDateTime.ToString("yyyy-MM-dd'T'HH:mm:ss.FFFFFFF'Z'", CultureInfo.InvariantCulture);
 

@@ -32,6 +32,8 @@ internal sealed class KeptCheck(IStateDb state, CheckedRun check, SyncPair pair,
     /// <param name="cancellation">Cancels the call.</param>
     public async Task<IReadOnlyList<Finding>> RunAsync(IReadOnlyList<Finding> findings, CancellationToken cancellation)
     {
+        if (_store.Facts.IsRepository)
+            return [.. findings, .. await CheckRepositoryAsync(cancellation)];
         var (result, damages) = (new List<Finding>(), new List<Damage>());
         foreach (var finding in findings)
         {
@@ -71,6 +73,24 @@ internal sealed class KeptCheck(IStateDb state, CheckedRun check, SyncPair pair,
 
     /// <summary>Whether a version is one that restores return. A damaged copy that was replaced is not.</summary>
     public static bool IsRestored(TrashedVersion version) => version.Was is { IsFile: true } && !version.WasDamaged;
+
+    // Damage is repaired by the next backup, which saves again what it finds marked.
+    private async Task<IEnumerable<Finding>> CheckRepositoryAsync(CancellationToken cancellation)
+    {
+        var backup = new BackupCheck(state, _store, isRead: false);
+        var damaged = await backup.CheckRepositoryAsync(
+            file => check.Reads(file, file),
+            check.Request.Progress,
+            cancellation
+        );
+        var copy = (await state.Versions.CopiesToAsync(_store.Facts.Uuid, cancellation)).FirstOrDefault(one =>
+            one.Pair.Id == pair.Id
+        );
+        var files = damaged.Count == 0 || copy is null ? [] : await backup.RunAsync(copy, Scope.All, cancellation);
+        return damaged.Concat(
+            files.GroupBy(file => file.Path).Select(same => same.Aggregate(Join) with { Code = CheckFindings.Version })
+        );
+    }
 
     private static Finding Join(Finding first, Finding next) =>
         first with

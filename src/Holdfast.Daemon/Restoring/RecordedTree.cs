@@ -36,6 +36,7 @@ internal sealed class RecordedTree(IStateDb state, string store, Moment at, Retu
     {
         if (copies.Count == 0) return [];
         var parts = (await SavedTree.OpenAsync(state, store, copies, at, cancellation)).Parts;
+        parts = await SeriesChoice.OfAsync(state, parts, new RestoreRequest { Store = store }.Of(at), cancellation);
         // Of disks that are used in turn, the one with the newest snapshot of that time stands for their store.
         var ofStores = parts.OrderByDescending(IsNamed).DistinctBy(part => (part.Copy.Pair.Job, part.Copy.Destination));
         return

@@ -21,6 +21,8 @@ internal static class RestoreCommandLine
             : [$"{from.Facts.Name}:{path}", "--to", to.Name];
         if (isOfBackup && from.GetCapability<IEncryptedStore>() is not null)
             words.AddRange("--key", "KEY_FILE");
+        if (isOfBackup && from.Facts.IsRepository)
+            words.AddRange("--password-file", "PASSWORD_FILE");
         if (request.Snapshot is { } snapshot && snapshot.StoreUuid == from.Facts.Uuid)
             words.AddRange("--at", snapshot.Number.ToString(CultureInfo.InvariantCulture));
         else if (request.At is { } at)

@@ -165,6 +165,7 @@ internal sealed class RestoreElsewhere(IStateDb state, IStateDb record, Func<str
                 .. await SnapshotFindings.OfUnfinishedRunAsync(saved.Tree, request, from, state, time, cancellation),
                 .. SnapshotFindings.OfParts(request, saved.Leftovers.HasFound,
                     result.Run.Tally.Creates + result.Run.Tally.Replaces > 0 ? past.PartlyListed : []),
+                .. await SnapshotFindings.OfSeriesAsync(saved.Tree, request, from.Facts, state, cancellation),
                 .. extra.Findings(),
             ],
         };
@@ -190,13 +191,11 @@ internal sealed class RestoreElsewhere(IStateDb state, IStateDb record, Func<str
     private async Task<RestoreRequest> WithLatestAsync(
         RestoreRequest request, StoreFacts store, CancellationToken cancellation)
     {
-        foreach (var copy in await state.Versions.CopiesToAsync(store.Uuid, cancellation))
-        {
-            if (await Moment.Latest.FindAsync(state, copy.Pair, cancellation) is { Snapshot: var last }
-                && last.Time > request.At)
-                request = request.Of(new StoredSnapshot(copy, last).Moment);
-        }
-        return request;
+        var tree = await SavedTree.OpenAsync(state, store, request.Of(Moment.Latest), cancellation);
+        // In a repository the newest snapshot of all may be of another source.
+        return tree.Parts is [{ Found.Snapshot: var last } newest, ..] && (last.Time > request.At || store.IsRepository)
+            ? request.Of(new StoredSnapshot(newest.Copy, last).Moment)
+            : request;
     }
 
     // A path with what is in it, the directories above it, and the logs that it has if it is a database.

@@ -10,7 +10,14 @@ public sealed record RestoreRequest
     public string? Run { get; init; }
 
     /// <summary>Name of the store that holds <see cref="Path"/>; not used with <see cref="Run"/>.</summary>
-    public string? Store { get; init; }
+    public string? Store
+    {
+        get;
+        init => (field, Origin) = (value, Origin ?? value);
+    }
+
+    /// <summary>The store that was named first. It stays when <see cref="Store"/> becomes one of its copies.</summary>
+    internal string? Origin { get; init; }
 
     /// <summary>The name that is brought back, with what lies below it.</summary>
     public TreePath Path { get; init; }

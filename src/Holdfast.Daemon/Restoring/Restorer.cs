@@ -34,6 +34,7 @@ public sealed class Restorer(IStateDb state, StoreOpening open, Func<string> nex
         ArgumentNullException.ThrowIfNull(request);
         var undone = request.Run is { } id ? await _planner.FindRunAsync(id, cancellation) : null;
         await using var store = await OpenAsync(StoreOf(request, undone), writable: false, cancellation);
+        CheckChangeable(store.Facts);
         await CheckIsOfAsync(undone, store.Facts, cancellation);
         await _catalog.ReadAllAsync(store, cancellation);
         var pairs = await _planner.PairsAsync(undone, store.Facts, cancellation);
@@ -139,6 +140,7 @@ public sealed class Restorer(IStateDb state, StoreOpening open, Func<string> nex
                     : $". To only read it, run: holdfast restore --backup {ShellWord.Of(store.Facts.Location)} --to DIR";
                 throw new StoreException(name, TreePath.Root, StoreFault.Unavailable, refusal.Message + other);
             }
+            if (writable) CheckChangeable(store.Facts);
             if (retrieval is not null)
                 (store.GetCapability<IArchivingStore>() ?? throw new RestoreException($"{name}: {store.Facts.Kind} stores have no archive to retrieve files from; omit --retrieve")).Retrieval = retrieval;
             return store;
@@ -148,6 +150,12 @@ public sealed class Restorer(IStateDb state, StoreOpening open, Func<string> nex
             await store.DisposeAsync();
             throw;
         }
+    }
+
+    private static void CheckChangeable(StoreFacts store)
+    {
+        if (store.IsRepository)
+            throw new RestoreException($"{store.Name} is a repository, so nothing is restored into it; name the path in its source, or add: --to DIR");
     }
 
     // On disks that cannot exchange two names, a file can be missing after an interruption until the store is locked again.

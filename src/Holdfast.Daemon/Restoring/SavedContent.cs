@@ -220,7 +220,10 @@ internal sealed class SavedContent(IStore store, IStateDb state)
     {
         try
         {
-            return await store.OpenReadAsync(copy.AsSeen(copy.Destination), cancellation);
+            var file = copy.AsSeen(copy.Destination);
+            if (copy.Extra?.Allocated is { } allocated && store.Facts.IsRepository)
+                file = file with { Allocated = allocated };
+            return await store.OpenReadAsync(file, cancellation);
         }
         catch (PreconditionFailedException)
         {

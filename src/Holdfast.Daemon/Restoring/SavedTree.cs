@@ -84,6 +84,19 @@ internal sealed class SavedTree(IStateDb state, IReadOnlyList<SavedPart> parts)
         }
     }
 
+    /// <summary>The same for a restore. Of a repository, that is the snapshots of one source.</summary>
+    /// <exception cref="RestoreException">There is no snapshot of that moment.</exception>
+    public static async ValueTask<SavedTree> OpenAsync(
+        IStateDb state,
+        StoreFacts store,
+        RestoreRequest request,
+        CancellationToken cancellation
+    )
+    {
+        var tree = await OpenAsync(state, store, request.Moment, cancellation);
+        return new SavedTree(state, await SeriesChoice.OfAsync(state, tree.Parts, request, cancellation));
+    }
+
     /// <summary>The entries in canonical order. Of a path that several jobs have, the newest.</summary>
     public async IAsyncEnumerable<SavedEntry> ReadAsync(
         Scope scope,

@@ -45,6 +45,38 @@ internal static class SnapshotFindings
             : [new Finding(Doubtful, Severity.Warning, request.Path, message, advice)];
     }
 
+    /// <summary>Says whose snapshot was taken from a repository, unless that is obvious.</summary>
+    public static async Task<IEnumerable<Finding>> OfSeriesAsync(
+        SavedTree tree,
+        RestoreRequest request,
+        StoreFacts store,
+        IStateDb state,
+        CancellationToken cancellation
+    )
+    {
+        if (
+            !store.IsRepository
+            || request is { Snapshot: not null, WantsLatest: false }
+            || tree.Parts is not [var part, ..]
+        )
+            return [];
+        var job = part.Copy.Pair.Job;
+        var isOwn = part.Copy.Source == request.Origin && !Series.IsForeign(job);
+        if (isOwn || (await state.Versions.CopiesToAsync(store.Uuid, cancellation)).Count == tree.Parts.Count)
+            return [];
+        var message = $"this is from the snapshots of '{job}'; {store.Name} also has others";
+        return
+        [
+            new Finding(
+                Note,
+                Severity.Info,
+                request.Path,
+                message,
+                "'holdfast snapshots' lists them, and --at RUN chooses one"
+            ),
+        ];
+    }
+
     // A run writes the catalog before it unlocks the store, so one that ends meanwhile shows in either.
     private static async Task<bool> IsAliveAsync(
         WriterRecord run,

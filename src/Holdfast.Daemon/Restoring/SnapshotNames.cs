@@ -43,7 +43,7 @@ internal sealed partial class SnapshotNames(IStateDb state, string store)
 
     private const int PageSize = 200;
 
-    /// <summary>Whether a text is a number, the id of a run or <see cref="Last"/>, and so no time.</summary>
+    /// <summary>Whether a text is a number, the id of a run, one that restic shows or <see cref="Last"/>, and so no time.</summary>
     public static bool IsName(string text) => Name().IsMatch(text);
 
     /// <summary>The name that no other snapshot has: a run can make several, and each job counts from 1.</summary>
@@ -114,7 +114,7 @@ internal sealed partial class SnapshotNames(IStateDb state, string store)
                 $"'{text}' is neither a time nor a snapshot; expected a time such as 2026-11-21T18:00Z, a number or the id of a run"
             );
 
-    [GeneratedRegex(@"\A(last|[0-9]+|[0-9]{8}-[0-9]{6}-[0-9a-z-]+(\.[0-9]+)?)\z")]
+    [GeneratedRegex(@"\A(last|[0-9]+|[0-9a-f]{8}|[0-9]{8}-[0-9]{6}-[0-9a-z-]+(\.[0-9]+)?)\z")]
     private static partial Regex Name();
 
     private async IAsyncEnumerable<StoredSnapshot> ListAsync(

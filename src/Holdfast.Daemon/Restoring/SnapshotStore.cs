@@ -62,6 +62,9 @@ internal sealed class SnapshotStore : IAsyncDisposable
     /// <summary>Whether a run was replacing a file that was read, and had not recorded it yet.</summary>
     public bool MetRun => _contents.MetRun;
 
+    // A repository has nothing but what is recorded.
+    private bool ListsStore => _request.At is null && !_store.Facts.IsRepository;
+
     /// <summary>Opens the past of a store.</summary>
     /// <param name="store">The store; closed with the result.</param>
     /// <param name="state">Its records.</param>
@@ -77,7 +80,7 @@ internal sealed class SnapshotStore : IAsyncDisposable
         CancellationToken cancellation
     )
     {
-        var tree = await SavedTree.OpenAsync(state, store.Facts, request.Moment, cancellation);
+        var tree = await SavedTree.OpenAsync(state, store.Facts, request, cancellation);
         var past = new SnapshotStore(store, state, tree, request, returnsChanged);
         var scope = Scope.Of([new ScopeItem(request.Path, true)]);
         if (request.WithDeleted)
@@ -191,7 +194,7 @@ internal sealed class SnapshotStore : IAsyncDisposable
         if (_listed.TryGetValue(path, out var listed))
             return listed;
         var saved = await Tree.FindAsync(path, cancellation);
-        var file = _request.At is null ? await _store.StatAsync(path, cancellation) : null;
+        var file = ListsStore ? await _store.StatAsync(path, cancellation) : null;
         var item = await CombineAsync(
             saved is null || file is null || saved.Row.IsDirectory == file.IsDirectory ? saved : null,
             file,
@@ -221,7 +224,7 @@ internal sealed class SnapshotStore : IAsyncDisposable
                 ? token => Tree.ReadAsync(scope, token).Select(saved => saved.Row.AsSeen(saved.Row.Destination))
                 : null,
         };
-        var files = _request.At is null ? _store.ListAsync(listing, cancellation) : AsyncEnumerable.Empty<Entry>();
+        var files = ListsStore ? _store.ListAsync(listing, cancellation) : AsyncEnumerable.Empty<Entry>();
         await foreach (
             var (saved, file) in SortedStreams.JoinAsync(
                 Tree.ReadAsync(scope, cancellation),
@@ -250,7 +253,7 @@ internal sealed class SnapshotStore : IAsyncDisposable
                 saved,
                 IsOther: true
             );
-        if (file is null && _request.At is null && !IsExpected(saved))
+        if (file is null && ListsStore && !IsExpected(saved))
             return null;
         if (_request.At is null && await Leftovers.HasAsync(saved.Row, cancellation))
             return null;

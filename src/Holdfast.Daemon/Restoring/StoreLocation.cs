@@ -18,16 +18,20 @@ internal static class StoreLocation
     /// <param name="sources">How configurations are read.</param>
     /// <param name="keys">Key files, the newest first; none if it is not encrypted.</param>
     /// <param name="passphrase">The file with their passphrase; null for none.</param>
+    /// <param name="password">The file with the password of a repository; null if it has plain files.</param>
     /// <exception cref="JobException">It is no such location.</exception>
     public static HoldfastConfig Load(
         string location,
         string name,
         ConfigSources sources,
         IReadOnlyList<string> keys,
-        string? passphrase
+        string? passphrase,
+        string? password = null
     )
     {
         var fields = Fields(location).Select(field => $"{field.Name}: {YamlText.Scalar(field.Value)}").ToList();
+        if (password is not null)
+            fields.Add($"format: restic, password: {Reference(password)}");
         if (keys.Count > 0)
         {
             var secret = passphrase is null ? "" : $", passphrase: {Reference(passphrase)}";

@@ -91,7 +91,7 @@ internal sealed class UnrecordedPlaces(IStore store, IStateDb state)
 
     private async Task<MovedCopies> ListUnknownAsync(CancellationToken cancellation)
     {
-        var recorded = (await SavedTree.OpenAsync(state, store.Facts, null, cancellation)).ReadAsync(
+        var recorded = (await SavedTree.OpenAsync(state, store.Facts, moment: null, cancellation)).ReadAsync(
             Scope.All,
             cancellation
         );

@@ -16,6 +16,9 @@ public interface IStagingStore
 
     /// <summary>Largest file that a remote store accepts without waiting for the server; -1 for none.</summary>
     long SizeGathered => -1;
+
+    /// <summary>When a batch is flushed, if a flush costs more than a sync; null for the usual limits.</summary>
+    (int Operations, TimeSpan Age)? Batch => null;
 }
 
 /// <summary>A file that was written under a temporary name.</summary>

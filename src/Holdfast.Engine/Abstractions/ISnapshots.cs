@@ -37,6 +37,9 @@ public sealed record DirectoryQuery(SyncPair Pair, long Snapshot, TreePath Direc
 /// </summary>
 public interface ISnapshots
 {
+    /// <summary>Begins a snapshot with a given number. The commits of its run add to it.</summary>
+    ValueTask BeginAsync(SyncPair pair, Snapshot snapshot, CancellationToken cancellation);
+
     /// <summary>Ends the snapshot of a run. A run without changes makes one only if it completes the last.</summary>
     /// <param name="pair">The pair.</param>
     /// <param name="run">The run.</param>
@@ -117,6 +120,9 @@ public interface ISnapshots
     /// </summary>
     ValueTask PurgeAsync(string storeUuid, TreePath path, CancellationToken cancellation);
 
-    /// <summary>Deletes snapshots, and the states that no other one has. The last and pinned snapshots stay.</summary>
+    /// <summary>
+    /// Deletes snapshots, and the states that no other one has. The last and pinned snapshots stay.
+    /// In a repository, the rows of deleted files go with their last snapshots.
+    /// </summary>
     ValueTask ForgetAsync(SyncPair pair, IReadOnlyList<long> snapshots, CancellationToken cancellation);
 }

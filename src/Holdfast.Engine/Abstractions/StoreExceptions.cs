@@ -61,7 +61,8 @@ public class StoreException : IOException
     public static StoreException Locked(IStore store)
     {
         var cause = "another run is changing this store";
-        if (store.GetCapability<IRemoteStore>()?.ForeignLock is var (host, until))
+        var other = store.GetCapability<IRepository>()?.ForeignLock ?? store.GetCapability<IRemoteStore>()?.ForeignLock;
+        if (other is var (host, until))
         {
             var time = until.UtcDateTime.ToString("u", System.Globalization.CultureInfo.InvariantCulture);
             cause += $"{(host.Length > 0 ? $" from {host}" : "")}, or was killed there. In that case its lock expires "

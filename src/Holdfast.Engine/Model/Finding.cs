@@ -39,6 +39,9 @@ public sealed record Finding(string Code, Severity Severity, TreePath Path, stri
     /// <summary>The code of a damaged or missing version.</summary>
     public const string Version = "version";
 
+    /// <summary>The code of a damaged or missing file of a repository.</summary>
+    public const string Repository = "repository";
+
     /// <summary>A file that was compared by reading it on both sides, and differs.</summary>
     public static Finding SameSizeConflict(TreePath path) => new(
         Conflict, Severity.Warning, path, "skipped: a different file of the same size already exists",

@@ -22,7 +22,7 @@ public sealed record SavedState(BaselineEntry Row, long Since, long Until)
             && Equals(left.Extra, right.Extra);
     }
 
-    /// <summary>Whether two rows have the same content. Where one has no hash, it must be the same copy with the same time.</summary>
+    /// <summary>Whether two rows have the same content. Where one has no hash, it must be the same copy.</summary>
     public static bool HasSameContent(BaselineEntry left, BaselineEntry right)
     {
         if (left.Kind != right.Kind || left.Size != right.Size)
@@ -31,8 +31,12 @@ public sealed record SavedState(BaselineEntry Row, long Since, long Until)
             return left.Target.Span.SequenceEqual(right.Target.Span);
         return left.Hash is { } ours && right.Hash is { } theirs && ours.Kind == theirs.Kind
             ? ours.Equals(theirs)
-            : left.Source.Mtime == right.Source.Mtime && left.PlacedAt == right.PlacedAt;
+            : IsSameCopy(left.Destination, right.Destination)
+                || (left.Source.Mtime == right.Source.Mtime && left.PlacedAt == right.PlacedAt);
     }
+
+    private static bool IsSameCopy(in Stamp left, in Stamp right) =>
+        left is { Inode: not 0, Ctime: not 0 } && (left.Inode, left.Ctime) == (right.Inode, right.Ctime);
 
     private static ulong LinkGroup(BaselineEntry row) => row.Links > 1 ? row.Source.Inode : 0;
 }

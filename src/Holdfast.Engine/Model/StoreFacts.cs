@@ -61,6 +61,9 @@ public sealed record StoreFacts(string Name, string Kind, string Uuid, string Fi
     /// <summary>The job that writes the store in parts; null for a store that is written as a whole.</summary>
     public StoreDivision? Division { get; init; }
 
+    /// <summary>Whether it has snapshots instead of files, so that it has exactly what is recorded of it.</summary>
+    public bool IsRepository { get; init; }
+
     /// <summary>Whether only a part of the store's files is shown: others may be further names of the same ones.</summary>
     public bool IsPart { get; init; }
 }

@@ -98,6 +98,28 @@ public sealed class RetentionPlanner(KeepRules rules, SteadyTime now, TimeZoneIn
             _ => null,
         };
 
+    /// <summary>Which snapshots of a repository stay. Each counts as a version of the whole source.</summary>
+    /// <param name="snapshots">The snapshots, the oldest first.</param>
+    /// <param name="spans">For how long each of them but the last was the newest.</param>
+    public bool[] PlanSnapshots(IReadOnlyList<Snapshot> snapshots, IReadOnlyList<VersionSpan> spans)
+    {
+        bool[] keeps = [.. Keeps(spans, stands: true), true];
+        foreach (var (i, span) in spans.Index())
+        {
+            var (seconds, _, whole) = View(span);
+            if (rules.MayThin && span.Until <= seconds - Hour)
+                keeps[i] &= Array.Exists(whole, end => span.From <= end && end < span.Until);
+            keeps[i] |= snapshots[i + 1].Removed > 0 && span.Until > seconds - rules.Deleted?.TotalSeconds;
+        }
+        // What an incomplete snapshot lacks may be in the one before it.
+        for (var (i, lacks) = (keeps.Length - 1, false); i >= 0; i--)
+        {
+            keeps[i] |= lacks && snapshots[i].IsComplete;
+            lacks = keeps[i] ? !snapshots[i].IsComplete : lacks;
+        }
+        return keeps;
+    }
+
     /// <summary>Decides about the trash of runs. That of the last day stays: people need time to notice a mistake.</summary>
     /// <param name="runs">The runs, the oldest first.</param>
     /// <param name="keep">How long a run is kept.</param>

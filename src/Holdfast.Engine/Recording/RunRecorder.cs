@@ -40,7 +40,7 @@ public sealed class RunRecorder(IStateDb state, RunRecord run, SyncPair? pair, b
     /// <summary>Files that the destination refused to take.</summary>
     public long Blocked { get; private set; }
 
-    /// <summary>Files whose content was replaced by another, and is in the trash now.</summary>
+    /// <summary>Files whose content was replaced by another, and is a version now.</summary>
     public long Replaced { get; private set; }
 
     /// <summary>The most bytes that can have been put into the trash; null when an operation that did not succeed may have left something there.</summary>
@@ -77,6 +77,9 @@ public sealed class RunRecorder(IStateDb state, RunRecord run, SyncPair? pair, b
 
     /// <summary>Whether successful operations stay out of the history. The baseline says when a file was verified.</summary>
     public bool ListsOnlyProblems { get; init; }
+
+    /// <summary>Whether the destination keeps what is replaced in a trash, and not in snapshots of its own.</summary>
+    public bool HasTrash { get; init; } = true;
 
     /// <summary>Called with what was recorded and announced; optional.</summary>
     public Func<IReadOnlyList<Outcome>, IReadOnlyList<BaselineChange>, Announcement, CancellationToken, ValueTask>? Recorded { get; init; }
@@ -160,7 +163,9 @@ public sealed class RunRecorder(IStateDb state, RunRecord run, SyncPair? pair, b
             _ when outcome.Operation is { Kind: OperationKind.Vacate, IsOfDirectory: true } => Tally,
             _ => Tally with { Skipped = Tally.Skipped + 1 },
         };
-        if (outcome is { Operation.Kind: OperationKind.Replace, TrashPath: not null, SourceRead: not { IsGenerated: true } })
+        var isKept = HasTrash ? outcome.TrashPath is not null
+            : outcome is { Kind: OutcomeKind.Done, HadContent: false, Operation.Baseline.IsDamaged: false };
+        if (isKept && outcome is { Operation.Kind: OperationKind.Replace, SourceRead: not { IsGenerated: true } })
             Replaced++;
         if (outcome is { Kind: OutcomeKind.Done, Operation: { Kind: OperationKind.Create, Baseline: not null } }) _missing++;
         if (outcome is { Operation.Kind: OperationKind.Replace, HadContent: true }) _recognized = Recognize(_recognized, outcome.Operation);

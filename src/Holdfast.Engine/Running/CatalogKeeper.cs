@@ -30,6 +30,7 @@ public sealed class CatalogKeeper(IStateDb state, TimeProvider time, string fold
     public async Task<IReadOnlyList<Finding>> ReadAsync(string job, string source, IStore store, CancellationToken cancellation)
     {
         ArgumentNullException.ThrowIfNull(store);
+        if (store.GetCapability<IRepository>() is { } repository) return await repository.ReadAsync(state, job, cancellation);
         if (FilesOf(store) is not { } files) return [];
         if (await state.Baselines.FindPairAsync(job, store.Facts.Uuid, cancellation) is { } known && await state.Catalogs.FindAsync(known, cancellation) is not null) return [];
         // The source may have got another name with the new state. Parts are found by both names.
@@ -90,6 +91,7 @@ public sealed class CatalogKeeper(IStateDb state, TimeProvider time, string fold
     public async Task<IReadOnlyList<Finding>> ReadAllAsync(IStore store, CancellationToken cancellation)
     {
         ArgumentNullException.ThrowIfNull(store);
+        if (store.GetCapability<IRepository>() is { } repository) return await repository.ReadAsync(state, null, cancellation);
         var findings = new List<Finding>();
         if (FilesOf(store) is not { } files) return findings;
         var catalogs = await CatalogsAsync(files, cancellation);
@@ -138,6 +140,7 @@ public sealed class CatalogKeeper(IStateDb state, TimeProvider time, string fold
     public async Task<bool> HasNewsAsync(IStore store, CancellationToken cancellation)
     {
         ArgumentNullException.ThrowIfNull(store);
+        if (store.GetCapability<IRepository>() is { } repository) return await repository.HasNewsAsync(state, cancellation);
         if (FilesOf(store) is not { } files) return false;
         foreach (var catalog in await CatalogsAsync(files, cancellation))
         {
@@ -205,6 +208,7 @@ public sealed class CatalogKeeper(IStateDb state, TimeProvider time, string fold
         ArgumentNullException.ThrowIfNull(pair);
         ArgumentNullException.ThrowIfNull(run);
         ArgumentNullException.ThrowIfNull(store);
+        if (store.GetCapability<IRepository>() is { } repository) await repository.WriteAsync(state, pair, run, cancellation);
         if (FilesOf(store) is not { } files || await state.Catalogs.FindAsync(pair, cancellation) is not { } known) return;
         if (await state.Catalogs.BeginAsync(pair, run, cancellation) is not { } draft) return;
         pair = await state.Baselines.OpenPairAsync(pair.Job, pair.DestinationUuid, cancellation);

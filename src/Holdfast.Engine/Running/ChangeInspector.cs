@@ -97,7 +97,7 @@ internal sealed class ChangeInspector(RunRequest request, Fidelity common, TimeP
         var row = change.Baseline!;
         var kind = row.Hash?.Kind ?? ContentHasher.KindFor(change.Source!);
         var (hash, read) = await ContentComparer.HashAsync(_source!, change.Source!, kind, request.Progress, cancellation);
-        var known = row.Hash ?? (await ContentComparer.HashAsync(request.Destination, change.Destination!, kind, request.Progress, cancellation)).Hash;
+        var known = row.Hash ?? await HashCopyAsync(change, kind, cancellation);
         bytes += change.Source!.Size;
         // The source says nothing about a copy that is known to be damaged.
         var verifiedAt = row.IsDamaged ? row.VerifiedAt : time.GetUtcNow().ToUnixTimeSeconds();

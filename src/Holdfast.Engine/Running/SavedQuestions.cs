@@ -16,7 +16,7 @@ internal sealed class SavedQuestions(IStateDb state, IStore store, SyncPair pair
     /// <returns>The run, with a note if the store did not take the record.</returns>
     public async Task<RunRecord> WriteAsync(RunRecord run, CancellationToken cancellation)
     {
-        if (Files is not { } files || await state.Catalogs.FindAsync(pair, cancellation) is not { } catalog)
+        if (await state.Catalogs.FindAsync(pair, cancellation) is not { } catalog)
             return run;
         // A complete run that asks nothing ends all questions before it.
         var endsEarlier = run is { WasFull: true, State: RunState.Succeeded or RunState.Partial };
@@ -30,7 +30,10 @@ internal sealed class SavedQuestions(IStateDb state, IStore store, SyncPair pair
         try
         {
             var name = catalog.Name + QuestionsRecord.Suffix;
-            await files.WriteSystemFileAsync(StoreWriter.Folder, name, QuestionsRecord.Write(asked), cancellation);
+            if (store.GetCapability<IRepository>() is { } repository)
+                await repository.WriteQuestionsAsync(state, pair, [.. asked], cancellation);
+            else if (Files is { } files)
+                await files.WriteSystemFileAsync(StoreWriter.Folder, name, QuestionsRecord.Write(asked), cancellation);
             return run;
         }
         catch (StoreException e) when (e.Fault != StoreFault.Unavailable)

@@ -33,6 +33,7 @@ internal sealed class SyncSteps(
             Recorded = log.Recorded,
             FrozenAt = request.FrozenAt,
             ListsOnlyProblems = request.IsReadOnly,
+            HasTrash = !request.Destination.Facts.IsRepository,
             Top = request.IsReadOnly
                 ? null
                 : TopRecorder.For(state.Baselines, pair, request.Source, request.Selection, request.Scope.IsAll),
@@ -43,6 +44,8 @@ internal sealed class SyncSteps(
     {
         if (await InheritedRules.CheckAsync(state, request, pair, cancellation) is { } reduced)
             request = request with { Noted = [.. request.Noted, reduced] };
+        if (pair is not null && request.Destination.GetCapability<IRepository>() is { } repository)
+            await TrustRowsAsync(repository, pair, cancellation);
         request = request with { Scope = request.Missed?.Widen(request.Scope) ?? request.Scope };
         var scope = await new LinkedNames(state, request).WidenAsync(pair, cancellation);
         if (request.Pairs)
@@ -214,6 +217,8 @@ internal sealed class SyncSteps(
             findings = await checkKept(pair, findings, cancellation);
             if (findings.Count(one => one.Code == Finding.Version) is > 0 and var files)
                 run = run.Incomplete($"damaged or missing versions of {HumanFormat.Of(files, "file")}");
+            else if (findings.Any(one => one.Code == Finding.Repository))
+                run = run.Incomplete("files of the repository are damaged or missing");
         }
         // A stored plan is applied without a new scan, so it resolves no earlier finding.
         await ReportAsync(plan is null ? Scope.Of([]) : request.Scope, findings, cancellation);
@@ -247,6 +252,18 @@ internal sealed class SyncSteps(
         pair is not null && request is { KeepsVersions: true, HasCatalog: true, IsReadOnly: false }
             ? await new SavedQuestions(state, request.Destination, pair).WriteAsync(run, cancellation)
             : run;
+
+    // No listing of a repository shows what it lacks. Rows that were lost or read from it take a full run.
+    private async Task TrustRowsAsync(IRepository repository, SyncPair own, CancellationToken cancellation)
+    {
+        if (request.PlanOnly || request.IsReadOnly)
+            return;
+        var lost = await repository.MarkLostAsync(state, own, _run, cancellation);
+        if (lost is not null)
+            request = request with { Noted = [.. request.Noted, lost] };
+        if (lost is not null || await state.Catalogs.FindAsync(own, cancellation) is { IsUnconfirmed: true })
+            (request, _run) = (request with { Scope = Scope.All }, _run with { WasFull = true });
+    }
 
     private async Task EndSnapshotAsync(
         RunRecord run,
@@ -344,7 +361,9 @@ internal sealed class SyncSteps(
         // A mirror gives way to others' files, and waits for a missing mount. A backup that does so has failed.
         var isBackup = request is { KeepsVersions: true, EmptiesSource: false };
         var unsaved = plan?.Findings.FirstOrDefault(one =>
-            isBackup ? one.IsUnsaved || one.Code == MissingMounts.Finding : one.IsUnsaved && one.Code != Finding.Conflict
+            isBackup
+                ? one.IsUnsaved || one.Code == MissingMounts.Finding
+                : one.IsUnsaved && one.Code != Finding.Conflict
         );
         return unsaved is null ? run : run.Incomplete($"{unsaved.Path}: {unsaved.Message}");
     }
@@ -386,7 +405,10 @@ internal sealed class SyncSteps(
             Destination = request.Destination,
             Acl = request.Acl,
             Verify = request.Verify,
-            Batch = request.Batch ?? TransferJob.DefaultBatch,
+            Batch =
+                request.Batch
+                ?? request.Destination.GetCapability<IStagingStore>()?.Batch?.Operations
+                ?? TransferJob.DefaultBatch,
             IsPinned = isPinned,
             IsReadOnly = request.IsReadOnly,
             HasOthers = request.Claim is not null,

@@ -68,7 +68,11 @@ internal sealed class VersionQuestion(IStateDb state, RunRequest request)
         using var digest = new PlanDigest();
         if (open is not null) digest.AddLine(Encoding.ASCII.GetBytes(open.PlanDigest!));
         await foreach (var outcome in state.Runs.OutcomesAsync(run, cancellation))
-            if (outcome is { Operation.Kind: OperationKind.Replace, TrashPath: not null } or { Operation.Kind: OperationKind.Vacate }) digest.Add(HeldPlan.LossOf(outcome.Operation));
+        {
+            var isKept = outcome.TrashPath is not null || request.Destination.Facts.IsRepository;
+            if (outcome.Operation.Kind == OperationKind.Vacate || (outcome.Operation.Kind == OperationKind.Replace && isKept))
+                digest.Add(HeldPlan.LossOf(outcome.Operation));
+        }
         return digest.Finish();
     }
 }

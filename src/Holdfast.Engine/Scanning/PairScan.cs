@@ -45,6 +45,9 @@ internal sealed class PairScan : IAsyncDisposable
     private readonly EntryStream<Entry> _source;
     private readonly EntryStream<Entry> _destination;
     private readonly ScanCounts _counts;
+    // Whether the destination has the copy of a record; null if it is listed.
+    private readonly Func<BaselineEntry, bool>? _isRecorded;
+    private (BaselineEntry? Row, Entry? Entry) _recorded;
     private Candidate? _candidate;
 
     /// <summary>Starts to read in the background. Entries are available after <see cref="BeginAsync"/>.</summary>
@@ -61,12 +64,19 @@ internal sealed class PairScan : IAsyncDisposable
     {
         _counts = counts;
         var (isSameSource, isSameDestination) = (pair?.SourceFileSystem == source?.Facts.FileSystemId, pair?.DestinationFileSystem == destination.Facts.FileSystemId);
+        if (source is not null && (destination.Facts.IsRepository || (trustsRecords && listing.Scope.IsAll && pair is { Entries: > 0 } && isSameDestination)))
+        {
+            var (common, filters) = (Fidelity.Common(source.Facts.Fidelity, destination.Facts.Fidelity), listing.Filters);
+            // An excluded file would otherwise seem to be deleted in the source.
+            _isRecorded = row => !row.Path.IsRoot && common.HasCopy(row.Kind) && filters.DecideFromRoot(row.Path, row.IsDirectory).Included;
+        }
         listing = listing with { MayPack = listing.MayPack && pair is { Entries: > 0 } && isSameSource && isSameDestination };
         var ofSource = source?.ListAsync(isSameSource ? Knowing(row => row.Source) : listing, cancellation) ?? AsyncEnumerable.Empty<Entry>();
-        var ofDestination = trustsRecords && listing.Scope.IsAll && pair is { Entries: > 0 } && isSameDestination
-            ? RecordedAsync(baselines, pair, source!, destination, listing.Filters, cancellation)
+        var ofDestination = _isRecorded is not null
+            ? RootAsync(destination, listing.Scope, cancellation)
             : destination.ListAsync(isSameDestination ? Knowing(row => row.Destination) : listing, cancellation);
-        var isPacked = ofSource is GroupedListing<Entry> { IsPacked: true } && ofDestination is GroupedListing<Entry> { IsPacked: true };
+        var isPacked = ofSource is GroupedListing<Entry> { IsPacked: true }
+            && (_isRecorded is not null || ofDestination is GroupedListing<Entry> { IsPacked: true });
         var recorded = pair is null ? AsyncEnumerable.Empty<BaselineEntry>() : isPacked ? baselines.ReadPackedAsync(pair, cancellation) : baselines.ReadAsync(pair, listing.Scope, cancellation);
         _baseline = new EntryStream<BaselineEntry>(recorded, Compare, "baseline", cancellation);
         _source = new EntryStream<Entry>(ofSource, CanonicalOrder.Compare, source?.Facts.Name ?? "", cancellation);
@@ -84,7 +94,7 @@ internal sealed class PairScan : IAsyncDisposable
     public Entry? Source => _source.Head;
 
     /// <summary>The next entry of the destination; null at the end.</summary>
-    public Entry? Destination => _destination.Head;
+    public Entry? Destination => _destination.Head ?? (_isRecorded is null ? null : AsRecorded());
 
     /// <summary>Called for files of the destination that are skipped because they are still settled.</summary>
     public Action<PackedFiles>? Skipped { get; init; }
@@ -128,7 +138,7 @@ internal sealed class PairScan : IAsyncDisposable
         // Nearly always the next ones have been read.
         baseline = baseline && !_baseline.TryAdvance();
         source = source && !_source.TryAdvance();
-        destination = destination && !_destination.TryAdvance();
+        destination = destination && _destination.Head is not null && !_destination.TryAdvance();
         return baseline || source || destination || IsAtPacked ? WaitAsync() : ValueTask.CompletedTask;
 
         async ValueTask WaitAsync()
@@ -149,19 +159,18 @@ internal sealed class PairScan : IAsyncDisposable
         await using var third = _destination;
     }
 
-    // What a listing of the destination returns if nobody else has changed it.
-    private static async IAsyncEnumerable<Entry> RecordedAsync(
-        IBaselines baselines, SyncPair pair, IStore source, IStore destination, FilterSet filters,
-        [EnumeratorCancellation] CancellationToken cancellation)
+    private static async IAsyncEnumerable<Entry> RootAsync(IStore store, Scope scope, [EnumeratorCancellation] CancellationToken cancellation)
     {
-        var common = Fidelity.Common(source.Facts.Fidelity, destination.Facts.Fidelity);
-        if (await destination.StatAsync(TreePath.Root, cancellation) is { } root) yield return root;
-        await foreach (var row in baselines.ReadAsync(pair, Scope.All, cancellation))
-        {
-            // An excluded file would otherwise seem to be deleted in the source.
-            var isIncluded = !row.Path.IsRoot && filters.DecideFromRoot(row.Path, row.IsDirectory).Included;
-            if (isIncluded && common.HasCopy(row.Kind)) yield return row.AsSeen(row.Destination);
-        }
+        var isWanted = scope.Items?.Any(item => item.Path.IsRoot) != false;
+        if (isWanted && await store.StatAsync(TreePath.Root, cancellation) is { } root) yield return root;
+    }
+
+    // What a listing of the destination has of the next record if nobody else has changed it.
+    private Entry? AsRecorded()
+    {
+        if (!ReferenceEquals(Baseline, _recorded.Row))
+            _recorded = (Baseline, Baseline is { } row && _isRecorded!(row) ? row.AsSeen(row.Destination) : null);
+        return _recorded.Entry;
     }
 
     private bool IsAtPacked => _baseline.Packed is not null || _source.Packed is not null || _destination.Packed is not null;
@@ -171,7 +180,8 @@ internal sealed class PairScan : IAsyncDisposable
     {
         while (IsAtPacked)
         {
-            if (_source.Packed is PackedFiles source && _destination.Packed is PackedFiles destination)
+            // Copies that are as recorded are settled when their originals are.
+            if (_source.Packed is PackedFiles source && (_isRecorded is null ? _destination.Packed : source) is PackedFiles destination)
             {
                 if (_baseline.Packed is SettledEntries recorded && recorded.AreStillSettled(source, destination))
                 {

@@ -6,10 +6,10 @@ namespace Holdfast.Engine.Transferring;
 /// <param name="number">The number of the batch in its run, from 0.</param>
 /// <param name="begun">When it was started, as a timestamp of the clock.</param>
 /// <param name="most">The maximum number of operations.</param>
-internal sealed class Batch(long number, long begun, int most) : IAsyncDisposable
+/// <param name="longest">How long it stays open at most.</param>
+internal sealed class Batch(long number, long begun, int most, TimeSpan longest) : IAsyncDisposable
 {
     private const long MaxBytes = 1L << 30;
-    private static readonly TimeSpan MaxAge = TimeSpan.FromSeconds(5);
     private readonly TaskCompletionSource _complete = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private long _bytes;
     private int _writers;
@@ -83,7 +83,7 @@ internal sealed class Batch(long number, long begun, int most) : IAsyncDisposabl
     }
 
     /// <summary>Whether it should be flushed now, to limit what a crash can undo and how much memory is used.</summary>
-    public bool IsFull(TimeProvider time) => Directories.Count + Staged.Count + Done.Count >= most || _bytes >= MaxBytes || time.GetElapsedTime(begun) >= MaxAge;
+    public bool IsFull(TimeProvider time) => Directories.Count + Staged.Count + Done.Count >= most || _bytes >= MaxBytes || time.GetElapsedTime(begun) >= longest;
 
     /// <summary>The outcomes of its directories and writes if they get their final names.</summary>
     public IEnumerable<Outcome> Announced() => Directories.Select(one => one.Outcome(one.Staged.Made))

@@ -40,7 +40,7 @@ internal sealed class BatchCommitter : IAsyncDisposable
         (_job, _closed) = (job, closed);
         _staging = job.Destination.GetCapability<IStagingStore>();
         _readback = job.Verify == VerifyRule.Readback ? new Readback(job.Destination) : null;
-        _open = new Batch(0, job.Time.GetTimestamp(), job.Batch);
+        _open = NewBatch(0);
         _stages = RunAsync();
     }
 
@@ -147,6 +147,9 @@ internal sealed class BatchCommitter : IAsyncDisposable
         await Seal().DisposeAsync();
     }
 
+    private Batch NewBatch(long number) =>
+        new(number, _job.Time.GetTimestamp(), _job.Batch, _staging?.Batch?.Age ?? TimeSpan.FromSeconds(5));
+
     // Directories are made a little ahead of their files.
     private Batch? SealIfFull()
     {
@@ -169,7 +172,7 @@ internal sealed class BatchCommitter : IAsyncDisposable
     private Batch SealLocked()
     {
         var batch = _open;
-        _open = new Batch(++_batches, _job.Time.GetTimestamp(), _job.Batch);
+        _open = NewBatch(++_batches);
         _new.Clear();
         batch.Seal();
         return batch;

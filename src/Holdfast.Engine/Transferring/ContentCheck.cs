@@ -22,7 +22,9 @@ internal static class ContentCheck
         source ??= recorded;
         var parts = recorded is not null && job.PartsOf is { } partsOf ? await partsOf(recorded, cancellation) : null;
         ContentHash? destination;
-        try { destination = await ReadAsync(job, operation.Destination, kind, parts?.Size ?? 0, cancellation); }
+        // A repository is read pack by pack afterwards.
+        var known = job.Destination.Facts.IsRepository ? recorded : null;
+        try { destination = known ?? await ReadAsync(job, operation.Destination, kind, parts?.Size ?? 0, cancellation); }
         // Damage to a compressed or encrypted copy, or to one that is stored as changes, is an error when it is read.
         catch (StoreException e) when (e.Fault == StoreFault.Other && source is not null && source.Equals(recorded))
         {

@@ -191,6 +191,7 @@ internal static class DirectOperations
     {
         // Creating files in a directory changed it during this run, so its entry is read again; a file must be as planned.
         var expected = operation.Kind == OperationKind.SetMetadata ? AsPlanned(job, operation.Destination!)
+            : job.Destination.Facts.IsRepository ? operation.Destination ?? operation.Source!
             : await job.Destination.StatAsync(operation.Path, cancellation)
             ?? throw new PreconditionFailedException(job.Destination.Facts.Name, operation.Path, "the directory no longer exists");
         if (operation.Kind == OperationKind.FinishDirectory && !expected.IsDirectory)

@@ -19,6 +19,7 @@ public sealed class GuideTests(ITestOutputHelper output)
         { "docs/guides/snapshots.md", 15 },
         { "docs/guides/backup.md", 15 },
         { "docs/stores/encryption.md", 15 },
+        { "docs/stores/restic.md", 10 },
         { "docs/operate/recover.md", 20 },
         { "docs/reference/api.md", 40 },
         { "docs/migrate/lab.md", 20 },

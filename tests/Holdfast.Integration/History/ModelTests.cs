@@ -19,6 +19,10 @@ public sealed class ModelTests(NewCeph bucket) : IClassFixture<NewCeph>, IDispos
 {
     private readonly TempDirectory _directory = new();
 
+    private string Bucket =>
+        $"kind: s3, endpoint: \"{bucket.Endpoint}\", bucket: {S3Place.Bucket}, prefix: NAME, path-style: true, "
+        + $"access-key: {S3Place.AccessKey}, secret-key: {S3Place.SecretKey}";
+
     public void Dispose() => _directory.Dispose();
 
     [Theory]
@@ -60,12 +64,42 @@ public sealed class ModelTests(NewCeph bucket) : IClassFixture<NewCeph>, IDispos
     public async Task Snapshots_in_a_bucket_are_restored_as_they_were()
     {
         await using var empty = await new S3Place(bucket).OpenAsync();
-        Check(
-            $"kind: s3, endpoint: \"{bucket.Endpoint}\", bucket: {S3Place.Bucket}, prefix: NAME, path-style: true, "
-                + $"access-key: {S3Place.AccessKey}, secret-key: {S3Place.SecretKey}",
-            null,
-            "--untrusted"
+        Check(Bucket, null, "--untrusted");
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Snapshots_in_a_repository_are_restored_as_they_were_by_restic_too(bool isCurrent)
+    {
+        var (restic, place) = (
+            isCurrent ? await Programs.CurrentAsync("restic") : Programs.Debian("restic"),
+            $"{_directory.Path}/NAME"
         );
+        Check($"kind: local, path: {place}", _directory.Path, "--restic", restic, place);
+    }
+
+    [Fact]
+    public async Task Snapshots_in_a_repository_on_an_SSH_server_are_restored_as_they_were()
+    {
+        await using var server = new SshServer();
+        await server.StartAsync();
+        var place = $"{server.Root}/NAME";
+        Check(
+            $"kind: sftp, host: direct, path: {place}, ssh-config: {server.ConfigFile}",
+            server.Root,
+            "--restic",
+            Programs.Debian("restic"),
+            place
+        );
+    }
+
+    [Fact]
+    public async Task Snapshots_in_a_repository_in_a_bucket_are_restored_as_they_were()
+    {
+        await using var empty = await new S3Place(bucket).OpenAsync();
+        var place = $"s3:{bucket.Endpoint.ToString().TrimEnd('/')}/{S3Place.Bucket}/NAME";
+        Check(Bucket, null, "--restic", Programs.Debian("restic"), place);
     }
 
     private static void Check(string store, string? files, params string[] options)
@@ -77,7 +111,7 @@ public sealed class ModelTests(NewCeph bucket) : IClassFixture<NewCeph>, IDispos
         var script = Path.Combine(AppContext.BaseDirectory, "model", "history.py");
 
         var (code, output) = Shell.Try(
-            "python3 -B \"$@\"",
+            $"AWS_ACCESS_KEY_ID={S3Place.AccessKey} AWS_SECRET_ACCESS_KEY={S3Place.SecretKey} python3 -B \"$@\"",
             [script, CliFixture.Executable, store, "--seed", seed, "--seconds", seconds, .. damaged, .. options]
         );
 

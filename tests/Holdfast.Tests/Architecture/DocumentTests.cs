@@ -8,7 +8,7 @@ public sealed partial class DocumentTests
     /// <summary>Where absolute paths in documents begin: places every Linux has, and the examples' own.</summary>
     private static readonly string[] Places =
     [
-        "/etc/holdfast", "/usr/sbin", "/usr/bin", "/usr/lib", "/usr/share", "/etc/systemd", "/var/lib/holdfast", "/var/log", "/run/holdfast", "/proc", "/dev/null", "/usr/local/bin", "/bin/sh",
+        "/etc/holdfast", "/usr/sbin", "/usr/bin", "/usr/lib", "/usr/share", "/etc/systemd", "/var/lib/holdfast", "/var/log", "/run/holdfast", "/proc", "/dev/null", "/dev/urandom", "/usr/local/bin", "/bin/sh",
         "/srv", "/mnt", "/opt/lab", "/opt/ai-lab-data", "/workspace", "/app/ai-lab-data", "/run/docker.sock", "/run/leaving", "/run/podman/podman.sock", "/tmp/h.log",
         "/etc/passwd", "/var/lib/docker", "/run/postgresql", "/dev/vg",
     ];
@@ -16,7 +16,7 @@ public sealed partial class DocumentTests
     /// <summary>What else begins with a slash: patterns of filters, paths of the API, and keys of objects.</summary>
     private static readonly string[] Patterns = ["/keep/", "/datasets/", "/scratch/", "/Private/", "/Business/", "/api/", "/metrics", "/healthz", "/readyz", "/leading"];
 
-    private static readonly string[] Hosts = ["dotnet.microsoft.com", "semver.org", "www.w3.org", "example.org", "hooks.example.org", "lab.example.org", "localhost", "ntfy.example.org", "127.0.0.1", "nas.example.org", "login.microsoftonline.com", "oauth2.googleapis.com"];
+    private static readonly string[] Hosts = ["dotnet.microsoft.com", "semver.org", "restic.net", "restic.readthedocs.io", "www.w3.org", "example.org", "hooks.example.org", "lab.example.org", "localhost", "ntfy.example.org", "127.0.0.1", "nas.example.org", "login.microsoftonline.com", "oauth2.googleapis.com"];
 
     public static TheoryData<string> Documents => [.. Files()];
 

@@ -10,6 +10,8 @@ public sealed partial class KernelTests
     /// <summary>Types outside Adapters/Files that may call the system, each with the reason.</summary>
     private static readonly Dictionary<string, string> MayCallTheSystem = new(StringComparer.Ordinal)
     {
+        ["Holdfast.Adapters.Restic.Format.LibCrypto"] = "the ciphers of restic's format, which .NET lacks",
+        ["Holdfast.Adapters.Restic.Format.Zstd"] = "the system's Zstandard",
         ["Holdfast.State.Posix"] = "the lock on the state, which other processes must see",
         ["Holdfast.State.Sqlite.Library"] = "the system's SQLite",
         ["Holdfast.State.Sqlite.Native"] = "the calls of SQLite that are made for every column of every row",

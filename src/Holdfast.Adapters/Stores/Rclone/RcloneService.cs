@@ -102,11 +102,11 @@ internal sealed class RcloneService(string store, string remote, IRcloneLine lin
     }, cancellation);
 
     /// <summary>Opens a file at an offset.</summary>
-    public Task<HttpResponseMessage> OpenAsync(string name, long offset, TreePath path, CancellationToken cancellation) => CallAsync("read", path, 0, async (_, token) =>
+    public Task<HttpResponseMessage> OpenAsync(string name, long offset, TreePath path, CancellationToken cancellation, long? end = null) => CallAsync("read", path, 0, async (_, token) =>
     {
         var client = await line.EnterAsync(token);
         using var request = new HttpRequestMessage(HttpMethod.Get, Uri.EscapeDataString($"[{remote}]") + "/" + string.Join('/', name.Split('/').Select(Uri.EscapeDataString)));
-        if (offset > 0) request.Headers.Range = new(offset, null);
+        if (offset > 0 || end is not null) request.Headers.Range = new(offset, end - 1);
         var response = await SendAsync(client, request, token);
         if (response.IsSuccessStatusCode) return response;
         using (response)

@@ -25,6 +25,9 @@ internal static class ObjectMetadata
     /// <summary>In the trash: the version of the original object that the bucket keeps, whose key is the content.</summary>
     public const string Version = "holdfast-version";
 
+    /// <summary>Marks a file of a repository that is read without its data, and so gets no storage class.</summary>
+    public const string Structure = "holdfast-structure";
+
     /// <summary>Whether Holdfast sets this user metadata, and not the owner of the object.</summary>
     public static bool IsOwn(string word) => word is "mtime" or "mode" or "uid" or "gid" or Sha256 || word.StartsWith("holdfast-", StringComparison.Ordinal);
 

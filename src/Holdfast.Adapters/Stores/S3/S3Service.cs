@@ -121,10 +121,12 @@ internal sealed class S3Service : IDisposable
     /// <param name="etag">The expected ETag; null for any.</param>
     /// <param name="cancellation">Cancels the request.</param>
     /// <param name="version">A version of it; null for the latest.</param>
-    public async Task<(ObjectHead Head, Stream Content)?> OpenAsync(string key, TreePath path, long offset, string? etag, CancellationToken cancellation, string? version = null)
+    /// <param name="end">Where to end; null at the end of the object.</param>
+    public async Task<(ObjectHead Head, Stream Content)?> OpenAsync(string key, TreePath path, long offset, string? etag, CancellationToken cancellation, string? version = null,
+        long? end = null)
     {
         if (_past is not null && version is null && (version = await _past.FindAsync(key, cancellation)) is null) return null;
-        return await OpenVersionAsync(key, path, offset, etag, version, cancellation);
+        return await OpenVersionAsync(key, path, offset, etag, version, cancellation, end);
     }
 
     /// <summary>Fetches ranges of a large object for its reader; null where one connection is enough.</summary>
@@ -161,7 +163,7 @@ internal sealed class S3Service : IDisposable
     {
         var request = new S3Request(HttpMethod.Get, key).WithHeader("if-match", etag is null ? null : Quoted(etag));
         if (version is not null) request.WithQuery("versionId", version);
-        if (offset > 0) request.WithHeader("range", FormattableString.Invariant($"bytes={offset}-{end - 1}"));
+        if (offset > 0 || end is not null) request.WithHeader("range", FormattableString.Invariant($"bytes={offset}-{end - 1}"));
         try
         {
             var response = await _wire.SendAsync(request, token);
@@ -372,6 +374,7 @@ internal sealed class S3Service : IDisposable
     // Our own objects are always readable. So are directories and links, which have next to no content that an archive could store for less.
     private bool IsReadAtOnce(string key, IReadOnlyDictionary<string, string> words, long size) =>
         key.StartsWith(_keys.OwnPrefix, StringComparison.Ordinal) && (!key.StartsWith(_keys.InOwn(S3Trash.Folder), StringComparison.Ordinal) || words.ContainsKey(ObjectMetadata.Version))
+        || words.ContainsKey(ObjectMetadata.Structure)
         || S3Responses.IsArchive(_options.StorageClass) && (size == 0 || ObjectMetadata.IsLink(words));
 
     /// <summary>Sends a conditional request, and again with the other form of the ETag when it is refused. Neither form matches an object that changed.</summary>

@@ -4,6 +4,7 @@ using Holdfast.Daemon.Configuration;
 using Holdfast.Daemon.Jobs.StoreAccess;
 using Holdfast.Daemon.Restoring;
 using Holdfast.Engine.Abstractions;
+using Holdfast.Engine.Model;
 
 namespace Holdfast.Daemon.Api.Commands;
 
@@ -63,10 +64,21 @@ internal static class BackupCall
         }
     }
 
+    // One that was opened without its password shows its own files.
+    private static async Task<bool> IsRepositoryAsync(IStore store, CancellationToken cancellation) =>
+        !StoreFacts.IsMarker(store.Facts.Uuid)
+        && await store.StatAsync(TreePath.From("config"), cancellation) is { IsFile: true }
+        && await store.StatAsync(TreePath.From("keys"), cancellation) is { IsDirectory: true }
+        && await store.StatAsync(TreePath.From("snapshots"), cancellation) is { IsDirectory: true };
+
     private static async Task<bool> ReadAsync(CommandCall call, CancellationToken cancellation)
     {
         var services = call.Services;
         await using var store = await services.Restorer.OpenAsync(StoreLocation.Backup, writable: false, cancellation);
+        if (await IsRepositoryAsync(store, cancellation))
+            throw new UsageException(
+                $"{store.Facts.Location} is a repository in restic's format; add: --password-file FILE"
+            );
         await services.State.Stores.SaveAsync(KnownStore.Of(store.Facts, services.Time.GetUtcNow()), cancellation);
         var problems = await StoreRecords.ReadSteadyAsync(services.State, services.Time, store, cancellation);
         foreach (var problem in problems)

@@ -182,7 +182,11 @@ internal sealed record Services
             : null;
 
     private async Task<HashSet<string>> WrittenByOthersAsync(CancellationToken cancellation) =>
-        [.. Divided, .. await State.Catalogs.ListUnconfirmedAsync(cancellation)];
+        [
+            .. Divided,
+            .. Config.Stores.Where(store => store.Repository is not null).Select(store => store.Name),
+            .. await State.Catalogs.ListUnconfirmedAsync(cancellation),
+        ];
 
     /// <summary>The disks of a store and of its copies in whose place another one is connected.</summary>
     internal async Task<IReadOnlyList<KnownDisk>> AbsentDisksAsync(string store, CancellationToken cancellation)

@@ -25,6 +25,13 @@ internal static class VerifyBackupHandler
             return ExitCode.Failed;
         }
         var check = new BackupCheck(state, store, call.Has("read"));
+        var damaged = await check.CheckRepositoryAsync(_ => call.Has("read"), new RunProgress(), cancellation);
+        foreach (var finding in damaged)
+            await call.RowAsync(
+                FindingRows.Of(StoreLocation.Backup, finding),
+                RowJson.Default.FindingRow,
+                cancellation
+            );
         foreach (var copy in copies)
         {
             foreach (var finding in await check.RunAsync(copy, Scope.All, cancellation))
@@ -33,10 +40,11 @@ internal static class VerifyBackupHandler
         var versions = HumanFormat.Of(check.Checked, "file version");
         await call.Sink.OutputAsync(
             check.Damaged > 0 ? $"{HumanFormat.Count(check.Damaged)} of {versions} cannot be restored"
+                : damaged.Count > 0 ? $"{HumanFormat.Of(damaged.Count, "file")} of the repository damaged or missing"
                 : call.Has("read") ? $"Read {versions} of all kept snapshots: each has its recorded hash"
                 : $"Found {versions} of all kept snapshots; --read also compares their contents",
             cancellation
         );
-        return check.Damaged > 0 ? ExitCode.Failed : ExitCode.Done;
+        return check.Damaged + damaged.Count > 0 ? ExitCode.Failed : ExitCode.Done;
     }
 }

@@ -31,6 +31,8 @@ internal static class VersionsHandler
         var rows = copies.Rows.Where(row => row.State != "absent").ToList();
         rows.AddRange(await CopyTable.KeptAsync(
             kept, store => read.Contains(store) ? catalogs!.State : services.State, isLost ? where.Store : null, cancellation));
+        await foreach (var row in copies.SavedAsync(catalogs?.State ?? services.State, where, isLost ? where.Store : null, cancellation))
+            rows.Add(row);
         var absent = await services.AbsentDisksAsync(where.Store, cancellation);
         rows.AddRange((await StoreDisks.WithPathAsync(services.State, absent, where.Path, cancellation)).Select(disk =>
             copies.Unknown(disk.Store.Name, $"copies are on {AbsentSnapshots.Describe(disk)}")));

@@ -18,6 +18,7 @@ internal sealed class ReferenceValidator(SettingsMap settings, HoldfastConfig co
             if (store.S3 is null) Uncounted(store, $"stores.{store.Name}.prices.");
             if (store.Encrypt is null) Unencrypted($"stores.{store.Name}.encrypt.");
             Share(store, $"stores.{store.Name}.");
+            Repository(store, $"stores.{store.Name}.");
             if (store.Dumps is not null) Dumped(store, $"stores.{store.Name}.");
         }
         foreach (var job in config.Jobs)
@@ -40,6 +41,7 @@ internal sealed class ReferenceValidator(SettingsMap settings, HoldfastConfig co
             if (job.MinAge > job.MaxAge) check.Contradiction("min-age", "max-age");
             Whole(job, at);
             Dumps(job, check);
+            Repositories(job, check);
             Snapshots(job, check);
             if (job.Parts > 1) Divided(job, at);
             job.KindInfo.Validate?.Invoke(job, check);
@@ -80,6 +82,39 @@ internal sealed class ReferenceValidator(SettingsMap settings, HoldfastConfig co
                 check.Error(field, $"'{name}', a store of kind {store.Kind}", "a store of files", Advice, store.Place, place);
             }
         }
+    }
+
+    private void Repository(StoreConfig store, string at)
+    {
+        var check = new SectionCheck(at, store.Place, settings, config, errors, warnings);
+        if (settings.IsBroken(at + "format") || store.Dumps is not null) return;
+        if (store.Repository is null)
+        {
+            foreach (var word in new[] { "password", "snapshot-host" }.Where(word => settings.Find(at + word) is not null))
+                check.Error(word, $"'{word}' in a store of plain files", "'format: restic' beside it", "add that, or remove it");
+            return;
+        }
+        if (store.Repository.Password is null && !settings.IsBroken(at + "password"))
+            check.Error("password", "nothing", "the location of the password, such as file:/etc/holdfast/backup.password");
+        foreach (var word in new[] { "encrypt.key", "share", "receive" }.Where(word => settings.Find(at + word) is not null))
+            check.Error(word, $"'{word}' with 'format: restic'", "one of the two", "a repository is always encrypted, and only holds backups");
+    }
+
+    private void Repositories(JobConfig job, SectionCheck check)
+    {
+        string[] fields = job.Kind is JobKind.Verify or JobKind.RestoreDrill ? ["from"]
+            : job.Kind == JobKind.Backup || job.KindInfo.RemovesSource ? ["from", "store"] : ["from", "to", "store"];
+        foreach (var field in fields)
+        {
+            foreach (var (name, place) in check.NamesOf(field))
+            {
+                if (config.FindStore(name) is not { Repository: not null } store) continue;
+                const string Advice = "a repository can only be the destination of backup and archive jobs";
+                check.Error(field, $"'{name}', which has 'format: restic'", "a store of plain files", Advice, store.Place, place);
+            }
+        }
+        if (job.Parts > 1 && job.To.FirstOrDefault(name => config.FindStore(name)?.Repository is not null) is { } whole)
+            check.Error("parts", $"parts for '{whole}', which has 'format: restic'", "a store of plain files", "remove 'parts'");
     }
 
     private void Bucket(S3StoreOptions s3, string at, Origin place)

@@ -37,6 +37,8 @@ internal sealed class ArchiveReadback(IStateDb state, IStore store, SyncPair pai
     /// <returns>What is wrong with it; null if it has the content.</returns>
     public async ValueTask<string?> CheckAsync(RunRecord run, TreePath path, ContentHash hash, CancellationToken cancellation)
     {
+        if (store.GetCapability<IRepository>() is { } repository && !await repository.IsWrittenAsync(state, pair, cancellation))
+            return "is in no snapshot yet";
         var there = await store.StatAsync(path, cancellation);
         if (there is { IsFile: true } && hash.Equals(await HashAsync(store, there, hash.Kind))) return null;
         if (await FindRowAsync(path, cancellation) is { } row)

@@ -50,6 +50,7 @@ internal static class JobSchedule
         Rescan = job.Rescan,
         Settle = job.Settle,
         LongestWait = job.WritesDestinations ? job.Every ?? DefaultWait : null,
+        Repositories = [.. job.To.Where(store => config.FindStore(store)?.Repository is not null)],
         RemoteStores = [.. job.To.Where(store => config.FindStore(store) is { IsRemote: true })],
         // With cron and without watching, the fixed times are the only ones.
         AtStart = !job.IsReadOnly && (job.Cron is null || config.Watches(job)),

@@ -83,7 +83,11 @@ internal sealed class SyncJob(Func<RunRequest, RunRequest>? adjust = null) : IJo
             MountsAreGone = order.MountsAreGone,
             MayEmptyRecent = order.MakesRoom,
             IsAssumedFull = order.FullStores.Contains(order.Destination),
-            FindChanges = order.FindChanges is null || job.KindInfo.RemovesSource ? null : FindChangesAsync,
+            // A repository shows nothing of a run before its end.
+            FindChanges =
+                order.FindChanges is null || job.KindInfo.RemovesSource || stores.Destination.Facts.IsRepository
+                    ? null
+                    : FindChangesAsync,
             IsBehind = order.IsBehind,
             Missed = order.Missed,
             MayBeEmpty = await MayBeEmptyAsync(run, cancellation),
@@ -129,6 +133,7 @@ internal sealed class SyncJob(Func<RunRequest, RunRequest>? adjust = null) : IJo
         request = Freeze(job, request, time);
 
         var retention = new Retention(config, state, services.Ids.Next, time);
+        var snapshots = new SnapshotRetention(config, state, time);
         RunRecord ended;
         try
         {
@@ -140,6 +145,7 @@ internal sealed class SyncJob(Func<RunRequest, RunRequest>? adjust = null) : IJo
         {
             await services.Trash.AfterAsync(job, request.Run, store, cancellation);
             await retention.AfterAsync(job, store, 0, cancellation);
+            await snapshots.AfterAsync(job, store, isFull: true, cancellation);
             throw;
         }
         // A failed run did not pass the checks of its stores: their trash is left alone.
@@ -151,6 +157,7 @@ internal sealed class SyncJob(Func<RunRequest, RunRequest>? adjust = null) : IJo
         freed += await new VersionReduction(state, time).AfterAsync(job, ended, store, cancellation);
         await services.Trash.AfterAsync(job, ended with { Trashed = ended.Trashed - freed }, store, cancellation);
         await retention.AfterAsync(job, store, (ended.Trashed ?? 0) - freed, cancellation);
+        await snapshots.AfterAsync(job, store, ended.Reasons.HasFlag(RunReasons.FreeSpace), cancellation);
         await new WholeFileRenewal(config, state, time).AfterAsync(job, request.Source, store, cancellation);
         return ended;
     }

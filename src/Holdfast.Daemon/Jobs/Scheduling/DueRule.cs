@@ -61,6 +61,9 @@ internal readonly record struct JobSituation
     /// <summary>When the last of the jobs it runs after succeeded; null while one of them has not.</summary>
     public DateTimeOffset? AfterReady { get; init; }
 
+    /// <summary>The earliest time of the next run for changes; null when they do not wait.</summary>
+    public DateTimeOffset? ChangesFrom { get; init; }
+
     /// <summary>The earliest time of the next attempt after a failure; null when the last run did not fail.</summary>
     public DateTimeOffset? NotBefore { get; init; }
 }
@@ -87,6 +90,8 @@ internal static class DueRule
         // The run after another job includes the changes.
         else if (now.Changes is { } changes) reasons.Add(new Due(Settled(job, changes), RunTrigger.Watch, changes.Scope.IsAll));
         if (now.Waiting is { } waiting) reasons.Add(new Due(waiting, RunTrigger.Watch, false));
+        if (now.ChangesFrom is { } from)
+            reasons = reasons.ConvertAll(due => due.Trigger == RunTrigger.Watch && due.At < from ? due with { At = from } : due);
         if (now.Retry is { } retry) reasons.Add(new Due(retry.At, RunTrigger.Schedule, retry.IsFull));
         if (reasons.Count == 0) return null;
         // A full run includes the changes, so it takes precedence when both are due.

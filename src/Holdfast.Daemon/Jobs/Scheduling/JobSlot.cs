@@ -320,6 +320,7 @@ internal sealed class JobSlot(ScheduledJob job, DateTimeOffset since, JobHold ho
         Waiting = isHeld || _awaits is not null ? null : _changing?.NextDue,
         Retry = isHeld || _awaits is not null || _retry is not { } retry ? null : (retry.At, retry.Scope.IsAll),
         AfterReady = _afterReady,
+        ChangesFrom = job.Repositories.Contains(destination, StringComparer.Ordinal) ? LastStart + job.LongestWait : null,
         NotBefore = NotBefore,
     };
 

@@ -35,6 +35,9 @@ internal sealed record ScheduledJob
     /// <summary>Destinations on servers. They get a file that keeps changing once per <see cref="LongestWait"/>.</summary>
     public IReadOnlyList<string> RemoteStores { get; init; } = [];
 
+    /// <summary>Destinations in which each run makes files. Changes start one there once per <see cref="LongestWait"/>.</summary>
+    public IReadOnlyList<string> Repositories { get; init; } = [];
+
     /// <summary>When it may start by itself.</summary>
     public TimeWindows Windows { get; init; } = new([], TimeZoneInfo.Utc);
 

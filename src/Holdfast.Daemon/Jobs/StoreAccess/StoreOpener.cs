@@ -10,6 +10,7 @@ using Holdfast.Daemon.Configuration;
 using Holdfast.Daemon.Configuration.Loading;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
+using Holdfast.State.Repositories;
 
 namespace Holdfast.Daemon.Jobs.StoreAccess;
 
@@ -50,6 +51,9 @@ public sealed class StoreOpener(HoldfastConfig config, TimeProvider time, string
     /// <summary>A directory of ours for the block lists of large files; null to send changed files as a whole.</summary>
     public string? BlockLists { get; init; }
 
+    /// <summary>The state, by which repositories show what they have; null for none.</summary>
+    public IStateDb? State { get; init; }
+
     /// <summary>Keeps connections to SSH servers for their next use; null to close them with their store.</summary>
     public SshConnections? SshConnections { get; init; }
 
@@ -73,7 +77,7 @@ public sealed class StoreOpener(HoldfastConfig config, TimeProvider time, string
     internal StoreOpener For(HoldfastConfig other, IReadOnlyDictionary<string, Func<CancellationToken, ValueTask<IStore>>>? others = null) => For(other, others ?? Others, SshConnections);
 
     private StoreOpener For(HoldfastConfig other, IReadOnlyDictionary<string, Func<CancellationToken, ValueTask<IStore>>> others, SshConnections? connections) =>
-        new(other, time, holder, note, databases) { Releases = Releases, Meter = Meter, Temporary = Temporary, Lists = Lists, BlockLists = BlockLists, SshConnections = connections, ExpectsMounts = ExpectsMounts, Adjust = Adjust, Others = others };
+        new(other, time, holder, note, databases) { Releases = Releases, Meter = Meter, State = State, Temporary = Temporary, Lists = Lists, BlockLists = BlockLists, SshConnections = connections, ExpectsMounts = ExpectsMounts, Adjust = Adjust, Others = others };
 
     /// <summary>Opens the stores in the same way, but one of them to change only a part of it.</summary>
     /// <param name="part">Name of the part.</param>
@@ -174,6 +178,7 @@ public sealed class StoreOpener(HoldfastConfig config, TimeProvider time, string
             var network => network,
         },
         Encrypt = store.Encrypt,
+        Repository = store.Repository is { } repository ? OnThisMachine(store.Name, repository, job) : null,
         Secrets = _secrets,
         Holder = holder,
         Meter = Meter,
@@ -201,6 +206,19 @@ public sealed class StoreOpener(HoldfastConfig config, TimeProvider time, string
     // A job that wants a full scan at shorter intervals wants one after a restart as well.
     private DriveStoreOptions OnThisMachine(string name, DriveStoreOptions drive, JobConfig? job) =>
         drive with { Grant = cancellation => _grants.ReadAsync(name, cancellation), KeepIn = Lists, KeptLasts = job?.Rescan ?? drive.KeptLasts };
+
+    private RepositoryOptions OnThisMachine(string name, RepositoryOptions repository, JobConfig? opener) => repository with
+    {
+        Jobs =
+        [
+            .. config.Jobs.Where(job => job.WritesDestinations && job.To.Contains(name))
+                .OrderBy(job => (job.Name != opener?.Name, job.From != opener?.From))
+                .Select(job => new RepositoryJob(job.Name, job.From!, config.FindStore(job.From!)?.Path)),
+        ],
+        State = State,
+        // Only the process that owns the state adds to its directory.
+        OpenIndex = id => RepositoryIndex.Open(config.StateDirectory, id, mayCreate: holder.Length > 0),
+    };
 
     private CommandStoreOptions Trusted(string name, CommandStoreOptions command)
     {

@@ -61,7 +61,9 @@ internal sealed class RestoreDrillJob(IStateDb state, CopyChecks copies, TimePro
         progress.Phase = "transfer";
         progress.TotalOperations = sample.Count + versions.Count;
         using var place = ScratchDirectory.Make(TemporaryDirectory.Of(config), $"drill-{job.Name}");
-        var outcomes = await RestoreAsync(records, stores, run, store, sample, place, progress, cancellation);
+        var whole = new RestoreRequest { Snapshot = new SnapshotId(writer.Name, store.Facts.Uuid, 0) };
+        var past = new RestoredView(await SnapshotStore.OpenAsync(store, records, whole, null, cancellation), whole);
+        var outcomes = await RestoreAsync(past, stores, run, store, sample, place, progress, cancellation);
         outcomes.AddRange(await ReadVersionsAsync(records, store, pair, versions, outcomes.Count, cancellation));
         outcomes.AddRange(await DumpDrill.RunAsync(drill, writer, records, store, outcomes.Count, cancellation));
         await state.Runs.CommitAsync(run.Id, null, outcomes, [], cancellation);
@@ -69,7 +71,7 @@ internal sealed class RestoreDrillJob(IStateDb state, CopyChecks copies, TimePro
     }
 
     private async Task<List<Outcome>> RestoreAsync(
-        IStateDb records,
+        RestoredView past,
         StoreOpener stores,
         RunRecord run,
         IStore store,
@@ -81,8 +83,6 @@ internal sealed class RestoreDrillJob(IStateDb state, CopyChecks copies, TimePro
     {
         await using var scratch = SqliteStateDb.Open(place.Place("state"));
         await using var to = await stores.OpenDirectoryAsync(place.Place("files"), cancellation);
-        var whole = new RestoreRequest();
-        var past = new RestoredView(await SnapshotStore.OpenAsync(store, records, whole, null, cancellation), whole);
         var chosen = new SampleStore(past, sample);
         var copy = new RunRequest
         {

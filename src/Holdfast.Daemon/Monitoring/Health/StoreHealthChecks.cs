@@ -50,33 +50,35 @@ internal static class StoreHealthChecks
     /// <summary>Would the key of an encrypted store still be there when its backup is needed?</summary>
     public static async Task EncryptionAsync(HealthContext context, CheckReport report, CancellationToken cancellation)
     {
-        const string Remedy = "print the key with 'holdfast key show-recovery FILE' and keep it elsewhere";
         var config = context.Config;
-        foreach (var store in config.Stores.Where(store => store.Encrypt is not null))
+        foreach (var store in config.Stores.Where(store => store.Protection is not null))
         {
-            var holder = store.Encrypt!.Keys[0] is { Place: SecretPlace.File } key
-                ? FindStore(context, key.Value)
-                : null;
+            var (secret, remedy) = store.Encrypt is null
+                ? ("password", "keep a copy of the password elsewhere")
+                : ("key", "print the key with 'holdfast key show-recovery FILE' and keep it elsewhere");
+            var holder = store.Protection is { Place: SecretPlace.File } key ? FindStore(context, key.Value) : null;
             var copies = config
                 .Jobs.Where(job => job.Sources.Contains(holder?.Name) && job.WritesDestinations)
                 .SelectMany(job => job.To)
                 .ToArray();
-            if (holder?.Encrypt is not null)
+            if (holder?.Protection is not null)
                 report.Error(
                     store.Name,
-                    $"its key is stored in {holder.Name}, which is encrypted itself: losing one key means losing both",
-                    Remedy
+                    $"its {secret} is stored in {holder.Name}, which is encrypted itself: losing one key means losing both",
+                    remedy
                 );
             else if (
                 holder is not null
                 && copies.Length > 0
-                && copies.All(name => config.FindStore(name)?.Encrypt is not null)
+                && copies.All(name => config.FindStore(name)?.Protection is not null)
             )
                 report.Warning(
                     store.Name,
-                    $"its key is stored in {holder.Name}, of which only encrypted copies exist: if {holder.Name} is lost, they cannot be decrypted",
-                    Remedy
+                    $"its {secret} is stored in {holder.Name}, of which only encrypted copies exist: if {holder.Name} is lost, they cannot be decrypted",
+                    remedy
                 );
+            else if (store.Encrypt is null)
+                report.Ok(store.Name, $"encrypted; the data cannot be recovered without the password, so {remedy}");
             else
             {
                 var opened = context.Stores is null

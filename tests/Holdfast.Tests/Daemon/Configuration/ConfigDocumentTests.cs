@@ -90,6 +90,7 @@ public sealed partial class ConfigDocumentTests
             "`cluster`" => $"{stores}cluster: {{ {example} }}\n",
             "`platform`" => $"{stores}platform: {{ {example} }}\n{Platform}",
             "`telemetry`" => $"{stores}telemetry: {{ {example} }}\n",
+            "Fields of a store" when field.Key is "password" or "snapshot-host" => $"stores:\n  lab:\n{Lines(field.Key, example, "kind: local", "path: /srv/lab", "format: restic", "password: env:PASSWORD")}",
             "Fields of a store" when field.Key == "parts" => $"stores:\n  lab:\n{Lines(field.Key, example, "kind: local", "path: /srv/lab", "share: games")}",
             "Fields of a store" => $"stores:\n  lab:\n{Lines(field.Key, example, "kind: local", "path: /srv/lab")}",
             "`encrypt` of a store" => $"stores:\n  lab:\n    kind: local\n    path: /srv/lab\n    encrypt:\n{(field.Key == "key" ? "" : "      key: file:/etc/holdfast/backup.key\n")}      {example}\n",

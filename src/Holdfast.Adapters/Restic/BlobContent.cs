@@ -1,0 +1,121 @@
+using System.Buffers;
+using Holdfast.Adapters.Restic.Format;
+using Holdfast.Engine.Abstractions;
+using Holdfast.Engine.Model;
+
+namespace Holdfast.Adapters.Restic;
+
+/// <summary>Reads a file from its blobs. The next few are read in parallel.</summary>
+/// <param name="store">Name of the store.</param>
+/// <param name="entry">The file.</param>
+/// <param name="reader">Reads blobs.</param>
+/// <param name="blobs">Those of the file.</param>
+/// <param name="copies">The copies of its only blob; null if it has several.</param>
+internal sealed class BlobContent(
+    string store,
+    Entry entry,
+    BlobReader reader,
+    ObjectId[] blobs,
+    IReadOnlyList<BlobCopy>? copies
+) : ContentReader(entry)
+{
+    private const int BytesAhead = 6 << 20;
+
+    /// <summary>The blob into which restic cuts a long run of zeros again and again.</summary>
+    public static readonly ObjectId Zeros = ObjectId.Of(new byte[Chunker.MinSize]);
+
+    private readonly Queue<Task<PlainBlob>> _ahead = new();
+    private DamagedRanges? _salvaged;
+    private PlainBlob? _current;
+    private int _taken;
+    private int _next;
+    private int _requested;
+    private long _read;
+
+    /// <summary>The error for a file that cannot be read.</summary>
+    public static StoreException Damaged(string store, Entry file, string cause) =>
+        new(store, file.Path, StoreFault.Other, cause)
+        {
+            IsPermanent = true,
+            Advice = "'holdfast versions' shows other copies",
+        };
+
+    public override void Salvage(DamagedRanges damage) => _salvaged = damage;
+
+    public override async ValueTask<ContentBlock> ReadAsync(Memory<byte> buffer, CancellationToken cancellation)
+    {
+        while (_current is not { } blob || _taken == blob.Length)
+        {
+            if (_next == blobs.Length)
+                return _read == Entry.Size
+                    ? default
+                    : throw Damaged(store, Entry, $"its blobs have {_read} bytes instead of {Entry.Size}");
+            await AdvanceAsync(cancellation);
+        }
+        if (Entry.IsSparse && blobs[_next - 1] == Zeros)
+        {
+            (_taken, _read) = (Chunker.MinSize, _read + Chunker.MinSize);
+            return new ContentBlock(0, Chunker.MinSize);
+        }
+        var length = Math.Min(buffer.Length, _current.Value.Length - _taken);
+        _current.Value.Bytes.Slice(_taken, length).CopyTo(buffer);
+        (_taken, _read) = (_taken + length, _read + length);
+        return new ContentBlock(length, 0);
+    }
+
+    public override async ValueTask DisposeAsync()
+    {
+        _current?.Dispose();
+        _current = null;
+        while (_ahead.TryDequeue(out var unread))
+            await ((Task)unread).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await base.DisposeAsync();
+    }
+
+    private async ValueTask AdvanceAsync(CancellationToken cancellation)
+    {
+        _taken = 0;
+        // The zeros of a sparse file repeat one blob.
+        if (_next > 0 && blobs[_next] == blobs[_next - 1] && _current is { } same)
+        {
+            if (_salvaged?.Ranges is [.., var lost] && lost.End == _read)
+                _salvaged.Add(_read, same.Length);
+            _next++;
+            return;
+        }
+        _current?.Dispose();
+        _current = null;
+        try
+        {
+            if (blobs.Length > 1)
+                RequestMore(cancellation);
+            _current =
+                blobs.Length > 1
+                    ? await _ahead.Dequeue()
+                    : await reader.ReadAsync(new Blob(blobs[0], false), copies, cancellation);
+        }
+        catch (DamageException e)
+        {
+            if (_salvaged is null || reader.LengthOf(blobs[_next]) is not { } length)
+                throw Damaged(store, Entry, e.Message);
+            _current = new PlainBlob(ArrayPool<byte>.Shared.Rent(length), length);
+            _current.Value.Buffer.AsSpan().Clear();
+            _salvaged.Add(_read, length);
+        }
+        _next++;
+    }
+
+    // Some callers only look at the start of a file.
+    private void RequestMore(CancellationToken cancellation)
+    {
+        var most = _next == 0 ? 2 : Math.Clamp(BytesAhead / Math.Max(Entry.Size / blobs.Length, 1), 2, 32);
+        for (; _requested < blobs.Length && _ahead.Count < most; _requested++)
+        {
+            var blob = new Blob(blobs[_requested], IsTree: false);
+            if (_requested == 0 || blob.Id != blobs[_requested - 1])
+                _ahead.Enqueue(
+                    Task.Run(() => reader.ReadAsync(blob, null, cancellation).AsTask(), CancellationToken.None)
+                );
+        }
+    }
+}

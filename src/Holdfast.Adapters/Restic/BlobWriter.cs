@@ -1,0 +1,160 @@
+using System.Buffers;
+using System.Collections.Concurrent;
+using System.Runtime.ExceptionServices;
+using Holdfast.Adapters.Restic.Format;
+using Holdfast.Engine.Model;
+
+namespace Holdfast.Adapters.Restic;
+
+/// <summary>
+/// Collects new blobs in packs, and uploads full ones in the background. Thread-safe. After an upload has failed, every
+/// call fails: any file may have relied on a blob of that pack.
+/// </summary>
+internal sealed class BlobWriter(Repository repository) : IAsyncDisposable
+{
+    private const int PackSize = 24 << 20;
+    private const int MaxUploads = 2;
+
+    private readonly Lock _gate = new();
+    private readonly HashSet<Blob> _unindexed = [];
+    private readonly OpenPack?[] _open = new OpenPack?[2];
+    private readonly List<Task> _uploads = [];
+    private readonly ConcurrentStack<byte[]> _buffers = new();
+    private readonly CancellationTokenSource _stop = new();
+    private ExceptionDispatchInfo? _failure;
+
+    /// <summary>Adds a blob unless the repository has it, and returns its id.</summary>
+    public async ValueTask<ObjectId> SaveAsync(bool isTree, ReadOnlyMemory<byte> plain, CancellationToken cancellation)
+    {
+        var blob = new Blob(ObjectId.Of(plain.Span), isTree);
+        if (Has(blob))
+            return blob.Id;
+        var buffer = ArrayPool<byte>.Shared.Rent(RepositoryKey.RoomFor(plain.Length));
+        try
+        {
+            var (length, rawLength) = repository.Key.SealBlob(plain.Span, repository.Config.Compresses, buffer);
+            await AddAsync(new PackedBlob(blob, 0, length, rawLength), buffer.AsMemory(0, length), cancellation);
+            return blob.Id;
+        }
+        finally
+        {
+            ArrayPool<byte>.Shared.Return(buffer);
+        }
+    }
+
+    /// <summary>Whether a blob is in the repository, or will be after the next flush.</summary>
+    public bool Has(Blob blob)
+    {
+        lock (_gate)
+        {
+            _failure?.Throw();
+            if (_unindexed.Contains(blob))
+                return true;
+        }
+        return repository.Index.Has(blob);
+    }
+
+    /// <summary>Adds a blob that is encrypted already.</summary>
+    public async ValueTask AddAsync(PackedBlob blob, ReadOnlyMemory<byte> stored, CancellationToken cancellation)
+    {
+        while (TryAdd(blob, stored.Span) is { } upload)
+            await upload.WaitAsync(cancellation);
+    }
+
+    /// <summary>Uploads all blobs that were added. They are in the index of this machine then, but in no index file.</summary>
+    public async Task FlushAsync(CancellationToken cancellation)
+    {
+        Task uploads;
+        lock (_gate)
+        {
+            Seal(0);
+            Seal(1);
+            uploads = Task.WhenAll(_uploads);
+        }
+        await uploads.WaitAsync(cancellation);
+        _failure?.Throw();
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await _stop.CancelAsync();
+        await Task.WhenAll(_uploads);
+        _stop.Dispose();
+    }
+
+    // Returns what to wait for if there is no room.
+    private Task<Task>? TryAdd(PackedBlob blob, ReadOnlySpan<byte> stored)
+    {
+        var kind = blob.Blob.IsTree ? 1 : 0;
+        lock (_gate)
+        {
+            _failure?.Throw();
+            _uploads.RemoveAll(static upload => upload.IsCompleted);
+            if (_open[kind] is null && _uploads.Count >= MaxUploads)
+                return Task.WhenAny(_uploads);
+            if (!_unindexed.Add(blob.Blob))
+                return null;
+            var pack = _open[kind] ??= new OpenPack(_buffers.TryPop(out var unused) ? unused : []);
+            pack.Blobs.Add(blob with { Offset = (uint)pack.Length });
+            pack.Append(stored);
+            if (pack.Length >= PackSize || pack.Blobs.Count >= PackFormat.MaxBlobs)
+                Seal(kind);
+            return null;
+        }
+    }
+
+    private void Seal(int kind)
+    {
+        if (_open[kind] is { } pack)
+            _uploads.Add(Task.Run(() => UploadAsync(pack, isBulk: kind == 0)));
+        _open[kind] = null;
+    }
+
+    private async Task UploadAsync(OpenPack pack, bool isBulk)
+    {
+        try
+        {
+            pack.Append(PackFormat.WriteHeader(repository.Key, pack.Blobs));
+            var id = await repository.Files.WriteAsync(
+                RepositoryFiles.Data,
+                pack.Bytes.AsMemory(0, pack.Length),
+                _stop.Token,
+                isBulk
+            );
+            repository.Index.Add(null, [new Pack(id, pack.Blobs)]);
+            _buffers.Push(pack.Bytes);
+            lock (_gate)
+                _unindexed.ExceptWith(pack.Blobs.Select(one => one.Blob));
+        }
+        catch (Exception e)
+        {
+            lock (_gate)
+                _failure ??= ExceptionDispatchInfo.Capture(e);
+        }
+    }
+
+    private sealed class OpenPack(byte[] bytes)
+    {
+        private const int Small = 1 << 20;
+
+        public byte[] Bytes => bytes;
+
+        public int Length { get; private set; }
+
+        public List<PackedBlob> Blobs { get; } = [];
+
+        public void Append(ReadOnlySpan<byte> more)
+        {
+            if (Length + more.Length is var needed && needed > bytes.Length)
+            {
+                // Pages that are never written take no memory.
+                var size = needed <= Small ? Small : Math.Max(needed, PackSize) + Chunker.MaxSize + Small;
+                var larger = GC.AllocateUninitializedArray<byte>(size);
+                bytes.AsSpan(0, Length).CopyTo(larger);
+                bytes = larger;
+            }
+            more.CopyTo(bytes.AsSpan(Length));
+            Length += more.Length;
+        }
+    }
+}

@@ -1,0 +1,213 @@
+using System.Text;
+using System.Text.Encodings.Web;
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using Holdfast.Engine.Model;
+using Holdfast.Engine.Recording;
+
+namespace Holdfast.Adapters.Restic.Format;
+
+/// <summary>What a snapshot of Holdfast has in the field <c>holdfast</c>, which restic ignores.</summary>
+/// <param name="Header">The job, its source and its rules, as a catalog has them.</param>
+/// <param name="Kind">The kind of the job.</param>
+/// <param name="Series">The id of the snapshots of that job, which stays when job or machine are renamed.</param>
+/// <param name="Number">The number of the snapshot among them.</param>
+internal sealed record OwnFields(CatalogHeader Header, string Kind, string Series, long Number)
+{
+    /// <summary>A snapshot with a later version counts as one of another program.</summary>
+    public const int Version = 1;
+
+    /// <summary>How often it was written again. Of two files of one snapshot the later one counts.</summary>
+    public int Revision { get; init; }
+
+    /// <summary>See <see cref="Snapshot.IsChanging"/>.</summary>
+    public bool IsChanging { get; init; }
+
+    /// <summary>Whether its tree lacks recorded files, whose content was lost.</summary>
+    public bool LacksFiles { get; init; }
+
+    /// <summary>If the source is <c>/</c>, a tree that has just its node; otherwise empty.</summary>
+    public byte[] Top { get; init; } = [];
+
+    /// <summary>The record of open questions; empty for none.</summary>
+    public byte[] Questions { get; init; } = [];
+
+    /// <summary>Number and time of the first snapshot of each gap that retention has left in the series.</summary>
+    public Dictionary<long, DateTimeOffset> Gaps { get; init; } = [];
+}
+
+/// <summary>A file in <c>snapshots</c>.</summary>
+internal sealed record SnapshotFile
+{
+    /// <summary>The tag of snapshots that Holdfast made.</summary>
+    public const string OwnTag = "holdfast";
+
+    /// <summary>The tag of pinned snapshots.</summary>
+    public const string PinnedTag = "pinned";
+
+    /// <summary>The tag of snapshots that lack files, or have them as they were before.</summary>
+    public const string IncompleteTag = "incomplete";
+
+    /// <summary>The name of the file, once it is written.</summary>
+    public ObjectId Id { get; init; }
+
+    public required DateTimeOffset Time { get; init; }
+
+    public required ObjectId Tree { get; init; }
+
+    public required IReadOnlyList<string> Paths { get; init; }
+
+    public required string Host { get; init; }
+
+    public IReadOnlyList<string> Tags { get; init; } = [];
+
+    public IReadOnlyList<string> Excludes { get; init; } = [];
+
+    /// <summary>Null for snapshots of other programs.</summary>
+    public OwnFields? Own { get; init; }
+
+    /// <summary>The JSON of all fields that are only passed on when it is written again.</summary>
+    public required string Others { get; init; }
+
+    /// <summary>The fields of a new snapshot that only restic shows.</summary>
+    public static string Describe(Snapshot snapshot, ObjectId? parent, DateTimeOffset now) =>
+        Encoding.UTF8.GetString(
+            Json.Write(json =>
+            {
+                json.WriteString("time", snapshot.Time);
+                if (parent is not null)
+                    json.WriteString("parent", parent.ToString());
+                json.WriteString("username", Environment.UserName);
+                json.WriteString("program_version", "holdfast");
+                json.WriteStartObject("summary");
+                json.WriteString("backup_start", snapshot.Time);
+                json.WriteString("backup_end", now);
+                json.WriteNumber("files_new", snapshot.Added);
+                json.WriteNumber("files_changed", snapshot.Changed);
+                json.WriteNumber("total_files_processed", snapshot.Files);
+                json.WriteNumber("total_bytes_processed", snapshot.Bytes);
+                json.WriteEndObject();
+            }).Span
+        );
+
+    /// <summary>Reads the file.</summary>
+    /// <exception cref="DamageException">It is none.</exception>
+    public static SnapshotFile Read(ObjectId id, ReadOnlyMemory<byte> text) =>
+        Json.Read(
+            text,
+            json =>
+            {
+                var time = DateTimeOffset.UnixEpoch.AddTicks(
+                    TreeFormat.ParseTime(Encoding.UTF8.GetBytes(json.Text("time"))) / 100
+                );
+                return new SnapshotFile
+                {
+                    Id = id,
+                    Time = time,
+                    Tree = json.Id("tree"),
+                    Paths = json.Texts("paths"),
+                    Host = json.Text("hostname"),
+                    Tags = json.Texts("tags"),
+                    Excludes = json.Texts("excludes"),
+                    Own =
+                        json.Find(OwnTag) is { } own && own.GetProperty("version").GetInt32() == OwnFields.Version
+                            ? ReadOwn(own, time)
+                            : null,
+                    Others = json.GetRawText(),
+                };
+            }
+        );
+
+    /// <summary>The text of the file.</summary>
+    public byte[] Write()
+    {
+        var json = JsonNode.Parse(Others)!.AsObject();
+        json["tree"] = Tree.ToString();
+        json["paths"] = ArrayOf(Paths);
+        json["hostname"] = Host;
+        json["tags"] = ArrayOf(Tags);
+        if (Own is not null)
+            json[OwnTag] = JsonNode.Parse(Json.Write(writer => WriteOwn(writer, Own)).Span);
+        // restic reads no time in which the sign of the zone is escaped.
+        return Encoding.UTF8.GetBytes(
+            json.ToJsonString(new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping })
+        );
+
+        static JsonArray ArrayOf(IEnumerable<string> texts) => [.. texts.Select(text => (JsonNode)text)];
+    }
+
+    private static OwnFields ReadOwn(JsonElement json, DateTimeOffset time)
+    {
+        var mounts = json.GetProperty("mounts")
+            .EnumerateArray()
+            .Select(mount =>
+                (TreePath.FromBytes(mount.GetProperty("path").GetBytesFromBase64()), mount.Text("file_system"))
+            );
+        var header = new CatalogHeader(
+            json.Text("job"),
+            json.Text("source"),
+            json.Text("file_system"),
+            "",
+            json.Text("run"),
+            time,
+            [.. mounts]
+        )
+        {
+            Keep = json.Find("keep") is { } keep ? KeepJson.Decode(keep.GetRawText()) : null,
+        };
+        return new OwnFields(header, json.Text("kind"), json.Text("series"), json.GetProperty("number").GetUInt32())
+        {
+            Revision = json.GetProperty("revision").GetInt32(),
+            IsChanging = json.GetProperty("changing").GetBoolean(),
+            LacksFiles = json.GetProperty("lacks_files").GetBoolean(),
+            Top = json.GetProperty("top").GetBytesFromBase64(),
+            Questions = json.GetProperty("questions").GetBytesFromBase64(),
+            Gaps = json.GetProperty("gaps")
+                .EnumerateArray()
+                .ToDictionary(
+                    gap => gap.GetProperty("first").GetInt64(),
+                    gap => gap.GetProperty("time").GetDateTimeOffset()
+                ),
+        };
+    }
+
+    private static void WriteOwn(Utf8JsonWriter json, OwnFields own)
+    {
+        json.WriteNumber("version", OwnFields.Version);
+        json.WriteString("job", own.Header.Job);
+        json.WriteString("kind", own.Kind);
+        json.WriteString("source", own.Header.Source);
+        json.WriteString("file_system", own.Header.SourceFileSystem);
+        json.WriteString("run", own.Header.Run);
+        json.WriteNumber("number", own.Number);
+        json.WriteString("series", own.Series);
+        json.WriteNumber("revision", own.Revision);
+        json.WriteBoolean("changing", own.IsChanging);
+        json.WriteBoolean("lacks_files", own.LacksFiles);
+        json.WriteBase64String("top", own.Top);
+        json.WriteBase64String("questions", own.Questions);
+        if (own.Header.Keep is { } keep)
+        {
+            json.WritePropertyName("keep");
+            json.WriteRawValue(KeepJson.Encode(keep));
+        }
+        json.WriteStartArray("gaps");
+        foreach (var (first, time) in own.Gaps)
+        {
+            json.WriteStartObject();
+            json.WriteNumber("first", first);
+            json.WriteString("time", time);
+            json.WriteEndObject();
+        }
+        json.WriteEndArray();
+        json.WriteStartArray("mounts");
+        foreach (var (path, fileSystem) in own.Header.Mounts)
+        {
+            json.WriteStartObject();
+            json.WriteBase64String("path", path.Bytes);
+            json.WriteString("file_system", fileSystem);
+            json.WriteEndObject();
+        }
+        json.WriteEndArray();
+    }
+}

@@ -1,0 +1,34 @@
+using Holdfast.Engine.Abstractions;
+
+namespace Holdfast.Adapters.Restic;
+
+/// <summary>The names of what this machine notes about a repository. Times are seconds since 1970-01-01 UTC.</summary>
+internal static class Notes
+{
+    /// <summary>A day in seconds.</summary>
+    public const long Day = 86_400;
+
+    /// <summary>Whether there is something to prune.</summary>
+    public const string HasGarbage = "garbage";
+
+    /// <summary>Whether data of a purged path is left.</summary>
+    public const string HasPurged = "purged";
+
+    /// <summary>When pruning last came to its end.</summary>
+    public const string Pruned = "pruned";
+
+    /// <summary>Whether pruning last stopped because snapshots lack data.</summary>
+    public const string PruningBlocked = "blocked";
+
+    /// <summary>When a lock could last not be deleted; 0 if the last one could.</summary>
+    public const string LeftLock = "left-lock";
+
+    /// <summary>When a snapshot could last not be deleted; 0 if the last one could.</summary>
+    public const string DeletionDenied = "denied";
+
+    /// <summary>When the index was last compared with the list of packs.</summary>
+    public const string Listed = "listed";
+
+    /// <summary>The generation of the index in which the rows and the last tree of a pair were found complete.</summary>
+    public static string CheckedOf(SyncPair pair) => $"checked/{pair.Job}";
+}

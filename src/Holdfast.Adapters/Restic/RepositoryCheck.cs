@@ -1,0 +1,126 @@
+using Holdfast.Engine.Abstractions;
+using Holdfast.Engine.Model;
+
+namespace Holdfast.Adapters.Restic;
+
+/// <summary>Looks for damage in the files of a repository, and marks the blobs that it costs. It changes no file.</summary>
+/// <param name="repository">The repository, which gets the findings.</param>
+/// <param name="snapshots">Its snapshots.</param>
+/// <param name="reads">Whether a pack is read, and not only listed.</param>
+/// <param name="progress">Counts what is read.</param>
+internal sealed class RepositoryCheck(
+    Repository repository,
+    SnapshotFiles snapshots,
+    Func<TreePath, bool> reads,
+    RunProgress progress
+)
+{
+    private const string Advice = "the next backup saves again what its source still has";
+
+    /// <summary>Checks packs, indexes, snapshots and keys.</summary>
+    public async Task RunAsync(CancellationToken cancellation)
+    {
+        // In this order, a backup that ends meanwhile leaves no snapshot without its index.
+        await snapshots.RefreshAsync(cancellation);
+        await repository.RefreshAsync(cancellation);
+        await CheckSmallFilesAsync(cancellation);
+        var listed = await repository.ListPacksAsync(cancellation);
+        var suspects = repository.Index.ListDamaged();
+        var packs = repository
+            .Index.ListPacks()
+            .Select(listed.GetValueOrDefault)
+            .OfType<RepositoryFile>()
+            .Where(file => !file.Stored.IsCold && (reads(file.Path) || suspects.Contains(file.Id)))
+            .ToList();
+        progress.TotalBytes += packs.Sum(file => file.Stored.Size);
+        await Parallel.ForEachAsync(packs, repository.Files.AtOnce(8, cancellation), CheckPackAsync);
+        foreach (var id in suspects.Where(id => !listed.ContainsKey(id)))
+            repository.Report(RepositoryFiles.PathOf(RepositoryFiles.Data, id), "this pack is missing", Advice);
+        await CheckTreesAsync(cancellation);
+    }
+
+    // This machine has them in its index, but a new one needs the files.
+    private async Task CheckSmallFilesAsync(CancellationToken cancellation)
+    {
+        foreach (var folder in new[] { RepositoryFiles.Keys, RepositoryFiles.Snapshots, RepositoryFiles.Index })
+        {
+            var files = (await repository.Files.ListAsync(folder, cancellation)).Values;
+            await Parallel.ForEachAsync(
+                files.Where(file => folder == RepositoryFiles.Keys || reads(file.Path)),
+                repository.Files.AtOnce(8, cancellation),
+                (file, token) => CheckSmallFileAsync(folder, file, token)
+            );
+        }
+    }
+
+    private async ValueTask CheckSmallFileAsync(string folder, RepositoryFile file, CancellationToken cancellation)
+    {
+        try
+        {
+            await repository.Files.ReadAsync(file, cancellation);
+        }
+        catch (StoreException e) when (e.Fault == StoreFault.NotFound)
+        {
+            // Another program has replaced it since it was listed.
+        }
+        catch (Exception e) when (RepositoryFiles.IsDamage(e))
+        {
+            if (folder == RepositoryFiles.Index)
+                repository.DropIndex(file, e);
+            else if (folder == RepositoryFiles.Snapshots)
+                snapshots.Report(file.Path, e);
+            else
+                repository.Report(
+                    file.Path,
+                    $"this key is damaged: {RepositoryFiles.CauseOf(e)}",
+                    "restore this file from a copy of the repository"
+                );
+        }
+    }
+
+    private async ValueTask CheckPackAsync(RepositoryFile file, CancellationToken cancellation)
+    {
+        if (repository.Index.FindPack(file.Id) is not { } pack)
+            return;
+        progress.Current = file.Path;
+        var reader = new PackReader(repository, file);
+        await reader.CheckAsync(pack, progress, cancellation);
+        repository.Index.MarkDamaged(file.Id, reader.Damaged, isSuspect: reader.Problem is not null);
+        if (reader.Problem is not { } problem)
+            return;
+        repository.Report(file.Path, $"this pack is damaged: {problem}", Advice);
+        repository.Note(Notes.HasGarbage, 1);
+    }
+
+    private async Task CheckTreesAsync(CancellationToken cancellation)
+    {
+        await using var reader = new BlobReader(repository);
+        var missing = new List<Blob>();
+        var walk = new TreeWalk(repository, reader) { SawBlob = Saw };
+        foreach (var snapshot in snapshots.All.OrderBy(one => one.Time))
+        {
+            var problem = await walk.WalkAsync(snapshot, cancellation);
+            if (missing.Count > 0)
+                await repository.SearchAsync(cancellation);
+            var lost = missing.Count(blob => !repository.Index.Has(blob));
+            missing.Clear();
+            if (problem is null && lost == 0)
+                continue;
+            var what = problem is null ? $"{lost} of its blobs" : $"directories ({problem})";
+            var path = RepositoryFiles.PathOf(RepositoryFiles.Snapshots, snapshot.Id);
+            repository.Report(
+                path,
+                $"snapshot {SnapshotSeries.RunOf(snapshot)} lacks {what}, and so may later ones",
+                Advice
+            );
+        }
+
+        void Saw(Blob blob)
+        {
+            if (repository.Index.Has(blob))
+                return;
+            lock (missing)
+                missing.Add(blob);
+        }
+    }
+}

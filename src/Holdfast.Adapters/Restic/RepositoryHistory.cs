@@ -1,0 +1,332 @@
+using System.Collections.Concurrent;
+using Holdfast.Adapters.Restic.Format;
+using Holdfast.Adapters.Stores;
+using Holdfast.Engine.Abstractions;
+using Holdfast.Engine.Model;
+
+namespace Holdfast.Adapters.Restic;
+
+/// <summary>The snapshots of a repository as the history of its store, and the lock under which they change.</summary>
+internal sealed class RepositoryHistory(StoreFacts store, RepositoryOptions options) : IRepository, IAsyncDisposable
+{
+    private const int ChunkSize = 1000;
+
+    // A command of the daemon must not see a run half-way between repository and record.
+    private static readonly ConcurrentDictionary<string, SemaphoreSlim> Turns = new(StringComparer.Ordinal);
+
+    private OpenRepository? _open;
+    private RepositoryLock? _lock;
+    private bool _isRun;
+    private bool _isListed;
+    private long? _checkedIn;
+
+    public ForeignLock? ForeignLock { get; private set; }
+
+    /// <summary>Whether the repository was created.</summary>
+    public bool Exists => _open is not null;
+
+    /// <summary>The repository, if a job is saving to it. What others wrote would be in no snapshot.</summary>
+    public OpenRepository Writing =>
+        _isRun && _lock is not null
+            ? Open
+            : throw Refused("it is a repository, to which only backup and archive jobs write");
+
+    private OpenRepository Open => _open ?? throw Refused("there is no repository yet");
+
+    private Repository Repository => Open.Repository;
+
+    /// <summary>Takes the repository, once it exists.</summary>
+    public void Attach(Repository repository) => _open = new OpenRepository(repository);
+
+    /// <summary>Opens a content.</summary>
+    public ValueTask<IContentReader> OpenReadAsync(Entry entry, CancellationToken cancellation) =>
+        Open.OpenReadAsync(entry, cancellation);
+
+    /// <summary>Takes a shared lock; null if another program has an exclusive one.</summary>
+    public async ValueTask<IAsyncDisposable?> TryLockAsync(CancellationToken cancellation)
+    {
+        (_lock, ForeignLock) = await RepositoryLock.TryTakeAsync(Repository, isExclusive: false, cancellation);
+        if (_lock is null)
+            return null;
+        // What was read before may have been pruned since.
+        _isListed = false;
+        await Repository.RefreshAsync(cancellation);
+        await Repository.CheckUnlistedAsync(cancellation);
+        return new Held(this);
+    }
+
+    public async ValueTask<bool> HasNewsAsync(IStateDb state, CancellationToken cancellation)
+    {
+        if (!Exists)
+            return false;
+        using var turn = await TakeTurnAsync(isFresh: true, cancellation);
+        return await ReaderOf(state).HasNewsAsync(cancellation);
+    }
+
+    public async ValueTask<IReadOnlyList<Finding>> ReadAsync(
+        IStateDb state,
+        string? job,
+        CancellationToken cancellation
+    )
+    {
+        if (!Exists)
+            return [];
+        _isRun |= job is not null;
+        using var turn = await TakeTurnAsync(isFresh: true, cancellation);
+        var findings = await ReaderOf(state).ReadAsync(job, cancellation);
+        // A damaged index costs nothing.
+        var damage = Repository.Damage.Where(one => Open.Snapshots.Unreadable.Contains(one.Path));
+        return [.. findings, .. damage, .. job is null ? [] : FindObstacles()];
+    }
+
+    public async ValueTask<Finding?> MarkLostAsync(
+        IStateDb state,
+        SyncPair pair,
+        RunRecord run,
+        CancellationToken cancellation
+    )
+    {
+        if (pair.Entries > 0 && run.WasFull && (!Repository.Files.IsRemote || !Repository.IsRecent(Notes.Listed)))
+            await Repository.ListPacksAsync(cancellation);
+        // A new snapshot must not rely on packs that only this machine can find.
+        if (Repository.Index.ListFiles().Values.Any(blobs => blobs == 0))
+            await Repository.SearchAsync(cancellation);
+        _checkedIn = Repository.Index.Generation;
+        if (Repository.Note(Notes.CheckedOf(pair)) == _checkedIn && await IsWrittenAsync(state, pair, cancellation))
+            return null;
+        var (changes, lost) = (new List<BaselineChange>(), 0L);
+        await foreach (
+            var row in state.Baselines.ReadAsync(pair, Scope.All, cancellation).Where(row => row.Kind == EntryKind.File)
+        )
+        {
+            var isLost = await Open.FindIntactAsync(row, cancellation) is null;
+            lost += isLost && row.GoneAt == 0 ? 1 : 0;
+            if (isLost != row.IsDamaged)
+                changes.Add(
+                    new BaselineChange(row.Path, false, row with { VerifiedAt = isLost ? -Repository.Now : 0 })
+                );
+        }
+        foreach (var some in changes.Chunk(ChunkSize))
+            await state.Runs.CommitAsync(run.Id, pair, [], some, cancellation);
+        if (lost == 0)
+            return null;
+        Repository.Note(Notes.CheckedOf(pair), 0);
+        var message =
+            $"the repository had lost the content of {lost} of the files; what the source still has is saved again";
+        return new Finding(
+            "missing-copies",
+            Severity.Warning,
+            TreePath.Root,
+            message,
+            "'holdfast verify' names what is still lost"
+        );
+    }
+
+    public async ValueTask WriteAsync(IStateDb state, SyncPair pair, RunRecord run, CancellationToken cancellation)
+    {
+        using var turn = await TakeTurnAsync(isFresh: false, cancellation);
+        if (!Series.IsForeign(pair.Job) && await WriterOfAsync(state, pair, cancellation) is { } writer)
+            await writer.WriteAsync(run, _lock!, _checkedIn, cancellation);
+    }
+
+    public async ValueTask<bool> IsWrittenAsync(IStateDb state, SyncPair pair, CancellationToken cancellation) =>
+        await state.Snapshots.ListAsync(pair, long.MaxValue, 1, cancellation) is not [var last]
+        || (
+            await state.Catalogs.FindAsync(pair, cancellation) is { } catalog
+            && await state.Catalogs.FindLastSegmentAsync(store.Uuid, catalog.Name, cancellation) >= last.Number
+        );
+
+    public async ValueTask WriteQuestionsAsync(
+        IStateDb state,
+        SyncPair pair,
+        IReadOnlyList<RunRecord> asked,
+        CancellationToken cancellation
+    )
+    {
+        using var turn = await TakeTurnAsync(isFresh: false, cancellation);
+        if (await WriterOfAsync(state, pair, cancellation) is { } writer)
+            await writer.WriteQuestionsAsync(asked, cancellation);
+    }
+
+    public async ValueTask<IReadOnlyList<Finding>> CheckAsync(
+        Func<TreePath, bool> reads,
+        RunProgress progress,
+        CancellationToken cancellation
+    )
+    {
+        if (!Exists)
+            return [];
+        await new RepositoryCheck(Repository, new SnapshotFiles(Repository), reads, progress).RunAsync(cancellation);
+        return Repository.Damage;
+    }
+
+    public async ValueTask<bool> IsIntactAsync(BaselineEntry row, CancellationToken cancellation) =>
+        await Open.FindIntactAsync(row, cancellation) is not null;
+
+    public async ValueTask ForgetAsync(
+        IStateDb state,
+        SyncPair pair,
+        IReadOnlyList<long> snapshots,
+        CancellationToken cancellation
+    )
+    {
+        using var turn = await TakeTurnAsync(isFresh: false, cancellation);
+        if (await WriterOfAsync(state, pair, cancellation) is { } writer)
+            await writer.ForgetAsync(snapshots, cancellation);
+    }
+
+    public async ValueTask PurgeAsync(IStateDb state, IReadOnlyList<SavedPath> paths, CancellationToken cancellation)
+    {
+        using var turn = await TakeTurnAsync(isFresh: true, cancellation);
+        await using var maintenance =
+            await MaintainAsync(cancellation)
+            ?? throw Refused(
+                "another program is using the repository; nothing was deleted. Repeat the purge when it has ended"
+            );
+        try
+        {
+            Repository.Note(Notes.HasPurged, 1);
+            foreach (var same in paths.GroupBy(path => path.Pair))
+            {
+                if (await WriterOfAsync(state, same.Key, cancellation) is { } writer)
+                    await writer.PurgeAsync(same, cancellation);
+            }
+            if (Repository.IsRecent(Notes.DeletionDenied))
+                throw Refused("its key cannot delete snapshots, so the path stays in them");
+            while (!await new Pruner(Repository, _lock!, isThorough: true).RunAsync(cancellation)) { }
+            Repository.Note(Notes.HasPurged, 0);
+        }
+        catch (DamageException e)
+        {
+            throw Refused(
+                $"the data of the path cannot be deleted while the repository is damaged: {e.Message}; see: holdfast verify"
+            );
+        }
+    }
+
+    public async ValueTask PruneAsync(SyncPair pair, bool isFull, CancellationToken cancellation)
+    {
+        if (!Exists || (!isFull && Repository.IsRecent(Notes.Pruned)))
+            return;
+        var isDue = Repository.Note(Notes.HasGarbage) != 0 || Repository.Index.ListFiles().Count >= Pruner.ManyFiles;
+        await using var maintenance = isDue ? await MaintainAsync(cancellation) : null;
+        if (maintenance is null)
+            return;
+        await Repository.ListPacksAsync(cancellation);
+        var wasChecked =
+            Repository.Note(Notes.CheckedOf(pair)) == Repository.Index.Generation && !Repository.Index.HasDamage;
+        try
+        {
+            var isDone = await new Pruner(
+                Repository,
+                _lock!,
+                isThorough: Repository.Note(Notes.HasPurged) != 0
+            ).RunAsync(cancellation);
+            Repository.Note(Notes.PruningBlocked, 0);
+            if (wasChecked && !Repository.Index.HasDamage)
+                Repository.Note(Notes.CheckedOf(pair), Repository.Index.Generation);
+            if (!isDone)
+                return;
+            Repository.Note(Notes.HasGarbage, 0);
+            Repository.Note(Notes.HasPurged, 0);
+        }
+        catch (DamageException)
+        {
+            Repository.Note(Notes.PruningBlocked, 1);
+        }
+        catch (StoreException e) when (e.Fault == StoreFault.Denied)
+        {
+            Repository.Note(Notes.DeletionDenied, Repository.Now);
+        }
+        Repository.Note(Notes.Pruned, Repository.Now);
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await UnlockAsync();
+        if (_open is not null)
+            await _open.DisposeAsync();
+    }
+
+    // Replaces the shared lock, if there is one, with the exclusive one; null if others use the repository.
+    private async Task<IAsyncDisposable?> MaintainAsync(CancellationToken cancellation)
+    {
+        var wasLocked = _lock is not null;
+        await UnlockAsync();
+        // An exclusive lock that cannot be deleted would keep all backups out.
+        if (!Repository.IsRecent(Notes.LeftLock))
+            (_lock, ForeignLock) = await RepositoryLock.TryTakeAsync(Repository, isExclusive: true, cancellation);
+        if (_lock is null)
+            return null;
+        await Repository.RefreshAsync(cancellation);
+        await Repository.CheckUnlistedAsync(cancellation);
+        // Whoever had the shared one goes on with this, and releases it.
+        return new Held(wasLocked ? null : this);
+    }
+
+    private async ValueTask UnlockAsync()
+    {
+        if (Interlocked.Exchange(ref _lock, null) is { } held)
+            await held.DisposeAsync();
+    }
+
+    private IEnumerable<Finding> FindObstacles()
+    {
+        if (Repository.Note(Notes.PruningBlocked) != 0)
+            yield return new Finding(
+                "not-pruned",
+                Severity.Warning,
+                TreePath.Root,
+                "no data is deleted from the repository while snapshots in it are damaged",
+                "'holdfast verify --read' names them"
+            );
+        if (Repository.Note(Notes.DeletionDenied) != 0)
+            yield return new Finding(
+                "not-deleted",
+                Severity.Info,
+                TreePath.Root,
+                "expired snapshots stay, because the key of the store cannot delete",
+                "run 'restic forget' and 'restic prune' with a key that can"
+            );
+    }
+
+    private async Task<Turn> TakeTurnAsync(bool isFresh, CancellationToken cancellation)
+    {
+        var turn = new Turn(Turns.GetOrAdd(store.Uuid, _ => new SemaphoreSlim(1)));
+        await turn.Gate.WaitAsync(cancellation);
+        try
+        {
+            if (isFresh || !_isListed)
+                await Open.Snapshots.RefreshAsync(cancellation);
+            _isListed = true;
+            return turn;
+        }
+        catch
+        {
+            turn.Dispose();
+            throw;
+        }
+    }
+
+    private SeriesReader ReaderOf(IStateDb state) =>
+        new(Repository, Open.Reader, Open.Snapshots, options, store, state);
+
+    private async Task<SeriesWriter?> WriterOfAsync(IStateDb state, SyncPair pair, CancellationToken cancellation) =>
+        _lock is null ? throw new InvalidOperationException("the repository is not locked")
+        : await state.Catalogs.FindAsync(pair, cancellation) is { } catalog
+            ? new SeriesWriter(Open, options, state, pair, catalog)
+        : null;
+
+    private StoreException Refused(string cause) =>
+        new(store.Name, TreePath.Root, StoreFault.Unavailable, cause) { IsPermanent = true };
+
+    private sealed record Turn(SemaphoreSlim Gate) : IDisposable
+    {
+        public void Dispose() => Gate.Release();
+    }
+
+    private sealed class Held(RepositoryHistory? history) : IAsyncDisposable
+    {
+        public ValueTask DisposeAsync() => history?.UnlockAsync() ?? default;
+    }
+}

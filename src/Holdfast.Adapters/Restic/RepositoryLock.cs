@@ -1,0 +1,197 @@
+using System.Diagnostics;
+using System.Net;
+using System.Text;
+using Holdfast.Adapters.Restic.Format;
+using Holdfast.Engine.Abstractions;
+using Holdfast.Engine.Model;
+
+namespace Holdfast.Adapters.Restic;
+
+/// <summary>
+/// A file in <c>locks</c>, renewed while it is held. Programs that add to a repository hold shared locks, and one that
+/// deletes data holds an exclusive one.
+/// </summary>
+internal sealed class RepositoryLock : IAsyncDisposable
+{
+    private static readonly TimeSpan Renewal = TimeSpan.FromMinutes(5);
+    private static readonly TimeSpan Stale = TimeSpan.FromMinutes(30);
+
+    // The rest is left for clocks that differ, and for the request that follows the check.
+    private static readonly TimeSpan Reliable = TimeSpan.FromMinutes(20);
+
+    private readonly Repository _repository;
+    private readonly bool _isExclusive;
+    private readonly CancellationTokenSource _stop = new();
+    private Task _renewing = Task.CompletedTask;
+    private ObjectId _id;
+    private DateTimeOffset _written;
+    private volatile bool _isLost;
+
+    private RepositoryLock(Repository repository, bool isExclusive) =>
+        (_repository, _isExclusive) = (repository, isExclusive);
+
+    private DateTimeOffset Now => _repository.Time.GetUtcNow();
+
+    /// <summary>Takes a lock, and removes stale ones.</summary>
+    /// <returns>The lock, or the one that is in its way.</returns>
+    public static async Task<(RepositoryLock? Taken, ForeignLock? Other)> TryTakeAsync(
+        Repository repository,
+        bool isExclusive,
+        CancellationToken cancellation
+    )
+    {
+        var own = new RepositoryLock(repository, isExclusive);
+        // An exclusive lock that has to be taken back could make a backup fail meanwhile.
+        if (isExclusive && await own.FindOtherAsync(cancellation) is { } first)
+            return (null, first);
+        await own.WriteAsync(cancellation);
+        ForeignLock? other = null;
+        try
+        {
+            other = await own.FindOtherAsync(cancellation);
+            if (other is null)
+                own._renewing = PeriodicTask.RunLaterAsync(Renewal, repository.Time, own.RenewAsync, own._stop.Token);
+        }
+        finally
+        {
+            if (own._renewing.IsCompleted)
+                await own.DisposeAsync();
+        }
+        return other is null ? (own, null) : (null, other);
+    }
+
+    /// <summary>Refuses to go on if others may have taken the lock for stale, as after this machine was suspended.</summary>
+    public void Check()
+    {
+        if (_isLost || Now - _written > Reliable)
+            throw new StoreException(
+                _repository.Files.Store,
+                TreePath.Root,
+                StoreFault.Unavailable,
+                "the lock of the repository could not be renewed in time; the next run continues"
+            );
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        if (_stop.IsCancellationRequested)
+            return;
+        await _stop.CancelAsync();
+        await _renewing.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        _repository.Note(Notes.LeftLock, await TryDeleteAsync(_id) ? 0 : _repository.Now);
+        _stop.Dispose();
+    }
+
+    private static bool IsAlive(int process)
+    {
+        try
+        {
+            Process.GetProcessById(process).Dispose();
+            return true;
+        }
+        catch (ArgumentException)
+        {
+            return false;
+        }
+    }
+
+    private async Task WriteAsync(CancellationToken cancellation)
+    {
+        var now = Now;
+        var text = Json.Write(json =>
+        {
+            json.WriteString("time", now);
+            json.WriteBoolean("exclusive", _isExclusive);
+            json.WriteString("hostname", Dns.GetHostName());
+            json.WriteString("username", Environment.UserName);
+            json.WriteNumber("pid", Environment.ProcessId);
+        });
+        _id = await _repository.WriteAsync(RepositoryFiles.Locks, text, cancellation);
+        _written = now;
+    }
+
+    private async Task RenewAsync()
+    {
+        var (old, written) = (_id, _written);
+        try
+        {
+            await WriteAsync(CancellationToken.None);
+        }
+        catch (StoreException)
+        {
+            // The next attempts may still be in time; otherwise Check says so.
+            return;
+        }
+        _isLost |= Now - written > Reliable;
+        await TryDeleteAsync(old);
+    }
+
+    // A lock that cannot be deleted becomes stale.
+    private async Task<bool> TryDeleteAsync(ObjectId id)
+    {
+        try
+        {
+            await _repository.Files.DeleteAsync(RepositoryFiles.Locks, [id], CancellationToken.None);
+            return true;
+        }
+        catch (StoreException)
+        {
+            return false;
+        }
+    }
+
+    private async Task<ForeignLock?> FindOtherAsync(CancellationToken cancellation)
+    {
+        var listed = (await _repository.Files.ListAsync(RepositoryFiles.Locks, cancellation)).Values;
+        var others = listed.Where(file => file.Id != _id).ToList();
+        var newest = others.Select(file => file.Stored.Modified).DefaultIfEmpty().Max();
+        // Those that nobody can delete are not read again and again.
+        var isKept = others.Count > 20 && _repository.IsRecent(Notes.LeftLock);
+        foreach (var file in others.Where(file => !isKept || file.Stored.Modified > newest - (2 * Stale.TotalSeconds)))
+        {
+            Holder holder;
+            try
+            {
+                holder = await ReadAsync(file, cancellation);
+            }
+            // It was renewed under another name, or released.
+            catch (StoreException e) when (e.Fault == StoreFault.NotFound)
+            {
+                return await FindOtherAsync(cancellation);
+            }
+            var isDead = holder.Host == Dns.GetHostName() && !IsAlive(holder.Process);
+            if (isDead || Now - holder.Time > Stale)
+            {
+                if (!isKept)
+                    await TryDeleteAsync(file.Id);
+            }
+            else if (_isExclusive || holder.IsExclusive)
+                return new ForeignLock(holder.Host, holder.Time + Stale);
+        }
+        return null;
+    }
+
+    private async Task<Holder> ReadAsync(RepositoryFile file, CancellationToken cancellation)
+    {
+        try
+        {
+            return Json.Read(
+                _repository.Key.OpenFile((await _repository.Files.ReadAsync(file, cancellation)).Span),
+                json => new Holder(
+                    DateTimeOffset.UnixEpoch.AddTicks(
+                        TreeFormat.ParseTime(Encoding.UTF8.GetBytes(json.Text("time"))) / 100
+                    ),
+                    json.Find("exclusive")?.GetBoolean() == true,
+                    json.Text("hostname"),
+                    json.Find("pid")?.GetInt32() ?? 0
+                )
+            );
+        }
+        catch (DamageException)
+        {
+            return new Holder(DateTimeOffset.FromUnixTimeSeconds(file.Stored.Modified), false, "", 0);
+        }
+    }
+
+    private sealed record Holder(DateTimeOffset Time, bool IsExclusive, string Host, int Process);
+}

@@ -1,0 +1,152 @@
+using System.Security.Cryptography;
+using Holdfast.Adapters.Restic.Format;
+using Holdfast.Adapters.Stores;
+using Holdfast.Engine.Abstractions;
+using Holdfast.Engine.Model;
+
+namespace Holdfast.Adapters.Restic;
+
+/// <summary>Reads the key and the configuration of a repository, or creates them.</summary>
+internal sealed class RepositoryOpener(RepositoryFiles files, string password)
+{
+    private const int MaxKeys = 100;
+    private const int MaxConfig = 4096;
+    private static readonly TreePath Config = TreePath.From("config");
+
+    /// <summary>Reads them; null if there is no configuration.</summary>
+    /// <exception cref="StoreException">The password is wrong, a file is damaged, or the format is newer.</exception>
+    public async Task<(RepositoryKey Key, RepositoryConfig Config)?> ReadAsync(CancellationToken cancellation)
+    {
+        var listing = files.ListAsync(RepositoryFiles.Keys, cancellation);
+        var stored = new byte[MaxConfig];
+        try
+        {
+            stored = stored[..await files.Objects.ReadObjectAsync(Config, 0, stored, cancellation)];
+        }
+        catch (StoreException e) when (e.Fault == StoreFault.NotFound)
+        {
+            if ((await listing).Count == 0 || (await files.ListAsync(RepositoryFiles.Index, cancellation)).Count == 0)
+                return null;
+            throw Refused(
+                Config,
+                "it is missing, although the rest of a repository is there. Restore this file from a copy of the repository"
+            );
+        }
+        var (keys, problems) = (await listing, new List<string>());
+        string? damage = null;
+        foreach (var file in keys.Values.Take(MaxKeys))
+        {
+            if (await TryOpenAsync(file, problems, cancellation) is not { } key)
+                continue;
+            try
+            {
+                var config = RepositoryConfig.Read(key.Open(stored));
+                return config.Version <= RepositoryConfig.Newest
+                    ? (key, config)
+                    : throw Refused(
+                        Config,
+                        $"the repository has version {config.Version} of restic's format, and this program knows versions up to {RepositoryConfig.Newest}: upgrade Holdfast"
+                    );
+            }
+            catch (DamageException e)
+            {
+                damage = e.Message;
+            }
+        }
+        throw damage is not null
+            ? Refused(Config, $"it is damaged: {damage}. Restore this file from a copy of the repository")
+        : keys.Count == 0
+            ? Refused(
+                TreePath.From(RepositoryFiles.Keys),
+                "the repository has no key: restore this directory from a copy of it"
+            )
+        : problems.Count == keys.Count
+            ? Refused(TreePath.Root, $"the repository has no intact key: {string.Join("; ", problems)}")
+        : Refused(
+            TreePath.Root,
+            $"wrong password: it opens no key of this repository{string.Concat(problems.Select(one => $"; {one}"))}"
+        );
+    }
+
+    /// <summary>Creates a repository in an empty store, unless somebody else just has.</summary>
+    /// <exception cref="StoreException">The store is not empty.</exception>
+    public async Task<(RepositoryKey Key, RepositoryConfig Config)> CreateAsync(
+        IStore store,
+        ObjectId id,
+        DateTimeOffset now,
+        CancellationToken cancellation
+    )
+    {
+        var request = ListRequest.Everything with { OmitsMetadata = true };
+        if (await store.ListAsync(request, cancellation).FirstOrDefaultAsync(IsInTheWay, cancellation) is { } other)
+        {
+            return await ReadAsync(cancellation)
+                ?? throw Refused(
+                    other.Path,
+                    "a new repository needs an empty place: choose another directory or prefix"
+                );
+        }
+        var key = new RepositoryKey(RandomNumberGenerator.GetBytes(RepositoryKey.Size));
+        // Left by an interrupted attempt. With a second key for the same password, restic could try the wrong one.
+        ObjectId? written = null;
+        var earlier = await (await files.ListAsync(RepositoryFiles.Keys, cancellation))
+            .Values.Take(MaxKeys)
+            .ToAsyncEnumerable()
+            .Select((file, token) => TryOpenAsync(file, [], token))
+            .FirstOrDefaultAsync(found => found is not null, cancellation);
+        if (earlier is null)
+            written = await files.WriteAsync(
+                RepositoryFiles.Keys,
+                PasswordFile.Write(key, password, now),
+                cancellation
+            );
+        var config = (earlier ?? key).Seal(RepositoryConfig.Create(id).Write().Span);
+        try
+        {
+            await files.Objects.WriteObjectAsync(
+                new NewObject(Config, config, ObjectId.Of(config)) { IsExclusive = true },
+                cancellation
+            );
+        }
+        catch (PreconditionFailedException)
+        {
+            // That of the other machine counts.
+        }
+        var created = await ReadAsync(cancellation) ?? throw StoreErrors.Disappeared(files.Store, Config);
+        if (written is { } unused && !created.Key.Bytes.SequenceEqual(key.Bytes))
+            await files.DeleteAsync(RepositoryFiles.Keys, [unused], cancellation);
+        return created;
+    }
+
+    private static bool IsInTheWay(Entry entry) =>
+        !entry.IsDirectory
+        && !entry.Path.Top.SequenceEqual("keys"u8)
+        && !entry.Path.Top.SequenceEqual("lost+found"u8)
+        && !entry.Path.Bytes.StartsWith("config-tmp-"u8);
+
+    private async ValueTask<RepositoryKey?> TryOpenAsync(
+        RepositoryFile file,
+        List<string> problems,
+        CancellationToken cancellation
+    )
+    {
+        try
+        {
+            // Its own authentication decides: damage to the name of a user costs nothing.
+            var text = new byte[Math.Min(file.Stored.Size, 64 << 10)];
+            return PasswordFile.Open(
+                    text.AsMemory(0, await files.Objects.ReadObjectAsync(file.Path, 0, text, cancellation)),
+                    password
+                )
+                ?? (ObjectId.Of(text) == file.Id ? null : throw new DamageException("its hash differs from its name"));
+        }
+        catch (Exception e) when (RepositoryFiles.IsDamage(e))
+        {
+            problems.Add($"{file.Path} is damaged: {RepositoryFiles.CauseOf(e)}");
+            return null;
+        }
+    }
+
+    private StoreException Refused(TreePath path, string cause) =>
+        new(files.Store, path, StoreFault.Refused, cause) { IsPermanent = true };
+}

@@ -1,0 +1,135 @@
+using System.Security.Cryptography;
+using Holdfast.Adapters.Stores;
+using Holdfast.Engine.Abstractions;
+using Holdfast.Engine.Model;
+
+namespace Holdfast.Adapters.Restic;
+
+/// <summary>
+/// Decides which series a state follows, and under which names. A machine that writes to a repository records only its
+/// own; one that has none there, or only reads, records those of all machines.
+/// </summary>
+internal sealed class SeriesReader(
+    Repository repository,
+    BlobReader reader,
+    SnapshotFiles snapshots,
+    RepositoryOptions options,
+    StoreFacts store,
+    IStateDb state
+)
+{
+    private readonly List<SnapshotSeries> _all = SnapshotSeries.Of(snapshots.All);
+
+    /// <summary>Whether the record differs from the repository.</summary>
+    public async Task<bool> HasNewsAsync(CancellationToken cancellation)
+    {
+        var known = await ListKnownAsync(null, cancellation);
+        if (ListWanted(isRun: false).Any(series => !known.ContainsKey(series.Id)))
+            return true;
+        foreach (var (id, pair) in known)
+        {
+            if (await ImportOf(pair, id).CompareAsync(cancellation))
+                return true;
+        }
+        return false;
+    }
+
+    /// <summary>Brings the record up to date; see <see cref="IRepository.ReadAsync"/>.</summary>
+    public async Task<List<Finding>> ReadAsync(string? job, CancellationToken cancellation)
+    {
+        var known = await ListKnownAsync(job, cancellation);
+        foreach (var series in ListWanted(isRun: job is not null))
+        {
+            var pair = known.GetValueOrDefault(series.Id);
+            var name =
+                pair is null || Series.IsForeign(pair.Job) ? await NameAsync(series, pair, cancellation) : pair.Job;
+            if (pair is not null && pair.Job != name)
+                await state.Baselines.RenameAsync(pair, name, cancellation);
+            foreach (var replaced in known.Where(one => one.Value.Job == name).ToList())
+                known.Remove(replaced.Key);
+            known[series.Id] = await state.Baselines.OpenPairAsync(name, store.Uuid, cancellation);
+        }
+        var findings = new List<Finding>();
+        if (job is not null && !known.Values.Any(pair => pair.Job == job))
+            known[RandomNumberGenerator.GetHexString(16, lowercase: true)] = await state.Baselines.OpenPairAsync(
+                job,
+                store.Uuid,
+                cancellation
+            );
+        foreach (var (id, pair) in known)
+        {
+            // A run relies on its baseline.
+            if (
+                pair.Job != job
+                && await state.Runs.ListAsync(pair.Job, 1, cancellation) is [{ State: RunState.Running }]
+            )
+                continue;
+            var import = ImportOf(pair, id);
+            await import.CompareAsync(cancellation);
+            findings.AddRange(await import.ApplyAsync(cancellation));
+            if (pair.Job == job && !_all.Exists(series => series.Id == id))
+                findings.AddRange(FindPredecessors(job));
+        }
+        return findings;
+    }
+
+    private bool IsOfThisHost(SnapshotSeries series) => series.Last.Host == options.HostName;
+
+    private List<SnapshotSeries> ListWanted(bool isRun) =>
+        isRun || (options.Jobs.Count > 0 && _all.Exists(IsOfThisHost)) ? _all.FindAll(IsOfThisHost) : _all;
+
+    private async Task<Dictionary<string, SyncPair>> ListKnownAsync(string? job, CancellationToken cancellation)
+    {
+        var known = new Dictionary<string, SyncPair>(StringComparer.Ordinal);
+        var own = job is null ? null : await state.Baselines.FindPairAsync(job, store.Uuid, cancellation);
+        var pairs = (await state.Versions.CopiesToAsync(store.Uuid, cancellation)).Select(copy => copy.Pair);
+        foreach (var pair in pairs.Append(own).OfType<SyncPair>())
+        {
+            if (await state.Catalogs.FindAsync(pair, cancellation) is { } catalog)
+                known[catalog.Name] = pair;
+        }
+        return known;
+    }
+
+    // The series of a job of this machine gets the name of that job, unless the job has begun another one.
+    private async Task<string> NameAsync(SnapshotSeries series, SyncPair? known, CancellationToken cancellation)
+    {
+        var (job, host) = (series.Last.Own?.Header.Job, IsOfThisHost(series) ? null : series.Last.Host);
+        var isFirst =
+            _all.Find(other =>
+                other.Last.Own?.Header.Job == job
+                && other.Last.Host == series.Last.Host
+                && (host is null || other.Path == series.Path)
+            ) == series;
+        if (job is not null && host is null && isFirst && await IsFreeAsync(job, cancellation))
+            return job;
+        var name = Series.NameOf(job, host, series.Path);
+        return known?.Job ?? (job is null || isFirst ? name : $"{name}#{series.Id}");
+    }
+
+    private async Task<bool> IsFreeAsync(string job, CancellationToken cancellation) =>
+        await state.Baselines.FindPairAsync(job, store.Uuid, cancellation) is not { } pair
+        || await state.Catalogs.FindAsync(pair, cancellation) is not { } catalog
+        || !_all.Exists(series => series.Id == catalog.Name);
+
+    private SeriesImport ImportOf(SyncPair pair, string id)
+    {
+        var series = _all.Find(one => one.Id == id);
+        var job = options.Jobs.FirstOrDefault(one => one.Directory == series?.Path);
+        return new SeriesImport(repository, reader, store, state, pair, series ?? new SnapshotSeries(id, [], []))
+        {
+            Source = series is null ? "" : job?.Source ?? series.Path,
+        };
+    }
+
+    private IEnumerable<Finding> FindPredecessors(string job) =>
+        _all.Where(series => series.Last.Own?.Header.Job == job && !IsOfThisHost(series))
+            .Take(1)
+            .Select(series => new Finding(
+                "other-host",
+                Severity.Info,
+                TreePath.Root,
+                $"this machine begins a history of its own, beside that of job '{job}' on {series.Last.Host}",
+                "'holdfast snapshots --backup' lists the snapshots of all machines"
+            ));
+}

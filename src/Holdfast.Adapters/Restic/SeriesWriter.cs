@@ -1,0 +1,223 @@
+using Holdfast.Adapters.Restic.Format;
+using Holdfast.Adapters.Stores;
+using Holdfast.Engine.Abstractions;
+using Holdfast.Engine.Model;
+using Holdfast.Engine.Recording;
+
+namespace Holdfast.Adapters.Restic;
+
+/// <summary>Makes the series of a pair follow its record. Needs a lock of the repository.</summary>
+internal sealed class SeriesWriter(
+    OpenRepository open,
+    RepositoryOptions options,
+    IStateDb state,
+    SyncPair pair,
+    KnownCatalog catalog
+)
+{
+    private const int MaxGaps = 1000;
+    private readonly Repository _repository = open.Repository;
+
+    private SnapshotSeries Series =>
+        SnapshotSeries.Of(open.Snapshots.All).Find(one => one.Id == catalog.Name)
+        ?? new SnapshotSeries(catalog.Name, [], []);
+
+    /// <summary>See <see cref="IRepository.WriteAsync"/>.</summary>
+    /// <param name="run">The run.</param>
+    /// <param name="held">The lock.</param>
+    /// <param name="checkedIn">The generation of the index in which this run has checked the rows; null for none.</param>
+    /// <param name="cancellation">Cancels the call.</param>
+    public async Task WriteAsync(RunRecord run, RepositoryLock held, long? checkedIn, CancellationToken cancellation)
+    {
+        var recorded = await state.Snapshots.ListAsync(pair, long.MaxValue, int.MaxValue, cancellation);
+        // A snapshot of half a run would be what 'restic restore latest' returns.
+        if (recorded.Count > 0 && run.State is RunState.Succeeded or RunState.Partial or RunState.Refused)
+            await AddAsync(recorded, run, held, checkedIn, cancellation);
+        var find = Series.Finder();
+        foreach (var snapshot in recorded)
+        {
+            if (find(snapshot) is { } file && file.Tags.Contains(SnapshotFile.PinnedTag) != snapshot.IsPinned)
+                await open.Snapshots.ReplaceAsync(
+                    file with
+                    {
+                        Tags = With(file.Tags, SnapshotFile.PinnedTag, snapshot.IsPinned),
+                    },
+                    cancellation
+                );
+        }
+    }
+
+    /// <summary>See <see cref="IRepository.WriteQuestionsAsync"/>.</summary>
+    public async Task WriteQuestionsAsync(IReadOnlyList<RunRecord> asked, CancellationToken cancellation)
+    {
+        byte[] record = asked.Count > 0 ? QuestionsRecord.Write(asked) : [];
+        if (Series.Snapshots is [.., { Own: { } own } last] && !own.Questions.AsSpan().SequenceEqual(record))
+            await open.Snapshots.ReplaceAsync(last with { Own = own with { Questions = record } }, cancellation);
+    }
+
+    /// <summary>See <see cref="IRepository.ForgetAsync"/>.</summary>
+    public async Task ForgetAsync(IReadOnlyList<long> numbers, CancellationToken cancellation)
+    {
+        var (series, expired) = (Series, numbers.ToHashSet());
+        // The next snapshot is made from the last one.
+        var files = series.Snapshots.SkipLast(1).Where(file => expired.Contains(file.Own!.Number)).ToList();
+        if (await open.Snapshots.DeleteAsync([.. series.Replaced, .. files], cancellation))
+            await state.Snapshots.ForgetAsync(pair, files.ConvertAll(file => file.Own!.Number), cancellation);
+    }
+
+    /// <summary>Removes paths from the snapshots that have them.</summary>
+    public async Task PurgeAsync(IEnumerable<SavedPath> paths, CancellationToken cancellation)
+    {
+        var (series, changed) = (Series, new List<SnapshotFile>());
+        var find = series.Finder();
+        // Until the state has lost these rows too, the last tree differs from them.
+        _repository.Note(Notes.CheckedOf(pair), 0);
+        foreach (var snapshot in await state.Snapshots.ListAsync(pair, long.MaxValue, int.MaxValue, cancellation))
+        {
+            if (find(snapshot) is not { } file)
+                continue;
+            var (top, tree) = (await SnapshotTop.FindAsync(open.Reader, file, cancellation), file.Tree);
+            foreach (
+                var path in paths.Where(one =>
+                    one.Since <= snapshot.Number && (one.Until == 0 || snapshot.Number < one.Until)
+                )
+            )
+            {
+                var editor = new TreeEditor(open.Reader, open.Writer, new Node { Subtree = tree });
+                await editor.RemoveAsync(SourceList.Join(top.Path, path.Path), isDeep: true, cancellation);
+                if (await editor.FinishAsync(cancellation) is var edited && edited != tree)
+                    await open.Writer.FlushAsync(cancellation);
+                tree = edited;
+            }
+            if (tree != file.Tree)
+                changed.Add(file with { Tree = tree });
+        }
+        await WriteIndexAsync(cancellation);
+        foreach (var file in changed)
+            await open.Snapshots.ReplaceAsync(file, cancellation);
+        await open.Snapshots.DeleteAsync(series.Replaced, cancellation);
+    }
+
+    private static string[] With(IEnumerable<string> tags, string tag, bool has) =>
+        [.. tags.Where(one => one != tag), .. has ? [tag] : Array.Empty<string>()];
+
+    private async Task AddAsync(
+        IReadOnlyList<Snapshot> recorded,
+        RunRecord run,
+        RepositoryLock held,
+        long? checkedIn,
+        CancellationToken cancellation
+    )
+    {
+        var (last, series, generation) = (recorded[0], Series, _repository.Index.Generation);
+        var parent = series.Snapshots.LastOrDefault();
+        var isNew = parent is null || last.Number > parent.Own!.Number;
+        var isChecked = _repository.Note(Notes.CheckedOf(pair)) == generation;
+        if (!isNew && (isChecked || checkedIn is null))
+        {
+            await WriteIndexAsync(cancellation);
+            return;
+        }
+
+        // After damage the whole tree is made again, which saves the directories that were lost.
+        var job = options.Jobs.FirstOrDefault(one => one.Name == pair.Job);
+        var (writer, path) = (
+            new SnapshotWriter(open.Reader, open.Writer, open.FindIntactAsync, state, pair),
+            SnapshotWriter.PathOf(job, run.Source ?? pair.Job)
+        );
+        var (tree, top) = await writer.SaveAsync(
+            isChecked && parent is { Own.LacksFiles: false } ? parent : null,
+            path,
+            job?.Directory is not null,
+            cancellation
+        );
+        await WriteIndexAsync(cancellation);
+        held.Check();
+        if (isNew)
+        {
+            var file = await DescribeAsync(recorded, run, parent, cancellation);
+            var isIncomplete = !last.IsComplete || writer.LacksFiles;
+            file = file with
+            {
+                Tree = tree,
+                Paths = [path],
+                Tags = With(file.Tags, SnapshotFile.IncompleteTag, isIncomplete),
+                Own = file.Own! with { LacksFiles = writer.LacksFiles, Top = top },
+            };
+            await open.Snapshots.WriteAsync(file, cancellation);
+            await state.Catalogs.SkipToAsync(pair, last.Number, cancellation);
+            var unwritten = recorded.Skip(1).TakeWhile(one => parent is null || one.Number > parent.Own!.Number);
+            await SeriesImport.ForgetAsync(state, pair, [.. unwritten], cancellation);
+        }
+        else if (tree != parent!.Tree && !writer.LacksFiles)
+        {
+            var tags = With(parent.Tags, SnapshotFile.IncompleteTag, !last.IsComplete);
+            await open.Snapshots.ReplaceAsync(
+                parent with
+                {
+                    Tree = tree,
+                    Paths = [path],
+                    Tags = tags,
+                    Own = parent.Own! with { LacksFiles = false, Top = top },
+                },
+                cancellation
+            );
+        }
+        if (checkedIn == generation)
+            _repository.Note(Notes.CheckedOf(pair), generation);
+    }
+
+    private async Task WriteIndexAsync(CancellationToken cancellation)
+    {
+        await open.Writer.FlushAsync(cancellation);
+        await _repository.WriteIndexAsync(_repository.Index.ListPacks(onlyUnlisted: true), cancellation);
+    }
+
+    // All but what depends on the tree.
+    private async Task<SnapshotFile> DescribeAsync(
+        IReadOnlyList<Snapshot> recorded,
+        RunRecord run,
+        SnapshotFile? parent,
+        CancellationToken cancellation
+    )
+    {
+        var (last, now) = (
+            recorded[0],
+            await state.Baselines.OpenPairAsync(pair.Job, pair.DestinationUuid, cancellation)
+        );
+        var mounts = (await state.Baselines.MountsAsync(pair, cancellation)).Select(mount =>
+            (mount.Path, mount.FileSystem)
+        );
+        var header = new CatalogHeader(
+            pair.Job,
+            run.Source ?? "",
+            now.SourceFileSystem,
+            "",
+            last.Run,
+            last.Time,
+            [.. mounts]
+        )
+        {
+            Keep = catalog.Keep,
+        };
+        var unwritten = recorded.Skip(1).LastOrDefault(one => one.Number > (parent?.Own!.Number ?? 0));
+        var gaps = recorded
+            .Select(one => one.Gap ?? (one == unwritten ? new SnapshotGap(one.Number, one.Time) : null))
+            .OfType<SnapshotGap>();
+        return new SnapshotFile
+        {
+            Time = last.Time,
+            Tree = default,
+            Paths = [],
+            Host = options.HostName,
+            Tags = With([SnapshotFile.OwnTag], SnapshotFile.PinnedTag, last.IsPinned),
+            Others = SnapshotFile.Describe(last, parent?.Id, _repository.Time.GetUtcNow()),
+            Own = new OwnFields(header, run.Kind, catalog.Name, last.Number)
+            {
+                IsChanging = last.IsChanging,
+                Questions = parent?.Own!.Questions ?? [],
+                Gaps = gaps.Take(MaxGaps).ToDictionary(gap => gap.First, gap => gap.Time),
+            },
+        };
+    }
+}

@@ -1,0 +1,122 @@
+using Holdfast.Adapters.Restic.Format;
+using Holdfast.Engine.Abstractions;
+using Holdfast.Engine.Model;
+
+namespace Holdfast.Adapters.Restic;
+
+/// <summary>The snapshots of a repository. Each file is fetched once, and then kept on this machine.</summary>
+internal sealed class SnapshotFiles(Repository repository)
+{
+    private readonly Dictionary<ObjectId, SnapshotFile> _all = [];
+
+    /// <summary>Those that the last listing found and could read, with the changes of this process since.</summary>
+    public IReadOnlyCollection<SnapshotFile> All => _all.Values;
+
+    /// <summary>Files that it could not read.</summary>
+    public List<TreePath> Unreadable { get; } = [];
+
+    /// <summary>Lists them again.</summary>
+    public async Task RefreshAsync(CancellationToken cancellation)
+    {
+        var cached = repository.Index.ListKeys(CachedKind.Snapshot).Select(key => ObjectId.From(key)).ToHashSet();
+        var listed = await repository.Files.ListAsync(RepositoryFiles.Snapshots, cancellation);
+        var gone = new HashSet<ObjectId>();
+        _all.Clear();
+        Unreadable.Clear();
+        await Parallel.ForEachAsync(
+            cached.Union(listed.Keys),
+            repository.Files.AtOnce(16, cancellation),
+            async (id, token) =>
+            {
+                var snapshot = await TryReadAsync(id, listed.GetValueOrDefault(id), token);
+                lock (_all)
+                    _ = snapshot is null ? gone.Add(id) : _all.TryAdd(id, snapshot);
+            }
+        );
+        if (gone.Overlaps(cached))
+        {
+            repository.Index.Clear(CachedKind.Snapshot, key => !gone.Contains(ObjectId.From(key)));
+            repository.Note(Notes.HasGarbage, 1);
+        }
+    }
+
+    /// <summary>Writes a snapshot.</summary>
+    public async Task WriteAsync(SnapshotFile snapshot, CancellationToken cancellation)
+    {
+        var text = snapshot.Write();
+        var id = await repository.WriteAsync(RepositoryFiles.Snapshots, text, cancellation);
+        repository.Index.Put(CachedKind.Snapshot, id.Bytes, text);
+        _all[id] = snapshot with { Id = id };
+    }
+
+    /// <summary>Writes a changed snapshot in place of the file that it was read from.</summary>
+    public async Task ReplaceAsync(SnapshotFile changed, CancellationToken cancellation)
+    {
+        var own = changed.Own is { } fields ? fields with { Revision = fields.Revision + 1 } : null;
+        await WriteAsync(changed with { Own = own }, cancellation);
+        await DeleteAsync([changed], cancellation);
+    }
+
+    /// <summary>Deletes snapshots, as far as the key of the store allows.</summary>
+    /// <returns>Whether it does.</returns>
+    public async Task<bool> DeleteAsync(IReadOnlyList<SnapshotFile> snapshots, CancellationToken cancellation)
+    {
+        var ids = snapshots.Select(snapshot => snapshot.Id).ToHashSet();
+        if (ids.Count == 0)
+            return true;
+        repository.Note(Notes.HasGarbage, 1);
+        try
+        {
+            await repository.Files.DeleteAsync(RepositoryFiles.Snapshots, ids, cancellation);
+        }
+        catch (StoreException e) when (e.Fault == StoreFault.Denied)
+        {
+            repository.Note(Notes.DeletionDenied, repository.Now);
+            return false;
+        }
+        repository.Note(Notes.DeletionDenied, 0);
+        repository.Index.Clear(CachedKind.Snapshot, key => !ids.Contains(ObjectId.From(key)));
+        foreach (var id in ids)
+            _all.Remove(id);
+        return true;
+    }
+
+    /// <summary>Notes a damaged snapshot.</summary>
+    public void Report(TreePath path, Exception damage) =>
+        repository.Report(
+            path,
+            $"this snapshot is damaged: {RepositoryFiles.CauseOf(damage)}",
+            "restore this file from a copy of the repository, or delete it"
+        );
+
+    // Null if it is gone or damaged.
+    private async Task<SnapshotFile?> TryReadAsync(ObjectId id, RepositoryFile? file, CancellationToken cancellation)
+    {
+        var path = RepositoryFiles.PathOf(RepositoryFiles.Snapshots, id);
+        try
+        {
+            // A listing alone does not prove that a snapshot is gone, and pruning would delete its data.
+            if (file is null)
+                await repository.Files.Objects.ReadObjectAsync(path, 0, new byte[1], cancellation);
+            if (repository.Index.Get(CachedKind.Snapshot, id.Bytes) is { } known)
+                return SnapshotFile.Read(id, known);
+            if (file is null)
+                return null;
+            var text = repository.Key.OpenFile((await repository.Files.ReadAsync(file, cancellation)).Span);
+            var snapshot = SnapshotFile.Read(id, text);
+            repository.Index.Put(CachedKind.Snapshot, id.Bytes, text.Span);
+            return snapshot;
+        }
+        catch (StoreException e) when (e.Fault == StoreFault.NotFound)
+        {
+            return null;
+        }
+        catch (Exception e) when (RepositoryFiles.IsDamage(e))
+        {
+            Report(path, e);
+            lock (_all)
+                Unreadable.Add(path);
+            return null;
+        }
+    }
+}

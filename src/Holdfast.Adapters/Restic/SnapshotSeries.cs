@@ -1,0 +1,64 @@
+using System.Globalization;
+using Holdfast.Adapters.Restic.Format;
+using Holdfast.Engine.Model;
+
+namespace Holdfast.Adapters.Restic;
+
+/// <summary>The snapshots of one job, or those that other programs made of the same paths on one machine.</summary>
+/// <param name="Id">Its name as a catalog.</param>
+/// <param name="Snapshots">The snapshots, the oldest first.</param>
+/// <param name="Replaced">Earlier revisions of them, which an interruption has left.</param>
+internal sealed record SnapshotSeries(string Id, List<SnapshotFile> Snapshots, List<SnapshotFile> Replaced)
+{
+    /// <summary>The newest snapshot.</summary>
+    public SnapshotFile Last => Snapshots[^1];
+
+    /// <summary>What it is a backup of.</summary>
+    public string Path => string.Join(",", Last.Paths.Order(StringComparer.Ordinal));
+
+    /// <summary>Divides snapshots into series, those with the newest snapshots first.</summary>
+    public static List<SnapshotSeries> Of(IEnumerable<SnapshotFile> all)
+    {
+        var (found, foreign) = (new List<SnapshotSeries>(), all.Where(one => one.Own is null).ToList());
+        foreach (var files in all.Where(one => one.Own is not null).GroupBy(one => one.Own!.Series))
+        {
+            var series = new SnapshotSeries(files.Key, [], []);
+            foreach (var same in files.GroupBy(one => one.Own!.Number).OrderBy(same => same.Key))
+            {
+                var first = same.OrderBy(one => one.Time).ThenBy(RunOf, StringComparer.Ordinal).First();
+                var revisions = same.Where(one => RunOf(one) == RunOf(first))
+                    .OrderBy(one => one.Own!.Revision)
+                    .ToList();
+                series.Snapshots.Add(revisions[^1]);
+                series.Replaced.AddRange(revisions.SkipLast(1));
+                // Two machines have continued the series at the same time.
+                foreign.AddRange(same.Except(revisions).Select(one => one with { Own = null }));
+            }
+            found.Add(series);
+        }
+        found.AddRange(
+            foreign
+                .OrderBy(one => one.Time)
+                .ThenBy(RunOf, StringComparer.Ordinal)
+                .GroupBy(one => $"restic {one.Host} {string.Join(",", one.Paths.Order(StringComparer.Ordinal))}")
+                .Select(files => new SnapshotSeries(files.Key, [.. files], []))
+        );
+        return [.. found.OrderByDescending(series => series.Last.Time)];
+    }
+
+    /// <summary>The id of the run that made a snapshot. For other programs it ends with the id that restic shows.</summary>
+    public static string RunOf(SnapshotFile file) =>
+        file.Own?.Header.Run
+        ?? string.Create(
+            CultureInfo.InvariantCulture,
+            $"{file.Time.UtcDateTime:yyyyMMdd-HHmmss}-{file.Id.Abbreviated}"
+        );
+
+    /// <summary>Returns a function that finds the file of a recorded snapshot, or null.</summary>
+    public Func<Snapshot, SnapshotFile?> Finder()
+    {
+        var byRun = Snapshots.ToLookup(RunOf);
+        return snapshot =>
+            byRun[snapshot.Run].FirstOrDefault(file => file.Own is null || file.Own.Number == snapshot.Number);
+    }
+}

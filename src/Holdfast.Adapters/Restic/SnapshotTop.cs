@@ -1,0 +1,40 @@
+using System.Text;
+using Holdfast.Adapters.Restic.Format;
+using Holdfast.Engine.Model;
+
+namespace Holdfast.Adapters.Restic;
+
+/// <summary>The directory that a snapshot is of. Its tree begins with the directories above that.</summary>
+/// <param name="Path">Its path in the tree.</param>
+/// <param name="Node">Its node.</param>
+internal sealed record SnapshotTop(TreePath Path, Node Node)
+{
+    /// <summary>Finds it. If a snapshot is of several paths or of a file, the whole tree is its top.</summary>
+    /// <exception cref="DamageException">The trees above it cannot be read.</exception>
+    public static async Task<SnapshotTop> FindAsync(
+        BlobReader reader,
+        SnapshotFile snapshot,
+        CancellationToken cancellation
+    )
+    {
+        var whole =
+            snapshot.Own is { Top.Length: > 0 } own && TreeFormat.Read(own.Top) is [var top]
+                ? top
+                : NodeRows.Directory([]);
+        whole.Subtree = snapshot.Tree;
+        var found = new SnapshotTop(TreePath.Root, whole);
+        if (snapshot.Paths is not [var only])
+            return found;
+        // Of a relative path the tree has only the last directories.
+        var wanted = Encoding.UTF8.GetBytes(only.TrimEnd('/'));
+        for (var at = found; at.Path.Bytes.Length + 1 < wanted.Length && at.Node.Subtree is { } tree; )
+        {
+            if (await reader.ReadTreeAsync(tree, cancellation) is not [{ IsDirectory: true, Name.Length: > 0 } next])
+                break;
+            at = new SnapshotTop(at.Path.Child(next.Name), next);
+            if (wanted.AsSpan().EndsWith([(byte)'/', .. at.Path.Bytes]))
+                found = at;
+        }
+        return found;
+    }
+}

@@ -1,0 +1,115 @@
+using System.Buffers;
+using Holdfast.Adapters.Restic.Format;
+using Holdfast.Engine.Model;
+
+namespace Holdfast.Adapters.Restic;
+
+/// <summary>
+/// Changes entries of a tree, and saves the directories that differ then. The entries of a directory must follow it, and
+/// each other. Only the directories above the last entry are in memory.
+/// </summary>
+/// <param name="reader">Reads the directories that are changed.</param>
+/// <param name="writer">Saves them.</param>
+/// <param name="top">The top directory, whose subtree is replaced; without one it begins empty.</param>
+internal sealed class TreeEditor(BlobReader reader, BlobWriter writer, Node top)
+{
+    private readonly Stack<OpenDirectory> _open = new();
+    private readonly ArrayBufferWriter<byte> _buffer = new();
+    private ObjectId? _empty;
+
+    /// <summary>Adds or replaces an entry. A directory keeps the entries of the one that it replaces.</summary>
+    public async ValueTask SetAsync(TreePath path, Node node, CancellationToken cancellation)
+    {
+        var parent = (await EnterAsync(path.Parent, creates: true, cancellation))!;
+        var name = TreePath.Trusted(node.Name);
+        if (node.IsDirectory)
+            node.Subtree = parent.Nodes.GetValueOrDefault(name)?.Subtree;
+        (parent.Nodes[name], parent.IsChanged) = (node, true);
+    }
+
+    /// <summary>Removes an entry.</summary>
+    /// <param name="path">Its path.</param>
+    /// <param name="isDeep">Whether a directory goes with its entries. Otherwise it stays if some of them do.</param>
+    /// <param name="cancellation">Cancels the call.</param>
+    public async ValueTask RemoveAsync(TreePath path, bool isDeep, CancellationToken cancellation)
+    {
+        if (await EnterAsync(path.Parent, creates: false, cancellation) is not { } parent)
+            return;
+        if (!isDeep && await EnterAsync(path, creates: false, cancellation) is { } directory)
+            directory.IsRemoved = true;
+        else
+            parent.IsChanged |= parent.Nodes.Remove(TreePath.Trusted(path.Name.ToArray()));
+    }
+
+    /// <summary>Saves the rest, and returns the tree of the top directory.</summary>
+    public async ValueTask<ObjectId> FinishAsync(CancellationToken cancellation)
+    {
+        while (_open.Count > 0)
+            await CloseAsync(cancellation);
+        return top.Subtree ??= await SaveAsync([], cancellation);
+    }
+
+    /// <summary>Saves a tree.</summary>
+    public async ValueTask<ObjectId> SaveAsync(IEnumerable<Node> entries, CancellationToken cancellation)
+    {
+        var nodes = entries.ToList();
+        nodes.Sort(static (left, right) => left.Name.AsSpan().SequenceCompareTo(right.Name));
+        foreach (var node in nodes.Where(node => node is { IsDirectory: true, Subtree: null }))
+            node.Subtree = _empty ??= await SaveAsync([], cancellation);
+        var text = TreeFormat.Write(nodes.ConvertAll(node => TreeFormat.Write(node, _buffer)));
+        return await writer.SaveAsync(isTree: true, text, cancellation);
+    }
+
+    // Null if there is no such directory.
+    private async ValueTask<OpenDirectory?> EnterAsync(TreePath path, bool creates, CancellationToken cancellation)
+    {
+        if (_open.Count == 0)
+            await OpenAsync(TreePath.Root, top, cancellation);
+        while (_open.Peek().Path != path && !path.IsBelow(_open.Peek().Path))
+            await CloseAsync(cancellation);
+        while (_open.Peek() is var parent && parent.Path != path)
+        {
+            var rest = path.Bytes[(parent.Path.IsRoot ? 0 : parent.Path.Bytes.Length + 1)..];
+            var name = TreePath.Trusted(
+                (rest.IndexOf((byte)'/') is >= 0 and var slash ? rest[..slash] : rest).ToArray()
+            );
+            if (parent.Nodes.GetValueOrDefault(name) is not { IsDirectory: true } node)
+            {
+                if (!creates)
+                    return null;
+                (parent.Nodes[name], parent.IsChanged) = (node = NodeRows.Directory(name.Bytes), true);
+            }
+            await OpenAsync(parent.Path.Child(name.Bytes), node, cancellation);
+        }
+        return _open.Peek();
+    }
+
+    private async ValueTask OpenAsync(TreePath path, Node node, CancellationToken cancellation)
+    {
+        var directory = new OpenDirectory(path, node);
+        foreach (var entry in node.Subtree is { } tree ? await reader.ReadTreeAsync(tree, cancellation) : [])
+            directory.Nodes[TreePath.Trusted(entry.Name)] = entry;
+        _open.Push(directory);
+    }
+
+    private async ValueTask CloseAsync(CancellationToken cancellation)
+    {
+        var directory = _open.Pop();
+        var isGone = directory is { IsRemoved: true, Nodes.Count: 0 };
+        if (isGone)
+            _open.Peek().Nodes.Remove(TreePath.Trusted(directory.Node.Name));
+        else if (directory.IsChanged)
+            directory.Node.Subtree = await SaveAsync(directory.Nodes.Values, cancellation);
+        if (_open.TryPeek(out var parent))
+            parent.IsChanged |= isGone || directory.IsChanged;
+    }
+
+    private sealed record OpenDirectory(TreePath Path, Node Node)
+    {
+        public Dictionary<TreePath, Node> Nodes { get; } = [];
+
+        public bool IsChanged { get; set; }
+
+        public bool IsRemoved { get; set; }
+    }
+}

@@ -1,0 +1,58 @@
+using Holdfast.Engine.Abstractions;
+using Holdfast.Engine.Model;
+
+namespace Holdfast.Adapters.Stores;
+
+/// <summary>A file or directory in a folder of an <see cref="IObjectStore"/>.</summary>
+/// <param name="Name">Its name in the folder. A bucket lists everything below, with slashes in the names.</param>
+/// <param name="Size">Its size in bytes.</param>
+/// <param name="Modified">When it was written, in seconds since 1970-01-01 UTC.</param>
+internal sealed record StoredObject(string Name, long Size, long Modified)
+{
+    public bool IsDirectory { get; init; }
+
+    /// <summary>Whether it is in an archive, from which it has to be retrieved before it can be read.</summary>
+    public bool IsCold { get; init; }
+}
+
+/// <summary>
+/// Files in the format of another program, which never change once they are written. They need no lock and no marker, have
+/// no metadata, and can be written also if the store was opened for reading. Errors are <see cref="StoreException"/>.
+/// </summary>
+internal interface IObjectStore
+{
+    /// <summary>What the name of a file has after its final name while it is written.</summary>
+    const string Temporary = "-tmp-";
+
+    /// <summary>The content of a folder; nothing if it does not exist.</summary>
+    ValueTask<IReadOnlyList<StoredObject>> ListObjectsAsync(TreePath folder, CancellationToken cancellation);
+
+    /// <summary>Fills a buffer from an offset of a file, and returns the length. It is less only at the end.</summary>
+    ValueTask<int> ReadObjectAsync(TreePath path, long offset, Memory<byte> buffer, CancellationToken cancellation);
+
+    /// <summary>Creates a file and its directories, atomically and durably.</summary>
+    /// <exception cref="PreconditionFailedException">It exists, and was not to be replaced.</exception>
+    ValueTask WriteObjectAsync(NewObject file, CancellationToken cancellation);
+
+    /// <summary>Deletes a file. It is no error if it does not exist.</summary>
+    ValueTask DeleteObjectAsync(TreePath path, CancellationToken cancellation);
+}
+
+/// <summary>A file for an <see cref="IObjectStore"/>.</summary>
+/// <param name="Path">Its path.</param>
+/// <param name="Content">Its content.</param>
+/// <param name="Hash">The hash of that.</param>
+internal sealed record NewObject(TreePath Path, ArraySegment<byte> Content, ObjectId Hash)
+{
+    /// <summary>Whether it has data of files, which may go to an archive and must leave some room free.</summary>
+    public bool IsBulk { get; init; }
+
+    /// <summary>Whether an existing file must stay. Otherwise the name stands for the content.</summary>
+    public bool IsExclusive { get; init; }
+
+    /// <summary>A name beside the final one that nobody else uses.</summary>
+    public TreePath NewTemporary() =>
+        TreePath.From(
+            $"{Path}{IObjectStore.Temporary}{System.Security.Cryptography.RandomNumberGenerator.GetHexString(12, lowercase: true)}"
+        );
+}

@@ -1,0 +1,51 @@
+using Holdfast.Engine.Abstractions;
+using Holdfast.Engine.Model;
+
+namespace Holdfast.Daemon.Restoring;
+
+/// <summary>
+/// The jobs of a store of files share one tree. The series of a repository are of other sources, machines or programs,
+/// so only one of them is read.
+/// </summary>
+internal static class SeriesChoice
+{
+    /// <summary>Chooses among snapshots, and keeps their order. Those in stores of files all stay.</summary>
+    /// <param name="state">The records.</param>
+    /// <param name="parts">The snapshots, the newest first.</param>
+    /// <param name="request">The snapshot, source and path that are wanted.</param>
+    /// <param name="cancellation">Cancels the call.</param>
+    public static async ValueTask<IReadOnlyList<SavedPart>> OfAsync(
+        IStateDb state,
+        IReadOnlyList<SavedPart> parts,
+        RestoreRequest request,
+        CancellationToken cancellation
+    )
+    {
+        var series = parts.Where(part => Series.IsRepository(part.Copy.Pair.DestinationUuid)).ToList();
+        if (series.Count < 2)
+            return parts;
+        var named = request.WantsLatest ? null : request.Snapshot?.Job;
+        Prefer(part => part.Copy.Pair.Job == named);
+        Prefer(part => part.Copy.Source == request.Origin);
+        Prefer(part => Series.HostOf(part.Copy.Pair.Job).Length == 0);
+        var chosen = await series.ToAsyncEnumerable().FirstOrDefaultAsync(HasPathAsync, cancellation) ?? series[0];
+        return
+        [
+            .. parts.Where(part => !Series.IsRepository(part.Copy.Pair.DestinationUuid) || SharesTree(part, chosen)),
+        ];
+
+        void Prefer(Predicate<SavedPart> isBetter) =>
+            series = series.Exists(isBetter) ? series.FindAll(isBetter) : series;
+
+        async ValueTask<bool> HasPathAsync(SavedPart part, CancellationToken token) =>
+            await new SavedTree(state, [part]).FindAsync(request.Path, token) is not null;
+    }
+
+    private static bool SharesTree(SavedPart part, SavedPart chosen) =>
+        part == chosen
+        || (
+            part.Copy.Source == chosen.Copy.Source
+            && !Series.IsForeign(part.Copy.Pair.Job)
+            && !Series.IsForeign(chosen.Copy.Pair.Job)
+        );
+}

@@ -1,0 +1,82 @@
+using Holdfast.Engine.Model;
+
+namespace Holdfast.Engine.Abstractions;
+
+/// <summary>A path in some snapshots of a pair, with what is below it.</summary>
+/// <param name="Pair">The pair.</param>
+/// <param name="Path">The path.</param>
+/// <param name="Since">The first of the snapshots.</param>
+/// <param name="Until">The first one after them; 0 for none.</param>
+public sealed record SavedPath(SyncPair Pair, TreePath Path, long Since = 0, long Until = 0);
+
+/// <summary>
+/// A destination that stores snapshots instead of files. Its snapshots are its catalog, and it has no trash: a content
+/// stays for as long as a snapshot has it, and the destination stamp of any row opens it. As a store it shows what is
+/// recorded. Jobs and machines share it without sharing a tree, see <see cref="Series"/>.
+/// </summary>
+public interface IRepository
+{
+    /// <summary>The lock of another process that was met last; null if none was.</summary>
+    ForeignLock? ForeignLock { get; }
+
+    /// <summary>Whether snapshots were added or removed that the state does not know of.</summary>
+    ValueTask<bool> HasNewsAsync(IStateDb state, CancellationToken cancellation);
+
+    /// <summary>Brings the record in the state up to date.</summary>
+    /// <param name="state">The state.</param>
+    /// <param name="job">The job that is about to run; null for none.</param>
+    /// <param name="cancellation">Cancels the call; the next one continues.</param>
+    /// <returns>What could not be read.</returns>
+    ValueTask<IReadOnlyList<Finding>> ReadAsync(IStateDb state, string? job, CancellationToken cancellation);
+
+    /// <summary>Marks the rows of a pair as damaged whose content is lost, before a run relies on them.</summary>
+    /// <returns>The finding if there are any.</returns>
+    ValueTask<Finding?> MarkLostAsync(IStateDb state, SyncPair pair, RunRecord run, CancellationToken cancellation);
+
+    /// <summary>Writes the last snapshot of a pair if it is new, and changed pins. Needs the store's lock.</summary>
+    /// <param name="state">The state.</param>
+    /// <param name="pair">The pair.</param>
+    /// <param name="run">The run that writes. Unless it has come to its end, no snapshot is added.</param>
+    /// <param name="cancellation">Cancels the call; the next run writes a snapshot.</param>
+    ValueTask WriteAsync(IStateDb state, SyncPair pair, RunRecord run, CancellationToken cancellation);
+
+    /// <summary>Whether the repository has the last snapshot of a pair.</summary>
+    ValueTask<bool> IsWrittenAsync(IStateDb state, SyncPair pair, CancellationToken cancellation);
+
+    /// <summary>Keeps the open questions with the snapshots of a pair. Needs the store's lock.</summary>
+    ValueTask WriteQuestionsAsync(
+        IStateDb state,
+        SyncPair pair,
+        IReadOnlyList<RunRecord> asked,
+        CancellationToken cancellation
+    );
+
+    /// <summary>Looks for damage, after which <see cref="IsIntactAsync"/> knows of it.</summary>
+    /// <param name="reads">Whether a file of the repository is read, and not only listed.</param>
+    /// <param name="progress">Counts what is read.</param>
+    /// <param name="cancellation">Cancels the call.</param>
+    /// <returns>The damaged files of the repository.</returns>
+    ValueTask<IReadOnlyList<Finding>> CheckAsync(
+        Func<TreePath, bool> reads,
+        RunProgress progress,
+        CancellationToken cancellation
+    );
+
+    /// <summary>Whether nothing is known that would keep the content of a row from being read.</summary>
+    ValueTask<bool> IsIntactAsync(BaselineEntry row, CancellationToken cancellation);
+
+    /// <summary>Deletes snapshots of a pair, here and in the state. Needs the store's lock.</summary>
+    ValueTask ForgetAsync(IStateDb state, SyncPair pair, IReadOnlyList<long> snapshots, CancellationToken cancellation);
+
+    /// <summary>Removes paths from snapshots, and deletes their data. Needs the store's lock.</summary>
+    ValueTask PurgeAsync(IStateDb state, IReadOnlyList<SavedPath> paths, CancellationToken cancellation);
+
+    /// <summary>
+    /// Deletes a limited amount of data that no snapshot needs, if that is due and nobody else uses the repository.
+    /// The next run reports what keeps it from that for good.
+    /// </summary>
+    /// <param name="pair">The pair whose job does it.</param>
+    /// <param name="isFull">Whether the store is full, so that it cannot wait.</param>
+    /// <param name="cancellation">Cancels the call.</param>
+    ValueTask PruneAsync(SyncPair pair, bool isFull, CancellationToken cancellation);
+}

@@ -1,0 +1,189 @@
+using System.Text;
+using Holdfast.Adapters.Restic.Format;
+using Holdfast.Contracts;
+using Holdfast.Engine.Abstractions;
+using Holdfast.Engine.Model;
+using Holdfast.Tests.Cli;
+
+namespace Holdfast.Tests.Adapters.Restic;
+
+/// <summary>Each fault of a repository is named, and costs only what depends on it.</summary>
+[Trait("row", "L13")]
+[Trait("lane", "slow")]
+public sealed class DamagedRepositoryTests : IDisposable
+{
+    private readonly RepositoryFixture _repository = new("keep: { last: 1 }");
+
+    private BackupFixture Stage => _repository.Stage;
+
+    public void Dispose() => _repository.Dispose();
+
+    [Theory]
+    [InlineData("password", "wrong password")]
+    [InlineData("version", "version 3")]
+    [InlineData("config", "config: it is damaged")]
+    [InlineData("no config", "it is missing, although the rest")]
+    [InlineData("no key", "has no key")]
+    public async Task A_repository_that_cannot_be_opened_is_not_changed(string fault, string message)
+    {
+        Stage.Write("data/file", "content");
+        await Stage.DayAsync();
+        var (config, key) = (_repository.Place("one/config"), _repository.Key);
+        if (fault == "password")
+            Stage.Write("password", "another one, of at least 32 characters");
+        else if (fault == "config")
+            RepositoryFixture.Damage(config);
+        else
+            File.Delete(fault == "no key" ? _repository.Files("keys")[0] : config);
+        if (fault == "version")
+            File.WriteAllBytes(config, key.Seal("""{"version":3}"""u8));
+        var before = Stage.Tree("one");
+
+        var (code, told) = await Stage.TryAsync("run", "backup");
+
+        Assert.NotEqual(ExitCode.Done, code);
+        Assert.Contains(message, told, StringComparison.Ordinal);
+        Assert.Equal(before, Stage.Tree("one"));
+    }
+
+    [Fact]
+    public async Task A_place_with_other_files_does_not_become_a_repository()
+    {
+        Stage.Write("data/file", "content");
+        Stage.Write("one/photo", "mine");
+
+        Assert.Contains("needs an empty place", (await Stage.TryAsync("run", "backup")).Told, StringComparison.Ordinal);
+        Assert.Equal(["photo=mine"], Stage.Tree("one"));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_damaged_pack_costs_its_files_until_the_next_run_saves_them_again(bool isMissing)
+    {
+        _repository.WriteNoise("lost", 100_000);
+        await Stage.DayAsync();
+        Stage.Write("data/intact", "intact");
+        await Stage.DayAsync();
+        var pack = _repository.Files("data")[0];
+        if (isMissing)
+            File.Delete(pack);
+        else
+            RepositoryFixture.Damage(pack);
+
+        var restore = await Stage.TryAsync("restore", "one:.", "--to", "./partial");
+        var check = await Stage.TryAsync("verify", "--read");
+        await Stage.DayAsync();
+        await Stage.DayAsync();
+
+        Assert.NotEqual(ExitCode.Done, restore.Code);
+        Assert.Equal(["intact=intact"], Stage.Tree("partial"));
+        Assert.Equal(ExitCode.Failed, check.Code);
+        Assert.Contains(Path.GetFileName(pack), check.Told, StringComparison.Ordinal);
+        await _repository.RunAsync("verify", "--read");
+        await _repository.AssertSavedAsync();
+    }
+
+    [Theory]
+    [InlineData(false, false)]
+    [InlineData(false, true)]
+    [InlineData(true, true)]
+    public async Task A_lost_index_costs_nothing_and_is_written_again(bool isDamaged, bool losesState)
+    {
+        _repository.WriteNoise("file", 100_000);
+        await Stage.DayAsync();
+        if (isDamaged)
+            RepositoryFixture.Damage(_repository.Files("index")[0]);
+        else
+            File.Delete(_repository.Files("index")[0]);
+        if (losesState)
+            _repository.LoseState();
+
+        Assert.Equal(Stage.Tree("data"), await _repository.RestoreAsync());
+        await Stage.DayAsync();
+        await Stage.DayAsync();
+
+        Assert.InRange(_repository.DataBytes, 100_000, 120_000);
+        await _repository.AssertSavedAsync();
+    }
+
+    [Fact]
+    public async Task Nothing_is_pruned_while_a_snapshot_cannot_be_read()
+    {
+        _repository.WriteNoise("file", 100_000);
+        await Stage.DayAsync();
+        var packs = _repository.Files("data");
+        RepositoryFixture.Damage(_repository.Files("snapshots")[0]);
+        _repository.LoseState();
+
+        for (var day = 0; day < 5; day++)
+        {
+            _repository.WriteNoise("file", 1000);
+            await _repository.RunAsync("run", "backup");
+            Stage.Time.Advance(TimeSpan.FromDays(5));
+        }
+
+        var (_, told) = await Stage.TryAsync("findings");
+        Assert.Contains("this snapshot is damaged", told, StringComparison.Ordinal);
+        Assert.All(packs, pack => Assert.True(File.Exists(pack)));
+        Assert.Equal(Stage.Tree("data"), await _repository.RestoreAsync());
+    }
+
+    [Fact]
+    public async Task A_damaged_index_of_this_machine_is_read_from_the_repository_again()
+    {
+        _repository.WriteNoise("file", 3 << 20);
+        await Stage.DayAsync();
+        File.WriteAllText(
+            Directory.GetFiles(_repository.Place("state/repositories"), "*.db")[0],
+            new string('x', 9000)
+        );
+
+        Assert.Equal(Stage.Tree("data"), await _repository.RestoreAsync());
+        Stage.Write("data/new", "new");
+        await Stage.DayAsync();
+
+        await _repository.AssertSavedAsync();
+    }
+
+    [Fact]
+    public async Task Names_and_links_do_not_lead_a_restore_outside_its_target()
+    {
+        Stage.Write("data/file", "content");
+        await Stage.DayAsync();
+        File.Delete(_repository.Files("snapshots")[0]);
+        _repository.LoseState();
+        var inner = AddTree(Empty("escaped"));
+        var top = AddTree(
+            Below(".."),
+            Empty("../escaped"),
+            Empty(_repository.Place("two/escaped")),
+            Empty("harmless"),
+            $$"""{"name":"link","type":"symlink","linktarget":"{{_repository.Place("two")}}"}""",
+            Below("link"),
+            Empty("link/escaped")
+        );
+        var snapshot = $$"""{"time":"2026-01-01T00:00:00Z","tree":"{{top}}","paths":["/"],"hostname":"other"}""";
+        _repository.Add("snapshots", _repository.Key.Seal(Encoding.UTF8.GetBytes(snapshot)));
+
+        var (code, _) = await Stage.TryAsync("restore", "one:.", "--to", "./back");
+
+        Assert.NotEqual(ExitCode.Done, code);
+        Assert.True(File.Exists(_repository.Place("back/harmless")));
+        Assert.False(File.Exists(_repository.Place("escaped")));
+        Assert.Empty(Stage.Tree("two"));
+
+        static string Empty(string name) => $$"""{"name":"{{name}}","type":"file","mode":420,"content":[]}""";
+
+        string Below(string name) => $$"""{"name":"{{name}}","type":"dir","mode":493,"subtree":"{{inner}}"}""";
+    }
+
+    // In a pack of its own, which no index lists.
+    private ObjectId AddTree(params string[] nodes)
+    {
+        var text = Encoding.UTF8.GetBytes($$"""{"nodes":[{{string.Join(',', nodes)}}]}""");
+        var blob = new PackedBlob(new Blob(ObjectId.Of(text), true), 0, text.Length + RepositoryKey.Overhead, 0);
+        _repository.Add("data", [.. _repository.Key.Seal(text), .. PackFormat.WriteHeader(_repository.Key, [blob])]);
+        return blob.Blob.Id;
+    }
+}

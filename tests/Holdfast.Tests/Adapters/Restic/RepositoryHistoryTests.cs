@@ -1,0 +1,212 @@
+using Holdfast.Contracts;
+using Holdfast.Tests.Adapters.Files;
+using Holdfast.Tests.Cli;
+
+namespace Holdfast.Tests.Adapters.Restic;
+
+/// <summary>The commands and jobs of a history, on a repository.</summary>
+[Trait("row", "L13")]
+[Trait("lane", "slow")]
+public sealed class RepositoryHistoryTests : IDisposable
+{
+    private readonly RepositoryFixture _repository = new();
+
+    private BackupFixture Stage => _repository.Stage;
+
+    public void Dispose() => _repository.Dispose();
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_pinned_snapshot_outlives_the_rules(bool losesState)
+    {
+        _repository.Configure("keep: { last: 1 }");
+        Stage.Write("data/file", "pinned");
+        await Stage.DayAsync();
+        await _repository.RunAsync("pin", "one", "1");
+        if (losesState)
+            _repository.LoseState();
+
+        for (var day = 0; day < 5; day++)
+        {
+            Stage.Write("data/file", $"day {day}");
+            await Stage.DayAsync();
+        }
+
+        Assert.Equal(["file=pinned"], await _repository.RestoreAsync("--at", "1"));
+        Assert.NotEqual(ExitCode.Done, (await Stage.TryAsync("restore", "one:.", "--at", "2", "--to", "./2")).Code);
+        await _repository.AssertSavedAsync();
+    }
+
+    [Fact]
+    public async Task A_purge_leaves_no_blob_of_the_file()
+    {
+        _repository.WriteNoise("secret", 300_000);
+        Stage.Write("data/other", "other");
+        await Stage.DayAsync();
+        File.Delete(_repository.Place("data/secret"));
+        await Stage.DayAsync();
+
+        var plans = BackupFixture.Rows(await Stage.RunAsync(ExitCode.Refused, "purge", "data:secret", "--json"));
+        var plan = Assert.Single(plans, row => row.GetProperty("type").GetString() == "run");
+        await _repository.RunAsync("approve", plan.GetProperty("id").GetString()!);
+
+        Assert.InRange(_repository.DataBytes, 1, 20_000);
+        Assert.DoesNotContain("/secret", await _repository.ResticAsync("find", "*"), StringComparison.Ordinal);
+        Assert.Equal(["other=other"], await _repository.RestoreAsync("--at", "1"));
+        await Stage.DayAsync();
+        await _repository.AssertSavedAsync();
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_mass_change_pushes_no_snapshot_out_until_it_is_approved(bool losesState)
+    {
+        _repository.Configure("keep: { last: 1 }, max-overwrite: 5");
+        WriteAll("good");
+        await Stage.DayAsync();
+        var good = Stage.Tree("data");
+        WriteAll("ransom");
+        await Stage.RunAsync(ExitCode.Refused, "run", "backup");
+        if (losesState)
+            _repository.LoseState();
+        for (var day = 0; day < 4; day++)
+        {
+            Stage.Time.Advance(TimeSpan.FromDays(1));
+            Stage.Write("data/note", $"day {day}");
+            await Stage.RunAsync(ExitCode.Refused, "run", "backup");
+        }
+
+        var asked = BackupFixture.Rows(await Stage.RunAsync(ExitCode.Refused, "run", "backup", "--json"));
+
+        Assert.Equal(good, await _repository.RestoreAsync("--at", "1"));
+        var run = Assert.Single(asked, row => row.GetProperty("type").GetString() == "run");
+        await _repository.RunAsync("approve", run.GetProperty("id").GetString()!);
+        for (var day = 0; day < 3; day++)
+            await Stage.DayAsync();
+        Assert.Equal(2, (await _repository.ListByResticAsync()).Length);
+        await _repository.AssertSavedAsync();
+
+        void WriteAll(string text)
+        {
+            for (var i = 0; i < 20; i++)
+                Stage.Write($"data/{i}", $"{text} {i}");
+        }
+    }
+
+    [Fact]
+    public async Task Earlier_and_deleted_versions_are_listed_and_restored()
+    {
+        Stage.Write("data/stays", "stays");
+        foreach (var text in new[] { "1", "22" })
+        {
+            Stage.Write("data/file", text);
+            await Stage.DayAsync();
+        }
+        File.Delete(_repository.Place("data/file"));
+        await Stage.DayAsync();
+
+        var versions = BackupFixture.Rows(await _repository.RunAsync("versions", "one:file", "--json"));
+        await _repository.RunAsync("restore", "data:file");
+
+        Assert.Equal([2, 1], versions.Select(row => row.GetProperty("bytes").GetInt32()));
+        Assert.Equal("22", Stage.Read("data/file"));
+    }
+
+    [Fact]
+    public async Task A_backup_is_restored_with_only_its_place_and_password()
+    {
+        Stage.Write("data/file", "content");
+        await Stage.DayAsync();
+        _repository.LoseState();
+        string[] restore = ["restore", "--backup", _repository.Place("one"), "--to", "./back"];
+
+        var (code, _, told) = await CommandLine.RunAsync(_repository.Place(""), restore);
+        Assert.NotEqual(0, code);
+        Assert.Contains("--password-file", told, StringComparison.Ordinal);
+        (code, _, told) = await CommandLine.RunAsync(
+            _repository.Place(""),
+            [.. restore, "--password-file", "password"]
+        );
+
+        Assert.True(code == 0, told);
+        Assert.Equal(["file=content"], Stage.Tree("back"));
+    }
+
+    [Fact]
+    public async Task A_drill_fails_once_the_data_is_damaged()
+    {
+        _repository.Configure("", jobs: "drill: { kind: restore-drill, store: one }");
+        _repository.WriteNoise("file", 100_000);
+        await Stage.DayAsync();
+        await _repository.RunAsync("run", "drill");
+
+        RepositoryFixture.Damage(_repository.Files("data")[0]);
+
+        await Stage.RunAsync(ExitCode.Failed, "run", "drill");
+        Assert.Contains("is damaged", (await Stage.TryAsync("findings")).Told, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Archived_files_stay_in_the_repository_when_their_source_has_none()
+    {
+        _repository.Configure("min-age: 1d", kind: "archive");
+        for (var round = 0; round < 3; round++)
+        {
+            Stage.Write($"data/{round}", $"old {round}");
+            Stage.Time.Advance(TimeSpan.FromDays(2));
+            await Stage.DayAsync();
+            Assert.Empty(Stage.Tree("data"));
+        }
+        await Stage.DayAsync();
+        _repository.LoseState();
+
+        Assert.Equal(["0=old 0", "1=old 1", "2=old 2"], await _repository.RestoreAsync());
+        await _repository.ResticAsync("check", "--read-data");
+    }
+
+    [Fact]
+    public async Task A_version_of_a_database_in_use_costs_little_more_than_its_changed_pages()
+    {
+        var database = _repository.Place("data/games.db");
+        Sql("pragma journal_mode = wal; create table games(id blob primary key, moves) without rowid", Insert(30_000));
+        await Stage.DayAsync();
+        var stored = _repository.DataBytes;
+        Sql(".dbconfig no_ckpt_on_close on", Insert(5));
+        Assert.True(new FileInfo($"{database}-wal").Length > 0);
+
+        await Stage.DayAsync();
+
+        Assert.InRange(_repository.DataBytes - stored, 1, stored / 25);
+        await _repository.ResticAsync("restore", "latest", "--target", _repository.Place("judged"));
+        var output = $".output {_repository.Place("count")}";
+        Tools.Run("/usr/bin/sqlite3", _repository.Place($"judged{database}"), output, "select count(*) from games");
+        Assert.Equal("30005\n", Stage.Read("count"));
+
+        void Sql(params string[] commands) =>
+            Tools.Run("/usr/bin/sqlite3", [database, ".output /dev/null", .. commands]);
+
+        static string Insert(int rows) =>
+            $"insert into games select randomblob(16), randomblob(400) from generate_series(1, {rows})";
+    }
+
+    [Theory]
+    [InlineData("other: { kind: mirror, from: two, to: one }", "", "only be the destination of backup and archive")]
+    [InlineData("other: { kind: backup, from: one, to: two }", "", "only be the destination of backup and archive")]
+    [InlineData("", "encrypt: { key: \"file:password\" }", "always encrypted")]
+    public async Task What_a_repository_cannot_be_is_refused_in_the_configuration(
+        string job,
+        string store,
+        string cause
+    )
+    {
+        _repository.Configure("", store, job);
+
+        var (code, told) = await Stage.TryAsync("run", "backup");
+
+        Assert.NotEqual(ExitCode.Done, code);
+        Assert.Contains(cause, told, StringComparison.Ordinal);
+        Assert.Empty(Stage.Tree("one"));
+    }
+}

@@ -1,0 +1,142 @@
+using Holdfast.Contracts;
+using Holdfast.Tests.Cli;
+
+namespace Holdfast.Tests.Adapters.Restic;
+
+/// <summary>A repository in which restic and other machines work too.</summary>
+[Trait("row", "L13")]
+[Trait("lane", "slow")]
+public sealed class SharedRepositoryTests : IDisposable
+{
+    private readonly RepositoryFixture _repository = new("keep: { last: 1 }");
+
+    private BackupFixture Stage => _repository.Stage;
+
+    public void Dispose() => _repository.Dispose();
+
+    [Theory]
+    [InlineData("1")]
+    [InlineData("2")]
+    public async Task Snapshots_of_restic_are_restored_and_their_data_is_not_stored_again(string version)
+    {
+        _repository.WriteNoise("large", 12 << 20);
+        Stage.Write("data/sub/\"quoted\" <ü>\\", "first");
+        await _repository.ResticAsync("init", "--repository-version", version);
+        await _repository.ResticAsync("backup", _repository.Place("data"));
+        var (first, stored) = (Stage.Tree("data"), _repository.DataBytes);
+        var id = (await _repository.ListByResticAsync())[0].GetProperty("short_id").GetString()!;
+        Stage.Write("data/sub/new", "second");
+
+        Assert.Equal(first, await _repository.RestoreAsync());
+        await Stage.DayAsync();
+
+        Assert.InRange(_repository.DataBytes - stored, 1, 20_000);
+        Assert.Equal(first, await _repository.RestoreAsync("--at", id));
+        await _repository.AssertSavedAsync();
+    }
+
+    [Fact]
+    public async Task Retention_removes_only_snapshots_of_its_job_and_the_data_that_only_they_had()
+    {
+        _repository.WriteNoise("file", 1 << 20);
+        await Stage.DayAsync();
+        await _repository.ResticAsync("backup", _repository.Place("data"));
+        for (var day = 0; day < 6; day++)
+        {
+            _repository.WriteNoise("file", 1 << 20);
+            await Stage.DayAsync();
+        }
+        await Stage.DayAsync();
+        await Stage.DayAsync();
+
+        // That of restic, the last one, and one earlier version.
+        var left = await _repository.ListByResticAsync();
+        Assert.Equal([false, true, true], left.Select(one => one.TryGetProperty("tags", out _)));
+        Assert.InRange(_repository.DataBytes, 3 << 20, (3 << 20) + 50_000);
+        await _repository.AssertSavedAsync();
+    }
+
+    [Fact]
+    public async Task What_restic_has_forgotten_and_pruned_is_saved_again()
+    {
+        Stage.Write("data/stays", "stays");
+        await Stage.DayAsync();
+        var id = (await _repository.ListByResticAsync())[0].GetProperty("id").GetString()!;
+        await _repository.ResticAsync("forget", "--prune", id);
+        Assert.Equal(0, _repository.DataBytes);
+
+        await Stage.DayAsync();
+
+        await _repository.AssertSavedAsync();
+    }
+
+    [Fact]
+    public async Task A_snapshot_that_restic_has_tagged_is_still_restored()
+    {
+        Stage.Write("data/file", "first");
+        await Stage.DayAsync();
+        await _repository.ResticAsync("tag", "--add", "important");
+        Stage.Write("data/file", "second");
+
+        await Stage.DayAsync();
+
+        var rows = BackupFixture.Rows(await _repository.RunAsync("snapshots", "one", "--json"));
+        Assert.Equal(2, rows.Length);
+        Assert.Equal(["file=first"], await _repository.RestoreAsync("--at", rows[1].GetProperty("run").GetString()!));
+        await _repository.AssertSavedAsync();
+    }
+
+    [Fact]
+    public async Task Machines_share_data_and_keep_their_own_snapshots()
+    {
+        _repository.WriteNoise("both", 1 << 20);
+        Stage.Write("data/name", "first");
+        _repository.Configure("keep: { last: 1 }", "snapshot-host: first");
+        await Stage.DayAsync();
+        _repository.LoseState();
+        _repository.Configure("keep: { last: 1 }", "snapshot-host: second");
+
+        for (var day = 0; day < 5; day++)
+        {
+            Stage.Write("data/name", $"second {day}");
+            await Stage.DayAsync();
+        }
+
+        Assert.InRange(_repository.DataBytes, 1 << 20, (1 << 20) + 50_000);
+        var name = _repository.Place("data/name");
+        Assert.Equal("first", await _repository.ResticAsync("dump", "--host", "first", "latest", name));
+        await _repository.AssertSavedAsync();
+    }
+
+    [Fact]
+    public async Task A_run_does_not_write_while_another_program_prunes()
+    {
+        Stage.Write("data/file", "first");
+        await Stage.DayAsync();
+        _repository.AddLock(TimeSpan.FromMinutes(1), host: "pruner");
+        Stage.Write("data/file", "second");
+
+        var (code, told) = await Stage.TryAsync("run", "backup");
+
+        Assert.NotEqual(ExitCode.Done, code);
+        Assert.Contains("pruner", told, StringComparison.Ordinal);
+        Assert.Single(_repository.Files("snapshots"));
+        Assert.Equal(["file=first"], await _repository.RestoreAsync());
+    }
+
+    [Theory]
+    [InlineData(31, "pruner", 1)]
+    [InlineData(1, null, int.MaxValue)]
+    public async Task A_stale_lock_is_removed(int minutes, string? host, int process)
+    {
+        Stage.Write("data/file", "first");
+        await Stage.DayAsync();
+        _repository.AddLock(TimeSpan.FromMinutes(minutes), host, process);
+        Stage.Write("data/file", "second");
+
+        await Stage.DayAsync();
+
+        Assert.Empty(_repository.Files("locks"));
+        Assert.Equal(["file=second"], await _repository.RestoreAsync());
+    }
+}
