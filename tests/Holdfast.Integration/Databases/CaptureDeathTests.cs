@@ -19,12 +19,12 @@ public sealed class CaptureDeathTests
         using var lab = new CliFixture(", max-overwrite: none");
         using var bank = Bank.Make(lab.Source("bank.db"), mode);
         bank.Cut();
-        var before = Shell.Run("cd \"$1\"; ls -l --time-style=full-iso; sha256sum *", lab.Source(""));
+        var before = SourceFiles(lab);
 
         (await lab.RunAsync("run", "mirror")).Ended(0);
 
         Assert.Equal((0, "0"), Bank.Check(lab.Copy("bank.db")));
-        Assert.Equal(before, Shell.Run("cd \"$1\"; ls -l --time-style=full-iso; sha256sum *", lab.Source("")));
+        Assert.Equal(before, SourceFiles(lab));
         Assert.All((await lab.RunAsync("run", "mirror", "--json")).Ended(0).Rows("run"), run => Assert.Equal(0, run.GetProperty("tally").GetProperty("replaces").GetInt32()));
     }
 
@@ -90,6 +90,10 @@ public sealed class CaptureDeathTests
         Assert.NotNull(Bank.Check(lab.Copy("bank.db")).Last);
         Assert.Empty(Directory.Exists(captures) ? Directory.GetFileSystemEntries(captures) : []);
     }
+
+    // Without the number of blocks, which the file system may change when it writes the files out.
+    private static string SourceFiles(CliFixture lab) =>
+        Shell.Run("cd \"$1\"; stat -c '%n %A %h %u:%g %s %y' *; sha256sum *", lab.Source(""));
 
     private static async Task<Process> HoldAsync(string path)
     {
