@@ -10,7 +10,7 @@ public sealed partial class RestoreGuideTests : IDisposable
 {
     private const string Photos = "/srv/photos";
     private const int Today = 22;
-    private static readonly DateTimeOffset FirstDay = new(2026, 11, 12, 12, 0, 0, TimeSpan.Zero);
+    private static readonly DateTimeOffset FirstDay = new(2026, 11, 15, 12, 0, 0, TimeSpan.Zero);
     private readonly BackupFixture _stage = new("", FirstDay);
 
     public void Dispose() => _stage.Dispose();

@@ -23,13 +23,14 @@ public sealed class MatrixTests
         await using var stage = await ApiFixture.OpenAsync();
         var client = await ClientAsync(stage, comer);
         var wrong = new List<string>();
-        foreach (var route in stage.Server.Endpoints.OfType<RouteEndpoint>().DistinctBy(route => route.RoutePattern.RawText))
+        var routes = stage.Server.Endpoints.OfType<RouteEndpoint>().ToArray();
+        foreach (var route in routes.DistinctBy(route => route.RoutePattern.RawText))
         {
             foreach (var method in Methods)
             {
                 if (method == HttpMethod.Delete && route.RoutePattern.RawText == "/api/v1/session") continue;
                 var status = await AskAsync(client, method, Path(route));
-                if (!IsRight(comer, Needed(stage, route, method), status)) wrong.Add($"{method} {route.RoutePattern.RawText} answers {comer} with {(int)status}");
+                if (!IsRight(comer, Needed(routes, route, method), status)) wrong.Add($"{method} {route.RoutePattern.RawText} answers {comer} with {(int)status}");
             }
         }
         Assert.True(wrong.Count == 0, string.Join('\n', wrong));
@@ -117,7 +118,7 @@ public sealed class MatrixTests
     }
 
     // The route of this path that has the method; null when none has.
-    private static RequiredRole? Needed(ApiFixture stage, RouteEndpoint route, HttpMethod method) => stage.Server.Endpoints.OfType<RouteEndpoint>()
+    private static RequiredRole? Needed(RouteEndpoint[] routes, RouteEndpoint route, HttpMethod method) => routes
         .FirstOrDefault(other => other.RoutePattern.RawText == route.RoutePattern.RawText && other.Metadata.GetMetadata<IHttpMethodMetadata>()!.HttpMethods.Contains(method.Method))
         ?.Metadata.GetRequiredMetadata<RequiredRole>();
 
