@@ -1,5 +1,6 @@
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { dashboardPerFile } from "./support/dashboards";
+import { isLong } from "./support/lanes";
 
 const paths = ["/", "/jobs", "/jobs/mirror", "/runs", "/runs/20260101-000000-0000", "/files", "/files/second?path=a", "/timeline", "/stores", "/findings", "/events", "/logs", "/reports", "/settings", "/settings?show=file", "/settings/jobs/mirror", "/accounts", "/audit", "/api"];
 
@@ -19,7 +20,8 @@ describe.each(answers)("when the API answers %i", (status, text) => {
   });
   afterAll(() => dashboard().page.unrouteAll({ behavior: "ignoreErrors" }));
 
-  it.each(paths)("%s shows the error, and keeps the navigation", async (path) => {
+  // All pages show errors with the same component: one status is enough for most of them.
+  it.each(isLong || status === 500 ? paths : paths.slice(0, 2))("%s shows the error, and keeps the navigation", async (path) => {
     const { page, browserErrors } = dashboard();
     await dashboard().follow(path);
     await page.getByText(text).first().waitFor();

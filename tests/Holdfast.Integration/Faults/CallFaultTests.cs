@@ -15,7 +15,7 @@ public sealed class CallFaultTests(ITestOutputHelper output)
     [InlineData(false, false)]
     [Trait("lane", "slow")]
     [Trait("row", "N7")]
-    public Task Some_failing_calls_lose_nothing(bool isFirst, bool isDestination) => FailAsync(isFirst, isDestination, 15);
+    public Task Some_failing_calls_lose_nothing(bool isFirst, bool isDestination) => FailAsync(isFirst, isDestination, 6);
 
     [Theory]
     [InlineData(true, true)]

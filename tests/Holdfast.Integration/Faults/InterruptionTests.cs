@@ -43,7 +43,8 @@ public sealed class InterruptionTests(ITestOutputHelper output)
         var chance = new Random(FaultCases.Seed(isLong: false));
         var wrong = new List<string>();
         var cancelled = 0;
-        for (var round = 0; round < 40; round++)
+        var rounds = Lanes.Cases(12, inLongTests: 40);
+        for (var round = 0; round < rounds; round++)
         {
             var at = chance.Next(1, 600);
             wrong.AddRange((await BreakAsync(isFirst, async world =>
@@ -60,9 +61,9 @@ public sealed class InterruptionTests(ITestOutputHelper output)
                 return calls.OpenDescriptors == 0 ? null : $"{calls.OpenDescriptors} descriptors stayed open";
             })).Select(line => $"[call {at}] {line}"));
         }
-        output.WriteLine($"{cancelled} of 40 runs were cancelled");
+        output.WriteLine($"{cancelled} of {rounds} runs were cancelled");
         Assert.Equal("", string.Join('\n', wrong));
-        Assert.True(cancelled > 20, $"only {cancelled} of 40 were cancelled");
+        Assert.True(cancelled > rounds / 2, $"only {cancelled} of {rounds} were cancelled");
     }
 
     private static async Task<List<string>> BreakAsync(bool isFirst, Func<World, Task<string?>> interrupt)

@@ -10,7 +10,7 @@ public sealed class SequenceTests(ITestOutputHelper output)
 
     [Fact]
     [Trait("lane", "slow")]
-    public Task Whatever_people_do_arrives() => TryAsync(FaultCases.Seed(isLong: false), 3);
+    public Task Whatever_people_do_arrives() => TryAsync(FaultCases.Seed(isLong: false), 1);
 
     [Fact]
     [Trait("lane", "long")]

@@ -1,5 +1,6 @@
 using System.Globalization;
 using Holdfast.Integration.Faults;
+using Holdfast.TestKit;
 
 namespace Holdfast.Integration.Weeks;
 
@@ -19,7 +20,8 @@ public sealed class SimulatedWeekTests(ITestOutputHelper output)
     [Trait("lane", "slow")]
     public async Task Nothing_is_lost_or_late_when_the_daemon_is_stopped_or_killed()
     {
-        await using var week = new SimulatedWeek(FaultCases.Seed(isLong: false));
+        var plan = new WeekPlan { Days = Lanes.Cases(2, inLongTests: 7) };
+        await using var week = new SimulatedWeek(FaultCases.Seed(isLong: false), plan);
         week.With((_, chance, start) => new Operator(week, chance, start));
         output.WriteLine(await week.RunAsync());
     }

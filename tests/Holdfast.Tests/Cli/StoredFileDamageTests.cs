@@ -2,6 +2,7 @@ using System.Diagnostics;
 using Holdfast.Contracts;
 using Holdfast.Daemon.Api.Accounts;
 using Holdfast.Daemon.Cluster.Identity;
+using Holdfast.TestKit;
 
 namespace Holdfast.Tests.Cli;
 
@@ -14,6 +15,7 @@ namespace Holdfast.Tests.Cli;
 public sealed class StoredFileDamageTests : IDisposable
 {
     private const string Keep = "keep: { last: 5, days: 10, deleted: 30d }";
+    private const string Encrypted = "encrypt: { key: \"file:key\", names: off }";
     private const string FirstDay = "2026-11-01T18:00:00Z";
     private static readonly string[] Places = ["one", "two", "state"];
     private readonly BackupFixture _stage = new(Keep);
@@ -22,11 +24,13 @@ public sealed class StoredFileDamageTests : IDisposable
 
     public void Dispose() => _stage.Dispose();
 
+    public static TheoryData<string, string> Damages =>
+        Lanes.IsLong
+            ? [("changed", ""), ("emptied", Encrypted), ("cut", ""), ("zeroed", "")]
+            : [("changed", ""), ("emptied", Encrypted)];
+
     [Theory]
-    [InlineData("cut", "")]
-    [InlineData("zeroed", "")]
-    [InlineData("changed", "")]
-    [InlineData("emptied", "encrypt: { key: \"file:key\", names: off }")]
+    [MemberData(nameof(Damages))]
     public async Task Damage_gives_right_data_or_names_the_file_and_is_repaired(string damage, string store)
     {
         await _stage.RunAsync(ExitCode.Done, "key", "create", _stage.Place("key"));

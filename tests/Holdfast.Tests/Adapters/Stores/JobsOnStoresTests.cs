@@ -27,7 +27,7 @@ public sealed class JobsOnStoresTests : IAsyncDisposable
 {
     private const string Neighbour = "-1";
     private static readonly string[] Forms = ["none", "file", "link", "empty", "full", "pipe"];
-    private static readonly string[] Jobs = ["mirror", "copy", "backup"];
+    private static readonly string[] Jobs = Lanes.IsLong ? ["mirror", "copy", "backup"] : ["mirror", "backup"];
     private static int _made;
     private readonly TempDirectory _directory = new();
     private readonly TestTime _time = new();

@@ -2,6 +2,7 @@ using System.Globalization;
 using Holdfast.Contracts.Commands;
 using Holdfast.Contracts.Events;
 using Holdfast.Engine.Model;
+using Holdfast.TestKit;
 using Holdfast.TestKit.Files;
 using Holdfast.Tests.Adapters.Files;
 
@@ -180,7 +181,7 @@ public sealed class OrphansJobTests
     {
         var chance = new Random(TestRandom.Seed);
         var most = 0;
-        for (var round = 0; round < 25; round++)
+        for (var round = 0; round < Lanes.Cases(8, inLongTests: 25); round++)
         {
             using var bench = new OrphanFixture();
             bench.MakeHome(Ada);

@@ -51,10 +51,11 @@ public sealed class VersionThinningTests : IAsyncDisposable
         _place.Dispose();
     }
 
+    public static TheoryData<JobKind> Kinds =>
+        Lanes.IsLong ? [JobKind.Backup, JobKind.Mirror, JobKind.Copy] : [JobKind.Backup];
+
     [Theory]
-    [InlineData(JobKind.Backup)]
-    [InlineData(JobKind.Mirror)]
-    [InlineData(JobKind.Copy)]
+    [MemberData(nameof(Kinds))]
     [Trait("lane", "slow")]
     public async Task A_file_that_changes_each_second_has_versions_at_a_distance_and_the_one_before_the_last_change(JobKind kind)
     {

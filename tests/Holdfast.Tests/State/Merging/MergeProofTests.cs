@@ -10,7 +10,7 @@ namespace Holdfast.Tests.State.Merging;
 public sealed class MergeProofTests
 {
     public static TheoryData<int> Seeds =>
-        [.. Enumerable.Range(0, Lanes.Cases(12, inLongTests: 600)).Select(i => TestRandom.Seed + i)];
+        [.. Enumerable.Range(0, Lanes.Cases(4, inLongTests: 600)).Select(i => TestRandom.Seed + i)];
 
     [Theory]
     [MemberData(nameof(Seeds))]

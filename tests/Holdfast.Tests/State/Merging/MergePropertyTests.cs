@@ -10,7 +10,7 @@ namespace Holdfast.Tests.State.Merging;
 public sealed class MergePropertyTests
 {
     public static TheoryData<int> Seeds =>
-        [.. Enumerable.Range(0, Lanes.Cases(8, inLongTests: 300)).Select(i => TestRandom.Seed + i)];
+        [.. Enumerable.Range(0, Lanes.Cases(3, inLongTests: 300)).Select(i => TestRandom.Seed + i)];
 
     [Theory]
     [MemberData(nameof(Seeds))]

@@ -298,7 +298,8 @@ public sealed class InotifyWatcherTests : IAsyncDisposable
         Assert.InRange(cost, 0, Most);
         await SettledAsync(10_101);
         var calls = _calls.Total;
-        await Task.Run(static () => { for (var i = 0; i < 20; i++) GC.Collect(); }, TestContext.Current.CancellationToken);
+        var pauses = Lanes.Cases(3, inLongTests: 20);
+        await Task.Run(() => { for (var i = 0; i < pauses; i++) GC.Collect(); }, TestContext.Current.CancellationToken);
         Assert.Equal(calls, _calls.Total);
     }
 

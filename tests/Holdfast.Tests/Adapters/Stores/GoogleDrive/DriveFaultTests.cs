@@ -17,7 +17,7 @@ public sealed class DriveFaultTests
     [Trait("lane", "slow")]
     public async Task Nothing_acknowledged_is_lost_torn_or_doubled(string kind)
     {
-        for (var seed = 0; seed < Lanes.Cases(3, inLongTests: 10); seed++) await RunAsync(kind, seed);
+        for (var seed = 0; seed < Lanes.Cases(1, inLongTests: 10); seed++) await RunAsync(kind, seed);
     }
 
     [Theory]

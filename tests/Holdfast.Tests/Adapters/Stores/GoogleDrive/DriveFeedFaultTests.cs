@@ -25,7 +25,7 @@ public sealed class DriveFeedFaultTests
     [Trait("lane", "slow")]
     public async Task No_change_is_passed_over(string kind)
     {
-        for (var seed = 0; seed < Lanes.Cases(3, inLongTests: 10); seed++) await RunAsync(kind, seed);
+        for (var seed = 0; seed < Lanes.Cases(1, inLongTests: 10); seed++) await RunAsync(kind, seed);
     }
 
     [Theory]
@@ -41,7 +41,7 @@ public sealed class DriveFeedFaultTests
     [Trait("lane", "slow")]
     public async Task No_change_is_passed_over_by_one_that_is_killed_and_begins_again(string kind)
     {
-        for (var seed = 0; seed < Lanes.Cases(3, inLongTests: 10); seed++) await LiveAsync(kind, seed);
+        for (var seed = 0; seed < Lanes.Cases(1, inLongTests: 10); seed++) await LiveAsync(kind, seed);
     }
 
     [Theory]

@@ -15,7 +15,7 @@ public sealed class VersionChainTests : IDisposable
     private const int MaxCalls = 5000;
 
     // All calls are tried up to this one, then fewer and fewer.
-    private const int Steps = 8;
+    private static readonly int Steps = Lanes.Cases(3, inLongTests: 8);
     private static readonly TreePath Database = TreePath.From("d/games.db");
     private readonly TempDirectory _directory = TempDirectory.InMemory();
     private int _trees;
@@ -71,7 +71,7 @@ public sealed class VersionChainTests : IDisposable
     [Fact]
     public async Task Whatever_is_reduced_dropped_restored_and_emptied_in_any_order_each_other_version_is_read_as_it_was()
     {
-        for (var round = 0; round < 12; round++)
+        for (var round = 0; round < Lanes.Cases(4, inLongTests: 12); round++)
         {
             var random = new Random(Seed + round);
             await using var lab = await Fixture.OpenAsync(_directory.Make($"{round}"), seed: Seed + round);

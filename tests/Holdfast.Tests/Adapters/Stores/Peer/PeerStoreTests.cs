@@ -141,7 +141,7 @@ public sealed class PeerStoreTests : IDisposable
     public async Task A_file_is_put_together_from_an_earlier_copy_and_what_changed(int seed)
     {
         var chance = new Random(seed);
-        for (var round = 0; round < 6; round++)
+        for (var round = 0; round < Lanes.Cases(2, inLongTests: 6); round++)
         {
             var old = new byte[chance.Next(BlockHashes.Block, 40 * BlockHashes.Block)];
             chance.NextBytes(old);

@@ -18,7 +18,7 @@ public sealed class S3FaultTests
     [Trait("lane", "slow")]
     public async Task Nothing_acknowledged_is_lost_or_torn(string kind)
     {
-        for (var seed = 0; seed < Lanes.Cases(3, inLongTests: 10); seed++) await RunAsync(kind, seed);
+        for (var seed = 0; seed < Lanes.Cases(1, inLongTests: 10); seed++) await RunAsync(kind, seed);
     }
 
     [Theory]

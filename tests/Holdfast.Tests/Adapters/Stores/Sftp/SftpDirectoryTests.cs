@@ -177,7 +177,7 @@ public sealed class SftpDirectoryTests : IAsyncDisposable
     {
         await _lab.BuildAsync(_lab.Source, Tree);
         var source = await SourceAsync();
-        for (var seed = 0; seed < Lanes.Cases(2, inLongTests: 4); seed++)
+        for (var seed = 0; seed < Lanes.Cases(1, inLongTests: 4); seed++)
         {
             await using var lab = new EngineFixture();
             await lab.BuildAsync(lab.Source, Tree);

@@ -25,7 +25,7 @@ public sealed class SftpFaultTests
     public async Task Nothing_acknowledged_is_lost_or_torn(string kind)
     {
         var struck = new HashSet<SftpAct>();
-        for (var seed = 0; seed < Lanes.Cases(6, inLongTests: 12); seed++) struck.UnionWith(await RunAsync(kind, seed));
+        for (var seed = 0; seed < Lanes.Cases(3, inLongTests: 12); seed++) struck.UnionWith(await RunAsync(kind, seed));
         Assert.NotEmpty(struck);
     }
 
