@@ -24,6 +24,7 @@ public sealed class RecoverFarTests : IDisposable
     }
 
     [Fact]
+    [Trait("lane", "long")]
     public async Task From_a_server_by_sftp()
     {
         await using var server = new SshServer();

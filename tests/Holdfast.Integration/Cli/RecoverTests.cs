@@ -64,6 +64,7 @@ public sealed class RecoverTests : IDisposable
     }
 
     [Fact]
+    [Trait("lane", "long")]
     public async Task What_came_back_knows_of_the_run_that_saved_it()
     {
         (await _lab.RunAsync("run", "own")).Ended(0);
@@ -93,6 +94,7 @@ public sealed class RecoverTests : IDisposable
     }
 
     [Fact]
+    [Trait("lane", "long")]
     public async Task Of_damaged_archives_and_with_another_passphrase_nothing_is_written()
     {
         await BackUpAsync();
@@ -120,6 +122,7 @@ public sealed class RecoverTests : IDisposable
     }
 
     [Fact]
+    [Trait("lane", "long")]
     public async Task Archives_of_another_machine_with_the_same_name_are_never_removed()
     {
         await BackUpAsync();

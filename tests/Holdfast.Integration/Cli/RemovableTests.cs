@@ -93,6 +93,7 @@ public sealed class RemovableTests
     }
 
     [Fact]
+    [Trait("lane", "long")]
     public async Task A_disk_in_use_can_be_unmounted_after_it_was_released_and_continues_when_it_is_back()
     {
         Assert.SkipUnless(Posix.IsRoot, "needs root, to mount");

@@ -54,6 +54,7 @@ public sealed class ClusterAbsenceTests : IDisposable
     }
 
     [Fact]
+    [Trait("lane", "long")]
     public async Task Nothing_is_called_safe_across_a_partition_and_it_heals_by_itself()
     {
         using var networks = new SeparateNetworks(isTranslated: false);

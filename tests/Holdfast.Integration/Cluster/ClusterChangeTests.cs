@@ -55,6 +55,7 @@ public sealed class ClusterChangeTests : IDisposable
     }
 
     [Fact]
+    [Trait("lane", "long")]
     public async Task A_copy_moves_from_a_store_that_is_too_full()
     {
         var hub = Make("hub", Job);

@@ -110,6 +110,7 @@ public sealed class ClusterFailureTests(PostgresServer server) : IClassFixture<P
     [Theory]
     [InlineData("storage")]
     [InlineData("ephemeral", Traits = ["lane", "long"])]
+    [Trait("lane", "long")]
     public async Task Two_machines_with_one_identity_are_told_to_join_again(string role)
     {
         var hub = await InitAsync(copies: 1);
@@ -134,6 +135,7 @@ public sealed class ClusterFailureTests(PostgresServer server) : IClassFixture<P
     [Theory]
     [InlineData("+1y")]
     [InlineData("-1y", Traits = ["lane", "long"])]
+    [Trait("lane", "long")]
     public async Task A_machine_whose_clock_is_a_year_off_takes_part(string offset)
     {
         var wrong = ClusterFixture.Clock(offset);

@@ -75,6 +75,7 @@ public sealed class ClusterRetirementTests : IDisposable
     }
 
     [Fact]
+    [Trait("lane", "long")]
     public async Task Copies_of_a_share_that_is_gone_for_good_are_removed()
     {
         const string Shared = """
@@ -116,6 +117,7 @@ public sealed class ClusterRetirementTests : IDisposable
     }
 
     [Fact]
+    [Trait("lane", "long")]
     public async Task The_only_copy_of_a_machine_that_is_gone_counts_after_its_holder_was_restarted()
     {
         var hub = await InitAsync(Copies);

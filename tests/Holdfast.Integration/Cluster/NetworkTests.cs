@@ -10,7 +10,7 @@ public sealed class NetworkTests
 
     [Theory]
     [Trait("lane", "slow")]
-    [InlineData(false)]
+    [InlineData(false, Traits = ["lane", "long"])]
     [InlineData(true)]
     public async Task A_node_that_nobody_can_reach_is_read_and_comes_back_after_its_link_was_cut(bool isTranslated)
     {

@@ -32,6 +32,7 @@ public sealed class RentedMachineTests : IDisposable
     }
 
     [Fact]
+    [Trait("lane", "long")]
     public async Task A_copy_serves_the_set_of_a_machine_that_vanished_and_its_share_to_the_one_that_replaces_it()
     {
         var hub = await StartHubAsync(

@@ -20,6 +20,7 @@ public sealed class SshHostTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("lane", "long")]
     public async Task Each_copy_of_a_database_in_use_is_consistent_and_newer_than_the_last()
     {
         using var writer = new GameWriter(Path.Combine(_ssh.Root, "selfplay.db"));

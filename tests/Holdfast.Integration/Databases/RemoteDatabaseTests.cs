@@ -29,7 +29,7 @@ public sealed class RemoteDatabaseTests : IAsyncDisposable
 
     [Theory]
     [InlineData("wal")]
-    [InlineData("delete")]
+    [InlineData("delete", Traits = ["lane", "long"])]
     public async Task Every_copy_of_a_database_under_writers_is_a_state_that_existed(string mode)
     {
         await _server.StartAsync();

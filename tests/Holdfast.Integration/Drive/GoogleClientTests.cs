@@ -15,6 +15,7 @@ public sealed class GoogleClientTests : IDisposable
 
     [Fact]
     [Trait("row", "D1")]
+    [Trait("lane", "long")]
     public async Task Googles_own_client_finds_everything_as_documented()
     {
         Assert.SkipUnless(Exists("node") && Exists("npm"), "Node.js is not installed");

@@ -65,6 +65,7 @@ public sealed class RcloneTests : IAsyncLifetime
 
     [Fact]
     [Trait("row", "D1")]
+    [Trait("lane", "long")]
     public async Task Rclone_writes_lists_compares_moves_and_reads_what_it_finds_there()
     {
         var source = _place.Make("source");

@@ -26,7 +26,7 @@ public sealed class ModelTests(NewCeph bucket) : IClassFixture<NewCeph>, IDispos
     public void Dispose() => _directory.Dispose();
 
     [Theory]
-    [InlineData(false)]
+    [InlineData(false, Traits = ["lane", "long"])]
     [InlineData(true)]
     public void Snapshots_on_a_disk_are_restored_as_they_were(bool isEncrypted) =>
         Check($"kind: local, path: {_directory.Path}/NAME{(isEncrypted ? Encryption() : "")}", _directory.Path);
@@ -41,7 +41,7 @@ public sealed class ModelTests(NewCeph bucket) : IClassFixture<NewCeph>, IDispos
 
     [Theory]
     [InlineData("exfat", "--untrusted")]
-    [InlineData("btrfs")]
+    [InlineData("btrfs", Traits = ["lane", "long"])]
     public void Snapshots_on_other_file_systems_are_restored_as_they_were(string kind, params string[] options)
     {
         using var disk = new MountedDisk(kind);
@@ -49,6 +49,7 @@ public sealed class ModelTests(NewCeph bucket) : IClassFixture<NewCeph>, IDispos
     }
 
     [Fact]
+    [Trait("lane", "long")]
     public async Task Snapshots_on_an_SSH_server_are_restored_as_they_were()
     {
         await using var server = new SshServer();

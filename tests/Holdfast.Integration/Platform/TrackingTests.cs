@@ -59,9 +59,9 @@ public sealed class TrackingTests(Podman podman) : IClassFixture<Podman>, IAsync
     }
 
     [Theory]
-    [InlineData("Backed up")]
+    [InlineData("Backed up", Traits = ["lane", "long"])]
     [InlineData("Stopping")]
-    [InlineData("Started")]
+    [InlineData("Started", Traits = ["lane", "long"])]
     public async Task Killed_at_any_step_it_leaves_a_running_backend_and_a_whole_file(string step)
     {
         podman.Need();

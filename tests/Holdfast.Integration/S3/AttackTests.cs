@@ -64,6 +64,7 @@ public sealed class AttackTests(NewCeph server) : IClassFixture<NewCeph>, IDispo
     }
 
     [Fact]
+    [Trait("lane", "long")]
     public async Task Nothing_is_lost_at_a_time_at_which_a_run_was_saving_files()
     {
         server.Need();

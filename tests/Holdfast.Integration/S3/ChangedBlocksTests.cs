@@ -17,7 +17,7 @@ public sealed class ChangedBlocksTests : IDisposable
     [Theory]
     [InlineData("backup", "")]
     [InlineData("backup", ", encrypt: { key: \"file:key\" }")]
-    [InlineData("copy", "")]
+    [InlineData("copy", "", Traits = ["lane", "long"])]
     public async Task Newest_and_earlier_contents_are_restored_with_and_without_the_state(string kind, string encryption)
     {
         var bucket = new FakeS3(TimeProvider.System);
@@ -59,7 +59,7 @@ public sealed class ChangedBlocksTests : IDisposable
 
     [Theory]
     [InlineData("")]
-    [InlineData(", whole-every: 1d")]
+    [InlineData(", whole-every: 1d", Traits = ["lane", "long"])]
     public async Task Earlier_contents_in_Google_Drive_are_restored(string setting)
     {
         await using var lab = await DriveFixture.MakeAsync(config: lab => $$"""

@@ -37,7 +37,7 @@ public sealed class SimulatedWeekTests(ITestOutputHelper output)
     }
 
     [Fact]
-    [Trait("lane", "slow")]
+    [Trait("lane", "long")]
     public async Task A_mirror_deletes_what_was_deleted_and_nothing_else()
     {
         await using var week = new SimulatedWeek(FaultCases.Seed(isLong: false), new WeekPlan { Kind = "mirror", Settings = Mirrored });

@@ -13,7 +13,7 @@ public sealed class OrdinaryUserTests(ITestOutputHelper output)
 
     [Fact]
     [Trait("row", "N6")]
-    [Trait("lane", "slow")]
+    [Trait("lane", "long")]
     public void Every_kind_has_its_outcome_for_an_ordinary_user_too()
     {
         Assert.SkipUnless(Posix.IsRoot, "needs root, to become another user");

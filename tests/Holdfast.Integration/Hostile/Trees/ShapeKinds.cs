@@ -1,3 +1,5 @@
+using Holdfast.TestKit;
+
 using static Holdfast.Integration.Hostile.Trees.Outcome;
 
 namespace Holdfast.Integration.Hostile.Trees;
@@ -9,6 +11,8 @@ internal static class ShapeKinds
     private const string DeepSum = "(cd $1; find . -mindepth 1000 -printf '%d %s %m %f\\n' | sort)";
     private const string Wide = "import os,sys; os.chdir(sys.argv[1]); os.mkdir('wide'); os.chdir('wide')\nfor i in range(100000): os.close(os.open(f'{i*7919%100000:05}-file', os.O_CREAT|os.O_WRONLY, 0o600))";
 
+    private static int WideFiles => Lanes.Cases(10_000, inLongTests: 100_000);
+
     public static IReadOnlyList<HostileKind> All { get; } =
     [
         new("a thousand directories deep, far beyond PATH_MAX", $"python3 -c \"{Deep}\" $S")
@@ -17,9 +21,9 @@ internal static class ShapeKinds
             Mirror = Done with { Check = $"sum() {{ {DeepSum}; }}; [ \"$(sum $S)\" = \"$(sum $D)\" ]; [ $(sum $D | wc -l) -ge 2 ]" },
             Permissions = Done with { Check = "[ $(find $S -mindepth 1000 -type f -printf %m) = 664 ]; [ $(find $S -mindepth 1000 -type d -printf '%m\\n' | sort -u) = 775 ]" },
         },
-        new("a directory of 100,000 files", $"python3 -c \"{Wide}\" $S")
+        new($"a directory of {WideFiles:N0} files", $"python3 -c \"{Wide.Replace("100000", $"{WideFiles}", StringComparison.Ordinal)}\" $S")
         {
-            Mirror = Done with { Check = "[ $(ls -f $D/wide | wc -l) = 100002 ]; ls $S/wide | cmp - <(ls $D/wide)" },
+            Mirror = Done with { Check = $"[ $(ls -f $D/wide | wc -l) = {WideFiles + 2} ]; ls $S/wide | cmp - <(ls $D/wide)" },
             IsBig = true,
         },
         new("a directory of 20,000 files of wrong mode", $"python3 -c \"{Wide.Replace("100000", "20000", StringComparison.Ordinal)}\" $S")
