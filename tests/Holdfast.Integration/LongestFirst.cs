@@ -9,7 +9,7 @@ namespace Holdfast.Integration;
 /// <summary>Begins with the tests that take longest and mostly wait: what computes runs beside them, and none of them is left alone at the end.</summary>
 public sealed class LongestFirst : ITestCollectionOrderer
 {
-    private static readonly string[] Long = ["Cluster.ClusterFailure", "Cluster.", "Faults.Kill", "Faults.", "Orphans.", "Databases.", "Sequences.", "Cli.Recover", "Drive."];
+    private static readonly string[] Long = ["Cluster.ClusterStory", "Cluster.", "Weeks.", "History.", "S3.", "Faults.Kill", "Faults.", "Orphans.", "Databases.", "Sequences.", "Cli.Recover", "Drive."];
 
     /// <inheritdoc/>
     public IReadOnlyCollection<TTestCollection> OrderTestCollections<TTestCollection>(IReadOnlyCollection<TTestCollection> testCollections)

@@ -2,7 +2,7 @@
 # Part of ./test: installs the Debian packages that tests need.
 
 # Packages for all but the fast tests. Tests whose package is missing are skipped.
-packages="python3-cryptography rsync acl exfat-fuse exfatprogs ntfs-3g attr e2fsprogs xfsprogs btrfs-progs sqlite3 libsqlite3-0 strace python3 util-linux procps python3-aiosmtpd systemd-container curl debootstrap radosgw ceph-mon ceph-osd ceph-common openssh-server openssh-client prometheus chromium-headless-shell rclone restic dropbear-bin gcc libc6-dev faketime podman runc busybox-static iproute2 iptables postgresql mariadb-server pgbouncer gcc-aarch64-linux-gnu libc6-dev-arm64-cross shellcheck shfmt black flake8 mypy"
+packages="python3-cryptography rsync acl exfat-fuse exfatprogs ntfs-3g attr e2fsprogs xfsprogs btrfs-progs sqlite3 libsqlite3-0 strace python3 util-linux procps python3-aiosmtpd systemd-container curl debootstrap radosgw ceph-mon ceph-osd ceph-common openssh-server openssh-client prometheus chromium-headless-shell rclone restic dropbear-bin gcc libc6-dev faketime eatmydata podman runc busybox-static iproute2 iptables postgresql mariadb-server pgbouncer gcc-aarch64-linux-gnu libc6-dev-arm64-cross shellcheck shfmt black flake8 mypy"
 [ "$mode" != long ] || packages+=" qemu-system-arm nginx-light caddy proftpd-core proftpd-mod-crypto"
 
 missing_packages() {
