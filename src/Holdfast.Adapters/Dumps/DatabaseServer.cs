@@ -14,6 +14,7 @@ namespace Holdfast.Adapters.Dumps;
 public abstract class DatabaseServer : DumpSource
 {
     private static readonly string[] Sockets = ["/run/docker.sock", "/run/podman/podman.sock"];
+    private bool _isListed;
 
     private protected DatabaseServer(ServerAccess options) => Options = options;
 
@@ -41,7 +42,14 @@ public abstract class DatabaseServer : DumpSource
     private async Task<IReadOnlyList<string>> CompareAsync(DumpManifest manifest, CancellationToken cancellation)
     {
         // A dump is in the encoding of its database. Names that are not UTF-8 there cannot be asked for.
-        var tables = manifest.Rows.Where(table => !table.Key.Contains('\uFFFD', StringComparison.Ordinal)).ToArray();
+        var tables = manifest
+            .History.Where(table => manifest.Rows.ContainsKey(table.Key))
+            .Select(table =>
+                KeyValuePair.Create($"{table.Key} for system_time all", table.Value + manifest.Rows[table.Key])
+            )
+            .Concat(manifest.Rows)
+            .Where(table => !table.Key.Contains('\uFFFD', StringComparison.Ordinal))
+            .ToArray();
         var counts = await QueryAsync(
             manifest.Database,
             string.Concat(tables.Select(table => CountOf(table.Key))),
@@ -85,17 +93,26 @@ public abstract class DatabaseServer : DumpSource
 
     internal override async Task<IReadOnlyDictionary<string, long>> ListAsync(CancellationToken cancellation)
     {
-        var files = new Dictionary<string, long> { [DumpManifest.RolesFile] = 0 };
-        foreach (var row in await QueryAsync(null, ListQuery, cancellation))
-        {
-            if (row.Split(' ') is not [var name, var size])
-                throw new ProgramException($"unexpected answer to the list of databases: {row}");
-            files[DumpManifest.FileOf(FromHex(name))] = long.Parse(size, CultureInfo.InvariantCulture);
-        }
+        var (databases, gaps) = await SurveyAsync(cancellation);
+        Gaps = gaps.GroupBy(gap => gap.File)
+            .ToDictionary(
+                same => same.Key,
+                same => new DumpGap(
+                    same.Key,
+                    string.Join("; ", same.Select(gap => gap.Message)),
+                    string.Join("; ", same.Select(gap => gap.Advice)),
+                    same.All(gap => gap.HasRest)
+                )
+            );
+        _isListed = true;
+        var files = databases.ToDictionary(one => DumpManifest.FileOf(one.Key), one => one.Value);
+        files[DumpManifest.RolesFile] = 0;
+        foreach (var gap in Gaps.Values.Where(gap => gap.HasRest))
+            files[DumpManifest.IncompletePrefix + gap.File] = files.GetValueOrDefault(gap.File);
         // A server that was initialized again is an empty source, like a disk that is not mounted.
-        foreach (var file in files.Keys.Where(file => file != DumpManifest.RolesFile))
+        foreach (var (database, _) in databases.OrderByDescending(one => one.Value))
         {
-            if (await MayHaveContentAsync(DumpManifest.DatabaseOf(file), cancellation))
+            if (await MayHaveContentAsync(database, cancellation))
                 return files;
         }
         return new Dictionary<string, long>();
@@ -105,7 +122,7 @@ public abstract class DatabaseServer : DumpSource
     {
         try
         {
-            return await HasContentAsync(database, cancellation);
+            return await IsFilledAsync(database, cancellation);
         }
         catch (ProgramException)
         {
@@ -114,28 +131,64 @@ public abstract class DatabaseServer : DumpSource
         }
     }
 
-    internal override Task<(StreamingProgram Program, DumpCheck Check)> StartAsync(
+    internal override async Task<(StreamingProgram Program, DumpCheck Check)> StartAsync(
         string file,
         long lastSize,
         CancellationToken cancellation
-    ) => StartDumpAsync(file == DumpManifest.RolesFile ? null : DumpManifest.DatabaseOf(file), cancellation);
+    )
+    {
+        // Each dump is preceded by a list, except in a plan that was stored and approved later.
+        if (!_isListed)
+            await ListAsync(cancellation);
+        var complete = DumpManifest.CompleteFileOf(file);
+        var gap = Gaps.GetValueOrDefault(complete);
+        if (gap is not null && file == complete)
+            throw new ProgramException(gap.Message);
+        var database = complete == DumpManifest.RolesFile ? null : DumpManifest.DatabaseOf(complete);
+        var (program, check) = await StartDumpAsync(database, cancellation);
+        check.Gap = gap?.Message;
+        return (program, check);
+    }
 
-    /// <summary>Selects the name of each database in hexadecimal, a space, and its size.</summary>
-    private protected abstract string ListQuery { get; }
+    /// <summary>Finds the databases with their sizes, and what their dumps would lack.</summary>
+    private protected abstract Task<(Dictionary<string, long> Databases, List<DumpGap> Gaps)> SurveyAsync(
+        CancellationToken cancellation
+    );
+
+    /// <summary>Whether a database that exists has anything in it.</summary>
+    private protected virtual Task<bool> IsFilledAsync(string database, CancellationToken cancellation) =>
+        HasContentAsync(database, cancellation);
+
+    /// <summary>Runs queries whose rows are a word, and further words in hexadecimal.</summary>
+    private protected async Task<ILookup<string, string[]>> AskAsync(string sql, CancellationToken cancellation)
+    {
+        var rows = (await QueryAsync(null, sql, cancellation)).Select(row => row.Split(' '));
+        try
+        {
+            return rows.ToLookup(row => row[0], row => Array.ConvertAll(row[1..], FromHex));
+        }
+        catch (FormatException)
+        {
+            throw new ProgramException("the client printed something else than the answer of the server");
+        }
+    }
+
+    private protected static Dictionary<string, long> SizesOf(IEnumerable<string[]> rows) =>
+        rows.ToDictionary(row => row[0], row => long.Parse(row[1], CultureInfo.InvariantCulture));
 
     /// <summary>Shell commands that start and stop a server in the directory <c>$d</c>.</summary>
     private protected abstract (string Start, string Stop) ScratchScript { get; }
 
-    private protected static string FromHex(string text) => Encoding.UTF8.GetString(Convert.FromHexString(text));
+    internal static string FromHex(string text) => Encoding.UTF8.GetString(Convert.FromHexString(text));
 
-    private protected static string ToHex(string text) => Convert.ToHexString(Encoding.UTF8.GetBytes(text));
+    internal static string ToHex(string text) => Convert.ToHexString(Encoding.UTF8.GetBytes(text));
 
     /// <summary>The scratch server in a directory.</summary>
     private protected abstract DatabaseServer At(string directory);
 
     private protected abstract string CountOf(string table);
 
-    private protected abstract Task<(StreamingProgram Program, DumpCheck Check)> StartDumpAsync(
+    private protected abstract Task<(StreamingProgram Program, SqlDumpCheck Check)> StartDumpAsync(
         string? database,
         CancellationToken cancellation
     );
@@ -213,7 +266,7 @@ public abstract class DatabaseServer : DumpSource
     /// <summary>Starts a program where the server is.</summary>
     /// <param name="command">The program and its arguments.</param>
     /// <param name="variables">Its environment; those without a value are left out.</param>
-    /// <param name="account">The account that it runs as, if that exists and Holdfast is root; null for ours.</param>
+    /// <param name="account">The account that it runs as, if that exists and Holdfast may; null for ours.</param>
     /// <param name="cancellation">Cancels the call.</param>
     private protected async Task<StreamingProgram> StartAsync(
         string[] command,

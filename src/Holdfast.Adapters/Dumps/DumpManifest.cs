@@ -18,9 +18,23 @@ public sealed record DumpManifest(string Kind, string? Database, IReadOnlyDictio
     /// <summary>The file with the roles or users of a server.</summary>
     public const string RolesFile = "_roles.sql";
 
-    private const int Version = 1;
+    /// <summary>Begins the name of a dump that lacks something, so that it never replaces a complete one.</summary>
+    public const string IncompletePrefix = "_incomplete.";
+
+    // Only incomplete dumps have this version. Earlier programs must not take them for complete ones.
+    private const int Version = 2;
     private const int MaxLength = 64 << 20;
     private const string Prefix = "-- holdfast-manifest ";
+
+    /// <summary>Numbers of earlier rows, by system-versioned table.</summary>
+    public IReadOnlyDictionary<string, long> History { get; init; } = new Dictionary<string, long>();
+
+    /// <summary>What the dump lacks; null if it is complete.</summary>
+    public string? Gap { get; init; }
+
+    /// <summary>The name of the complete dump for which a file stands.</summary>
+    public static string CompleteFileOf(string file) =>
+        file.StartsWith(IncompletePrefix, StringComparison.Ordinal) ? file[IncompletePrefix.Length..] : file;
 
     /// <summary>The name of the dump of a database. No two databases get the same one, nor that of the roles.</summary>
     public static string FileOf(string database) =>
@@ -56,15 +70,21 @@ public sealed record DumpManifest(string Kind, string? Database, IReadOnlyDictio
 
     internal string ToLine()
     {
-        var rows = new JsonObject(Rows.Select(table => KeyValuePair.Create(table.Key, (JsonNode?)table.Value)));
         var json = new JsonObject
         {
-            ["version"] = Version,
+            ["version"] = Gap is null ? 1 : Version,
             ["kind"] = Kind,
             ["database"] = Database,
-            ["rows"] = rows,
+            ["rows"] = Write(Rows),
         };
+        if (History.Count > 0)
+            json["history"] = Write(History);
+        if (Gap is not null)
+            json["gap"] = Gap;
         return $"{Prefix}{json.ToJsonString()}\n";
+
+        static JsonObject Write(IReadOnlyDictionary<string, long> counts) =>
+            new(counts.Select(table => KeyValuePair.Create(table.Key, (JsonNode?)table.Value)));
     }
 
     private static DumpManifest? Parse(string line)
@@ -75,9 +95,14 @@ public sealed record DumpManifest(string Kind, string? Database, IReadOnlyDictio
         var root = json.RootElement;
         if (root.GetProperty("version").GetInt32() > Version)
             throw new ProgramException("the dump has a newer format: use a newer Holdfast");
-        var rows = root.GetProperty("rows")
-            .EnumerateObject()
-            .ToDictionary(table => table.Name, table => table.Value.GetInt64());
-        return new(root.GetProperty("kind").GetString()!, root.GetProperty("database").GetString(), rows);
+        var rows = Read(root.GetProperty("rows"));
+        return new(root.GetProperty("kind").GetString()!, root.GetProperty("database").GetString(), rows)
+        {
+            History = root.TryGetProperty("history", out var history) ? Read(history) : [],
+            Gap = root.TryGetProperty("gap", out var gap) ? gap.GetString() : null,
+        };
+
+        static Dictionary<string, long> Read(JsonElement counts) =>
+            counts.EnumerateObject().ToDictionary(table => table.Name, table => table.Value.GetInt64());
     }
 }

@@ -9,10 +9,12 @@ public abstract class DumpSource
     /// <exception cref="ProgramException">They cannot be found.</exception>
     internal abstract Task<IReadOnlyDictionary<string, long>> ListAsync(CancellationToken cancellation);
 
-    /// <summary>What its files are going to lack.</summary>
-    /// <exception cref="ProgramException">It cannot be found out.</exception>
-    internal virtual Task<List<DumpGap>> FindGapsAsync(CancellationToken cancellation) =>
-        Task.FromResult<List<DumpGap>>([]);
+    /// <summary>What the files of the last list would lack, by their names.</summary>
+    internal IReadOnlyDictionary<string, DumpGap> Gaps { get; private protected set; } =
+        new Dictionary<string, DumpGap>();
+
+    /// <summary>Whether a file that the last list lacks may only be hidden from it, and not deleted.</summary>
+    internal virtual bool MayHide(string file) => false;
 
     /// <summary>Starts the program that prints a file.</summary>
     /// <param name="file">Its name.</param>
@@ -26,11 +28,12 @@ public abstract class DumpSource
     );
 }
 
-/// <summary>Something that a dump program leaves out without an error.</summary>
+/// <summary>Something that a dump program would leave out without an error. Such a dump fails instead.</summary>
 /// <param name="File">The dump that lacks it.</param>
 /// <param name="Message">What it is.</param>
 /// <param name="Advice">What to do.</param>
-internal sealed record DumpGap(string File, string Message, string Advice);
+/// <param name="HasRest">Whether the rest can be saved, as an incomplete dump with another name.</param>
+internal sealed record DumpGap(string File, string Message, string Advice, bool HasRest);
 
 /// <summary>Sees all output of a program, and decides whether it is complete.</summary>
 internal abstract class DumpCheck

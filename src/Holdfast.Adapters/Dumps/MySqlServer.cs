@@ -4,20 +4,25 @@ using Holdfast.Engine.Abstractions;
 namespace Holdfast.Adapters.Dumps;
 
 /// <summary>MySQL and MariaDB.</summary>
-internal sealed class MySqlServer(ServerAccess options, string? password) : DatabaseServer(options)
+internal sealed partial class MySqlServer(ServerAccess options, string? password) : DatabaseServer(options)
 {
     // MariaDB no longer has the programs under the names of MySQL everywhere.
     private const string Either = """p=$(command -v "$0") || p=$1; shift; exec "$p" "$@" """;
     private const string Client = """$(command -v mariadb || echo mysql) --no-defaults -uroot -S "$d/socket" """;
 
-    private const string Limit = "max_allowed_packet";
+    private const string Own = "not in ('information_schema', 'performance_schema', 'sys', 'mysql')";
+    private const string Routines = "SELECT on mysql.proc";
+
+    // A view that refers to something missing has no columns. It can neither be dumped nor created.
+    private const string IsBroken =
+        "(hex(table_schema), hex(table_name)) not in "
+        + $"(select hex(table_schema), hex(table_name) from information_schema.columns where table_schema {Own})";
 
     private static readonly string[] Needed = ["SELECT", "SHOW VIEW", "TRIGGER", "EVENT"];
+    private ILookup<string, string[]> _found = Array.Empty<string[]>().ToLookup(_ => "");
+    private MySqlGrants _grants = new([]);
 
-    private protected override string ListQuery =>
-        "select concat(hex(schema_name), ' ', (select coalesce(sum(data_length), 0) from information_schema.tables "
-        + "where table_schema = schema_name)) from information_schema.schemata "
-        + "where schema_name not in ('information_schema', 'performance_schema', 'sys', 'mysql');";
+    private bool SeesAll => _grants.Has(null, "SELECT") || _grants.Has(null, "SHOW DATABASES");
 
     private protected override (string Start, string Stop) ScratchScript =>
         (
@@ -34,62 +39,83 @@ internal sealed class MySqlServer(ServerAccess options, string? password) : Data
     {
         var query =
             $"select 1 from information_schema.tables where hex(table_schema) = '{ToHex(database)}' union all "
-            + $"select 1 from information_schema.routines where hex(routine_schema) = '{ToHex(database)}' limit 1;";
+            + $"select 1 from information_schema.routines where hex(routine_schema) = '{ToHex(database)}' union all "
+            + $"select 1 from information_schema.events where hex(event_schema) = '{ToHex(database)}' limit 1;";
         return (await QueryAsync(null, query, cancellation)).Length > 0;
     }
 
-    // A value takes up to twice its size in a dump, so a server can hold rows that its limit does not let in again.
-    public override async Task LoadAsync(DumpManifest manifest, IContentReader dump, CancellationToken cancellation)
-    {
-        var maySet = (await PrivilegesAsync(cancellation)).Overlaps(["SUPER", "SYSTEM_VARIABLES_ADMIN"]);
-        var limit = maySet ? (await QueryAsync(null, $"select @@global.{Limit};", cancellation))[0] : null;
-        try
-        {
-            var name = manifest.Database!.Replace("`", "``", StringComparison.Ordinal);
-            var raise = limit is null ? "" : $"set global {Limit} = {1 << 30};";
-            await QueryAsync(null, $"{raise} drop database if exists `{name}`;", cancellation);
-            await FeedAsync(manifest, dump, cancellation);
-        }
-        finally
-        {
-            if (limit is not null)
-                await QueryAsync(null, $"set global {Limit} = {limit};", CancellationToken.None);
-        }
-    }
+    internal override bool MayHide(string file) =>
+        !SeesAll
+        && file.EndsWith(".sql", StringComparison.Ordinal)
+        && !file.StartsWith('_')
+        && !_grants.Has(DumpManifest.DatabaseOf(file), "SELECT");
 
-    internal override async Task<List<DumpGap>> FindGapsAsync(CancellationToken cancellation)
+    private protected override async Task<(Dictionary<string, long> Databases, List<DumpGap> Gaps)> SurveyAsync(
+        CancellationToken cancellation
+    )
     {
-        const string Own = "table_schema not in ('information_schema', 'performance_schema', 'sys', 'mysql')";
-        const string Query =
-            "select concat('float ', hex(table_schema), ' ', hex(min(concat(table_name, '.', column_name)))) "
-            + $"from information_schema.columns where data_type = 'float' and {Own} group by table_schema; "
-            + "select concat('history ', hex(table_schema), ' ', hex(min(table_name))) "
-            + $"from information_schema.tables where table_type = 'SYSTEM VERSIONED' and {Own} group by table_schema;";
-        var gaps = (await QueryAsync(null, Query, cancellation))
-            .Select(row => row.Split(' '))
-            .Select(row =>
-                row[0] == "float"
-                    ? new DumpGap(
-                        DumpManifest.FileOf(FromHex(row[1])),
-                        $"FLOAT columns such as {FromHex(row[2])} are saved with six digits",
-                        "use DOUBLE where more digits matter"
+        // History can be loaded since MariaDB 10.11, unless it is kept by the ids of transactions.
+        _found = await AskAsync(
+            $"""
+            set sql_mode = '', sql_select_limit = 18446744073709551615;
+            select concat('database ', hex(schema_name), ' ', hex(concat((select coalesce(sum(data_length), 0)
+                from information_schema.tables where table_schema = schema_name))))
+                from information_schema.schemata where schema_name {Own};
+            select distinct concat(if(data_type = 'float', 'rows ', 'history '), hex(table_schema), ' ', hex(table_name))
+                from information_schema.columns where table_schema {Own}
+                and (data_type = 'float' or (data_type = 'bigint' and generation_expression = 'ROW START'));
+            select concat(if(table_type = 'VIEW', if({IsBroken}, 'broken ', 'view '),
+                if(0 /*M!101100 + 1 */, 'rows ', 'history ')),
+                hex(table_schema), ' ', hex(table_name))
+                from information_schema.tables where table_schema {Own} and table_type in ('VIEW', 'SYSTEM VERSIONED');
+            select distinct concat('routine ', hex(routine_schema))
+                from information_schema.routines where routine_definition is null;
+            """,
+            cancellation
+        );
+        _grants = await GrantsAsync(cancellation);
+        var (databases, gaps) = (SizesOf(_found["database"]), new List<DumpGap>());
+        foreach (var database in databases.Keys)
+        {
+            var file = DumpManifest.FileOf(database);
+            if (TablesOf("history", database).Min(StringComparer.Ordinal) is { } table)
+                gaps.Add(
+                    new(
+                        file,
+                        $"the history of the table {table} cannot be dumped",
+                        "use MariaDB 10.11 or later, with history by timestamps",
+                        HasRest: true
                     )
-                    : new DumpGap(
-                        DumpManifest.FileOf(FromHex(row[1])),
-                        $"system-versioned tables such as {FromHex(row[2])} are saved without their history",
-                        "save it with a store of kind command that runs 'mariadb-dump --dump-history'"
+                );
+            if (TablesOf("broken", database).Min(StringComparer.Ordinal) is { } view)
+                gaps.Add(
+                    new(
+                        file,
+                        $"the view {view} does not work, and cannot be dumped",
+                        "correct or drop it",
+                        HasRest: true
                     )
-            )
-            .ToList();
-        if (Needed.Except(await PrivilegesAsync(cancellation)).ToList() is { Count: > 0 } lacking)
+                );
+            if (Lacking(database) is { Count: > 0 } lacking)
+                gaps.Add(
+                    new(
+                        file,
+                        $"the account lacks {string.Join(", ", lacking)}, and cannot see all of the database",
+                        $"grant it {string.Join(", ", Needed)} on *.*",
+                        HasRest: true
+                    )
+                );
+        }
+        if (!SeesAll)
             gaps.Add(
-                new DumpGap(
+                new(
                     DumpManifest.RolesFile,
-                    $"the account lacks {string.Join(", ", lacking)} on *.*, and what it cannot see is not saved",
-                    $"grant it {string.Join(", ", Needed)} on *.*"
+                    "the account cannot see all databases and accounts",
+                    "grant it SELECT on *.*",
+                    _grants.Has("mysql", "SELECT")
                 )
             );
-        return gaps;
+        return (databases, gaps);
     }
 
     // The dump has a comment with each account in hexadecimal, and then its statements.
@@ -116,29 +142,69 @@ internal sealed class MySqlServer(ServerAccess options, string? password) : Data
 
     private protected override string CountOf(string table) => $"select count(*) from {table};\n";
 
-    private protected override async Task<(StreamingProgram Program, DumpCheck Check)> StartDumpAsync(
+    private protected override async Task<(StreamingProgram Program, SqlDumpCheck Check)> StartDumpAsync(
         string? database,
         CancellationToken cancellation
     )
     {
         if (database is null)
             return (new PrintedText(await DumpAccountsAsync(cancellation), Options.Time), new MySqlDumpCheck(null));
+        // The dump program ends with an error at what it may not read.
+        var lacking = Lacking(database);
         string[] arguments =
         [
             "--single-transaction",
-            "--routines",
-            "--events",
-            "--triggers",
+            lacking.Contains(Routines) ? "--skip-routines" : "--routines",
+            lacking.Contains("EVENT") ? "--skip-events" : "--events",
+            lacking.Contains("TRIGGER") ? "--skip-triggers" : "--triggers",
+            .. TablesOf("view", database)
+                .Where(_ => lacking.Contains("SHOW VIEW"))
+                .Concat(TablesOf("broken", database))
+                .Select(view => $"--ignore-table={database}.{view}"),
             "--hex-blob",
-            "--no-tablespaces",
-            "--skip-dump-date",
+            // A locked table cannot be filled if one of its defaults uses a sequence.
+            "--skip-add-locks",
             "--databases",
             "--",
             database,
         ];
-        return (await RunAsync("mariadb-dump", "mysqldump", arguments, cancellation), new MySqlDumpCheck(database));
+        if (!TablesOf("rows", database).Any())
+            return (await DumpAsync(arguments, cancellation), new MySqlDumpCheck(database));
+        var dump = new MySqlExactDump(
+            database,
+            await RunAsync(
+                "mariadb",
+                "mysql",
+                [.. MySqlExactDump.ClientOptions, $"--database={database}"],
+                cancellation
+            ),
+            token => DumpAsync(["--where=0", .. arguments], token),
+            AskAsync,
+            Options.Time
+        )
+        {
+            WithoutHistory = [.. TablesOf("history", database)],
+        };
+        return (dump, new MySqlDumpCheck(database) { History = dump.History });
     }
 
+    private Task<StreamingProgram> DumpAsync(string[] arguments, CancellationToken cancellation) =>
+        RunAsync("mariadb-dump", "mysqldump", ["--no-tablespaces", "--skip-dump-date", .. arguments], cancellation);
+
+    private IEnumerable<string> TablesOf(string kind, string database) =>
+        _found[kind].Where(row => row[0] == database).Select(row => row[1]);
+
+    // With EXECUTE the account sees all routines, and so it is known whether it can read them.
+    private List<string> Lacking(string database)
+    {
+        var lacking = Needed.Where(privilege => !_grants.Has(database, privilege)).ToList();
+        var seesRoutines = _grants.Has(database, "EXECUTE") || _grants.Has("mysql", "SELECT", "proc");
+        if (!seesRoutines || _found["routine"].Any(row => row[0] == database))
+            lacking.Add(Routines);
+        return lacking;
+    }
+
+    // A statement that fails is not printed: it would bury the error, and bring data into messages.
     private protected override Task<StreamingProgram> StartClientAsync(
         string? database,
         CancellationToken cancellation
@@ -146,7 +212,12 @@ internal sealed class MySqlServer(ServerAccess options, string? password) : Data
         RunAsync(
             "mariadb",
             "mysql",
-            ["-NBr", "--binary-mode", .. database is null ? Array.Empty<string>() : [$"--database={database}"]],
+            [
+                "-NBr",
+                "--binary-mode",
+                "--loose-skip-print-query-on-error",
+                .. database is null ? Array.Empty<string>() : [$"--database={database}"],
+            ],
             cancellation
         );
 
@@ -159,14 +230,8 @@ internal sealed class MySqlServer(ServerAccess options, string? password) : Data
         && !line.Contains(" ON `sys`.", StringComparison.Ordinal)
         && !line.Contains(" ON `performance_schema`.", StringComparison.Ordinal);
 
-    // The global privileges of the account that is signed in.
-    private async Task<HashSet<string>> PrivilegesAsync(CancellationToken cancellation)
-    {
-        const string Query =
-            "select privilege_type from information_schema.user_privileges "
-            + "where replace(grantee, char(39), '') = current_user();";
-        return [.. await QueryAsync(null, Query, cancellation)];
-    }
+    private async Task<MySqlGrants> GrantsAsync(CancellationToken cancellation) =>
+        new(await QueryAsync(null, "set sql_mode = '', sql_quote_show_create = 1; show grants;", cancellation));
 
     // Roles of MariaDB have no host.
     private async Task<IEnumerable<string>> AccountsAsync(CancellationToken cancellation)

@@ -10,15 +10,17 @@ namespace Holdfast.Adapters.Dumps;
 /// <summary>PostgreSQL. Names go through the environment: as arguments, those with <c>=</c> would be connection strings.</summary>
 internal sealed partial class PostgresServer(ServerAccess options, string? password) : DatabaseServer(options)
 {
-    // Always there, and never dumped or replaced.
-    private const string Maintenance = "template1";
+    private const string Template = "template1";
+
+    // Lower numbers are those of built-in objects.
+    private const string Content =
+        "select 1 from pg_class where oid >= 16384 union all select 1 from pg_proc where oid >= 16384 "
+        + "union all select 1 from pg_type where oid >= 16384 union all select 1 from pg_largeobject_metadata limit 1";
 
     private static readonly string[] Psql = ["psql", "-XqAtw", "-v", "ON_ERROR_STOP=1", "-v", "VERBOSITY=terse"];
 
-    private protected override string ListQuery =>
-        "select encode(convert_to(datname, 'UTF8'), 'hex') || ' ' || "
-        + "case when has_database_privilege(oid, 'connect') then coalesce(pg_database_size(oid), 0) else 0 end "
-        + $"from pg_database where datallowconn and datconnlimit <> -2 and datname not in ('template0', '{Maintenance}');";
+    /// <summary>The database for commands that concern the whole server.</summary>
+    private string Maintenance { get; init; } = Template;
 
     private protected override (string Start, string Stop) ScratchScript =>
         (
@@ -29,20 +31,18 @@ internal sealed partial class PostgresServer(ServerAccess options, string? passw
             """pg_ctl -D "$d/data" -w -m immediate stop"""
         );
 
-    public override async Task<bool> HasContentAsync(string database, CancellationToken cancellation)
-    {
-        // Lower numbers are those of built-in objects.
-        const string Query =
-            "select 1 from pg_class where oid >= 16384 union all select 1 from pg_proc where oid >= 16384 "
-            + "union all select 1 from pg_type where oid >= 16384 union all select 1 from pg_largeobject_metadata limit 1;";
-        return await ExistsAsync(database, cancellation)
-            && (await QueryAsync(database, Query, cancellation)).Length > 0;
-    }
+    public override async Task<bool> HasContentAsync(string database, CancellationToken cancellation) =>
+        await ExistsAsync(database, cancellation) && await IsFilledAsync(database, cancellation);
 
     // CREATE DATABASE cannot be part of a transaction, so the former database waits under another name.
     public override async Task LoadAsync(DumpManifest manifest, IContentReader dump, CancellationToken cancellation)
     {
         var database = manifest.Database!;
+        if (database == Maintenance)
+        {
+            await new PostgresServer(Options, password) { Maintenance = "postgres" }.LoadAsync(manifest, dump, cancellation);
+            return;
+        }
         var former = $"holdfast_replaced_{Options.NewId():N}";
         var exists = await ExistsAsync(database, cancellation);
         if (exists)
@@ -58,15 +58,11 @@ internal sealed partial class PostgresServer(ServerAccess options, string? passw
         catch
         {
             var back = exists ? $"alter database {former} rename to {Quote(database)};" : "";
-            await QueryAsync(
-                null,
-                $"{Disconnect(database)} drop database if exists {Quote(database)}; {back}",
-                CancellationToken.None
-            );
+            await QueryAsync(null, $"{Drop(database)} {back}", CancellationToken.None);
             throw;
         }
         if (exists)
-            await QueryAsync(null, $"alter database {former} is_template false; drop database {former};", cancellation);
+            await QueryAsync(null, Drop(former), cancellation);
     }
 
     public override async Task LoadRolesAsync(IContentReader dump, CancellationToken cancellation)
@@ -78,30 +74,37 @@ internal sealed partial class PostgresServer(ServerAccess options, string? passw
         await QueryAsync(null, $"begin;\n{string.Join('\n', lines)}\ncommit;", cancellation);
     }
 
-    internal override async Task<List<DumpGap>> FindGapsAsync(CancellationToken cancellation)
+    private protected override async Task<(Dictionary<string, long> Databases, List<DumpGap> Gaps)> SurveyAsync(
+        CancellationToken cancellation
+    )
     {
-        const string Closed =
-            "select encode(convert_to(datname, 'UTF8'), 'hex') from pg_database "
-            + "where not datallowconn and datconnlimit <> -2 and datname <> 'template0';";
-        List<DumpGap> gaps =
-        [
-            .. (await QueryAsync(null, Closed, cancellation)).Select(name => new DumpGap(
-                DumpManifest.FileOf(FromHex(name)),
-                "the database allows no connections, and is not saved",
-                "set ALLOW_CONNECTIONS true and CONNECTION LIMIT 0, which admits only superusers"
-            )),
-        ];
-        const string Tables = "select 1 from pg_class where oid >= 16384 and relkind = 'r' limit 1;";
-        if ((await QueryAsync(null, Tables, cancellation)).Length > 0)
-            gaps.Add(
-                new DumpGap(
-                    DumpManifest.FileOf(Maintenance),
-                    "the default template has tables, and is not saved",
-                    "move them to another database"
-                )
-            );
-        return gaps;
+        const string Name = "encode(convert_to(datname, 'UTF8'), 'hex')";
+        const string Size = "case when has_database_privilege(oid, 'connect') then pg_database_size(oid) end";
+        const string Saved = "from pg_database where datconnlimit <> -2 and datname <> 'template0'";
+        var found = await AskAsync(
+            $"""
+            select 'database ' || {Name} || ' ' || encode(coalesce({Size}, 0)::text::bytea, 'hex')
+                {Saved} and (datname <> '{Template}' or exists ({Content}));
+            select 'closed ' || {Name} {Saved} and not datallowconn;
+            select 'passwords' where has_table_privilege('pg_authid', 'select');
+            """,
+            cancellation
+        );
+        var gaps = found["closed"]
+            .Select(row => new DumpGap(
+                DumpManifest.FileOf(row[0]),
+                "the database allows no connections",
+                "set ALLOW_CONNECTIONS true and CONNECTION LIMIT 0, which admits only superusers",
+                HasRest: false
+            ))
+            .ToList();
+        if (!found.Contains("passwords"))
+            gaps.Add(new(DumpManifest.RolesFile, "the account cannot read the passwords of roles", "grant it pg_read_all_data", HasRest: true));
+        return (SizesOf(found["database"]), gaps);
     }
+
+    private protected override async Task<bool> IsFilledAsync(string database, CancellationToken cancellation) =>
+        (await QueryAsync(database, $"{Content};", cancellation)).Length > 0;
 
     // A dump sets the options of its database before it fills it.
     private protected override Task<StreamingProgram> StartLoaderAsync(CancellationToken cancellation) =>
@@ -112,7 +115,7 @@ internal sealed partial class PostgresServer(ServerAccess options, string? passw
 
     private protected override string CountOf(string table) => $"select count(*) from only {table};\n";
 
-    private protected override async Task<(StreamingProgram Program, DumpCheck Check)> StartDumpAsync(
+    private protected override async Task<(StreamingProgram Program, SqlDumpCheck Check)> StartDumpAsync(
         string? database,
         CancellationToken cancellation
     )
@@ -123,7 +126,7 @@ internal sealed partial class PostgresServer(ServerAccess options, string? passw
         string[] command = ["/bin/sh", "-c", Script, database is null ? "pg_dumpall" : "pg_dump", "--no-password"];
         if (database is not null)
             command = [.. command, "--create", "--no-tablespaces"];
-        else if (await QueryAsync(null, "show is_superuser;", cancellation) is ["on"])
+        else if (!Gaps.ContainsKey(DumpManifest.RolesFile))
             command = [.. command, "--roles-only"];
         else
             command = [.. command, "--roles-only", "--no-role-passwords"];
@@ -141,6 +144,12 @@ internal sealed partial class PostgresServer(ServerAccess options, string? passw
 
     private static string Disconnect(string database) =>
         $"select pg_terminate_backend(pid) from pg_stat_activity where datname = {Text(database)};";
+
+    // A template cannot be dropped.
+    private static string Drop(string database) =>
+        "select format('alter database %I is_template false', datname) from pg_database "
+        + $"where datname = {Text(database)} and datistemplate \\gexec\n"
+        + $"{Disconnect(database)} drop database if exists {Quote(database)};";
 
     [GeneratedRegex("""^(?:CREATE|ALTER) ROLE ((?:"[^"]*"|[^" ;])+)(?:;| WITH )""")]
     private static partial Regex Role();

@@ -13,6 +13,12 @@ internal abstract partial class SqlDumpCheck(string kind, string? database, stri
     private readonly ArrayBufferWriter<byte> _line = new();
     private string? _table;
 
+    /// <summary>See <see cref="DumpManifest.Gap"/>.</summary>
+    public string? Gap { get; set; }
+
+    /// <summary>How many of the rows of each table are earlier ones; known at the end of the dump.</summary>
+    public IReadOnlyDictionary<string, long> History { get; init; } = new Dictionary<string, long>();
+
     /// <summary>Rows of the current table so far.</summary>
     protected long Count { get; set; }
 
@@ -37,8 +43,9 @@ internal abstract partial class SqlDumpCheck(string kind, string? database, stri
     {
         if (Error().IsMatch(errors))
             throw new ProgramException($"the dump program reported: {errors}");
+        var rows = _rows.ToDictionary(table => table.Key, table => table.Value - History.GetValueOrDefault(table.Key));
         return _table is null && Tail.EndsWith('\n') && Tail.Contains($"\n{end}", StringComparison.Ordinal)
-            ? new DumpManifest(kind, database, _rows).ToLine()
+            ? new DumpManifest(kind, database, rows) { History = History, Gap = Gap }.ToLine()
             : throw new ProgramException("the dump ended early");
     }
 

@@ -31,6 +31,16 @@ internal abstract class StreamingProgram(TimeSpan patience, TimeProvider time) :
     public Task<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellation) =>
         WithinPatienceAsync(token => ReadOutputAsync(buffer, token), cancellation);
 
+    /// <summary>Reads the output to its end.</summary>
+    public async Task<byte[]> ReadAllAsync(CancellationToken cancellation)
+    {
+        using var output = new MemoryStream();
+        var buffer = new byte[64 << 10];
+        for (int read; (read = await ReadAsync(buffer, cancellation)) > 0; )
+            output.Write(buffer, 0, read);
+        return output.ToArray();
+    }
+
     /// <summary>Reads a short line; null at the end of the output.</summary>
     public async Task<string?> ReadLineAsync(CancellationToken cancellation)
     {

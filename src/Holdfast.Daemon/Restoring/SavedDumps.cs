@@ -1,3 +1,4 @@
+using System.Text;
 using Holdfast.Adapters.Dumps;
 using Holdfast.Adapters.Programs;
 using Holdfast.Engine.Model;
@@ -21,8 +22,26 @@ internal sealed class SavedDumps(SnapshotStore past)
             .ToListAsync(cancellation);
         if (found.Count > 0 || path.IsRoot)
             return found;
-        var file = TreePath.From(DumpManifest.FileOf(System.Text.Encoding.UTF8.GetString(path.Name)));
-        return await past.StatAsync(path.Parent.Child(file.Bytes), cancellation) is { IsFile: true } one ? [one] : [];
+        var file = DumpManifest.FileOf(Encoding.UTF8.GetString(path.Name));
+        foreach (var name in new[] { file, DumpManifest.IncompletePrefix + file })
+        {
+            if (
+                await past.StatAsync(path.Parent.Child(TreePath.From(name).Bytes), cancellation) is { IsFile: true } one
+            )
+                found.Add(one);
+        }
+        return found;
+    }
+
+    /// <summary>The incomplete dumps beside which there is an earlier, complete one.</summary>
+    public static List<Entry> FindDuplicates(List<Entry> dumps)
+    {
+        var names = dumps.Select(NameOf).ToHashSet();
+        return dumps.FindAll(entry =>
+            DumpManifest.CompleteFileOf(NameOf(entry)) is var complete
+            && complete != NameOf(entry)
+            && names.Contains(complete)
+        );
     }
 
     /// <summary>Reads a dump, and so checks its hash.</summary>
@@ -86,6 +105,7 @@ internal sealed class SavedDumps(SnapshotStore past)
     public static IEnumerable<Entry> InOrder(IEnumerable<Entry> dumps, DatabaseServer server) =>
         dumps.OrderBy(entry => IsRoles(entry) != server.NeedsRolesFirst);
 
-    private static bool IsRoles(Entry entry) =>
-        entry.Path.Name.SequenceEqual(TreePath.From(DumpManifest.RolesFile).Bytes);
+    private static bool IsRoles(Entry entry) => DumpManifest.CompleteFileOf(NameOf(entry)) == DumpManifest.RolesFile;
+
+    private static string NameOf(Entry entry) => Encoding.UTF8.GetString(entry.Path.Name);
 }

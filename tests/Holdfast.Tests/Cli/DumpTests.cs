@@ -54,20 +54,8 @@ public sealed class DumpTests : IDisposable
     [Fact]
     public async Task PostgreSQL_is_dumped_drilled_and_loaded()
     {
-        Assert.SkipUnless(
-            Environment.IsPrivilegedProcess && Directory.Exists("/usr/lib/postgresql"),
-            "needs root and postgresql"
-        );
-        var server = _directory.Make("server");
-        var tools =
-            $"cd /; PATH=$PATH:$(echo /usr/lib/postgresql/*/bin | tr ' ' :); as='setpriv --reuid postgres --regid postgres --clear-groups';";
-        _stop = $"{tools} $as pg_ctl -D {server}/data -m immediate stop >/dev/null";
-        Shell(
-            $"{tools} chmod 755 {_directory.Path}; chown postgres {server}; $as initdb -N -D {server}/data >/dev/null 2>&1 && "
-                + $"$as pg_ctl -D {server}/data -w -l {server}/log -o '-k {server} -c listen_addresses= -c fsync=off' start"
-        );
-        string Sql(string database, string sql) =>
-            Shell($"PGDATABASE=\"$1\" psql -XqAt -v ON_ERROR_STOP=1 -h {server} -U postgres -c \"$2\"", database, sql);
+        var server = StartPostgres();
+        string Sql(string database, string sql) => Psql(server, database, sql);
         var quoted = $"\"{Odd.Replace("\"", "\"\"", StringComparison.Ordinal)}\"";
         Sql("postgres", "create role ada");
         Sql("postgres", $"create database {quoted} owner ada");
@@ -123,19 +111,8 @@ public sealed class DumpTests : IDisposable
     [Trait("lane", "long")]
     public async Task MariaDB_is_dumped_drilled_and_loaded()
     {
-        Assert.SkipUnless(
-            Environment.IsPrivilegedProcess && File.Exists("/usr/sbin/mariadbd"),
-            "needs root and mariadb-server"
-        );
-        var server = _directory.Make("server");
-        var client = $"mariadb --no-defaults -NB -S {server}/socket";
-        _stop = $"{client} -e shutdown; while [ -e {server}/pid ]; do sleep 0.1; done";
-        Shell(
-            $"mariadb-install-db --no-defaults --user=root --skip-test-db --datadir={server}/data >/dev/null 2>&1; "
-                + $"/usr/sbin/mariadbd --no-defaults --user=root --datadir={server}/data --socket={server}/socket --pid-file={server}/pid --skip-networking >{server}/log 2>&1 & "
-                + $"until {client} -e 'do 1' 2>/dev/null; do kill -0 $! || exit 1; sleep 0.1; done"
-        );
-        string Sql(string sql) => Shell($"{client} -e \"$1\"", sql);
+        var server = StartMariaDb();
+        string Sql(string sql) => MariaDb(server, sql);
         Sql(
             $"create database `{Odd}`; use `{Odd}`; create table `t x` as select '(a)\\'/' v from seq_1_to_70; create user ada@localhost; grant select on `t x` to ada@localhost"
         );
@@ -155,10 +132,6 @@ public sealed class DumpTests : IDisposable
         );
         Configure($"kind: mysql, host: {server}/socket", "second");
         await RunAsync(true, "run", "j");
-        var findings = await RunAsync(null, "findings");
-        Assert.Contains("FLOAT", findings, StringComparison.Ordinal);
-        Assert.Contains("history", findings, StringComparison.Ordinal);
-        Assert.DoesNotContain("lacks", findings, StringComparison.Ordinal);
         await RunAsync(true, "run", "drill");
         Sql("drop database a; drop database b; revoke select on b.* from ada@localhost");
         var limit = Sql("select @@global.max_allowed_packet");
@@ -170,6 +143,186 @@ public sealed class DumpTests : IDisposable
         Assert.Contains("`b`.*", Sql("show grants for ada@localhost"), StringComparison.Ordinal);
     }
 
+    [Fact]
+    [Trait("lane", "long")]
+    public async Task What_PostgreSQL_withholds_fails_the_job_and_replaces_no_dump()
+    {
+        var server = StartPostgres();
+        Psql(server, "postgres", "create table t as select 1; create role ada login password 'secret'");
+        Psql(server, "postgres", "create database shop");
+        Psql(server, "template1", "create table seed as select 7");
+        Configure($"kind: postgres, host: {server}, user: ada");
+        Psql(server, "postgres", "grant pg_read_all_data to ada");
+        await RunAsync(true, "run", "j");
+        var shop = File.ReadAllText(Place("disk/shop.sql"));
+        Psql(server, "postgres", "revoke pg_read_all_data from ada; grant select on t to ada");
+        Psql(server, "postgres", "alter database shop allow_connections false");
+
+        Assert.Contains(
+            "allows no connections",
+            await RunAsync(false, "run", "j") + await RunAsync(null, "findings", "--json"),
+            StringComparison.Ordinal
+        );
+
+        Assert.Equal(shop, File.ReadAllText(Place("disk/shop.sql")));
+        Assert.Contains("SCRAM-SHA-256", File.ReadAllText(Place("disk/_roles.sql")), StringComparison.Ordinal);
+        Assert.DoesNotContain(
+            "SCRAM-SHA-256",
+            File.ReadAllText(Place("disk/_incomplete._roles.sql")),
+            StringComparison.Ordinal
+        );
+        Psql(server, "template1", "drop table seed");
+        Configure($"kind: postgres, host: {server}");
+        var told = await RunAsync(false, "restore", "disk:", "--to", "db", "--force");
+        Assert.Contains("Loaded database 'shop'", told, StringComparison.Ordinal);
+        Assert.Equal("7", Psql(server, "template1", "table seed"));
+        Assert.Equal(
+            "t",
+            Psql(server, "postgres", "select datistemplate from pg_database where datname = 'template1'")
+        );
+    }
+
+    [Fact]
+    [Trait("lane", "long")]
+    public async Task Floats_history_and_all_other_values_of_MariaDB_come_back_exactly()
+    {
+        var server = StartMariaDb();
+        MariaDb(
+            server,
+            """
+            create database a; use a; create sequence s;
+            create table `v``al` (
+                id int primary key default nextval(s), f float, r float(9, 3), d double, n decimal(30, 10), y year,
+                bits bit(9), t text charset utf8mb4, l varchar(9) charset latin1, b longblob, e enum('1', 'x'),
+                zero date not null default '0000-00-00', at timestamp(6) null, g point, ip inet6, u uuid, j json,
+                twice double as (f * 2), hidden int invisible default 5);
+            insert into `v``al` (f, r, d, n, y, bits, t, l, b, e, at, g, ip, u, j) values
+                (1.2345678, 16777.215, 1e-300, 1.1, 0, 39, concat('NULL''\\/(', char(0, 9, 10, 13), x'f09f9880'), x'e4',
+                    x'00ff5c27c3090a0dc35c', '1', now(6), point(1, 2), '::1', uuid(), '{"a": "\\n"}'),
+                (3.4028234e38, 0, 0, 0, 2000, 0, 'NULL', '', '', 'x', null, null, null, null, null),
+                (1e-45, null, null, null, null, null, null, null, repeat(x'27', 9000000), null, null, null, null, null, null);
+            create table many as select seq, cast(seq / 7 as float) f, repeat('x', 90) t from seq_1_to_20000;
+            create table h (id int primary key, f float) with system versioning;
+            create table named (x int, since timestamp(6) as row start, until timestamp(6) as row end,
+                period for system_time(since, until)) with system versioning;
+            insert into h values (1, 16777215), (2, 2); update h set f = 3 where id = 1; delete from h where id = 2;
+            insert into named (x) values (1); update named set x = 2;
+            create trigger once before insert on many for each row set new.seq = 0;
+            """
+        );
+        const string All = """
+            use a; checksum table `v``al`, many; select f * 1e0, zero, ip, t is null from `v``al`;
+            select id, f * 1e0, row_start, row_end from h for system_time all order by 1, 3;
+            select * from named for system_time all order by 1; select id from h;
+            """;
+        var before = MariaDb(server, All);
+        Configure($"kind: mysql, host: {server}/socket");
+        await RunAsync(true, "run", "j");
+        await RunAsync(true, "run", "j");
+        MariaDb(server, "update a.many set f = 0; delete history from a.h");
+
+        await RunAsync(true, "restore", "disk:", "--to", "db", "--force");
+
+        Assert.Equal(before, MariaDb(server, All));
+        Assert.Single(BackupFixture.Rows(await RunAsync(true, "snapshots", "disk", "--json")));
+    }
+
+    [Fact]
+    [Trait("lane", "long")]
+    public async Task An_account_of_MariaDB_that_loses_privileges_fails_the_job_and_replaces_no_dump()
+    {
+        var server = StartMariaDb();
+        MariaDb(
+            server,
+            """
+            create database a; create table a.t as select 1 x; create view a.v as select x from a.t;
+            create trigger a.guard before insert on a.t for each row set new.x = 0;
+            create database b; create table b.t as select 2 x;
+            create role reader; grant select, show view, trigger, event on *.* to reader;
+            create user ada@localhost; grant reader to ada@localhost; set default role reader for ada@localhost;
+            """
+        );
+        Configure($"kind: mysql, host: {server}/socket, user: ada");
+        await RunAsync(true, "run", "j");
+        MariaDb(
+            server,
+            "revoke reader from ada@localhost; grant select on a.* to ada@localhost; update a.t set x = 77"
+        );
+
+        await RunAsync(false, "run", "j");
+
+        Assert.Contains("TRIGGER", await RunAsync(null, "findings"), StringComparison.Ordinal);
+        Assert.Contains("guard", File.ReadAllText(Place("disk/a.sql")), StringComparison.Ordinal);
+        Configure($"kind: mysql, host: {server}/socket");
+        MariaDb(server, "drop database a; drop database b");
+        Assert.Contains(
+            "_incomplete.a.sql is newer",
+            await RunAsync(false, "restore", "disk:", "--to", "db"),
+            StringComparison.Ordinal
+        );
+        Assert.Equal("1\n2", MariaDb(server, "select x from a.v; select x from b.t"));
+        await RunAsync(false, "restore", "disk:_incomplete.a.sql", "--to", "db", "--force");
+        Assert.Equal("77", MariaDb(server, "select x from a.t"));
+    }
+
+    [Fact]
+    [Trait("lane", "long")]
+    public async Task A_dump_that_MariaDB_refuses_leaves_the_former_database_as_it_was()
+    {
+        var server = StartMariaDb();
+        MariaDb(
+            server,
+            """
+            create database b; create table b.t (x int);
+            create database a collate utf8mb4_bin; use a; create table t (x int primary key); insert into t values (1);
+            create view needs as select x from b.t;
+            """
+        );
+        Configure($"kind: mysql, host: {server}/socket");
+        await RunAsync(true, "run", "j");
+        MariaDb(
+            server,
+            """
+            use a; drop table b.t; insert into t values (2); create sequence s;
+            create table child (id int default nextval(s), x int references t (x));
+            create table b.outside (x int references a.t (x) on delete cascade);
+            create function f() returns int return 5; create view v as select f() from t;
+            create trigger guard before insert on child for each row set new.x = 2;
+            create event e on schedule every 1 day do select 1;
+            """
+        );
+        const string All = """
+            use a; select * from v; show create database a; show create table child; show create table b.outside;
+            select trigger_name from information_schema.triggers where trigger_schema = 'a';
+            select event_name from information_schema.events; show databases;
+            """;
+        var before = MariaDb(server, All);
+
+        Assert.Contains(
+            "b.t",
+            await RunAsync(false, "restore", "disk:a", "--to", "db", "--force"),
+            StringComparison.Ordinal
+        );
+
+        Assert.Equal(before, MariaDb(server, All));
+        MariaDb(server, "create view a.broken as select * from a.v; drop view a.v");
+        await RunAsync(false, "run", "j");
+        Assert.Contains("child", File.ReadAllText(Place("disk/_incomplete.a.sql")), StringComparison.Ordinal);
+        MariaDb(server, "create table b.t (x int)");
+        await RunAsync(true, "restore", "disk:a.sql", "--to", "db", "--force");
+        Assert.Equal("needs\nt", MariaDb(server, "show tables from a; show databases like 'holdfast%'"));
+        Assert.Equal(
+            "0",
+            MariaDb(server, "insert into b.outside values (1); delete from a.t; select count(*) from b.outside")
+        );
+    }
+
+    private static string Psql(string server, string database, string sql) =>
+        Shell($"PGDATABASE=\"$1\" psql -XqAt -v ON_ERROR_STOP=1 -h {server} -U postgres -c \"$2\"", database, sql);
+
+    private static string MariaDb(string server, string sql) =>
+        Shell($"mariadb --no-defaults -NB -S {server}/socket -e \"$1\"", sql);
+
     private static string Shell(string script, params string[] arguments)
     {
         using var shell = Process.Start(
@@ -179,6 +332,40 @@ public sealed class DumpTests : IDisposable
         shell.WaitForExit();
         Assert.True(shell.ExitCode == 0, script);
         return output.Trim();
+    }
+
+    private string StartPostgres()
+    {
+        Assert.SkipUnless(
+            Environment.IsPrivilegedProcess && Directory.Exists("/usr/lib/postgresql"),
+            "needs root and postgresql"
+        );
+        var server = _directory.Make("server");
+        var tools =
+            $"cd /; PATH=$PATH:$(echo /usr/lib/postgresql/*/bin | tr ' ' :); as='setpriv --reuid postgres --regid postgres --clear-groups';";
+        _stop = $"{tools} $as pg_ctl -D {server}/data -m immediate stop >/dev/null";
+        Shell(
+            $"{tools} chmod 755 {_directory.Path}; chown postgres {server}; $as initdb -N -D {server}/data >/dev/null 2>&1 && "
+                + $"$as pg_ctl -D {server}/data -w -l {server}/log -o '-k {server} -c listen_addresses= -c fsync=off' start"
+        );
+        return server;
+    }
+
+    private string StartMariaDb()
+    {
+        Assert.SkipUnless(
+            Environment.IsPrivilegedProcess && File.Exists("/usr/sbin/mariadbd"),
+            "needs root and mariadb-server"
+        );
+        var server = _directory.Make("server");
+        var client = $"mariadb --no-defaults -NB -S {server}/socket";
+        _stop = $"{client} -e shutdown; while [ -e {server}/pid ]; do sleep 0.1; done";
+        Shell(
+            $"mariadb-install-db --no-defaults --user=root --skip-test-db --datadir={server}/data >/dev/null 2>&1; "
+                + $"/usr/sbin/mariadbd --no-defaults --user=root --datadir={server}/data --socket={server}/socket --pid-file={server}/pid --skip-networking >{server}/log 2>&1 & "
+                + $"until {client} -e 'do 1' 2>/dev/null; do kill -0 $! || exit 1; sleep 0.1; done"
+        );
+        return server;
     }
 
     private async Task CheckAsync(Func<string> count, Action destroy)

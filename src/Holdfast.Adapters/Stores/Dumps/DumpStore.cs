@@ -17,6 +17,7 @@ internal sealed class DumpStore(StoreSettings settings, DumpStoreOptions options
     private const string Incomplete = "incomplete-dump";
     private const string Advice = "the last good dump is kept; correct the cause, and run the job again";
     private readonly long _opened = (options.Time.GetUtcNow() - DateTimeOffset.UnixEpoch).Ticks * 100;
+    private List<Entry>? _listed;
 
     public DumpSource Source => source;
 
@@ -52,15 +53,19 @@ internal sealed class DumpStore(StoreSettings settings, DumpStoreOptions options
         [EnumeratorCancellation] CancellationToken cancellation
     )
     {
-        var files = await FilesAsync(cancellation);
-        if (request is { Warn: { } warn, Scope.IsAll: true })
-            await WarnAsync(warn, request.Filters, cancellation);
+        var files = _listed = await FilesAsync(cancellation);
         var known = request.Known is null
             ? []
             : await request
                 .Known(cancellation)
                 .Where(one => one.IsFile)
                 .ToDictionaryAsync(one => one.Path, one => one.Size, cancellationToken: cancellation);
+        var hidden = known
+            .Keys.Except(files.Select(file => file.Path))
+            .Where(path => files.Count > 0 && source.MayHide(NameOf(path)))
+            .Select(path => FileOf(path, 0));
+        files = [.. files, .. hidden];
+        files.Sort(CanonicalOrder.Compare);
         foreach (var entry in files.Prepend(Root))
         {
             cancellation.ThrowIfCancellationRequested();
@@ -68,22 +73,24 @@ internal sealed class DumpStore(StoreSettings settings, DumpStoreOptions options
                 request.Scope.Items?.Any(item => item.Path == entry.Path) != false
                 && request.Filters.DecideFromRoot(entry.Path, entry.IsDirectory).Included
             )
-                yield return entry with
-                {
-                    Size = known.GetValueOrDefault(entry.Path, entry.Size),
-                };
+            {
+                var complete = DumpManifest.CompleteFileOf(NameOf(entry.Path));
+                if (complete != NameOf(entry.Path) && source.Gaps.GetValueOrDefault(complete) is { } gap)
+                    request.Warn?.Invoke(new Finding(Incomplete, Severity.Warning, entry.Path, gap.Message, gap.Advice));
+                yield return entry with { Size = known.GetValueOrDefault(entry.Path, entry.Size) };
+            }
         }
     }
 
     public async ValueTask<Entry?> StatAsync(TreePath path, CancellationToken cancellation) =>
-        path.IsRoot ? Root : (await FilesAsync(cancellation)).Find(file => file.Path == path);
+        path.IsRoot ? Root : (_listed ?? await FilesAsync(cancellation)).Find(file => file.Path == path);
 
     public async ValueTask<IContentReader> OpenReadAsync(Entry expected, CancellationToken cancellation)
     {
         try
         {
             var (program, check) = await source.StartAsync(
-                Encoding.UTF8.GetString(expected.Path.Bytes),
+                NameOf(expected.Path),
                 expected.Size,
                 cancellation
             );
@@ -106,11 +113,7 @@ internal sealed class DumpStore(StoreSettings settings, DumpStoreOptions options
     {
         try
         {
-            var files = (await source.ListAsync(cancellation))
-                .Select(file => FileOf(TreePath.From(file.Key), file.Value))
-                .ToList();
-            files.Sort(CanonicalOrder.Compare);
-            return files;
+            return [.. (await source.ListAsync(cancellation)).Select(file => FileOf(TreePath.From(file.Key), file.Value))];
         }
         catch (ProgramException e)
         {
@@ -118,24 +121,7 @@ internal sealed class DumpStore(StoreSettings settings, DumpStoreOptions options
         }
     }
 
-    private async Task WarnAsync(Action<Finding> warn, FilterSet filters, CancellationToken cancellation)
-    {
-        try
-        {
-            foreach (var gaps in (await source.FindGapsAsync(cancellation)).GroupBy(gap => TreePath.From(gap.File)))
-            {
-                var message = string.Join("; ", gaps.Select(gap => gap.Message));
-                var advice = string.Join("; ", gaps.Select(gap => gap.Advice));
-                if (filters.DecideFromRoot(gaps.Key, false).Included)
-                    warn(new Finding(Incomplete, Severity.Warning, gaps.Key, message, advice));
-            }
-        }
-        catch (ProgramException e)
-        {
-            var message = $"what the dumps leave out is not known: {e.Message}";
-            warn(new Finding(Incomplete, Severity.Warning, TreePath.Root, message, "check the account's privileges"));
-        }
-    }
+    private static string NameOf(TreePath path) => Encoding.UTF8.GetString(path.Bytes);
 
     private Entry FileOf(TreePath path, long size) =>
         Root with
@@ -153,7 +139,12 @@ internal sealed class DumpStore(StoreSettings settings, DumpStoreOptions options
         new(Facts.Name, path, StoreFault.Denied, $"{Facts.Kind} stores can only be read");
 
     private StoreException Failed(TreePath path, ProgramException cause) =>
-        new(Facts.Name, path, StoreFault.Other, cause.Message, cause) { Advice = Advice };
+        new(Facts.Name, path, StoreFault.Other, cause.Message, cause)
+        {
+            Advice = source.Gaps.GetValueOrDefault(NameOf(path)) is { } gap
+                ? $"the last complete dump is kept; {gap.Advice}, or exclude {path} to do without it"
+                : Advice,
+        };
 
     private sealed class Reader(DumpStore store, Entry entry, StreamingProgram program, DumpCheck check)
         : ContentReader(entry)

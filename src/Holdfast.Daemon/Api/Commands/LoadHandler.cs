@@ -54,10 +54,10 @@ internal static class LoadHandler
             throw new RestoreException(
                 $"{holder}:{request.Path}: no dump found; 'holdfast ls' lists what the backup has"
             );
-        var dumps = new List<SavedDump>();
+        var (dumps, newer) = (new List<SavedDump>(), SavedDumps.FindDuplicates(found));
         try
         {
-            foreach (var entry in SavedDumps.InOrder(found, server))
+            foreach (var entry in SavedDumps.InOrder(found.Except(newer), server))
             {
                 var dump = await saved.CheckAsync(entry, server, cancellation);
                 if (
@@ -78,6 +78,15 @@ internal static class LoadHandler
 
         async Task<ExitCode> LoadAsync(CancellationToken token)
         {
+            var gaps = dumps
+                .Where(dump => dump.Manifest.Gap is not null)
+                .Select(dump => $"{dump.Entry.Path} is incomplete: {dump.Manifest.Gap}")
+                .Concat(
+                    newer.Select(entry => $"{entry.Path} is newer than the complete dump; name it to load it instead")
+                )
+                .ToList();
+            foreach (var gap in gaps)
+                await call.Sink.ErrorAsync($"{target}: {gap}", token);
             if (call.Has("dry-run"))
             {
                 foreach (var dump in dumps)
@@ -92,7 +101,7 @@ internal static class LoadHandler
             );
             foreach (var (dump, cause) in failed)
                 await call.Sink.ErrorAsync($"{target}: could not load {Describe(dump)}: {cause}", token);
-            return failed.Count == 0 ? ExitCode.Done : ExitCode.Failed;
+            return failed.Count + gaps.Count == 0 ? ExitCode.Done : ExitCode.Failed;
         }
     }
 
