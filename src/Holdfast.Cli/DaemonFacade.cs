@@ -3,6 +3,7 @@ using System.Security.Cryptography;
 using System.Text.Json;
 using Holdfast.Adapters.Encryption;
 using Holdfast.Adapters.Files;
+using Holdfast.Adapters.Stores.Dumps;
 using Holdfast.Cli.Host;
 using Holdfast.Contracts;
 using Holdfast.Contracts.Commands;
@@ -139,6 +140,13 @@ internal sealed partial class DaemonFacade(CommandContext context, string? confi
 
     /// <summary>A path without symbolic links, as far as it exists.</summary>
     public static string Resolve(string path) => new SystemPathResolver().Resolve(path).Path;
+
+    /// <summary>The account as which the programs of a store run; null for that of Holdfast.</summary>
+    public static string? AccountOf(StoreConfig store) => (store.Dumps as DatabaseStoreOptions)?.PeerAccount;
+
+    /// <summary>The socket through which a store reaches its database server; null for none or the usual one.</summary>
+    public static string? SocketOf(StoreConfig store) =>
+        store.Dumps is DatabaseStoreOptions server && (server.Socket ?? server.Host) is ['/', ..] path ? path : null;
 
     /// <summary>Whether a job reads a source from snapshots of its file system.</summary>
     public static bool MakesSnapshots(HoldfastConfig config, JobConfig job) =>

@@ -40,7 +40,11 @@ internal sealed partial class PostgresServer(ServerAccess options, string? passw
         var database = manifest.Database!;
         if (database == Maintenance)
         {
-            await new PostgresServer(Options, password) { Maintenance = "postgres" }.LoadAsync(manifest, dump, cancellation);
+            await new PostgresServer(Options, password) { Maintenance = "postgres" }.LoadAsync(
+                manifest,
+                dump,
+                cancellation
+            );
             return;
         }
         var former = $"holdfast_replaced_{Options.NewId():N}";
@@ -99,7 +103,14 @@ internal sealed partial class PostgresServer(ServerAccess options, string? passw
             ))
             .ToList();
         if (!found.Contains("passwords"))
-            gaps.Add(new(DumpManifest.RolesFile, "the account cannot read the passwords of roles", "grant it pg_read_all_data", HasRest: true));
+            gaps.Add(
+                new(
+                    DumpManifest.RolesFile,
+                    "the account cannot read the passwords of roles",
+                    "grant it pg_read_all_data",
+                    HasRest: true
+                )
+            );
         return (SizesOf(found["database"]), gaps);
     }
 
@@ -111,7 +122,16 @@ internal sealed partial class PostgresServer(ServerAccess options, string? passw
         RunAsync(Psql, null, cancellation, "-c default_transaction_read_only=off");
 
     private protected override DatabaseServer At(string directory) =>
-        new PostgresServer(Options with { Host = directory, Port = 5432, User = "holdfast_drill" }, null);
+        new PostgresServer(
+            Options with
+            {
+                Host = directory,
+                Port = 5432,
+                User = "holdfast_drill",
+                Account = null,
+            },
+            null
+        );
 
     private protected override string CountOf(string table) => $"select count(*) from only {table};\n";
 
@@ -178,8 +198,6 @@ internal sealed partial class PostgresServer(ServerAccess options, string? passw
             ("PGOPTIONS", serverOptions),
             ("KEY", Convert.ToHexString(key)),
         ];
-        // On a socket the server usually admits the system's account of the same name.
-        var isPeer = password is null && Options is { Container: null, Host: null or ['/', ..] };
-        return await StartAsync(command, variables, isPeer ? user : null, cancellation);
+        return await StartAsync(command, variables, Options.Account, cancellation);
     }
 }

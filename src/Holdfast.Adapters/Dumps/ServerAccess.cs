@@ -9,6 +9,9 @@ internal sealed record ServerAccess(string Kind, TimeSpan StallTimeout, TimeProv
 
     public string? User { get; init; }
 
+    /// <summary>The account of this machine as which the client programs run; null for ours.</summary>
+    public string? Account { get; init; }
+
     public string? Container { get; init; }
 
     /// <summary>The socket of the container runtime.</summary>

@@ -8,13 +8,13 @@ namespace Holdfast.Adapters.Programs;
 /// <summary>A program of this machine, with a plain environment and unable to gain rights.</summary>
 internal sealed class LocalProgram : StreamingProgram
 {
-    // Arguments: the account or nothing, then the command.
+    // Arguments: the account or nothing, then the command. No program inherits the service's right to change its user.
     private const string Script = """
         a=$1; shift
-        if [ -n "$a" ] && [ "$(id -u)" = 0 ] && g=$(id -g -- "$a" 2>/dev/null); then
-            exec setpriv --no-new-privs "--reuid=$a" "--regid=$g" --init-groups -- "$@"
+        if [ -n "$a" ] && g=$(id -g -- "$a" 2>/dev/null); then
+            exec setpriv --no-new-privs --inh-caps=-all --ambient-caps=-all "--reuid=$a" "--regid=$g" --init-groups -- "$@"
         fi
-        exec setpriv --no-new-privs -- "$@"
+        exec setpriv --no-new-privs --inh-caps=-setuid,-setgid,-kill --ambient-caps=-setuid,-setgid,-kill -- "$@"
         """;
 
     private readonly Process _process = new();
@@ -24,10 +24,8 @@ internal sealed class LocalProgram : StreamingProgram
     public LocalProgram(StreamingCall call)
         : base(call.Patience, call.Time)
     {
-        var start = _process.StartInfo = new ProcessStartInfo(
-            "/bin/sh",
-            ["-c", Script, "sh", call.Account ?? "", .. call.Command]
-        )
+        var account = call.Account is { } name && HostAbilities.MayBecomeRoot ? name : "";
+        var start = _process.StartInfo = new ProcessStartInfo("/bin/sh", ["-c", Script, "sh", account, .. call.Command])
         {
             RedirectStandardInput = true,
             RedirectStandardOutput = true,

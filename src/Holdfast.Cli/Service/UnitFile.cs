@@ -79,6 +79,11 @@ internal static class UnitFile
             text.Append("AmbientCapabilities=").Append(capabilities).Append(" CAP_SETUID CAP_SETGID CAP_KILL\n");
             return;
         }
+        if (needs.ChangesUser)
+        {
+            text.Append("# For PostgreSQL on a socket: start its programs as the account that it admits, and end them.\n");
+            capabilities += " CAP_SETUID CAP_SETGID CAP_KILL";
+        }
         text.Append("CapabilityBoundingSet=").Append(capabilities).Append("\nAmbientCapabilities=").Append(capabilities).Append("\nNoNewPrivileges=yes\n");
     }
 

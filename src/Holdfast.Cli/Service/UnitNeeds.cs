@@ -37,6 +37,8 @@ internal sealed record UnitNeeds
         TrackingDirectories = [.. config.Jobs.Where(job => job.Kind == JobKind.Tracking).Select(job => config.FindEnvironments(job.OptionsOf<TrackingOptions>().Platform)?.Tracking).OfType<string>().Select(file => Path.GetDirectoryName(DaemonFacade.Resolve(file))!)],
         MakesSnapshots = config.Jobs.Any(job => DaemonFacade.MakesSnapshots(config, job)),
         HasPrivilegedHooks = config.Hooks.Any(hook => hook is { IsPrivileged: true, Url: null }),
+        ChangesUser = config.Stores.Any(store => DaemonFacade.AccountOf(store) is not (null or ServiceLayout.Account)),
+        DatabaseSockets = [.. config.Stores.Select(DaemonFacade.SocketOf).OfType<string>()],
         SystemdVersion = systemdVersion,
         MayLease = Capabilities.MayLease,
     };
@@ -88,6 +90,12 @@ internal sealed record UnitNeeds
     /// <summary>Whether it starts programs as root, which may use devices and mount file systems.</summary>
     public bool HasPrivilegedHooks { get; init; }
 
+    /// <summary>Whether it starts the client programs of a database server as another account.</summary>
+    public bool ChangesUser { get; init; }
+
+    /// <summary>Sockets through which it reaches database servers.</summary>
+    public IReadOnlyList<string> DatabaseSockets { get; init; } = [];
+
     /// <summary>Whether the root directory is a store. What a sandbox hides or mounts in it would not be saved.</summary>
     public bool HasRootStore => Stores.Any(store => store.Resolved == "/");
 
@@ -118,7 +126,8 @@ internal sealed record UnitNeeds
     /// <summary>Whether a path that the service needs, or a link to it, is in one of these directories.</summary>
     public bool Needs(params ReadOnlySpan<string> directories)
     {
-        var needed = WritablePaths.Concat(Stores.Select(store => store.Path)).Concat(SourceFiles).Append(Executable).ToArray();
+        var needed = WritablePaths.Concat(Stores.Select(store => store.Path)).Concat(SourceFiles)
+            .Concat(DatabaseSockets).Append(Executable).ToArray();
         foreach (var directory in directories)
         {
             if (Array.Exists(needed, path => IsBelow(path, directory))) return true;

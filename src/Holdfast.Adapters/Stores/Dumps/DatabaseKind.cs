@@ -69,6 +69,7 @@ internal sealed class DatabaseKind(DatabaseEngine engine)
             Host = options.Host,
             Port = options.Port,
             User = options.User,
+            Account = options.PeerAccount,
             Container = options.Container,
             Socket = options.Socket,
             KeySeed = $"{options.Holder} {options.Location}",

@@ -76,8 +76,13 @@ internal sealed class DumpStore(StoreSettings settings, DumpStoreOptions options
             {
                 var complete = DumpManifest.CompleteFileOf(NameOf(entry.Path));
                 if (complete != NameOf(entry.Path) && source.Gaps.GetValueOrDefault(complete) is { } gap)
-                    request.Warn?.Invoke(new Finding(Incomplete, Severity.Warning, entry.Path, gap.Message, gap.Advice));
-                yield return entry with { Size = known.GetValueOrDefault(entry.Path, entry.Size) };
+                    request.Warn?.Invoke(
+                        new Finding(Incomplete, Severity.Warning, entry.Path, gap.Message, gap.Advice)
+                    );
+                yield return entry with
+                {
+                    Size = known.GetValueOrDefault(entry.Path, entry.Size),
+                };
             }
         }
     }
@@ -89,11 +94,7 @@ internal sealed class DumpStore(StoreSettings settings, DumpStoreOptions options
     {
         try
         {
-            var (program, check) = await source.StartAsync(
-                NameOf(expected.Path),
-                expected.Size,
-                cancellation
-            );
+            var (program, check) = await source.StartAsync(NameOf(expected.Path), expected.Size, cancellation);
             return new Reader(this, FileOf(expected.Path, expected.Size), program, check);
         }
         catch (ProgramException e)
@@ -113,11 +114,18 @@ internal sealed class DumpStore(StoreSettings settings, DumpStoreOptions options
     {
         try
         {
-            return [.. (await source.ListAsync(cancellation)).Select(file => FileOf(TreePath.From(file.Key), file.Value))];
+            return
+            [
+                .. (await source.ListAsync(cancellation)).Select(file => FileOf(TreePath.From(file.Key), file.Value)),
+            ];
         }
         catch (ProgramException e)
         {
-            throw new StoreException(Facts.Name, TreePath.Root, StoreFault.Unavailable, e.Message, e);
+            var hint =
+                options is DatabaseStoreOptions { PeerAccount: { } account } && !HostAbilities.MayBecomeRoot
+                    ? $". To sign in as the account {account}, run as root; for the service, run 'holdfast service install' again"
+                    : "";
+            throw new StoreException(Facts.Name, TreePath.Root, StoreFault.Unavailable, e.Message + hint, e);
         }
     }
 

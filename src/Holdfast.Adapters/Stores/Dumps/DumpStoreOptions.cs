@@ -70,6 +70,15 @@ public sealed record DatabaseStoreOptions(DatabaseEngine Engine) : DumpStoreOpti
     /// <summary>The socket of the container runtime; null for that of Docker or Podman.</summary>
     public string? Socket { get; init; }
 
+    /// <summary>
+    /// The account of this machine that the client programs need; null for none. On its socket, PostgreSQL usually
+    /// admits the account that has the name of the role.
+    /// </summary>
+    public string? PeerAccount =>
+        this is { Engine: DatabaseEngine.Postgres, Password: null, Container: null, Host: null or ['/', ..] }
+            ? User ?? "postgres"
+            : null;
+
     /// <summary>The name of the kind.</summary>
     public string Kind => Engine == DatabaseEngine.Postgres ? "postgres" : "mysql";
 

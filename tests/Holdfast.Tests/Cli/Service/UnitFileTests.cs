@@ -42,6 +42,23 @@ public sealed class UnitFileTests
             Assert.Equal(privileged == "false", lines.Contains(wall));
     }
 
+    [Theory]
+    [InlineData("host: /run/postgresql", true)]
+    [InlineData("host: /run/postgresql, user: holdfast", false)]
+    [InlineData("host: /run/postgresql, password: \"env:SECRET\"", false)]
+    [InlineData("container: db", false)]
+    public void Only_peer_authentication_lets_the_sandboxed_service_change_its_user(string access, bool changes)
+    {
+        var config = Reading.Good($$"""
+            stores: { db: { kind: postgres, {{access}} }, b: { kind: local, path: /mnt/b } }
+            jobs: { j: { kind: backup, from: db, to: b } }
+            """);
+        var unit = UnitFile.Write(UnitNeeds.Of(config, "/usr/bin/holdfast", new ServiceLayout(), 252));
+        Assert.Equal(changes, unit.Contains("CAP_SETUID CAP_SETGID CAP_KILL", StringComparison.Ordinal));
+        Assert.Contains("NoNewPrivileges=yes\n", unit, StringComparison.Ordinal);
+        Assert.Contains("ProtectSystem=strict\n", unit, StringComparison.Ordinal);
+    }
+
     [Fact]
     public void Nothing_is_hidden_from_a_service_that_saves_the_root_directory()
     {
