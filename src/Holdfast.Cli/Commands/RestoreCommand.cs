@@ -24,6 +24,10 @@ internal static class RestoreCommand
         };
         var exact = new Option<bool>("--exact") { Description = "Overwrite what differs from the snapshot, and remove what it does not have (both moved to trash)." };
         var everything = new Option<bool>("--everything") { Description = "With --backup: restore all files that it has, also deleted ones, instead of its last snapshot." };
+        var inPlace = new Option<bool>("--in-place")
+        {
+            Description = "With --backup: restore each source to the directory that it was saved from.",
+        };
         var salvage = new Option<bool>("--salvage")
         {
             Description = "Restore what can be read of files without an intact copy, as NAME.damaged.",
@@ -33,16 +37,17 @@ internal static class RestoreCommand
         var retrieve = new Option<string?>("--retrieve") { Description = "Request files that are in an archive storage class, at this speed: bulk, standard or expedited. Repeat the command when they are available.", HelpName = "TIER" };
         var days = new Option<string?>("--retrieve-days") { Description = "Days for which retrieved files stay available (default: 7).", HelpName = "DAYS" };
         var dryRun = GlobalOptions.DryRun();
-        var command = new Command("restore", "Restore files to where they were, or to another place.") { run, at, from, to, force, update, exact, everything, salvage, numeric, verbose, retrieve, days, dryRun };
+        var command = new Command("restore", "Restore files to where they were, or to another place.") { run, at, from, to, force, update, exact, everything, inPlace, salvage, numeric, verbose, retrieve, days, dryRun };
         path.AddTo(command);
         command.SetAction((parse, cancellation) =>
         {
             var (isPath, id) = (path.IsGiven(parse), parse.GetValue(run));
             if (isPath == (id is not null)) throw new CommandException(ExitCode.Usage, "restore: pass either a path or --run ID");
-            if (path.IsBackup(parse) && parse.GetValue(to) is null)
-                throw new CommandException(ExitCode.Usage, "restore: --backup requires a directory to restore to, such as: --to ./back");
+            if (path.IsBackup(parse) && parse.GetValue(to) is null && !parse.GetValue(inPlace))
+                throw new CommandException(ExitCode.Usage,
+                    "restore: --backup requires a directory to restore to, such as: --to ./back; or --in-place");
             var isBrief = !parse.GetValue(verbose) && !parse.GetValue(dryRun) && !parse.GetValue(globals.Json);
-            var request = RequestForms.Request(CommandNames.Restore).With(parse, exact, everything).With("brief", isBrief).With(parse, numeric, update, salvage)
+            var request = RequestForms.Request(CommandNames.Restore).With(parse, exact, everything, inPlace).With("brief", isBrief).With(parse, numeric, update, salvage)
                 .With("run", id).With("at", PastTime.ParseMoment("--at", parse.GetValue(at), globals.Context.Time)).With(parse, from).With("to", Place(parse.GetValue(to), globals.Context)).With(parse, force, retrieve, days, dryRun);
             return path.SendAsync(globals, parse, request, new LineView(globals.Screen(parse)), cancellation);
         });

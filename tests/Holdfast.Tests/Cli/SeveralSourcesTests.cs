@@ -47,6 +47,27 @@ public sealed class SeveralSourcesTests : IDisposable
     }
 
     [Fact]
+    public async Task The_backup_alone_puts_all_sources_back_in_their_places()
+    {
+        File.SetUnixFileMode(_backup.Place("a-b"), (UnixFileMode)Modes.O700);
+        await _backup.DayAsync();
+        Directory.Delete(_backup.Place("a"), recursive: true);
+        Directory.Delete(_backup.Place("a-b"), recursive: true);
+        string[] restore = ["restore", "--backup", _backup.Place("one"), "--in-place"];
+
+        await _backup.RunAsync(ExitCode.Done, [.. restore, "-n"]);
+        Assert.False(Path.Exists(_backup.Place("a")));
+        await _backup.RunAsync(ExitCode.Failed, [.. restore, "a-b/d/f"]);
+        Directory.CreateDirectory(_backup.Place("a-b"));
+        await _backup.RunAsync(ExitCode.Done, restore);
+        File.Delete(_backup.Place("a-b/d/f"));
+        await _backup.RunAsync(ExitCode.Done, [.. restore, "a-b/d/f"]);
+
+        Assert.Equal(["f=of a", "d/f=of a-b"], _backup.Tree("a").Concat(_backup.Tree("a-b")));
+        Assert.Equal((UnixFileMode)Modes.O700, File.GetUnixFileMode(_backup.Place("a-b")));
+    }
+
+    [Fact]
     public async Task The_content_of_any_directory_is_restored_without_it_and_stays_as_protected_as_it_was()
     {
         File.SetUnixFileMode(_backup.Place("a-b"), (UnixFileMode)Modes.O700);

@@ -20,6 +20,7 @@ internal static class RestoreHandler
     {
         var services = call.Services;
         var (request, from) = await WithMomentAsync(call, Request(call), cancellation);
+        if (call.Has("in-place")) return await RestoreInPlaceHandler.RunAsync(call, request, cancellation);
         if (call.Option("to") is { } target && services.Config.FindStore(target) is { Dumps: not null })
             return await LoadHandler.RunAsync(call, request with { Store = from ?? request.Store }, target, cancellation);
         if (call.Has("backup") && call.Option("to") is not ['/', ..])

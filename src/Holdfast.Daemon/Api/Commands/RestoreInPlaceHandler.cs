@@ -1,0 +1,86 @@
+using Holdfast.Contracts;
+using Holdfast.Daemon.Restoring;
+using Holdfast.Engine.Abstractions;
+using Holdfast.Engine.Model;
+
+namespace Holdfast.Daemon.Api.Commands;
+
+/// <summary>Restores the sources of a backup to the directories that it has recorded, on a machine without their stores.</summary>
+internal static class RestoreInPlaceHandler
+{
+    public static async Task<ExitCode> RunAsync(
+        CommandCall call,
+        RestoreRequest request,
+        CancellationToken cancellation
+    )
+    {
+        if (!call.Has("backup") || call.Option("to") is not null || request.Store is not { } store)
+            throw new UsageException("restore: --in-place requires --backup, and cannot be combined with --to");
+        var state = call.Services.State;
+        var copies = await RecordedTree.CopiesAsync(state, store, cancellation);
+        var tree = await SavedTree.OpenAsync(state, store, copies, request.Moment ?? Moment.Latest, cancellation);
+        var recorded = await RecordedNames.ReadAsync(state, tree, cancellation);
+        var (names, locations) = (SourceList.StoresOf(recorded.Source), SourceList.StoresOf(recorded.Location));
+        if (recorded.Location.Length == 0 || names.Count != locations.Count)
+            throw new RestoreException("this backup does not tell where its sources were; name a directory with --to");
+        var (places, exit) = (names.Zip(locations).ToDictionary(), ExitCode.Done);
+        // A source comes before those inside of it.
+        foreach (
+            var (part, name) in request
+                .ForStoresOf(recorded.Source)
+                .OrderBy(one => places[one.Store], StringComparer.Ordinal)
+        )
+        {
+            var place = places[name];
+            var path = part.Path.IsRoot ? "" : $" {part.Path}";
+            var command = $"holdfast restore {call.Option("backup-arguments")}{path} --to";
+            if (!place.StartsWith('/'))
+            {
+                await call.Sink.OutputAsync(
+                    $"Not restored: {name} was no directory, but {place}. Use: {command} STORE",
+                    cancellation
+                );
+                exit = names.Count == 1 || !request.Path.IsRoot ? ExitCode.Failed : exit;
+                continue;
+            }
+            try
+            {
+                if (place == "/" && part.IsWhole)
+                    throw new RestoreException($"it would be mixed with the running system; use: {command} DIRECTORY");
+                if (!part.IsWhole && !Directory.Exists(place))
+                    throw new RestoreException(
+                        $"{place} does not exist; restore the whole source, or use: {command} DIRECTORY"
+                    );
+                // An empty directory, such as the top of a new disk, gets the owner and mode of the source.
+                var isNew =
+                    Directory.Exists(place)
+                    && Directory
+                        .EnumerateFileSystemEntries(place)
+                        .All(entry => Path.GetFileName(entry) == "lost+found");
+                await call.Sink.OutputAsync($"{name}: {place}", cancellation);
+                if (
+                    await RestoreToOriginHandler.ElsewhereAsync(
+                        call,
+                        part with
+                        {
+                            KeepsPath = true,
+                            IsNewPlace = isNew && part.IsWhole,
+                        },
+                        place,
+                        cancellation
+                    )
+                    is not ExitCode.Done
+                        and var other
+                )
+                    exit = other;
+            }
+            catch (Exception e)
+                when (e is StoreException or RestoreException or IOException or UnauthorizedAccessException)
+            {
+                await call.Sink.ErrorAsync($"{name} was not restored: {e.Message}", cancellation);
+                exit = ExitCode.Failed;
+            }
+        }
+        return exit;
+    }
+}
