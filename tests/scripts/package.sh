@@ -18,27 +18,7 @@ dpkg-deb --extract "$place/srv/holdfast.deb" "$place/unpacked"
 check "its program starts" is "$("$place/unpacked/usr/bin/holdfast" version)" "$("$HOLDFAST/holdfast" version)"
 [ "${TEST_MODE:-}" = long ] || exit 0
 
-# The system is downloaded once.
-cache=${HOLDFAST_TEST_CACHE:-/var/cache/holdfast-tests}
-release=$(. /etc/os-release && echo "$VERSION_CODENAME")
-base=$cache/$release
-mkdir -p "$cache"
-exec 9>"$base.lock"
-flock 9
-if [ ! -e "$base" ]; then
-    mirror=$(apt-get indextargets --format '$(SITE)' | awk '!/security/ && !site { site = $0 } END { print site }')
-    rm -rf "$base.making"
-    debootstrap --variant=minbase "$release" "$base.making" "$mirror" >"$base.log" 2>&1 </dev/null || skip "cannot install a Debian system from $mirror ($base.log)"
-    cp -r /etc/apt/apt.conf.d/. "$base.making/etc/apt/apt.conf.d/"
-    mv "$base.making" "$base"
-fi
-exec 9>&-
-overlay "$base"
-
-# without_systemd COMMAND…: runs it without systemd, with this machine's network.
-without_systemd() { systemd-nspawn -q --register=no --keep-unit --pipe -D "$root" "${binds[@]}" --resolv-conf=copy-host env "${environment[@]}" DEBIAN_FRONTEND=noninteractive "$@" </dev/null; }
-
-without_systemd apt-get update >"$place/apt.log" 2>&1 || skip "cannot reach the package servers: $(grep -m 1 '^[EW]:' "$place/apt.log")"
+new_system
 
 # The same program as a later version.
 later() {

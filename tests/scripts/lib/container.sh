@@ -43,6 +43,30 @@ overlay() {
     mount -t overlay -o "lowerdir=$1,upperdir=$place/upper/over,workdir=$place/upper/work" holdfast "$root" 2>/dev/null || skip "cannot mount an overlay of $1"
 }
 
+# without_systemd COMMAND…: runs it without systemd, with this machine's network.
+without_systemd() { systemd-nspawn -q --register=no --keep-unit --pipe -D "$root" "${binds[@]}" --resolv-conf=copy-host env "${environment[@]}" DEBIAN_FRONTEND=noninteractive "$@" </dev/null; }
+
+# new_system: makes $root a new Debian system with current lists of packages. It is downloaded once.
+new_system() {
+    local cache release base mirror
+    cache=${HOLDFAST_TEST_CACHE:-/var/cache/holdfast-tests}
+    release=$(. /etc/os-release && echo "$VERSION_CODENAME")
+    base=$cache/$release
+    mkdir -p "$cache"
+    exec 9>"$base.lock"
+    flock 9
+    if [ ! -e "$base" ]; then
+        mirror=$(apt-get indextargets --format '$(SITE)' | awk '!/security/ && !site { site = $0 } END { print site }')
+        rm -rf "$base.making"
+        debootstrap --variant=minbase "$release" "$base.making" "$mirror" >"$base.log" 2>&1 </dev/null || skip "cannot install a Debian system from $mirror ($base.log)"
+        cp -r /etc/apt/apt.conf.d/. "$base.making/etc/apt/apt.conf.d/"
+        mv "$base.making" "$base"
+    fi
+    exec 9>&-
+    overlay "$base"
+    without_systemd apt-get update >"$place/apt.log" 2>&1 || skip "cannot reach the package servers: $(grep -m 1 '^[EW]:' "$place/apt.log")"
+}
+
 # until_true SECONDS COMMAND…
 until_true() {
     local end=$((SECONDS + $1))
