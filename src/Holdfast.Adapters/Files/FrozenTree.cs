@@ -108,7 +108,9 @@ internal sealed class FrozenTree(TreeRoot live, SnapshotSlot slot) : IDisposable
         if (stat is not { Inode: Subvolumes.PlaceholderInode, Type: FileType.Directory } || Locate(directory) is null)
             return 0;
         // A subvolume that was moved meanwhile is unknown, not empty. A tree that was a snapshot has such directories.
-        return LookAtLive(directory.Child(name), out var now) >= 0 && now.Inode == Subvolumes.PlaceholderInode ? 0 : -Errno.EAGAIN;
+        return LookAtLive(directory.Child(name), out var now) >= 0 && now.Inode == Subvolumes.PlaceholderInode
+            ? 0
+            : -Errno.EAGAIN;
     }
 
     /// <inheritdoc/>
