@@ -142,7 +142,11 @@ public sealed class DatabaseMerger : IDisposable
     }
 
     /// <inheritdoc/>
-    public void Dispose() => _notes.Dispose();
+    public void Dispose()
+    {
+        _targets.Dispose();
+        _notes.Dispose();
+    }
 
     private static MergeResult ResultOf(SourceNote note) =>
         new()
@@ -261,7 +265,7 @@ public sealed class DatabaseMerger : IDisposable
         Enqueue(database, scan, isComplete ? null : note ?? new SourceNote(""), merger.Rejected);
         // Games that were added meanwhile may refer to new shared rows.
         database.ReadShared();
-        merger.Run();
+        merger.Run(database.EstimateGame(scan.Rows));
         // Games that the current state has rejected are named already. They would keep all its versions for ever.
         foreach (var (key, rejection) in source.IsEarlier ? current?.Rejected.ToList() ?? [] : [])
             if (!rejection.IsByRule)

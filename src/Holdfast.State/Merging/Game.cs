@@ -53,7 +53,7 @@ internal sealed class TableRows
 
     public int Count => _rows.Count;
 
-    public long Bytes => (long)Count * (_width + 1) * System.Runtime.CompilerServices.Unsafe.SizeOf<SqlValue>();
+    public long RowBytes => (_width + 1L) * System.Runtime.CompilerServices.Unsafe.SizeOf<SqlValue>();
 
     public Span<SqlValue> this[int row] => _chunks[_rows[row].Chunk].AsSpan(_rows[row].Offset, _width);
 

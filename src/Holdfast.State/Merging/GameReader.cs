@@ -42,7 +42,7 @@ internal sealed class GameReader
     }
 
     /// <summary>Memory that the last batch takes.</summary>
-    public long Bytes => _arena.Size + _rows.Sum(rows => rows.Bytes);
+    public long Bytes => _arena.Size + _rows.Sum(rows => rows.Count * rows.RowBytes);
 
     /// <summary>Number of keys in the queue.</summary>
     public long Queued => _connection.Prepare($"SELECT max(n) FROM {Queue}").First();
@@ -55,6 +55,9 @@ internal sealed class GameReader
             "UTF-16be" => Encoding.BigEndianUnicode,
             _ => null,
         };
+
+    /// <summary>Memory that so many rows of each member take, without their text and blobs.</summary>
+    public long BytesOfCells(long[] counts) => _rows.Zip(counts, (rows, count) => count * rows.RowBytes).Sum();
 
     /// <summary>Number of rows of a table in the last batch.</summary>
     public int CountRead(int table) => _rows[table].Count;

@@ -4,8 +4,12 @@ using static System.FormattableString;
 namespace Holdfast.State.Merging;
 
 /// <summary>The merged databases in a directory. A new one has a temporary name until all sources are merged.</summary>
-internal sealed class MergeTargets(MergeRule rule, MergePlaces places, bool isPlan, Func<string> newId)
+internal sealed class MergeTargets(MergeRule rule, MergePlaces places, bool isPlan, Func<string> newId) : IDisposable
 {
+    /// <summary>The most that are open at once.</summary>
+    public const int MaxOpen = 16;
+
+    private const int CacheKiB = 48 << 10;
     private const int MinChecked = 1_000;
     private const int MaxChecked = 20_000;
     private const int AlwaysCounted = 20_000;
@@ -13,6 +17,7 @@ internal sealed class MergeTargets(MergeRule rule, MergePlaces places, bool isPl
     private readonly Dictionary<string, string> _failed = new(StringComparer.Ordinal);
     private readonly Dictionary<string, long> _growth = new(StringComparer.Ordinal);
     private readonly SortedSet<string> _opened = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, (Connection Connection, bool IsIdle)> _open = new(StringComparer.Ordinal);
     private readonly HashSet<string> _adopted = new(StringComparer.Ordinal);
 
     /// <summary>What is known of each. The stamp is empty unless its counts were right when this run began.</summary>
@@ -89,17 +94,50 @@ internal sealed class MergeTargets(MergeRule rule, MergePlaces places, bool isPl
     public void Adopt(string name) => _adopted.Add(name);
 
     /// <summary>Opens one for writing. It is created if it does not exist; for a plan, in memory.</summary>
+    /// <remarks>The caller passes its name to <see cref="Release"/>.</remarks>
     public Connection Open(string name)
     {
         if (_failed.TryGetValue(name, out var failure))
             throw new MergeException(failure);
         Sources.Remove(name);
         _opened.Add(name);
+        if (_open.Count >= MaxOpen && !_open.ContainsKey(name))
+            Close(_open.First(one => one.Value.IsIdle).Key);
         var file = FileOf(name);
-        return Connection.OpenForeign(
-            isPlan && !Has(file) ? ":memory:" : MergePlaces.Uri(places.Directory, file, file == name ? "rw" : "rwc"),
-            places.FileSystem
-        );
+        var uri = MergePlaces.Uri(places.Directory, file, file == name ? "rw" : "rwc");
+        var connection = _open.TryGetValue(name, out var idle)
+            ? idle.Connection
+            : Connection.OpenForeign(isPlan && !Has(file) ? ":memory:" : uri, places.FileSystem);
+        _open[name] = (connection, false);
+        return connection;
+    }
+
+    /// <summary>Divides the memory for pages among those that are open.</summary>
+    public void DivideCache()
+    {
+        foreach (var (connection, _) in _open.Values)
+            connection.Execute(Invariant($"PRAGMA main.cache_size = -{CacheKiB / _open.Count}"));
+    }
+
+    /// <summary>
+    /// Ends the use of one. A new one stays open with its pages for the next source. Others may be looked at as
+    /// sources, and closing that file would drop their locks.
+    /// </summary>
+    public void Release(string name)
+    {
+        if (!_open.TryGetValue(name, out var open))
+            return;
+        open.Connection.ResetStatements();
+        if (isPlan || !IsNew(name) || _failed.ContainsKey(name) || open.Connection.IsInTransaction)
+            Close(name);
+        else
+            _open[name] = (open.Connection, true);
+    }
+
+    public void Dispose()
+    {
+        foreach (var name in _open.Keys.ToList())
+            Close(name);
     }
 
     /// <summary>The other merged databases that have games which belong into one.</summary>
@@ -159,6 +197,7 @@ internal sealed class MergeTargets(MergeRule rule, MergePlaces places, bool isPl
     /// <param name="interval">The time between two checks.</param>
     public List<MergedState> Finish(DateTimeOffset now, TimeSpan interval)
     {
+        Dispose();
         var files = Directory.EnumerateFiles(places.Directory).Select(file => Path.GetFileName(file));
         var unknown = files.Where(name =>
             rule.Into.Matches(name)
@@ -299,11 +338,17 @@ internal sealed class MergeTargets(MergeRule rule, MergePlaces places, bool isPl
 
     private void AddLedger(string name)
     {
-        using var connection = Open(name);
+        using var connection = OpenExisting(name);
         using var transaction = connection.Begin();
         if (MergeMarker.Read(connection) is null)
             Ledger.Adopt(connection, rule, newId(), hasGames: true);
         transaction.Commit();
+    }
+
+    private void Close(string name)
+    {
+        _open.Remove(name, out var open);
+        open.Connection.Dispose();
     }
 
     private bool Has(string file) => File.Exists($"{places.Directory}/{file}");

@@ -196,6 +196,12 @@ internal sealed partial class SourceDatabase : IDisposable
         return new SourceProgress(_source.Modified, commits, (long)SchemaHash);
     }
 
+    /// <summary>The memory that an average game takes at most; null without the rows of each member.</summary>
+    public long? EstimateGame(long[]? rows) =>
+        rows is [> 0 and var games, ..]
+            ? 1 + (((PageSize * _connection.Scalar("PRAGMA main.page_count")) + Reader.BytesOfCells(rows)) / games)
+            : null;
+
     public bool HasRows(TableShape table) => _filled.Contains(table);
 
     public IEnumerable<string> IndexesOf(TableShape table) =>

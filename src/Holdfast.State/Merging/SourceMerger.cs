@@ -1,5 +1,3 @@
-using Holdfast.State.Sqlite;
-
 namespace Holdfast.State.Merging;
 
 /// <summary>
@@ -16,10 +14,9 @@ internal sealed class SourceMerger(
     private const int FirstBatch = 250;
     private const int MaxBatch = 50_000;
     private const long BatchBytes = 20 << 20;
-    private const int CacheKiB = 48 << 10;
-    private const int MaxOpen = 16;
-    private readonly Dictionary<string, (Connection Connection, MergedDatabase? Database, string? Conflict)> _open =
-        new(StringComparer.Ordinal);
+    private readonly Dictionary<string, (MergedDatabase? Database, string? Conflict)> _open = new(
+        StringComparer.Ordinal
+    );
     private readonly List<GameKey> _deferred = [];
 
     public required bool IsPlan { get; init; }
@@ -56,12 +53,15 @@ internal sealed class SourceMerger(
 
     public static Rejection ByRule(GameKey key) => new(key.Text, "the condition 'where' does not hold", true);
 
-    public void Run()
+    /// <summary>Merges the queued games.</summary>
+    /// <param name="gameBytes">The memory that an average game takes at most; null if that is not known.</param>
+    public void Run(long? gameBytes)
     {
         // Shared rows can change without any game.
         foreach (var name in source.Shared.Count > 0 ? Targets.ToArray() : [])
             Write(name, [], _ => { });
-        var (queued, size) = (source.Reader.Queued, FirstBatch);
+        // Each batch writes the pages of indexes again, so the first one is not smaller than it must be.
+        var (queued, size) = (source.Reader.Queued, (int)Math.Clamp(BatchBytes / gameBytes ?? FirstBatch, 1, MaxBatch));
         for (var done = 0L; done < queued; )
         {
             var count = (int)Math.Min(size, queued - done);
@@ -170,7 +170,7 @@ internal sealed class SourceMerger(
         {
             return TargetException.Guard(() =>
             {
-                var (_, merged, conflict) = Open(name);
+                var (merged, conflict) = Open(name);
                 if (merged is null)
                     Reject(games, conflict);
                 else
@@ -189,29 +189,27 @@ internal sealed class SourceMerger(
         }
     }
 
-    private (Connection Connection, MergedDatabase? Database, string? Conflict) Open(string name)
+    private (MergedDatabase? Database, string? Conflict) Open(string name)
     {
         if (_open.TryGetValue(name, out var known))
             return known;
-        if (_open.Count == MaxOpen)
+        if (_open.Count == MergeTargets.MaxOpen)
             Close(_open.Keys.First());
         var connection = targets.Open(name);
-        _open[name] = (connection, null, null);
-        foreach (var open in _open.Values)
-            open.Connection.Execute(FormattableString.Invariant($"PRAGMA main.cache_size = -{CacheKiB / _open.Count}"));
+        _open[name] = default;
+        targets.DivideCache();
         var here = history with
         {
             LastEntry = targets.Notes.GetValueOrDefault(name)?.LastEntry ?? 0,
             Keys = targets.IsNew(name) ? targets.Added : null,
         };
-        var (merged, conflict) = MergedDatabase.Open(connection, source, rule, here, IsPlan, NewId);
-        return _open[name] = (connection, merged, conflict);
+        return _open[name] = MergedDatabase.Open(connection, source, rule, here, IsPlan, NewId);
     }
 
     private void Close(string name)
     {
         _open.Remove(name, out var open);
-        using var connection = open.Connection;
+        targets.Release(name);
         if (open.Database is not { } merged)
             return;
         targets.Note(name, merged);

@@ -140,6 +140,12 @@ internal sealed class Connection : IDisposable
         return _statements[sql] = new Statement(this, handle);
     }
 
+    /// <summary>Ends all queries that were not read to their end, which releases their locks.</summary>
+    public void ResetStatements()
+    {
+        foreach (var statement in _statements.Values) statement.Reset();
+    }
+
     /// <summary>The number a query yields in its first row and column; 0 for none.</summary>
     public long Scalar(string sql)
     {
