@@ -248,10 +248,15 @@ public sealed class DatabaseMerger : IDisposable
             || (isScanned && !scan.IsSelective)
             || before is null
             || (source.IsEarlier ? shared.Except(before.Shared) : before.Shared.Except(shared)).Any();
-        var progress = database.ReadProgress();
+        var (progress, reached) = (database.ReadProgress(), _notes.FindProgress(source.Path));
         var history = new SourceHistory(before?.Duplicates ?? [], earlier)
         {
-            HasGoneBack = _notes.FindProgress(source.Path) is { } reached && progress.IsBefore(reached),
+            HasGoneBack = reached is not null && progress.IsBefore(reached),
+            WasEdited =
+                reached is not null
+                && progress.IsAfter(reached)
+                && isContinued
+                && latest?.Stored == note?.Newest?.Stored,
             IsContinued = isContinued,
             HasLostNewest = note?.Newest is not null && !isContinued,
         };

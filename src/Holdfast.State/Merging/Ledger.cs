@@ -16,6 +16,9 @@ internal sealed record LedgerEntry(long First, long Origin, long? Hash, GameSize
     /// <summary>Whether its database had other values for it when it looked like an older copy of itself.</summary>
     public bool IsDoubted { get; init; }
 
+    /// <summary>Whether its database lacked its last rows when it may have been an older copy of itself.</summary>
+    public bool WasShortened { get; init; }
+
     /// <summary>Hashes of other recordings, which were outdated or less complete.</summary>
     public long[] Others { get; init; } = [];
 
@@ -52,6 +55,7 @@ internal sealed class Ledger(Connection connection, TableTree tree, string keyTa
 
     // In the column "corrected". Other values have no effect.
     private const long Doubted = 2;
+    private const long Shortened = 3;
     private const string LastEntry = "last entry";
     private const string SharedTable = "shared table ";
     private const string Columns = "first, origin, hash, longest, total, filled, corrected, others";
@@ -213,6 +217,7 @@ internal sealed class Ledger(Connection connection, TableTree tree, string keyTa
         )
         {
             IsDoubted = row.Int64(6) == Doubted,
+            WasShortened = row.Int64(6) == Shortened,
             Others = MemoryMarshal.Cast<byte, long>(row.Bytes(7)).ToArray(),
         };
         row.Reset();
@@ -295,7 +300,12 @@ internal sealed class Ledger(Connection connection, TableTree tree, string keyTa
             .Bind(5, entry.Size.Longest)
             .Bind(6, entry.Size.Rows)
             .Bind(7, entry.Size.Values)
-            .Bind(8, entry.IsDoubted ? Doubted : 0L)
+            .Bind(
+                8,
+                entry.IsDoubted ? Doubted
+                    : entry.WasShortened ? Shortened
+                    : 0L
+            )
             .Bind(9, MemoryMarshal.AsBytes(entry.Others.AsSpan()))
             .Run();
         if (merged is not null)

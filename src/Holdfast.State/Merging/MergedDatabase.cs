@@ -19,6 +19,12 @@ internal sealed record SourceHistory(Dictionary<ulong, long> Duplicates, Earlier
     /// <summary>Whether it is older than when it was last read, by its <see cref="SourceProgress"/>.</summary>
     public bool HasGoneBack { get; init; }
 
+    /// <summary>
+    /// Whether it has had more transactions than when it was last read, and has the same newest game. An older copy
+    /// has had fewer, or has got new games with them.
+    /// </summary>
+    public bool WasEdited { get; init; }
+
     /// <summary>See <see cref="TargetNote.LastEntry"/>, for the merged database that is open.</summary>
     public long LastEntry { get; init; }
 
@@ -355,7 +361,12 @@ internal sealed class MergedDatabase
         next =
             differs ? next.WithOther(game.Hash)
             : isPresent && !_source.Exists(entry.Origin) ? next with { Origin = _source.Origin }
-            : entry.Origin == _source.Origin && !_source.IsEarlier ? next with { IsDoubted = false }
+            : entry.Origin == _source.Origin && !_source.IsEarlier
+                ? next with
+                {
+                    IsDoubted = false,
+                    WasShortened = false,
+                }
             : next;
         if (next != entry)
             Record(game, next, isBase: false);
@@ -482,12 +493,16 @@ internal sealed class MergedDatabase
             game.End(GameOutcome.Refused, Reverted);
             return;
         }
-        if (merge.Shortened is { } table)
+        var isOwn = entry.Origin == _source.Origin;
+        if (merge.Shortened is { } table && !(isOwn && _history.WasEdited && game.IsAccepted && !entry.WasShortened))
         {
             game.End(
                 game.IsAccepted ? GameOutcome.Refused : GameOutcome.Excluded,
                 $"it has lost its last rows in {table}; delete them in the merged database to accept that"
             );
+            // A later edit of the source says nothing about this game.
+            if (isOwn && entry is { WasShortened: false, IsDoubted: false })
+                Record(game, entry with { WasShortened = true }, isBase: false);
             return;
         }
         if (game.IsMisplaced && succession is Succession.Correction or Succession.Replacement)
@@ -521,6 +536,7 @@ internal sealed class MergedDatabase
             Hash = game.Hash,
             Size = game.Size,
             IsDoubted = false,
+            WasShortened = false,
         };
 
     private void KeepOverwritten(Game game, ThreeWayMerge merge, bool isCorrection)

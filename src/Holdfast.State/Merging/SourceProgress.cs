@@ -12,4 +12,8 @@ internal sealed record SourceProgress(long Modified, long Commits, long Schema)
     /// <summary>Whether this state is older than one that was read earlier. A migration may rebuild a database.</summary>
     public bool IsBefore(SourceProgress other) =>
         Modified < other.Modified || (Schema == other.Schema && Commits > OfBackup && Commits < other.Commits);
+
+    /// <summary>Whether this state has certainly had more transactions than one that was read earlier.</summary>
+    public bool IsAfter(SourceProgress other) =>
+        Modified >= other.Modified && Schema == other.Schema && other.Commits > OfBackup && Commits > other.Commits;
 }

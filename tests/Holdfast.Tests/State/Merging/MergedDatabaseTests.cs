@@ -143,11 +143,26 @@ public sealed class MergedDatabaseTests : IDisposable
     }
 
     [Fact]
-    public void A_game_that_changed_and_lost_moves_is_refused_until_the_merged_one_has_lost_them_too()
+    public void The_last_moves_of_a_game_are_deleted_if_its_source_was_only_edited()
+    {
+        Source("a.db", TwoGames);
+        _lab.Merge();
+        Source("a.db", "DELETE FROM moves WHERE n = 2");
+
+        Assert.Equal((1, 0), (_lab.Merge().Replaced, _lab.Rejected.Count));
+        Assert.Equal(["a", "c"], Query("SELECT move FROM moves ORDER BY 1"));
+        Assert.Equal(["move b deleted", "n 2 deleted"], Replaced());
+    }
+
+    [Fact]
+    public void A_game_that_lost_moves_while_others_were_added_is_refused_until_the_merged_one_has_lost_them_too()
     {
         Source("a.db", TwoGames);
         _lab.Merge();
         Source("a.db", "DELETE FROM moves WHERE n = 2; UPDATE games SET checked = 'cut' WHERE game_id = '1'");
+        Source("a.db", "INSERT INTO games (game_id) VALUES ('3')");
+        _lab.Merge();
+        Source("a.db", "UPDATE games SET checked = 'passed' WHERE game_id = '2'");
         _lab.Merge();
         Assert.StartsWith(
             "a.db 1: it has lost its last rows in moves",
