@@ -301,12 +301,14 @@ internal sealed class HostsPlan
         var s3 = _file.Routing["s3"].Table;
         var archive = s3["bucket"].Text is { } bucket && s3["enabled"].Switch != false ? new ArchivePlan((bucket, s3["region"].Text), null, Name)
             : Drives is [var drive, ..] ? new ArchivePlan(null, drive.Host, $"{Path.GetDirectoryName(drive.Path)}/{Name}")
-            : Disks().Select(disk => $"{disk}/{Name}").FirstOrDefault(IsFree) is { } path ? new ArchivePlan(null, null, path)
+            : Disks().Append(Node.Root(Home)).OfType<string>().Select(disk => $"{disk}/{Name}").FirstOrDefault(IsFree) is { } path ? new ArchivePlan(null, null, path)
             : null;
         if (archive is { Bucket: null, Host: null } && Exists(Path.GetDirectoryName(archive.Path)!)) NewDirectories.Add(archive.Path);
-        Report(0, "", archive is null ? "no job archives old games: the file names neither a bucket nor an external disk for them"
+        var isOwnDisk = archive is { Bucket: null, Host: null } && !IsRemovable(archive.Path);
+        Report(0, "", archive is null ? "no job archives old games: the file names no place for them"
             : $"databases that are merged and 30 days old are moved to {archive.Path} (store 'archive')"
-                + (archive.Host is { } host ? $": create this directory on {Shorten.Text(host.Name)}" : ""), true);
+                + (archive.Host is { } host ? $": create this directory on {Shorten.Text(host.Name)}" : "")
+                + (isOwnDisk ? ". The file names neither a bucket nor an external disk, so add a store elsewhere to 'to' of the job: archives are the only copies" : ""), true);
         return archive;
     }
 

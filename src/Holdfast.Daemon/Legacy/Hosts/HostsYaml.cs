@@ -67,7 +67,8 @@ internal static class HostsYaml
         text.Append("\n  # Old databases whose games are merged\n");
         if (archive.Bucket is var (bucket, region)) S3(text, "archive", bucket, region, archive.Path);
         else if (archive.Host is { } host) Sftp(text, plan, new RemoteDrive("archive", host, archive.Path));
-        else text.Append("  archive:\n    kind: local\n    path: ").Append(YamlText.Scalar(archive.Path)).Append("\n    removable: true\n");
+        else text.Append("  archive:\n    kind: local\n    path: ").Append(YamlText.Scalar(archive.Path))
+            .Append(plan.IsRemovable(archive.Path) ? "\n    removable: true\n" : "\n");
     }
 
     private static void Sftp(StringBuilder text, HostsPlan plan, RemoteDrive drive)

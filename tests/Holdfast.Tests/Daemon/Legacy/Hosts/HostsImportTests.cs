@@ -94,14 +94,24 @@ public sealed class HostsImportTests
     }
 
     [Fact]
-    public void A_trainer_receives_what_the_coordinator_distributes_and_a_missing_archive_is_named()
+    public void A_trainer_receives_what_the_coordinator_distributes()
     {
         var hub = Import(Short, "hub");
         var stores = Reading.Good(Import(Short, "store").Yaml!).Stores.Where(store => store.Receive is not null).ToArray();
 
         Assert.Equal(["training", "models"], stores.Select(store => store.Receive));
         Assert.All(stores, store => Assert.Contains(store.Name, Reading.Good(hub.Yaml!).FindJob(store.Receive!)!.To));
-        Assert.Contains(hub.Lines, line => line.NeedsALook && line.Became.StartsWith("no job archives", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public void Without_a_bucket_or_an_external_disk_the_archive_is_on_the_coordinator_with_a_warning()
+    {
+        var hub = Import(Short, "hub");
+        var config = Reading.Good(hub.Yaml!);
+
+        Assert.Equal(["archive"], config.FindJob("archive")!.To);
+        Assert.Equal(("local", false), (config.FindStore("archive")!.Kind, config.FindStore("archive")!.Removable));
+        Assert.Contains(hub.Lines, line => line.NeedsALook && line.Became.EndsWith("the only copies", StringComparison.Ordinal));
     }
 
     [Fact]
