@@ -65,6 +65,17 @@ internal sealed class CopyInspector(
         await state.Stores.ForgetAsync(CopyRuns.NameOf(copy), cancellation);
     }
 
+    /// <summary>Closes the findings about what the updates of a copy have failed to copy.</summary>
+    public async Task CloseFailuresAsync(HeldCopy copy, CancellationToken cancellation)
+    {
+        var name = CopyRuns.NameOf(copy);
+        var open = await state.Findings.OpenAsync(copy.Rule, int.MaxValue, cancellation);
+        var failed = open.Select(one => one.Finding).Where(one => one.Store == name && one.Code == "failed").ToList();
+        var scope = Scope.Of(failed.Select(one => new ScopeItem(one.Path, false)));
+        if (failed.Count > 0)
+            await state.Findings.ReplaceAsync(copy.Rule, name, scope, [], time.GetUtcNow(), cancellation);
+    }
+
     private async Task<IReadOnlyList<TreePath>?> CompareAsync(
         HeldCopy copy,
         IStore store,

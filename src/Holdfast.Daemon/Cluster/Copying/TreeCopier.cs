@@ -63,6 +63,7 @@ internal sealed partial class TreeCopier(Assignment assignment, CopyServices ser
     private readonly ServerPace? _pace = services.Runs.IsOnServer(assignment.Store) ? new ServerPace(services.Time) : null;
     private long _compared;
     private string? _lastProblem;
+    private bool _hasClosedFailures;
 
     private ReplicationRule? Rule => services.View()?.Rules.FirstOrDefault(rule => rule.Name == _assignment.Rule);
 
@@ -97,7 +98,7 @@ internal sealed partial class TreeCopier(Assignment assignment, CopyServices ser
     // Tries one source after the other. The error of the last one is reported.
     private async Task<bool> TryAsync(CancellationToken waiting, CancellationToken cancellation)
     {
-        var (problem, hasOrigin) = ((string?)null, false);
+        var (problem, hasOrigin, isAway) = ((string?)null, false, false);
         foreach (var node in _assignment.From)
         {
             try
@@ -106,9 +107,20 @@ internal sealed partial class TreeCopier(Assignment assignment, CopyServices ser
                 hasOrigin = node == _tree.Node && problem is null;
                 break;
             }
-            catch (Exception e) when (!IsAsked(e, waiting)) { problem = e.Message; }
+            catch (Exception e) when (!IsAsked(e, waiting))
+            {
+                problem = e.Message;
+                isAway |= node == _tree.Node && e is StoreException failure && failure.Store != _copy?.Place.Name;
+            }
         }
-        try { if (!hasOrigin) await RepairAsync(waiting); }
+        try
+        {
+            // No update closes them if the origin has vanished in a transfer. The registry tells what the copy lacks.
+            if (isAway && !_hasClosedFailures && _copy is { } copy)
+                await services.Inspector.CloseFailuresAsync(copy, waiting);
+            _hasClosedFailures = isAway;
+            if (!hasOrigin) await RepairAsync(waiting);
+        }
         catch (Exception e) when (!IsAsked(e, waiting)) { problem = e.Message; }
 
         try { await RewriteIfGoneAsync(waiting); }

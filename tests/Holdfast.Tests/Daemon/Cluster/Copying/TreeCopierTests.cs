@@ -56,6 +56,28 @@ public sealed class TreeCopierTests : CopyFixture
     }
 
     [Fact]
+    public async Task A_file_that_failed_because_its_node_vanished_stays_missing_without_a_finding_of_its_own()
+    {
+        Directory.CreateDirectory(In("games"));
+        foreach (var name in new[] { "cut", "good" }) await File.WriteAllTextAsync(In($"games/{name}"), name, Cancellation);
+        var (network, lines) = (new Network(In("games")) { IsThere = true, Waits = false }, new Lines());
+        network.Faults.Fail(StoreCall.OpenRead, forEver: true, path: TreePath.From("cut"));
+        using var end = CancellationTokenSource.CreateLinkedTokenSource(Cancellation);
+        var copier = new TreeCopier(new Assignment(new TreeId("n1", "games"), "copies", "keep", ["n1"]), Services(network, lines));
+        var copying = copier.RunAsync(CancellationToken.None, end.Token);
+        await lines.Changed.UntilAsync(() => lines.Count == 1, "the failure to be logged");
+        Assert.Single(await State.Findings.OpenAsync("keep", 10, Cancellation));
+
+        network.IsThere = false;
+        await AdvanceUntilAsync(() => lines.Count == 2, "the node to be found gone");
+
+        Assert.Empty(await State.Findings.OpenAsync("keep", 10, Cancellation));
+        Assert.Equal("cut", Assert.Single(Assert.Single(Copies.Report()).Missing).ToString());
+        await end.CancelAsync();
+        await copying;
+    }
+
+    [Fact]
     public async Task A_complete_copy_is_updated_while_first_copies_take_all_their_slots()
     {
         Directory.CreateDirectory(In("games"));
