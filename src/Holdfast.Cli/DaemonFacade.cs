@@ -362,7 +362,8 @@ internal sealed partial class DaemonFacade(CommandContext context, string? confi
         Flags = flags ?? new Dictionary<string, string>(),
     };
 
-    private string StateDirectory => _locator.State(state);
+    /// <summary>The state directory.</summary>
+    public string StateDirectory => _locator.State(state);
 
     private static string? CronProblem(string text)
     {

@@ -121,6 +121,10 @@ internal sealed class ConfiguredDaemon(HoldfastConfig config, ConfigReloader rel
             taskSupervisor.KeepAsync("the store monitor", new StoreMonitor(config, services.State, services.OpenAsync, services.UnavailableStores, services.Events, scheduler.StoreIsBack, time).RunAsync, cancellation),
             taskSupervisor.KeepAsync("the check of directories that could not be listed", new ClosedDirectoryMonitor(config, services.State, services.OpenAsync, scheduler.CatchUp, time).RunAsync, cancellation),
             taskSupervisor.KeepAsync("the health checks", new CheckResults(services.Health(isDeep: false)).RunAsync, cancellation),
+            config.Environments.Count > 0 && services.Health(isDeep: false) is { FindUnprotected: not null } health
+                ? taskSupervisor.KeepAsync("the search for data without a backup", token => services.Unprotected.RunAsync(
+                    health, path => services.Stores.OpenDirectoryAsync(path, false, token), token), cancellation)
+                : Task.CompletedTask,
             config.Environments.Count > 0 ? taskSupervisor.KeepAsync("the check of environments", new EnvironmentMonitor(config, token => services.EnvironmentReader.ReadAsync(isDeep: false, token), services.State.Findings, time).RunAsync, cancellation) : Task.CompletedTask,
             config.Jobs.Any(job => job.Kind == JobKind.Permissions) ? taskSupervisor.KeepAsync("the check for unsuitable modes", new ModeMonitor(config, (job, token) => services.Stores.OpenAsync(job.Store!, job, writable: false, token), services.State.Findings, time).RunAsync, cancellation) : Task.CompletedTask,
             taskSupervisor.KeepAsync("the check of quotas", new QuotaMonitor(config, services.State, new(config, services.Paths),

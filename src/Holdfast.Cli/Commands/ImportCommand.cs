@@ -47,6 +47,9 @@ internal static class ImportCommand
                     Ask = question => screen.Ask(question),
                     AskHidden = screen.AskHidden,
                     PasswordFile = globals.Daemon(parse).SaveMailPassword("", isDryRun: true),
+                    ConfigFile = globals.Daemon(parse).NewConfigFile,
+                    StateDirectory = globals.Daemon(parse).StateDirectory,
+                    DockerHost = globals.Context.Environment.GetValueOrDefault("DOCKER_HOST"),
                     Machine = globals.Context.Machine,
                     LegacySync = new LegacySyncFinder(globals.Context.Machine),
                 }, parse.GetValue(disable), parse.GetValue(dryRun), cancellation));
@@ -56,7 +59,7 @@ internal static class ImportCommand
 
     private static async Task<ExitCode> DataSyncAsync(GlobalOptions globals, ParseResult parse, DataSyncRequest request, bool disables, bool isDryRun, CancellationToken cancellation)
     {
-        var result = DataSyncImport.Import(request);
+        var result = await DataSyncImport.ImportAsync(request, cancellation);
         if (disables && !isDryRun && IsImported(globals.Daemon(parse), result.Yaml))
         {
             globals.Screen(parse).Note(Printable.Text($"{globals.Daemon(parse).NewConfigFile} was imported before and is not changed"));

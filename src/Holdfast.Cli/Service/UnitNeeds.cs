@@ -111,6 +111,9 @@ internal sealed record UnitNeeds
         get
         {
             var wanted = new List<string>(Stores.Select(store => store.Resolved).Concat(TrackingDirectories));
+            // A job may back up the configuration, but the service must not change it.
+            var own = Path.GetDirectoryName(Layout.ConfigFile);
+            if (Path.GetFileName(own) == "holdfast") wanted.RemoveAll(path => path == own);
             if (AppliesChanges) wanted.AddRange(DataDirectories);
             if (LogFile is not null && !LogsToOwnDirectory) wanted.Add(Path.GetDirectoryName(LogFile) ?? "/");
             if (ReportsDirectory is not null && !IsBelow(ReportsDirectory, Layout.StateDirectory)) wanted.Add(ReportsDirectory);

@@ -60,7 +60,8 @@ internal sealed class OverviewReader : IDisposable
             UptimeSeconds = row.DaemonSince is { } since ? (long)(now - since).TotalSeconds : 0,
             JobsInOrder = row.Jobs.Count(job => job.Health == StatusSummary.Healthy),
             Totals = new RunTotals { Runs = sums.Runs, RunsFailed = sums.Failures, FilesSynced = sums.Files, FilesFailed = sums.FilesFailed, Bytes = sums.Bytes },
-            DataAtRiskBytes = (await _atRisk.GetAsync(cancellation)).Bytes + snapshot.Jobs.Sum(job => job.UnsavedBytes),
+            DataAtRiskBytes = (await _atRisk.GetAsync(cancellation)).Bytes + snapshot.Jobs.Sum(job => job.UnsavedBytes)
+                + await _services.Unprotected.ReadBytesAsync(_services.State, now, cancellation),
         };
     }
 

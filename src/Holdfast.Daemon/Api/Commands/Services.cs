@@ -57,6 +57,9 @@ internal sealed record Services
     /// <summary>Which removable stores are away.</summary>
     public required UnavailableStores UnavailableStores { get; init; }
 
+    /// <summary>Knows how much data has no backup.</summary>
+    public CoverageMonitor Unprotected { get; } = new();
+
     public required JobRequests Requests { get; init; }
 
     public required JobRunner Runner { get; init; }
@@ -154,7 +157,7 @@ internal sealed record Services
         // A process that can check the state holds its lock itself.
         IsStateHeld = Integrity is null && IsStateHeld,
         DataPaths = Config.Platform.IsConfigured ? async cancellation => (await Platform.CompareAsync(cancellation)).Table : null,
-        FindUnprotected = Config.Jobs.Any(job => job.Kind == JobKind.Backup)
+        FindUnprotected = Config.Platform.IsConfigured || Config.Jobs.Any(job => job.Kind == JobKind.Backup)
             ? cancellation => Coverage.FindAsync(Config, Environments.OpenContainers, Paths, cancellation) : null,
         IsPrivileged = Environment.IsPrivilegedProcess,
         IsDeep = isDeep,

@@ -11,6 +11,12 @@ namespace Holdfast.Daemon.Configuration.Compose;
 /// <param name="Store">The settings of that store.</param>
 internal sealed record UnprotectedData(string Name, string What, string Store)
 {
+    /// <summary>The directories that have it.</summary>
+    public IReadOnlyList<string> Paths { get; init; } = [];
+
+    /// <summary>The container of its database server; null for a directory.</summary>
+    public string? Server { get; init; }
+
     /// <summary>The line to add under <c>stores</c>.</summary>
     public string Line => $"{Name}: {{ {Store} }}";
 }
@@ -57,13 +63,19 @@ internal sealed class Coverage(Func<string, bool> hasDirectory, Func<string, boo
             from name in job.Sources
             let store = config.FindStore(name)
             where store is not null
-            select (Store: store, job.Filters, Top: SourceList.Is(job.From) ? TreePath.From(name) : TreePath.Root)
+            select (
+                Store: store,
+                job.Filters,
+                Mounts: HoldfastConfig.MountsOf(job, store),
+                Top: SourceList.Is(job.From) ? TreePath.From(name) : TreePath.Root
+            )
         ).ToArray();
         return new(
             path =>
                 sources.Any(one =>
                     one.Store.Path is { } root
                     && Includes(paths.Resolve(root).Path, one.Top, one.Filters, paths.Resolve(path).Path)
+                    && (one.Mounts == MountRule.Include || !IsOnOtherMount(paths.Resolve(root), paths.Resolve(path)))
                 ),
             container =>
                 sources.Any(one => one.Store.Dumps is DatabaseStoreOptions server && server.Container == container)
@@ -127,11 +139,15 @@ internal sealed class Coverage(Func<string, bool> hasDirectory, Func<string, boo
                         $"the {(kind == "postgres" ? "PostgreSQL" : "MySQL")} server in {container.Name}",
                         store
                     )
+                    {
+                        Paths = [.. container.Mounts.Where(mount => KindOf(mount) is not null).Select(PathOf)],
+                        Server = container.Name,
+                    }
                 );
             }
             foreach (var mount in container.Mounts.Where(one => one.IsWritable && KindOf(one) is null))
             {
-                var path = volumes.FirstOrDefault(volume => volume.Name == mount.Volume)?.Device ?? mount.Source;
+                var path = PathOf(mount);
                 var isData =
                     path is ['/', _, ..]
                     && !Volatile.Any(other => IsIn(path, other))
@@ -147,6 +163,9 @@ internal sealed class Coverage(Func<string, bool> hasDirectory, Func<string, boo
                         what,
                         $"kind: local, path: {YamlText.Scalar(path)}"
                     )
+                    {
+                        Paths = [path],
+                    }
                 );
             }
         }
@@ -157,7 +176,13 @@ internal sealed class Coverage(Func<string, bool> hasDirectory, Func<string, boo
                 .Where(one => !directories.Keys.Any(other => other != one.Key && IsIn(one.Key, other)))
                 .Select(one => one.Value),
         ];
+
+        string PathOf(EnvironmentMount mount) =>
+            volumes.FirstOrDefault(volume => volume.Name == mount.Volume)?.Device ?? mount.Source;
     }
+
+    private static bool IsOnOtherMount(ResolvedPath root, ResolvedPath path) =>
+        root.End is { } top && path.End is { } end && (top.Device, top.Mount) != (end.Device, end.Mount);
 
     private static bool Includes(string root, TreePath top, FilterSet filters, string path) =>
         IsIn(path, root)
@@ -183,5 +208,8 @@ internal sealed class Coverage(Func<string, bool> hasDirectory, Func<string, boo
         : null;
 
     private static string NameOf(string text) =>
-        string.Concat(text.ToLowerInvariant().Select(c => char.IsAsciiLetterOrDigit(c) ? c : '-').Take(40)).Trim('-');
+        string.Concat(text.ToLowerInvariant().Select(c => char.IsAsciiLetterOrDigit(c) ? c : '-').Take(40)).Trim('-')
+            is { Length: > 0 } name
+            ? name
+            : "data";
 }

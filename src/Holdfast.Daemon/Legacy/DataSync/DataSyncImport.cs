@@ -1,7 +1,7 @@
 using System.Globalization;
+using Holdfast.Adapters.Environments;
 using Holdfast.Adapters.Files;
 using Holdfast.Daemon.Configuration;
-using Holdfast.Daemon.Configuration.Compose;
 
 namespace Holdfast.Daemon.Legacy.DataSync;
 
@@ -34,6 +34,21 @@ public sealed record DataSyncRequest
 
     /// <summary>The file for the password of a mail account, which the caller saves.</summary>
     public string? PasswordFile { get; init; }
+
+    /// <summary>The file for the new configuration; null if that is not known.</summary>
+    public string? ConfigFile { get; init; }
+
+    /// <summary>Holdfast's state directory; null if that is not known.</summary>
+    public string? StateDirectory { get; init; }
+
+    /// <summary>The value of <c>DOCKER_HOST</c>; null if it is not set.</summary>
+    public string? DockerHost { get; init; }
+
+    /// <summary>The containers of this machine; null if no runtime has listed them.</summary>
+    public IReadOnlyList<Container>? Containers { get; init; }
+
+    /// <summary>Their volumes.</summary>
+    public IReadOnlyList<ContainerVolume> Volumes { get; init; } = [];
 
     /// <summary>Looks at paths.</summary>
     public IPathResolver Paths { get; init; } = new SystemPathResolver();
@@ -69,6 +84,23 @@ public static class DataSyncImport
 {
     internal const string LegacyTree = "/opt/ai-lab-data/shared";
 
+    /// <summary>Imports with the containers that run on this machine, which may be of several compose files.</summary>
+    public static async Task<DataSyncResult> ImportAsync(DataSyncRequest request, CancellationToken cancellation)
+    {
+        if (LabFiles.FindSocket(request) is not { } socket) return Import(request);
+        try
+        {
+            using var api = new ContainerApi(socket, TimeSpan.FromSeconds(30), TimeProvider.System);
+            var containers = await api.ListAsync(cancellation);
+            return Import(request with { Containers = containers, Volumes = await api.ListVolumesAsync(cancellation) });
+        }
+        catch (EnvironmentException e)
+        {
+            var (result, message) = (Import(request), $"not known which running containers need a backup: {e.Message}");
+            return result with { Lines = [.. result.Lines, new ImportedLine(0, "", message, true)] };
+        }
+    }
+
     /// <summary>Reads the old file, finds the trees, and writes the new configuration as text.</summary>
     public static DataSyncResult Import(DataSyncRequest request)
     {
@@ -100,20 +132,20 @@ public static class DataSyncImport
         var reports = Path.Combine(here, "ai-lab-data", "admin");
         var hasReports = request.Paths.Resolve(reports).End is { Kind: PathStepKind.Directory };
         if (hasReports) lines.Add(new ImportedLine(0, "", $"daily reports are written to {reports} and kept for 7 days, as before"));
-        var lab = LabFiles.Find(here, from, request.Paths, request.Machine);
+        var lab = LabFiles.Find(here, from, request);
         // Beside other backups in that directory, which are left alone.
         var backups = lab?.Backups is { } place ? Path.Combine(place, "users") : null;
         if (lab is not null) ReportPlatform(lab, settings, backups, lines);
-        var unprotected = FindUnprotected(request, lab, backups is not null, lines);
+        var rest = lab is null ? null : new PlatformBackup(request, lab, lines);
         if (settings.Cleanup && !DataSyncYaml.HasOrphans(lab)) lines.Add(new ImportedLine(0, "", "data of deleted users is kept, because nothing here tells which users exist; see docs/guides/environments.md", true));
         var mail = lab is null ? null : LabMail.Find(request, lab, (text, needsALook) => lines.Add(new ImportedLine(0, "", text, needsALook)));
         var plan = new DataSyncPlan(request.File, settings, from) { Legacy = to, Owner = owner, Reports = hasReports ? reports : null, Lab = lab, Backups = backups, Mail = mail };
-        plan = plan with { Unprotected = unprotected };
+        plan = plan with { Rest = rest };
         return new DataSyncResult(DataSyncYaml.Write(plan), lines, errors)
         {
             Active = old.Count,
             MailPassword = mail?.Password,
-            NewDirectories = [.. new[] { DataSyncYaml.HasOrphans(lab) ? lab!.Attic : null, backups }.OfType<string>().Where(directory => request.Paths.Resolve(directory).End is null)],
+            NewDirectories = [.. new[] { DataSyncYaml.HasOrphans(lab) ? lab!.Attic : null, backups, rest?.Destination }.OfType<string>().Where(directory => request.Paths.Resolve(directory).End is null)],
         };
     }
 
@@ -125,26 +157,6 @@ public static class DataSyncImport
         return [.. results.Select(result => result.Problem is { } problem
             ? new ImportedLine(0, "", $"not disabled: {result.Sync.State}: {problem}. Disable it with: {result.Sync.Disable}", true)
             : new ImportedLine(0, "", $"disabled: {result.Sync.State}{(result.Sync.Enable is { } enable ? $". To enable it again: {enable}" : "")}"))];
-    }
-
-    private static IReadOnlyList<UnprotectedData> FindUnprotected(
-        DataSyncRequest request, LabFiles? lab, bool hasUsers, List<ImportedLine> lines)
-    {
-        if (lab?.Compose is not { } file || request.Machine.Read(file) is not { } text) return [];
-        try
-        {
-            var containers = Coverage.ContainersOf(new ComposeReader(lab.Text).Read([(file, text)]));
-            var coverage = new Coverage(path => hasUsers && Coverage.IsIn(path, lab.Users), _ => false);
-            var found = coverage.Find(containers, [], lab.Socket, request.Paths);
-            const string Hint = "The configuration has the lines to add";
-            lines.AddRange(found.Select(data => new ImportedLine(0, "", $"no backup covers {data.What}. {Hint}", true)));
-            return found;
-        }
-        catch (ConfigException e)
-        {
-            lines.Add(new ImportedLine(0, "", $"not known which volumes have no backup: {e.Errors[0]}", true));
-            return [];
-        }
     }
 
     private static void ReportPlatform(LabFiles lab, DataSyncSettings settings, string? backups, List<ImportedLine> lines)

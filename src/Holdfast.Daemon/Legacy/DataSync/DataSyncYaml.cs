@@ -1,7 +1,6 @@
 using System.Globalization;
 using System.Text;
 using Holdfast.Daemon.Configuration;
-using Holdfast.Daemon.Configuration.Compose;
 
 namespace Holdfast.Daemon.Legacy.DataSync;
 
@@ -26,8 +25,8 @@ internal sealed record DataSyncPlan(string Source, DataSyncSettings Settings, st
     /// <summary>Where the data of users is backed up; null for nowhere.</summary>
     public string? Backups { get; init; }
 
-    /// <summary>Data of containers that no job backs up.</summary>
-    public IReadOnlyList<UnprotectedData> Unprotected { get; init; } = [];
+    /// <summary>The backup of everything else; null without a platform.</summary>
+    public PlatformBackup? Rest { get; init; }
 
     /// <summary>Who is notified; null for nobody.</summary>
     public LabMail? Mail { get; init; }
@@ -54,8 +53,8 @@ internal static class DataSyncYaml
         else Parts(text, plan);
         Legacy(text, plan);
         if (plan.Lab is not null) Users(text, plan, plan.Lab);
+        plan.Rest?.WriteJob(text);
         if (plan.Settings.Cleanup && !HasOrphans(plan.Lab)) text.Append("\n# AUTO_CLEANUP_ORPHANED=true needs a list of users, see docs/guides/environments.md: data of deleted users is kept.\n");
-        Proposal(text, plan);
         plan.Mail?.Write(text);
         if (plan.Settings.LogFile is not null) text.Append("\nlog-file: ").Append(YamlText.Scalar(plan.Settings.LogFile)).Append('\n');
         if (plan.Reports is not null) text.Append("\nreports: { directory: ").Append(YamlText.Scalar(plan.Reports)).Append(", keep: 7d }\n");
@@ -65,22 +64,6 @@ internal static class DataSyncYaml
     /// <summary>Whether there is a source that lists the existing users.</summary>
     public static bool HasOrphans(LabFiles? lab) => lab is { Socket: not null } or { Tracking: not null };
 
-    // Only proposed: a volume may be far larger than the disk of the old backups.
-    private static void Proposal(StringBuilder text, DataSyncPlan plan)
-    {
-        if (plan.Unprotected.Count == 0) return;
-        text.Append("\n# No backup covers these. Create the directories of their backups, and add under 'stores':\n");
-        foreach (var data in plan.Unprotected)
-        {
-            text.Append("#  ").Append(data.Line).Append("\n#");
-            Store(text, $"{data.Name}-backup", Path.Combine(plan.Lab!.Backups ?? "/mnt/backup", data.Name));
-        }
-        text.Append("# and under 'jobs':\n");
-        foreach (var name in plan.Unprotected.Select(data => data.Name))
-            text.Append(CultureInfo.InvariantCulture,
-                $"#  backup-{name}: {{ kind: backup, from: {name}, to: {name}-backup, cron: \"0 2 * * *\" }}\n");
-    }
-
     private static void Store(StringBuilder text, string name, string path, string comment = "") =>
         text.Append("  ").Append(name).Append(": { kind: local, path: ").Append(YamlText.Scalar(path)).Append(" }").Append(comment).Append('\n');
 
@@ -89,6 +72,7 @@ internal static class DataSyncYaml
         Store(text, "users", lab.Users);
         if (HasOrphans(lab)) Store(text, "attic", lab.Attic, "   # copies of removed users' directories");
         if (plan.Backups is not null) Store(text, "backups", plan.Backups);
+        plan.Rest?.WriteStores(text);
         if (HasOrphans(lab)) text.Append("\nenvironments:\n");
         if (lab.Socket is { } socket) text.Append("  docker: { kind: docker, socket: ").Append(YamlText.Scalar(socket)).Append(" }\n");
         if (lab.Tracking is { } tracking) text.Append("  portal: { kind: ai-lab, url: \"https://localhost\", tracking: ").Append(YamlText.Scalar(tracking)).Append(" }\n");

@@ -47,14 +47,19 @@ internal sealed record LabFiles
     /// <summary>The same with the variables in it replaced.</summary>
     public string? Text(string name) => Value(name) is null || Environment.Find(name) is not { Length: > 0 } text ? null : text;
 
+    /// <summary>The socket of the container runtime; null if there is none.</summary>
+    public static string? FindSocket(DataSyncRequest request) =>
+        (request.DockerHost?.Split("unix://", 2) is ["", var named] ? [named] : Sockets)
+        .FirstOrDefault(socket => request.Paths.Resolve(socket).End?.Kind == PathStepKind.Other);
+
     /// <summary>Looks for them.</summary>
     /// <param name="directory">The platform's directory.</param>
     /// <param name="shared">The shared data.</param>
-    /// <param name="paths">Looks at paths.</param>
-    /// <param name="machine">Reads the environment file.</param>
+    /// <param name="request">Looks at paths, and reads the environment file.</param>
     /// <returns>Null when there is no data of users beside the shared data.</returns>
-    public static LabFiles? Find(string directory, string shared, IPathResolver paths, IMachineFiles machine)
+    public static LabFiles? Find(string directory, string shared, DataSyncRequest request)
     {
+        var (paths, machine) = (request.Paths, request.Machine);
         if (Path.GetDirectoryName(shared) is not { Length: > 1 } data || Path.GetFileName(shared) != "shared" || !Is(Path.Combine(data, "users"), PathStepKind.Directory)) return null;
         var environment = File("production.env", ".env");
         var found = new LabFiles { Data = data, Environment = new EnvironmentFile(environment is null ? "" : machine.Read(environment) ?? "") };
@@ -63,7 +68,7 @@ internal sealed record LabFiles
             Tracking = Is(Path.Combine(data, "resource_tracking.json"), PathStepKind.File) ? Path.Combine(data, "resource_tracking.json") : null,
             EnvironmentFile = environment,
             Compose = File("docker-compose.production.yml", "docker-compose.yml", "compose.yaml"),
-            Socket = Sockets.FirstOrDefault(socket => Is(socket, PathStepKind.Other)),
+            Socket = FindSocket(request),
             Backups = found.Value("BACKUP_PATH") is { } backups && Path.IsPathRooted(backups) && Is(backups, PathStepKind.Directory) ? Path.TrimEndingDirectorySeparator(backups) : null,
             BackupDays = int.TryParse(found.Value("BACKUP_RETENTION_DAYS"), NumberStyles.None, CultureInfo.InvariantCulture, out var days) && days is > 0 and <= 10_000 ? days : null,
             NamedData = found.Value("HOST_DATA_PATH"),

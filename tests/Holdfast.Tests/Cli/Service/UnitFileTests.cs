@@ -60,6 +60,10 @@ public sealed class UnitFileTests
     }
 
     [Fact]
+    public void A_service_that_backs_up_its_configuration_cannot_write_it() =>
+        Assert.Equal(["/mnt/backup"], Needs("/etc/holdfast", "/mnt/backup").WritablePaths);
+
+    [Fact]
     public void Nothing_is_hidden_from_a_service_that_saves_the_root_directory()
     {
         var unit = UnitFile.Write(Needs("/", "/mnt/backup"));

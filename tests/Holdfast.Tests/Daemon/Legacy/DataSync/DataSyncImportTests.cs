@@ -86,14 +86,39 @@ public sealed class DataSyncImportTests
         var loaded = Reading.Load(result.Yaml!, Platform());
         Assert.Equal("", string.Join('\n', loaded.Errors.Concat(loaded.Warnings)));
         var config = loaded.Required;
-        Assert.Equal(["lab", "shared", "legacy", "users", "attic", "backups"], config.Stores.Select(store => store.Name));
+        Assert.Equal(["lab", "shared", "legacy", "users", "attic", "backups", "platform", "platform-backups"],
+            config.Stores.Select(store => store.Name));
         Assert.Equal(["docker", "portal"], config.Environments.Select(source => source.Name));
-        Assert.Equal(["permissions", "legacy", "orphans", "tracking", "backup-users"], config.Jobs.Select(job => job.Name));
+        Assert.Equal(["permissions", "legacy", "orphans", "tracking", "backup-users", "backup-platform"],
+            config.Jobs.Select(job => job.Name));
         Assert.False(config.Watches(config.FindJob("backup-users")!));
         Assert.Equal((isAutomatic, 45.0), (config.FindJob("orphans")!.OptionsOf<OrphansOptions>().Rules.IsAutomatic, config.FindJob("backup-users")!.Keep.For!.Value.TotalDays));
-        Assert.Equal([$"{Home}/ai-lab-data/admin/backups", "/srv/backups/users"], result.NewDirectories);
+        Assert.Equal([$"{Home}/ai-lab-data/admin/backups", "/srv/backups/users", "/srv/backups/platform"], result.NewDirectories);
         Assert.DoesNotContain("hidden", result.Yaml, StringComparison.Ordinal);
         Assert.Contains(result.Lines, line => line.Became.StartsWith("HOST_DATA_PATH is /opt/ai-lab-data, but the backend uses", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public void The_backup_of_the_platform_has_the_volumes_that_exist_and_dumps_in_place_of_database_files()
+    {
+        const string Compose = """
+            services:
+              db: { image: "postgres:15", container_name: lab-db, volumes: ["./pg:/var/lib/postgresql/data"] }
+              serve: { image: serve, volumes: ["/opt/a/users:/a", "/opt/gone:/b", "never:/c", "/srv/backups:/d"] }
+            volumes: { never: { name: never } }
+            """;
+        var paths = Platform().Absent("/opt/gone").Absent("/var/lib/docker/volumes/never/_data");
+        var machine = new FakeMachine { Files = { [$"{Home}/production.env"] = "BACKUP_PATH=/srv/backups" } };
+        machine.Files[$"{Home}/docker-compose.production.yml"] = Compose;
+
+        var result = DataSyncImport.Import(Request(Old, paths) with { Machine = machine });
+
+        var job = Reading.Load(result.Yaml!, paths).Required.FindJob("backup-platform")!;
+        Assert.Equal(["platform", "lab-db", "users-2"], job.Sources);
+        string[] files = ["pg/PG_VERSION", "ai-lab-data/users/ada", "ai-lab-data/shared/f"];
+        Assert.Equal([false, false, true],
+            files.Select(file => job.Filters.DecideFromRoot(TreePath.From($"platform/{file}"), false).Included));
+        Assert.Equal(2, result.Lines.Count(line => line.Became.StartsWith("no backup", StringComparison.Ordinal)));
     }
 
     [Theory]
@@ -249,7 +274,8 @@ public sealed class DataSyncImportTests
 
     // As on the machine of a lab.
     private static FakePaths Platform() => new FakePaths().Look(Shared, uid: 1001).Look($"{Home}/production.env", PathStepKind.File).Look($"{Home}/docker-compose.production.yml", PathStepKind.File)
-        .Look($"{Home}/ai-lab-data/resource_tracking.json", PathStepKind.File).Look("/run/docker.sock", PathStepKind.Other).Absent($"{Home}/ai-lab-data/admin/backups").Absent("/srv/backups/users");
+        .Look($"{Home}/ai-lab-data/resource_tracking.json", PathStepKind.File).Look("/run/docker.sock", PathStepKind.Other).Absent($"{Home}/ai-lab-data/admin/backups").Absent("/srv/backups/users")
+        .Absent("/srv/backups/platform");
 
     private static DataSyncRequest WithMail(string environment, params (string Path, string Text)[] files)
     {
