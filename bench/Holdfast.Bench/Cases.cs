@@ -51,6 +51,8 @@ internal static class Cases
         ["repository-database"] = RepositoryCases.Database,
         ["restore"] = HistoryCases.Restore(besideRestic: false),
         ["restore-restic"] = HistoryCases.Restore(besideRestic: true),
+        ["dump-postgres"] = ServerCases.Postgres,
+        ["root-unchanged"] = ServerCases.RootUnchanged,
         ["history"] = HistoryCases.History,
         ["pages"] = HistoryCases.Pages,
         ["version-database"] = VersionCases.Database(VersionCases.Peer.Restic),
