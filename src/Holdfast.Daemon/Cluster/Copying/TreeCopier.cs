@@ -217,6 +217,8 @@ internal sealed partial class TreeCopier(Assignment assignment, CopyServices ser
         var run = await RunAsync(scope);
         if (run.State == RunState.Failed) services.Copies.Doubt(copy.Place.Name);
         if (run.State is not (RunState.Succeeded or RunState.Partial)) return run.Message ?? $"run {run.Id} ended as {run.State.ToString().ToLowerInvariant()}";
+        // This throws if the node has vanished meanwhile. The update was then interrupted, and the copy is as complete as before.
+        if (run.State == RunState.Partial && !isFirst) await services.Network.ChangesAsync(node, _tree, Position, TimeSpan.Zero, waiting);
         _pace?.Updated(hasReplaced: run.Tally.Replaces > 0);
         if (scope.IsAll) _compared = services.Time.GetTimestamp();
         if (run is { State: RunState.Partial, Missed: null }) return run.Message ?? $"run {run.Id} was not complete";

@@ -78,6 +78,30 @@ public sealed class TreeCopierTests : CopyFixture
     }
 
     [Fact]
+    public async Task A_copy_stays_complete_if_its_node_vanishes_during_an_update()
+    {
+        Directory.CreateDirectory(In("games"));
+        await File.WriteAllTextAsync(In("games/one"), "one", Cancellation);
+        var (network, lines) = (new Network(In("games")) { IsThere = true, Waits = false }, new Lines());
+        using var end = CancellationTokenSource.CreateLinkedTokenSource(Cancellation);
+        var copier = new TreeCopier(new Assignment(new TreeId("n1", "games"), "copies", "keep", ["n1"]), Services(network, lines));
+        var copying = copier.RunAsync(CancellationToken.None, end.Token);
+        await AdvanceUntilAsync(() => Copies.All is [{ Session: not null }], "the first copy");
+
+        await File.WriteAllTextAsync(In("games/one"), "changed", Cancellation);
+        network.Faults.Fail(StoreCall.OpenRead, forEver: true, path: TreePath.From("one"));
+        network.VanishesWhenRead = true;
+        network.Generation = 2;
+        await AdvanceUntilAsync(() => lines.Count > 0, "the update to fail");
+
+        var report = Assert.Single(Copies.Report());
+        Assert.Equal((1, true, 0), (report.Generation, report.HasMore, report.Missing.Count));
+        Assert.Empty(await State.Findings.OpenAsync("keep", 10, Cancellation));
+        await end.CancelAsync();
+        await copying;
+    }
+
+    [Fact]
     public async Task A_complete_copy_is_updated_while_first_copies_take_all_their_slots()
     {
         Directory.CreateDirectory(In("games"));
@@ -204,7 +228,11 @@ public sealed class TreeCopierTests : CopyFixture
     /// <summary>One node with a directory, which can be missing.</summary>
     private sealed class Network(string directory) : IPeerNetwork
     {
+        private bool _hasVanished;
+
         public bool IsThere { get; set; }
+
+        public bool VanishesWhenRead { get; set; }
 
         /// <summary>Whether it answers only when something has changed.</summary>
         public bool Waits { get; init; } = true;
@@ -219,12 +247,13 @@ public sealed class TreeCopierTests : CopyFixture
         public ValueTask<IStore> OpenTreeAsync(string node, TreeId tree, IStore? basis, CancellationToken cancellation)
         {
             if (!IsThere) throw new StoreException(tree.Share, TreePath.Root, StoreFault.Unavailable, "the directory does not exist");
-            Basis = basis;
+            (Basis, _hasVanished) = (basis, VanishesWhenRead);
             return ValueTask.FromResult<IStore>(new FaultyStore(LocalStore.Open(tree.Share, directory, new LocalStoreOptions()), Faults));
         }
 
         public async ValueTask<TreeChanges> ChangesAsync(string node, TreeId tree, TreePosition? after, TimeSpan patience, CancellationToken cancellation)
         {
+            if (_hasVanished) throw new StoreException(tree.Share, TreePath.Root, StoreFault.Unavailable, "the node cannot be reached");
             if (after?.Generation == Generation && !Waits) return new TreeChanges(after, Scope.Of([]));
             if (after?.Generation == Generation) await Task.Delay(Timeout.Infinite, cancellation);
             return new TreeChanges(new TreePosition("session", Generation), Scope.All);
