@@ -29,7 +29,7 @@ internal sealed class SnapshotsApi(ApiContext parts)
                         at,
                         one =>
                             (job is null || one.Copy.Pair.Job == job)
-                            && (mass_change != true || one.MassChange is not null),
+                            && (mass_change != true || Row(one).MassChange is not null),
                         after,
                         Paging.Limit(limit),
                         cancellation
@@ -86,12 +86,18 @@ internal sealed class SnapshotsApi(ApiContext parts)
         if (at is not null)
             throw ProblemDetailsException.Wrong("pass either at or snapshot, not both");
         await using var records = await parts.Records.OpenAsync(store, cancellation);
-        // On a new machine only the store knows its snapshots.
-        var isKnown = (await RecordedTree.CopiesAsync(records.State, store, cancellation)).Count > 0;
-        await using var catalogs = isKnown ? null : await parts.Services.CatalogsOfAsync(store, cancellation);
-        return (
-            await new SnapshotNames(catalogs?.State ?? records.State, store).FindAsync(snapshot, cancellation)
-        ).Moment;
+        try
+        {
+            return (await new SnapshotNames(records.State, store).FindAsync(snapshot, cancellation)).Moment;
+        }
+        // On a new machine only the store knows its snapshots, or those made since its catalog was read.
+        catch (RestoreException)
+        {
+            await using var catalogs = await parts.Services.CatalogsOfAsync(store, cancellation);
+            if (catalogs is null)
+                throw;
+            return (await new SnapshotNames(catalogs.State, store).FindAsync(snapshot, cancellation)).Moment;
+        }
     }
 
     private async Task<SnapshotRow> PinAsync(SnapshotPin pin, CancellationToken cancellation)
@@ -143,8 +149,10 @@ internal sealed class SnapshotsApi(ApiContext parts)
         foreach (var one in read.Take(most))
             before[one.Copy.Pair.Id] = one.Snapshot.Number;
         var cursor = string.Join('_', before.Select(one => $"{Paging.Text(one.Key)}.{Paging.Text(one.Value)}"));
-        return Paging.Cut(read, most, SnapshotsHandler.Row, _ => cursor);
+        return Paging.Cut(read, most, Row, _ => cursor);
     }
+
+    private SnapshotRow Row(StoredSnapshot one) => SnapshotsHandler.Row(one, parts.Services.Config);
 
     private static Dictionary<long, long> ReadCursor(string? after)
     {

@@ -45,6 +45,34 @@ internal sealed class SavedVersions(IStateDb state, StorePath where)
         }
     }
 
+    /// <summary>
+    /// What runs moved to the trash of some stores, under the same names. That includes contents that were in no
+    /// snapshot, such as work that a restore replaced.
+    /// </summary>
+    public async Task<List<(RunRecord Run, Outcome Outcome)>> ListTrashedAsync(
+        IReadOnlyCollection<string> stores,
+        CancellationToken cancellation
+    )
+    {
+        const int RunsRead = 1000;
+        var known = (await state.Stores.ListAsync(cancellation)).Where(store => stores.Contains(store.Name));
+        var earlier = new List<TrashedVersion>();
+        foreach (var uuid in known.Select(store => store.Uuid).Distinct())
+            earlier.AddRange((await EarlierNamesAsync(uuid, cancellation)).SelectMany(name => name.Versions));
+        var (found, runs) = (new List<(RunRecord, Outcome)>(), earlier.ToLookup(one => one.Path, one => one.Run));
+        foreach (var name in runs.Select(one => one.Key).Prepend(where.Path))
+        {
+            found.AddRange(
+                (await state.Runs.HistoryAsync(name, RunsRead, cancellation)).Where(one =>
+                    stores.Contains(one.Run.Destination)
+                    && one.Outcome.Operation.Path == name
+                    && (name == where.Path || runs[name].Contains(one.Run.Id))
+                )
+            );
+        }
+        return found;
+    }
+
     /// <summary>Whether the store still has the content of a version.</summary>
     public async ValueTask<bool> IsKeptAsync(SavedVersion version, CancellationToken cancellation) =>
         version.State.Row is not { Kind: EntryKind.File } row
@@ -55,14 +83,12 @@ internal sealed class SavedVersions(IStateDb state, StorePath where)
         [EnumeratorCancellation] CancellationToken cancellation
     )
     {
-        var earlier = await state.Snapshots.FindEarlierNamesAsync(copy.Pair.DestinationUuid, where.Path, cancellation);
-        var own = await state
-            .Snapshots.ReadAllAsync(copy.Pair, Scope.Of([new ScopeItem(where.Path, false)]), cancellation)
-            .Where(one => one.Row.Path == where.Path)
-            .ToListAsync(cancellation);
-        var former = own.Exists(one => one.Row.IsDirectory)
-            ? []
-            : earlier.SelectMany(name => name.States).Where(one => one.Pair == copy.Pair.Id).Select(one => one.State);
+        var earlier = await EarlierNamesAsync(copy.Pair.DestinationUuid, cancellation);
+        var own = await OwnStates(copy, cancellation).ToListAsync(cancellation);
+        var former = earlier
+            .SelectMany(name => name.States)
+            .Where(one => one.Pair == copy.Pair.Id)
+            .Select(one => one.State);
         // What had the name in a snapshot comes before what got it later.
         var states = own.Concat(former.Where(one => !own.Exists(other => other.Spans(one.Since))));
         if (Limit is { } limit)
@@ -75,6 +101,22 @@ internal sealed class SavedVersions(IStateDb state, StorePath where)
             if (await FindSnapshotAsync(copy.Pair, saved, cancellation) is { } snapshot)
                 yield return new SavedVersion(copy, saved, snapshot);
         }
+    }
+
+    private IAsyncEnumerable<SavedState> OwnStates(RecordedCopy copy, CancellationToken cancellation) =>
+        state
+            .Snapshots.ReadAllAsync(copy.Pair, Scope.Of([new ScopeItem(where.Path, false)]), cancellation)
+            .Where(one => one.Row.Path == where.Path);
+
+    // For a directory the record would give those of the files in it.
+    private async Task<IReadOnlyList<EarlierName>> EarlierNamesAsync(string storeUuid, CancellationToken cancellation)
+    {
+        foreach (var copy in await state.Versions.CopiesToAsync(storeUuid, cancellation))
+        {
+            if (await OwnStates(copy, cancellation).AnyAsync(one => one.Row.IsDirectory, cancellation))
+                return [];
+        }
+        return await state.Snapshots.FindEarlierNamesAsync(storeUuid, where.Path, cancellation);
     }
 
     // Another owner, mode, time or name makes no other version.

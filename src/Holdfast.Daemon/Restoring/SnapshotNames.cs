@@ -3,6 +3,7 @@ using System.Text.RegularExpressions;
 using Holdfast.Daemon.Jobs.Running;
 using Holdfast.Daemon.Jobs.StoreAccess;
 using Holdfast.Engine.Abstractions;
+using Holdfast.Engine.Guarding;
 using Holdfast.Engine.Model;
 
 namespace Holdfast.Daemon.Restoring;
@@ -17,21 +18,23 @@ internal sealed record StoredSnapshot(RecordedCopy Copy, Snapshot Snapshot)
     public string? Disk { get; init; }
 
     /// <summary><c>deletion</c> or <c>overwrite</c> if unusually many files were removed or changed; otherwise null.</summary>
-    public string? MassChange =>
-        IsMass(Snapshot.Removed, GuardRules.Default.MaxDelete) ? "deletion"
-        : IsMass(Snapshot.Changed, GuardRules.Default.MaxOverwrite) ? "overwrite"
+    public string? MassChange(GuardRules rules) =>
+        IsMass(Snapshot.Removed, rules.MaxDelete, GuardRules.Default.MaxDelete) ? "deletion"
+        : IsMass(Snapshot.Changed, rules.MaxOverwrite, GuardRules.Default.MaxOverwrite) ? "overwrite"
         : null;
 
     /// <summary>The moment that stands for just this snapshot.</summary>
     public Moment Moment =>
         new(Snapshot.Time, new SnapshotId(Copy.Pair.Job, Copy.Pair.DestinationUuid, Snapshot.Number));
 
-    // The default limits of the guards, or most files of a source that is too small for those.
-    private bool IsMass(long files, MassLimit limit)
+    // Without a limit of its own: the default one, or most files of a source that is too small for that.
+    private bool IsMass(long files, MassLimit own, MassLimit usual)
     {
         const int Few = 4;
         var before = Snapshot.Files - Snapshot.Added + Snapshot.Removed;
-        return (files > limit.Files && files * 100 > limit.Percent * before) || (files > Few && files * 2 > before);
+        return own.IsNone || own == usual
+            ? PlanGuard.Exceeds(usual, files, before) || (files > Few && files * 2 > before)
+            : PlanGuard.Exceeds(own, files, before);
     }
 }
 

@@ -223,8 +223,10 @@ public static class PlanGuard
     private static bool IsLarge(EmptiedDirectory directory, PlanFacts plan, MassLimit limit) =>
         !limit.IsNone && (directory.Files > (limit.Files ?? ManyFiles) || (directory.Bytes > FewBytes && directory.Bytes > plan.DestinationBytes * DirectoryShare / 100));
 
-    private static bool Exceeds(MassLimit limit, long count, long total)
+    /// <summary>Whether some of all files are more than a limit allows.</summary>
+    public static bool Exceeds(MassLimit limit, long count, long total)
     {
+        ArgumentNullException.ThrowIfNull(limit);
         if (count == 0 || limit.IsNone) return false;
         var byShare = limit.Percent is { } percent ? total * percent / 100 : 0;
         return count > Math.Max(byShare, limit.Files ?? 0);

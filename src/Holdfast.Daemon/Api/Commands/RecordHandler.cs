@@ -69,7 +69,8 @@ internal static class RecordHandler
                 $"{copy.Destination}: only its catalog has snapshot {name}; first run: holdfast run {copy.Pair.Job}"
             );
         var row = SnapshotsHandler.Row(
-            isAnswer ? stored : stored with { Snapshot = snapshot with { IsPinned = isPinned } }
+            isAnswer ? stored : stored with { Snapshot = snapshot with { IsPinned = isPinned } },
+            services.Config
         );
         if (isDry)
             return (row, "Nothing was changed");

@@ -1,7 +1,9 @@
 using System.Globalization;
 using Holdfast.Contracts;
 using Holdfast.Contracts.Commands;
+using Holdfast.Daemon.Configuration;
 using Holdfast.Daemon.Restoring;
+using Holdfast.Engine.Cluster;
 using Holdfast.Engine.Model;
 
 namespace Holdfast.Daemon.Api.Commands;
@@ -39,7 +41,7 @@ internal static class SnapshotsHandler
                 await call.Sink.ErrorAsync("There are older snapshots; --all lists them", cancellation);
                 break;
             }
-            await call.RowAsync(Row(one), RowJson.Default.SnapshotRow, cancellation);
+            await call.RowAsync(Row(one, call.Services.Config), RowJson.Default.SnapshotRow, cancellation);
         }
         if (count > 0)
             return ExitCode.Done;
@@ -60,7 +62,7 @@ internal static class SnapshotsHandler
         return ExitCode.Done;
     }
 
-    public static SnapshotRow Row(StoredSnapshot stored)
+    public static SnapshotRow Row(StoredSnapshot stored, HoldfastConfig config)
     {
         var (copy, snapshot) = stored;
         return new SnapshotRow
@@ -87,7 +89,9 @@ internal static class SnapshotsHandler
             Added = snapshot.Added,
             Changed = snapshot.Changed,
             Removed = snapshot.Removed,
-            MassChange = stored.MassChange,
+            MassChange = stored.MassChange(
+                config.FindJob(SharePart.ShareOf(copy.Pair.Job) ?? copy.Pair.Job)?.Guards ?? GuardRules.Default
+            ),
         };
     }
 

@@ -4,15 +4,12 @@ using Holdfast.Daemon.Configuration;
 using Holdfast.Daemon.Jobs.StoreAccess;
 using Holdfast.Daemon.Restoring;
 using Holdfast.Engine.Abstractions;
-using Holdfast.Engine.Model;
 
 namespace Holdfast.Daemon.Api.Commands;
 
 /// <summary>Lists what exists of a path: what is in each store now, and what the trashes keep.</summary>
 internal static class VersionsHandler
 {
-    private const int RunsRead = 1000;
-
     public static async Task<ExitCode> RunAsync(CommandCall call, CancellationToken cancellation)
     {
         var services = call.Services;
@@ -24,8 +21,9 @@ internal static class VersionsHandler
         }
         await using var catalogs = await services.CatalogsOfAsync(where.Store, cancellation);
         var read = copies.Stores.Where(store => catalogs?.Stores.Contains(store) == true).ToArray();
-        var kept = await HistoryAsync(services.State, [.. copies.Stores.Except(read, StringComparer.Ordinal)], where.Path, cancellation);
-        if (catalogs is not null) kept.AddRange(await HistoryAsync(catalogs.State, read, where.Path, cancellation));
+        var kept = await new SavedVersions(services.State, where)
+            .ListTrashedAsync([.. copies.Stores.Except(read, StringComparer.Ordinal)], cancellation);
+        if (catalogs is not null) kept.AddRange(await new SavedVersions(catalogs.State, where).ListTrashedAsync(read, cancellation));
         var isSource = new CopyFinder(services.Config, services.State).IsSource(where.Store);
         var isLost = isSource && copies.Rows.Any(row => row.Store == where.Store && row.State == "absent");
         var rows = copies.Rows.Where(row => row.State != "absent").ToList();
@@ -43,19 +41,6 @@ internal static class VersionsHandler
 
         async ValueTask<IStore> OpenAsync(string name, bool writable, CancellationToken token) =>
             NestedDeltas.AddTo(await services.OpenAsync(name, writable, token), services.Config, services.Stores);
-    }
-
-    // A file that was renamed has its earlier versions under the names it had.
-    private static async Task<List<(RunRecord Run, Outcome Outcome)>> HistoryAsync(IStateDb state, IReadOnlyCollection<string> stores, TreePath path, CancellationToken cancellation)
-    {
-        var names = new Dictionary<TreePath, long> { [path] = long.MaxValue };
-        foreach (var store in (await state.Stores.ListAsync(cancellation)).Where(store => stores.Contains(store.Name)).Select(store => store.Uuid).Distinct(StringComparer.Ordinal))
-            foreach (var (from, to, at) in await state.Versions.RenamedAsync(store, 0, cancellation))
-                if (names.TryGetValue(to, out var until) && at <= until) names.TryAdd(from, at);
-        var found = new List<(RunRecord Run, Outcome Outcome)>();
-        foreach (var (name, until) in names)
-            found.AddRange((await state.Runs.HistoryAsync(name, RunsRead, cancellation)).Where(one => stores.Contains(one.Run.Destination) && one.Outcome.Operation.Path == name && one.Run.Started.ToUnixTimeSeconds() <= until));
-        return found;
     }
 
     // The store itself, where jobs copy from it to, and where they copy to it from.

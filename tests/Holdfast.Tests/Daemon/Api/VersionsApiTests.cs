@@ -104,7 +104,13 @@ public sealed class VersionsApiTests
     [Fact]
     public async Task Snapshots_are_paged_from_any_of_them_and_a_mass_change_is_marked()
     {
-        await using var stage = await ApiFixture.OpenAsync();
+        var unguarded = new GuardRules { MaxOverwrite = MassLimit.None };
+        await using var stage = await ApiFixture.OpenAsync(configure: config =>
+            config with
+            {
+                Jobs = [config.Jobs[0] with { Guards = unguarded }],
+            }
+        );
         var client = await stage.TokenAsync(Role.Operator);
         foreach (var content in (string[])["good", "encrypted"])
         {
