@@ -83,6 +83,15 @@ public static class KeyFile
         return key.Id == id ? key : throw new EncryptionException("the key in the file does not match its id: the file is damaged");
     }
 
+    /// <summary>The key of a file, or of recovery lines that were typed or pasted.</summary>
+    /// <exception cref="EncryptionException">It is neither, or the passphrase is another.</exception>
+    public static EncryptionKey ReadAnyForm(string text, string? passphrase)
+    {
+        ArgumentNullException.ThrowIfNull(text);
+        string[] lines = [.. Lines(text)];
+        return Value(lines, "id") is null ? RecoveryLines.Read(lines.Length > 0 ? lines : [text]) : Read(text, passphrase);
+    }
+
     private static EncryptionKey Opened(string[] lines, string id, string passphrase)
     {
         var how = Value(lines, "passphrase")!.Split(' ', StringSplitOptions.RemoveEmptyEntries);

@@ -12,7 +12,7 @@ public sealed record StoreEncryption(string Key, bool Names)
 }
 
 /// <summary>The encryption of a store differs from the configuration; nothing was changed.</summary>
-internal sealed class EncryptionMismatchException(string store, string cause) : StoreException(store, MarkerText.Shown, StoreFault.Refused, cause)
+public sealed class EncryptionMismatchException(string store, string cause) : StoreException(store, MarkerText.Shown, StoreFault.Refused, cause)
 {
     /// <summary>The encryption in the marker; null for none.</summary>
     public StoreEncryption? Marked { get; private init; }

@@ -139,6 +139,12 @@ public sealed record FirstSettings
 
     /// <summary>Where failures are reported to; null for nowhere.</summary>
     public FirstMail? Mail { get; init; }
+
+    /// <summary>Reference to the key that encrypts the copies; null for no encryption.</summary>
+    public string? Key { get; init; }
+
+    /// <summary>Whether a restore drill follows each run.</summary>
+    public bool Drill { get; init; }
 }
 
 /// <summary>A bucket, server or cloud drive of a first configuration.</summary>

@@ -108,6 +108,8 @@ internal static class RestoresApi
                 );
             else if (RestorePreview.AsCheck(operation) is { } check)
                 Add(compared, Rows.Of("", check));
+            else if (request.IsExact && operation.Kind is OperationKind.Remove or OperationKind.RemoveDirectory)
+                Add(changes, Rows.Of("", operation with { Reason = "not in the snapshot" }));
             else if (operation.Kind != OperationKind.Adopt)
                 Add(changes, Rows.Of("", operation));
         }
@@ -124,6 +126,33 @@ internal static class RestoresApi
                 steps.Add(step);
         }
     }
+
+    /// <summary>Restores all of a snapshot to the source of a job, and continues only if nothing was left out.</summary>
+    public static Task<RestoreAnswer> RecoverAsync(
+        ApiContext parts,
+        JobRecovery asked,
+        string source,
+        Func<CancellationToken, Task> then
+    ) =>
+        BeginAsync(
+            parts,
+            async (begun, token) =>
+            {
+                var moment = await SnapshotsApi.FindMomentAsync(parts, asked.Store, null, asked.Snapshot, token);
+                var request = new RestoreRequest
+                {
+                    Store = asked.Store,
+                    Path = TreePath.Root,
+                    KeepsPath = true,
+                    Force = asked.Force,
+                    WantsLatest = asked.Snapshot == SnapshotNames.Last,
+                };
+                var (ended, _) = await CopyAsync(parts.Services, request.Of(moment!.Value), source, begun, token);
+                if (ended.IsComplete)
+                    await then(token);
+                return ended;
+            }
+        );
 
     // A list of sources is restored store by store.
     private static async Task<(Ended Ended, IReadOnlyList<Finding> Left)> CopyAsync(

@@ -29,6 +29,8 @@ internal static class Routes
         new NotificationsApi(parts).Map(api);
         new LogsApi(parts).Map(api);
         new SettingsApi(parts).Map(api);
+        new RecoveryApi(parts).Map(api);
+        new ProtectionApi(parts).Map(api);
         DirectoriesApi.Map(api, parts.Services.Time);
         new UsersApi(parts).Map(api);
         new CommandsApi(parts).Map(api);

@@ -17,7 +17,7 @@ namespace Holdfast.Daemon.Api;
 internal sealed class SettingsApi(ApiContext parts)
 {
     private const int MaxSecretName = 100;
-    private static readonly string[] Places = ["bucket", "host", "account", "remote"];
+    private static readonly string[] Places = ["bucket", "host", "account", "remote", "path"];
 
     public void Map(IEndpointRouteBuilder api)
     {
@@ -87,20 +87,7 @@ internal sealed class SettingsApi(ApiContext parts)
             throw ProblemDetailsException.Wrong("from and to must be absolute paths, such as /srv/data");
         if (answers.From is { } source && !Directory.Exists(source))
             throw ProblemDetailsException.Wrong("from: directory not found");
-        if (answers.Mail?.Password is { } secret && (secret.Length == 0 || secret.Any(char.IsControl)))
-            throw ProblemDetailsException.Wrong("mail.password must be one line of text");
-        var (file, state) = (parts.Reloader.File, parts.Services.Config.StateDirectory);
-        string[] others = [file.Read(), file.Proposal()?.Text ?? ""];
-        var mail = answers.Mail is { } given
-            ? new InitMail(
-                given.To,
-                given.From,
-                given.Host,
-                given.Port,
-                given.Username,
-                given.Password is null ? null : SecretFiles.FileFor(state, SecretFiles.Mail, others)
-            )
-            : null;
+        var (file, mail) = (parts.Reloader.File, MailOf(answers.Mail));
         var from = ConfigInit.NameOf(answers.From ?? PlaceOf(answers.FromStore!));
         var text = ConfigInit.Write(
             new InitAnswers
@@ -117,6 +104,8 @@ internal sealed class SettingsApi(ApiContext parts)
                 Cron = cron,
                 KeepDays = keep,
                 Mail = mail,
+                Key = answers.Key,
+                HasDrill = answers.Drill,
             }
         );
         if (file.Check(text).Errors is [var error, ..])
@@ -127,23 +116,42 @@ internal sealed class SettingsApi(ApiContext parts)
         {
             if (answers.To is { } directory)
                 Directory.CreateDirectory(directory);
-            if (answers.Mail?.Password is { } password)
-                SecretFiles.Save(state, SecretFiles.Mail, password, others);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
             throw ProblemDetailsException.Conflict(
-                $"the daemon cannot create the directory or the password file: {e.Message}; create the directory on its machine: sudo mkdir -p {ShellWord.Of(answers.To ?? state)}"
+                $"the daemon cannot create the directory: {e.Message}; create the directory on its machine: sudo mkdir -p {ShellWord.Of(answers.To!)}"
             );
         }
+        SavePassword(answers.Mail);
         return new SettingsDraft { Text = text };
     }
+
+    /// <summary>A mail account, with the file that <see cref="SavePassword"/> writes.</summary>
+    public InitMail? MailOf(FirstMail? given)
+    {
+        if (given is null)
+            return null;
+        if (given.Password is { } secret && (secret.Length == 0 || secret.Any(char.IsControl)))
+            throw ProblemDetailsException.Wrong("mail.password must be one line of text");
+        var file = SecretFiles.FileFor(parts.Services.Config.StateDirectory, SecretFiles.Mail, Texts);
+        return new(given.To, given.From, given.Host, given.Port, given.Username, given.Password is null ? null : file);
+    }
+
+    /// <summary>Saves the password of a mail account, if it has one.</summary>
+    public void SavePassword(FirstMail? given)
+    {
+        if (given?.Password is { } password)
+            Save(SecretFiles.Mail, password);
+    }
+
+    private string[] Texts => [parts.Reloader.File.Read(), parts.Reloader.File.Proposal()?.Text ?? ""];
 
     private static IReadOnlyList<KeyValuePair<string, string>>? FieldsOf(FirstStore? store) =>
         store is null ? null : [new("kind", store.Kind), .. store.Fields];
 
-    // What people know the place by.
-    private static string PlaceOf(FirstStore store) =>
+    /// <summary>What people know a place by.</summary>
+    public static string PlaceOf(FirstStore store) =>
         Places
             .Select(field => store.Fields.GetValueOrDefault(field))
             .FirstOrDefault(value => !string.IsNullOrEmpty(value))
@@ -158,14 +166,14 @@ internal sealed class SettingsApi(ApiContext parts)
             throw ProblemDetailsException.Wrong("name must have letters, digits and hyphens");
         if (string.IsNullOrWhiteSpace(secret.Text))
             throw ProblemDetailsException.Wrong("text must not be empty");
-        var file = parts.Reloader.File;
+        return new SavedSecret { Reference = $"file:{Save(secret.Name, secret.Text.Trim())}" };
+    }
+
+    private string Save(string name, string secret)
+    {
         try
         {
-            return new SavedSecret
-            {
-                Reference =
-                    $"file:{SecretFiles.Save(parts.Services.Config.StateDirectory, secret.Name, secret.Text.Trim(), [file.Read(), file.Proposal()?.Text ?? ""])}",
-            };
+            return SecretFiles.Save(parts.Services.Config.StateDirectory, name, secret, Texts);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
@@ -196,11 +204,12 @@ internal sealed class SettingsApi(ApiContext parts)
         return await DraftTester.TestAsync(config, parts.Services, store, cancellation);
     }
 
-    private static string Words(ConfigError error) =>
+    /// <summary>An error without its place in the file.</summary>
+    public static string Words(ConfigError error) =>
         $"{error.Field}: {error.Message ?? $"found {error.Found}, expected {error.Expected}"}";
 
-    // Opening a store may run a program that the text names.
-    private HoldfastConfig Load(string text)
+    /// <summary>Loads a text that is not saved. It may name no other programs, as opening a store would run them.</summary>
+    public HoldfastConfig Load(string text)
     {
         var result = parts.Reloader.File.Check(text);
         return result.Errors.Concat(ProgramChanges(result)).FirstOrDefault() is { } error

@@ -19,6 +19,12 @@ public sealed record InitAnswers
     /// <summary>Another place that it is carried to: the fields of a store, with its kind first; null for <see cref="To"/>.</summary>
     public IReadOnlyList<KeyValuePair<string, string>>? ToStore { get; init; }
 
+    /// <summary>Reference to the key that encrypts the copies; null for no encryption.</summary>
+    public string? Key { get; init; }
+
+    /// <summary>Whether a restore drill follows each run.</summary>
+    public bool HasDrill { get; init; }
+
     /// <summary>Name of the store with the data.</summary>
     public string FromName { get; init; } = "main";
 
@@ -105,11 +111,14 @@ public static class ConfigInit
             text.Append("    # exclude-caches: true   # leaves out caches; for waste baskets, give the job: exclude: [.local/share/Trash]\n");
         if (answers.ToStore is { } fields) Store(text, answers.ToName, fields);
         else if (answers.To is not null) Store(text, answers.ToName, [new("kind", "local"), new("path", answers.To)]);
+        if (answers.Key is { } key) text.Append("    ").Append(StoreProtection.FieldOf([key])).Append('\n');
         var keepsRight = answers.Owner is not null || answers.Directories is not null || answers.Files is not null;
         if (keepsRight || answers.HasCopies) text.Append("\njobs:\n");
         if (keepsRight) Permissions(text, answers);
         if (answers is { HasCopies: true, IsBackup: true }) Backup(text, answers);
         else if (answers.HasCopies) Mirror(text, answers);
+        if (answers is { HasDrill: true, JobName: { } job })
+            text.Append("  # Prove that files can be restored.\n  ").Append(DrillOf($"drill-{answers.ToName}", job, answers.ToName)).Append('\n');
         if (answers.Mail is { } mail) Mail(text, mail);
         return text.ToString();
     }
@@ -136,6 +145,10 @@ public static class ConfigInit
     /// <summary>The store for the sets of a share, as one line of a configuration.</summary>
     internal static string EntryOf(SharedDirectory receiver) =>
         $"{YamlText.Scalar($"{receiver.Name}-sets")}: {{ kind: local, path: {YamlText.Quoted(receiver.Path)}, receive: {YamlText.Scalar(receiver.Name)} }}";
+
+    /// <summary>A job that restores a few files after each run of another one, as one line of a configuration.</summary>
+    internal static string DrillOf(string name, string job, string store) =>
+        $"{YamlText.Scalar(name)}: {{ kind: restore-drill, store: {YamlText.Scalar(store)}, after: [{YamlText.Scalar(job)}], sample: 5 }}";
 
     /// <summary>The cron expression for a time such as <c>02:00</c>, or for one that is an expression already; null when the text is neither.</summary>
     public static string? Cron(string text)

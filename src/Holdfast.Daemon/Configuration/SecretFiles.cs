@@ -9,6 +9,9 @@ public static class SecretFiles
     /// <summary>Name of the secret of a mail account.</summary>
     public const string Mail = "mail";
 
+    /// <summary>The beginning of the names of encryption keys, which no other secret may replace.</summary>
+    public const string KeyPrefix = "key_";
+
     private const UnixFileMode OwnerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite;
 
     /// <summary>The file for a new secret.</summary>

@@ -12,25 +12,24 @@ internal sealed record StoreProtection(string Field, RecoverySheet? Sheet)
     /// <summary>The protection of a new destination; null for none.</summary>
     /// <param name="store">The destination.</param>
     /// <param name="location">Its location as <c>--backup</c> takes it, without secrets.</param>
+    /// <param name="fields">The settings that this location stands for.</param>
     /// <param name="request">What the user asked for.</param>
     /// <param name="secrets">Gets the new secret.</param>
     public static StoreProtection? Choose(
         StoreConfig store,
         string location,
+        IReadOnlyList<(string Name, string Value)> fields,
         BackupArguments request,
         NewSecrets secrets
     )
     {
         if (request.KeyFile is { } own)
-            return new(FieldOf(own), null);
+            return new(FieldOf([$"file:{own}"]), null);
         if (!(request.Encrypts ?? store.IsRemote))
             return null;
-        // The sheet is the key file, so that a copy of it opens the backup as it is.
-        var text = KeyFile.WriteWithComment(EncryptionKey.Create(RandomNumberGenerator.Fill), Instructions(location));
+        var text = SheetOf(EncryptionKey.Create(RandomNumberGenerator.Fill), fields, location);
         var file = secrets.Add($"{store.Name}.key", text);
-        return new(FieldOf(file), new RecoverySheet(file, text));
-
-        static string FieldOf(string key) => $"encrypt: {{ key: {YamlText.Scalar($"file:{key}")} }}";
+        return new(FieldOf([$"file:{file}"]), new RecoverySheet(file, text));
     }
 
     /// <summary>Whether only the owner of a secret can read a store.</summary>
@@ -40,16 +39,42 @@ internal sealed record StoreProtection(string Field, RecoverySheet? Sheet)
     public static string RestoreCommand(string location, bool isProtected) =>
         $"holdfast restore --backup {ShellWord.Of(location)}{(isProtected ? " --key sheet.txt" : "")} --to ./restored";
 
-    private static string Instructions(string location) =>
-        $"""
+    /// <summary>The setting of a store for references to its keys, the newest first.</summary>
+    public static string FieldOf(IReadOnlyList<string> keys, bool hasPlainNames = false) =>
+        $"encrypt: {{ key: {YamlText.Scalar(keys[0])}"
+        + (keys.Count > 1 ? $", old-keys: [{string.Join(", ", keys.Skip(1).Select(YamlText.Scalar))}]" : "")
+        + (hasPlainNames ? ", names: false }" : " }");
+
+    /// <summary>The text of a recovery sheet. It is a key file, so that a copy of it opens the backup as it is.</summary>
+    /// <param name="key">The key.</param>
+    /// <param name="fields">The settings of the store, which the dashboard reads back.</param>
+    /// <param name="location">Its location as <c>--backup</c> takes it; null if it has none.</param>
+    public static string SheetOf(EncryptionKey key, IReadOnlyList<(string Name, string Value)> fields, string? location)
+    {
+        var text = $"""
             Holdfast recovery sheet for the backup of {Environment.MachineName}
             Nobody can restore the backup without it. Keep it secret, and away from that machine.
 
-            1. Save this text as sheet.txt, and run: chmod 600 sheet.txt
-               From paper, run 'holdfast key restore sheet.txt' and type the last four lines.
-            2. {RestoreCommand(location, isProtected: true)}
-            A server also asks for its SSH key or access keys, which are not on this sheet.
+            The backup is here:
+            {string.Join('\n', fields.Select(field => $"  {field.Name}: {field.Value}"))}
+
+            To restore it, install Holdfast, open its dashboard and choose "I have a backup".
+
             """;
+        if (!fields.Any(field => field is ("kind", "local") or ("secret-key", _)))
+            text += "You also need the keys or the sign-in of that place, which are not on this sheet.\n";
+        if (location is not null)
+            text += $"""
+                Or in a terminal:
+                1. Save this text as sheet.txt, and run: chmod 600 sheet.txt
+                   From paper, run 'holdfast key restore sheet.txt' and type the last four lines.
+                2. {RestoreCommand(location, isProtected: true)}
+
+                """;
+        if (fields.Contains(("kind", "s3")))
+            text += "   It reads the access keys from AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY.\n";
+        return KeyFile.WriteWithComment(key, text);
+    }
 }
 
 /// <summary>What a user keeps in another place to open a backup.</summary>

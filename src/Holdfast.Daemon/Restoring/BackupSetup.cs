@@ -7,7 +7,7 @@ namespace Holdfast.Daemon.Restoring;
 /// <summary>Extends the text of a configuration so that it backs up some folders to a destination. It writes nothing.</summary>
 /// <param name="sources">How the configuration is read.</param>
 /// <param name="before">Its text; empty if there is none.</param>
-internal sealed class BackupSetup(ConfigSources sources, string before)
+internal sealed partial class BackupSetup(ConfigSources sources, string before)
 {
     private readonly HoldfastConfig _present = ConfigLoader
         .Load(before.Length == 0 ? sources with { IsAbsent = true } : sources with { Text = before })
@@ -119,7 +119,8 @@ internal sealed class BackupSetup(ConfigSources sources, string before)
         var fields = StoreLocation.Fields(request.Destination).Where(field => field.Name != "watch").ToList();
         if (given.S3 is not null && !fields.Exists(field => field.Name is "access-key" or "profile" or "anonymous"))
             fields.AddRange(AccountOfShell());
-        var protection = StoreProtection.Choose(given with { Name = name }, location, request, _secrets);
+        var shown = StoreLocation.Fields(location).Where(field => field.Name != "watch").ToList();
+        var protection = StoreProtection.Choose(given with { Name = name }, location, shown, request, _secrets);
         string[] settings =
         [
             .. fields.Select(field => $"{field.Name}: {YamlText.Scalar(Lasting(name, given.Kind, field))}"),

@@ -62,6 +62,26 @@ internal static class StoreLocation
         return $"{place}?{string.Join('&', shown)}".TrimEnd('?');
     }
 
+    /// <summary>The location, without secrets, of a store with some settings; null if its kind has none.</summary>
+    public static string? Of(string kind, IReadOnlyDictionary<string, string> fields)
+    {
+        string Value(string name) => Uri.EscapeDataString(fields.GetValueOrDefault(name, ""));
+        string Folder(string name) => Value(name).Replace("%2F", "/", StringComparison.Ordinal);
+        string[] parameters = ["provider", "region", "endpoint"];
+        var query = parameters
+            .Where(fields.ContainsKey)
+            .Select(name => $"{name}={Folder(name).Replace("%3A", ":", StringComparison.Ordinal)}");
+        var port = fields.ContainsKey("port") ? $":{Value("port")}" : "";
+        return kind switch
+        {
+            "local" => fields.GetValueOrDefault("path"),
+            "s3" => $"s3://{Value("bucket")}/{Folder("prefix")}?{string.Join('&', query)}".TrimEnd('?'),
+            "sftp" when Folder("path").StartsWith('/') =>
+                $"sftp://{$"{Value("user")}@".TrimStart('@')}{Value("host")}{port}{Folder("path")}",
+            _ => null,
+        };
+    }
+
     /// <summary>The settings of the store.</summary>
     /// <exception cref="JobException">It is no such location.</exception>
     public static IEnumerable<(string Name, string Value)> Fields(string location)

@@ -24,6 +24,8 @@ internal static class StoreRecords
     public static async Task<IReadOnlyList<Finding>> ReadSteadyAsync(
         IStateDb state, TimeProvider time, IStore store, CancellationToken cancellation)
     {
+        // Queries find the records by the name of the store.
+        await state.Stores.SaveAsync(KnownStore.Of(store.Facts, time.GetUtcNow()), cancellation);
         for (var attempt = 1; ; attempt++)
         {
             var before = await ListAsync(store, cancellation);

@@ -79,7 +79,6 @@ internal static class BackupCall
             throw new UsageException(
                 $"{store.Facts.Location} is a repository in restic's format; add: --password-file FILE"
             );
-        await services.State.Stores.SaveAsync(KnownStore.Of(store.Facts, services.Time.GetUtcNow()), cancellation);
         var problems = await StoreRecords.ReadSteadyAsync(services.State, services.Time, store, cancellation);
         foreach (var problem in problems)
             await call.Sink.ErrorAsync(problem.Message, cancellation);

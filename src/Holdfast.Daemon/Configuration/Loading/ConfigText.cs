@@ -46,6 +46,10 @@ public static class ConfigText
         return string.Join('\n', lines);
     }
 
+    /// <summary>Adds a field such as <c>watch: off</c> to an entry that has others.</summary>
+    internal static string AddField(string text, string field, params string[] keys) =>
+        Find(text, keys) is YamlMapping { Pairs: [var first, ..] } ? Insert(text, first.Key, field) : text;
+
     /// <summary>Adds a name at the end of a list. A single name becomes a list.</summary>
     internal static string AddItem(string text, string name, params string[] keys)
     {

@@ -22,6 +22,9 @@ internal sealed class SettingsFile(ConfigSources sources)
     /// <summary>The file.</summary>
     public string Path { get; } = System.IO.Path.GetFullPath(sources.File, sources.WorkingDirectory);
 
+    /// <summary>How it is read.</summary>
+    public ConfigSources Sources => sources;
+
     /// <summary>The command that applies a proposal.</summary>
     public string ApplyCommand => "sudo holdfast config apply"
         + (Path == ConfigLocator.SystemFile ? "" : $" --config {ShellWord.Of(Path)}")

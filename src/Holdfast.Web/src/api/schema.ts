@@ -1131,6 +1131,91 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/api/v1/settings/keys": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /** Saves a given or a new encryption key in a file that only Holdfast can read, and returns the reference to it and its recovery sheet. */
+        post: operations["saveKey"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v1/settings/recovery": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /** Text of a configuration with the store of an existing backup, and its job. The text is not saved; the directories of the job and the password of the mail account are created. */
+        post: operations["addBackupToConfiguration"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v1/settings/inspect": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /** The jobs and snapshots in the catalog of a store, by a configuration that is not saved. The store is not changed. */
+        post: operations["inspectStore"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v1/jobs/{job}/recover": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /** Restores a snapshot to all sources of the job. With resume, a complete restore is followed by taking the store over and running the job. Returns before the restore completes. */
+        post: operations["recoverJob"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v1/protection": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /** The copies that jobs keep, and data without one. Only administrators see the directories and containers of the machine. */
+        get: operations["getProtection"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/api/v1/directories": {
         parameters: {
             query?: never;
@@ -2354,12 +2439,32 @@ export interface components {
             keep?: null | string;
             create?: boolean;
             mail?: null | components["schemas"]["FirstMail"];
+            key?: null | string;
+            drill?: boolean;
         };
         FirstStore: {
             kind: string;
             fields: {
                 [key: string]: string;
             };
+        };
+        FoundBackup: {
+            jobs: components["schemas"]["FoundJob"][];
+            snapshots: components["schemas"]["SnapshotRow"][];
+            problems: string[];
+            plain_names: boolean;
+            has_self_backup: boolean;
+        };
+        FoundJob: {
+            name: string;
+            kind: string;
+            sources: components["schemas"]["FoundSource"][];
+            is_list: boolean;
+            settings: string[];
+        };
+        FoundSource: {
+            name: string;
+            path?: null | string;
         };
         Identity: {
             name: string;
@@ -2401,6 +2506,12 @@ export interface components {
             first_run?: null | string;
             schedule: string;
             problem?: null | string;
+        };
+        JobRecovery: {
+            store: string;
+            snapshot: string;
+            force?: boolean;
+            resume?: boolean;
         };
         JobStatus: {
             name: string;
@@ -2521,6 +2632,11 @@ export interface components {
             area: string;
             message: string;
             fields?: null | components["schemas"]["JsonElement"];
+        };
+        NewKey: {
+            text?: null | string;
+            passphrase?: null | string;
+            store?: null | components["schemas"]["FirstStore"];
         };
         NewSecret: {
             name: string;
@@ -2653,6 +2769,44 @@ export interface components {
             total_bytes: number;
             current?: null | string;
         };
+        ProtectedCopy: {
+            job: string;
+            sources: string[];
+            store: string;
+            location: string;
+            is_encrypted: boolean;
+            shares_disk: boolean;
+            /** Format: date-time */
+            since?: null | string;
+            /** Format: date-time */
+            complete?: null | string;
+            /** Format: int64 */
+            files?: null | number;
+            /** Format: int64 */
+            bytes?: null | number;
+            /** Format: date-time */
+            restored?: null | string;
+            mass_change?: null | components["schemas"]["SnapshotRow"];
+        };
+        Protection: {
+            copies: components["schemas"]["ProtectedCopy"][];
+            gaps: components["schemas"]["ProtectionGap"][];
+        };
+        ProtectionGap: {
+            kind: string;
+            subject: string;
+            details: string[];
+        };
+        RecoverySettings: {
+            text: string;
+            store: components["schemas"]["FirstStore"];
+            keys?: null | string[];
+            plain_names?: boolean;
+            job?: null | components["schemas"]["FoundJob"];
+            cron?: null | string;
+            drill?: boolean;
+            mail?: null | components["schemas"]["FirstMail"];
+        };
         ReportFile: {
             name: string;
             kind: string;
@@ -2749,6 +2903,10 @@ export interface components {
             files_failed: number;
             /** Format: int64 */
             bytes: number;
+        };
+        SavedKey: {
+            reference: string;
+            sheet?: null | string;
         };
         SavedSecret: {
             reference: string;
@@ -2865,6 +3023,11 @@ export interface components {
             removable: boolean;
             read_by: string[];
             changed_by: string[];
+        };
+        StoreDraft: {
+            text: string;
+            store: string;
+            job?: null | string;
         };
         StoreEstimate: {
             store: string;
@@ -5472,6 +5635,169 @@ export interface operations {
                 };
                 content: {
                     "application/json": components["schemas"]["JsonObject"];
+                };
+            };
+            /** @description Error. */
+            default: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    saveKey: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody: {
+            content: {
+                "application/json": components["schemas"]["NewKey"];
+            };
+        };
+        responses: {
+            /** @description OK */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["SavedKey"];
+                };
+            };
+            /** @description Error. */
+            default: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    addBackupToConfiguration: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody: {
+            content: {
+                "application/json": components["schemas"]["RecoverySettings"];
+            };
+        };
+        responses: {
+            /** @description OK */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["StoreDraft"];
+                };
+            };
+            /** @description Error. */
+            default: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    inspectStore: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody: {
+            content: {
+                "application/json": components["schemas"]["StoreDraft"];
+            };
+        };
+        responses: {
+            /** @description OK */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["FoundBackup"];
+                };
+            };
+            /** @description Error. */
+            default: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    recoverJob: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                job: string;
+            };
+            cookie?: never;
+        };
+        requestBody: {
+            content: {
+                "application/json": components["schemas"]["JobRecovery"];
+            };
+        };
+        responses: {
+            /** @description OK */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["RestoreAnswer"];
+                };
+            };
+            /** @description Error. */
+            default: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    getProtection: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description OK */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Protection"];
                 };
             };
             /** @description Error. */

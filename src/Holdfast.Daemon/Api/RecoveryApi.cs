@@ -1,0 +1,202 @@
+using System.Security.Cryptography;
+using Holdfast.Adapters.Encryption;
+using Holdfast.Adapters.Programs;
+using Holdfast.Adapters.Stores;
+using Holdfast.Contracts.Api;
+using Holdfast.Daemon.Api.Accounts;
+using Holdfast.Daemon.Api.Commands;
+using Holdfast.Daemon.Configuration;
+using Holdfast.Daemon.Jobs.StoreAccess;
+using Holdfast.Daemon.Restoring;
+using Holdfast.Daemon.Restoring.SelfBackup;
+using Holdfast.Engine.Abstractions;
+using Holdfast.State;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Routing;
+
+namespace Holdfast.Daemon.Api;
+
+/// <summary>Keys and their recovery sheets, and the steps from an existing backup to a job that continues it.</summary>
+internal sealed class RecoveryApi(ApiContext parts)
+{
+    private const UnixFileMode Closed = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute;
+    private const UnixFileMode Open =
+        Closed
+        | UnixFileMode.GroupRead
+        | UnixFileMode.GroupExecute
+        | UnixFileMode.OtherRead
+        | UnixFileMode.OtherExecute;
+
+    private readonly SettingsApi _settings = new(parts);
+
+    public void Map(IEndpointRouteBuilder api)
+    {
+        api.MapPost("/settings/keys", SaveKey)
+            .Describe(
+                Role.Admin,
+                "saveKey",
+                "Saves a given or a new encryption key in a file that only Holdfast can read, and returns the reference to it and its recovery sheet."
+            );
+        api.MapPost("/settings/recovery", Plan)
+            .Describe(
+                Role.Admin,
+                "addBackupToConfiguration",
+                "Text of a configuration with the store of an existing backup, and its job. The text is not saved; the directories of the job and the password of the mail account are created."
+            );
+        api.MapPost("/settings/inspect", InspectAsync)
+            .Describe(
+                Role.Admin,
+                "inspectStore",
+                "The jobs and snapshots in the catalog of a store, by a configuration that is not saved. The store is not changed."
+            );
+        api.MapPost("/jobs/{job}/recover", RecoverAsync)
+            .Describe(
+                Role.Operator,
+                "recoverJob",
+                "Restores a snapshot to all sources of the job. With resume, a complete restore is followed by taking the store over and running the job. Returns before the restore completes."
+            );
+    }
+
+    private SavedKey SaveKey(NewKey asked)
+    {
+        try
+        {
+            var key = asked.Text is { } given
+                ? KeyFile.ReadAnyForm(given, asked.Passphrase)
+                : EncryptionKey.Create(RandomNumberGenerator.Fill);
+            var sheet = asked.Store is not { } store
+                ? null
+                : StoreProtection.SheetOf(
+                    key,
+                    [("kind", store.Kind), .. store.Fields.Select(field => (field.Key, field.Value))],
+                    StoreLocation.Of(store.Kind, store.Fields)
+                );
+            // The name has the id, so that no key ever replaces another.
+            var (state, name) = (parts.Services.Config.StateDirectory, $"{SecretFiles.KeyPrefix}{key.Id}");
+            var file = SecretFiles.FileFor(state, name, []);
+            if (sheet is not null || !File.Exists(file))
+                SecretFiles.Save(state, name, (sheet ?? KeyFile.Write(key)).TrimEnd(), []);
+            return new SavedKey { Reference = $"file:{file}", Sheet = sheet };
+        }
+        catch (EncryptionException e)
+        {
+            throw ProblemDetailsException.Wrong($"the key cannot be read: {e.Message}");
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            throw ProblemDetailsException.Conflict($"the key could not be saved: {e.Message}");
+        }
+    }
+
+    private StoreDraft Plan(RecoverySettings asked)
+    {
+        if (asked.Job is { Sources.Count: 0 })
+            throw ProblemDetailsException.Wrong("job.sources must not be empty");
+        var draft = Extend(asked);
+        // Before the configuration is saved: the service gets access only to directories that exist.
+        foreach (var source in asked.Job?.Sources ?? [])
+        {
+            try
+            {
+                Create(Path.TrimEndingDirectorySeparator(Path.GetFullPath(source.Path!)), Closed);
+            }
+            catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+            {
+                throw ProblemDetailsException.Conflict(
+                    $"the daemon cannot create {source.Path}: {e.Message}; choose another folder, "
+                        + $"or create it on its machine: sudo mkdir -p {ShellWord.Of(source.Path!)}"
+                );
+            }
+        }
+        _settings.SavePassword(asked.Mail);
+        return draft;
+    }
+
+    private StoreDraft Extend(RecoverySettings asked)
+    {
+        try
+        {
+            var setup = new BackupSetup(parts.Reloader.File.Sources, asked.Text);
+            return setup.PlanRecovery(asked, SettingsApi.PlaceOf(asked.Store), _settings.MailOf(asked.Mail));
+        }
+        // Its message has lines of a text that the client has not seen.
+        catch (ConfigException e)
+        {
+            throw ProblemDetailsException.Wrong(SettingsApi.Words(e.Errors[0]));
+        }
+    }
+
+    // The last directory is closed to others until it has its own mode again. Its owner must pass those above it.
+    private static void Create(string directory, UnixFileMode mode)
+    {
+        if (Directory.Exists(directory) || OperatingSystem.IsWindows())
+            return;
+        Create(Path.GetDirectoryName(directory)!, Open);
+        Directory.CreateDirectory(directory, mode).UnixFileMode = mode;
+    }
+
+    private async Task<FoundBackup> InspectAsync(StoreDraft draft, CancellationToken cancellation)
+    {
+        var config = _settings.Load(draft.Text);
+        var configured =
+            config.FindStore(draft.Store)
+            ?? throw ProblemDetailsException.NotFound("the configuration has no store of this name");
+        await using var store = await OpenAsync(config, configured, cancellation);
+        using var scratch = ScratchDirectory.Make();
+        await using var state = SqliteStateDb.Open(scratch.Path);
+        var problems = await StoreRecords.ReadSteadyAsync(state, parts.Services.Time, store, cancellation);
+        var contents = new BackupContents(state, store.Facts);
+        var snapshots = await contents.ListSnapshotsAsync(cancellation);
+        return new FoundBackup
+        {
+            Jobs = await contents.ListJobsAsync(cancellation),
+            Snapshots = [.. snapshots.Select(one => SnapshotsHandler.Row(one, config))],
+            Problems = [.. problems.Select(problem => problem.Message)],
+            PlainNames = store.GetCapability<IEncryptedStore>() is { HidesNames: false },
+            HasSelfBackup = await store.StatAsync(ArchiveName.Directory, cancellation) is not null,
+        };
+    }
+
+    private async Task<IStore> OpenAsync(HoldfastConfig config, StoreConfig store, CancellationToken cancellation)
+    {
+        try
+        {
+            return await parts.Services.Stores.ForTest(config).OpenAsync(store.Name, null, false, cancellation);
+        }
+        catch (EncryptionMismatchException e)
+        {
+            throw ProblemDetailsException.Wrong(
+                e.Marked is not { } marked
+                    ? "this place is not encrypted: leave out the recovery sheet, or check the place"
+                : store.Encrypt is null ? $"this backup is encrypted: give its recovery sheet, with the id {marked.Key}"
+                : $"the key is that of another backup: this one needs the recovery sheet with the id {marked.Key}"
+            );
+        }
+        // What a client typed is no fault of the daemon.
+        catch (StoreException e)
+        {
+            throw ProblemDetailsException.Wrong(e.Advice is { } advice ? $"{e.Cause}; {advice}" : e.Cause);
+        }
+    }
+
+    private Task<RestoreAnswer> RecoverAsync(string job, JobRecovery asked)
+    {
+        var services = parts.Services;
+        var found = services.Config.FindJob(job) ?? throw ProblemDetailsException.NotFound("job not found");
+        if (
+            found is not { KindInfo.Effect: JobEffect.CopiesFiles, From: { } source }
+            || !found.To.Contains(asked.Store)
+        )
+            throw ProblemDetailsException.Wrong("store must be a destination to which the job copies files");
+        return RestoresApi.RecoverAsync(parts, asked, source, ResumeAsync);
+
+        async Task ResumeAsync(CancellationToken cancellation)
+        {
+            if (!asked.Resume)
+                return;
+            var takeOver = new TakeOver(services.State, services.OpenAsync, services.Log);
+            await takeOver.RunAsync(asked.Store, isDry: false, cancellation);
+            await new JobsApi(parts).RunAsync(job, planOnly: false);
+        }
+    }
+}

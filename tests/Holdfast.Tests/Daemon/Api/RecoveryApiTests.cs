@@ -1,0 +1,160 @@
+using Holdfast.Adapters.Encryption;
+using Holdfast.Contracts.Api;
+using Holdfast.Daemon.Api;
+using Holdfast.Daemon.Restoring;
+using Holdfast.TestKit;
+using Holdfast.Tests.Daemon.Configuration;
+
+namespace Holdfast.Tests.Daemon.Api;
+
+/// <summary>Keys, and what is protected. The tests of the dashboard walk through a whole recovery.</summary>
+public sealed class RecoveryApiTests
+{
+    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
+
+    [Fact]
+    public async Task A_sheet_and_its_typed_lines_are_the_same_key_which_no_other_secret_replaces()
+    {
+        await using var stage = await ApiFixture.OpenAsync();
+        using var client = await ConnectAsync(stage, "admin");
+        var place = new FirstStore
+        {
+            Kind = "s3",
+            Fields = new Dictionary<string, string> { ["bucket"] = "copies" },
+        };
+
+        var made = await client.SaveKeyAsync(new NewKey { Store = place }, Cancellation);
+        var (sheet, file) = (made.Sheet!, made.Reference["file:".Length..]);
+        var typed = string.Join(' ', sheet.Trim().Split('\n')[^4..]).ToUpperInvariant();
+        var secret = new NewSecret { Name = Path.GetFileNameWithoutExtension(file), Text = "other" };
+
+        foreach (var text in (string[])[sheet, typed, sheet.Replace('\n', ' ')])
+            Assert.Equal(
+                new SavedKey { Reference = made.Reference },
+                await client.SaveKeyAsync(new() { Text = text }, Cancellation)
+            );
+        Assert.NotEqual(made.Reference, (await client.SaveKeyAsync(new NewKey(), Cancellation)).Reference);
+        await Assert.ThrowsAnyAsync<ApiException>(() => client.SaveSecretAsync(secret, Cancellation));
+        Assert.Equal(sheet, await File.ReadAllTextAsync(file, Cancellation));
+        Assert.Contains("--backup s3://copies/ ", sheet, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_protected_key_needs_its_passphrase_and_errors_repeat_no_secret()
+    {
+        await using var stage = await ApiFixture.OpenAsync();
+        using var client = await ConnectAsync(stage, "admin");
+        var key = EncryptionKey.Create(new Random(1).NextBytes);
+        var text = KeyFile.Write(key, "sesame", new Random(2).NextBytes, rounds: 1);
+
+        var saved = await client.SaveKeyAsync(new NewKey { Text = text, Passphrase = "sesame" }, Cancellation);
+
+        Assert.Equal(KeyFile.Write(key), await File.ReadAllTextAsync(saved.Reference["file:".Length..], Cancellation));
+        foreach (
+            var wrong in (NewKey[])
+                [new() { Text = text, Passphrase = "barley" }, new() { Text = "barley" }, new() { Text = "" }]
+        )
+        {
+            var refused = await Assert.ThrowsAnyAsync<ApiException>(() => client.SaveKeyAsync(wrong, Cancellation));
+            Assert.Equal(400, refused.Status);
+            Assert.DoesNotContain("barley", refused.Message, StringComparison.Ordinal);
+        }
+    }
+
+    [Fact]
+    public async Task A_recovery_after_a_rehearsal_gives_the_same_job_its_schedule()
+    {
+        await using var stage = await ApiFixture.OpenAsync();
+        using var client = await ConnectAsync(stage, "admin");
+        using var place = new TempDirectory();
+        var source = new FoundSource { Name = "disk", Path = $"{place.Path}/home/ada" };
+        var job = new FoundJob
+        {
+            Name = "nightly",
+            Kind = "backup",
+            IsList = true,
+            Sources = [source],
+            Settings = [],
+        };
+        var store = new FirstStore
+        {
+            Kind = "local",
+            Fields = new Dictionary<string, string> { ["path"] = "/mnt/disk" },
+        };
+        var request = new RecoverySettings
+        {
+            Text = "",
+            Store = store,
+            Job = job,
+        };
+
+        var rehearsal = await client.RecoverySettingsAsync(request, Cancellation);
+        request = request with { Text = rehearsal.Text, Cron = "0 3 * * *", Drill = true };
+        var real = await client.RecoverySettingsAsync(request, Cancellation);
+        var again = await client.RecoverySettingsAsync(request with { Text = real.Text }, Cancellation);
+        var moved = request with { Job = job with { Sources = [source with { Path = $"{place.Path}/other" }] } };
+
+        Assert.Equal(("disk-copy", "nightly", real), (real.Store, real.Job, again));
+        Assert.Equal([null], Reading.Good(rehearsal.Text).Jobs.Select(one => one.Cron));
+        Assert.Equal(["0 3 * * *", null], Reading.Good(real.Text).Jobs.Select(one => one.Cron));
+        await Assert.ThrowsAnyAsync<ApiException>(() => client.RecoverySettingsAsync(moved, Cancellation));
+        Assert.Equal([$"{place.Path}/home"], Directory.GetDirectories(place.Path));
+    }
+
+    [Theory]
+    [InlineData("s3://copies/a%20b/c?region=r1&endpoint=http://nas:9000")]
+    [InlineData("sftp://ada@nas:2222/srv/my%23backup")]
+    [InlineData("/mnt/disk")]
+    public void The_location_on_a_sheet_stands_for_the_same_settings(string location)
+    {
+        var fields = StoreLocation.Fields(location).ToDictionary();
+
+        Assert.Equal(location, StoreLocation.Of(fields["kind"], fields));
+    }
+
+    [Fact]
+    public async Task A_copy_tells_its_size_and_when_a_restore_proved_it()
+    {
+        await using var stage = await ApiFixture.OpenAsync();
+        using var client = await ConnectAsync(stage, "operator");
+        var none = Assert.Single((await client.ProtectionAsync(Cancellation)).Copies);
+        await stage.WriteAsync("a", "12345");
+        await client.RunJobAsync("mirror", Cancellation);
+        await stage.QuietAsync();
+        var saved = await client.ProtectionAsync(Cancellation);
+        await stage.DeleteAsync("a");
+
+        await client.RecoverJobAsync("mirror", new JobRecovery { Store = none.Store, Snapshot = "last" }, Cancellation);
+        await stage.QuietAsync();
+
+        Assert.True(none is { Since: null, Complete: null, Files: null });
+        Assert.True(
+            saved is { Copies: [{ Since: not null, Files: 1, Bytes: 5, Restored: null, IsEncrypted: false }], Gaps: [] }
+        );
+        Assert.Equal("12345", await stage.ReadAsync(stage.Config.Stores[0].Name, "a"));
+        Assert.NotNull((await client.ProtectionAsync(Cancellation)).Copies[0].Restored);
+    }
+
+    [Fact]
+    public void Usual_directories_with_files_are_named_unless_a_source_contains_them()
+    {
+        using var root = new TempDirectory();
+        foreach (
+            var path in (string[])["home/ada/a", "home/bob/work", "home/bob/music", "home/eve", "etc/ssh", "srv/data"]
+        )
+            root.Make(path);
+        string[] sources = [$"{root.Path}/home/ada", $"{root.Path}/home/bob/work", $"{root.Path}/srv/data"];
+
+        var gaps = ProtectionApi.FindDirectories(root.Path, sources);
+
+        Assert.Equal([$"{root.Path}/home/bob", $"{root.Path}/etc"], gaps.Select(gap => gap.Subject));
+        Assert.Equal([sources[1]], gaps[0].Details);
+        Assert.Empty(ProtectionApi.FindDirectories(root.Path, [root.Path]));
+    }
+
+    private static async Task<HoldfastClient> ConnectAsync(ApiFixture stage, string role)
+    {
+        var token = await stage.Parts.Services.Accounts.CreateTokenAsync("robot", role, null, "test", Cancellation);
+        return HoldfastClient.Connect(new Uri(stage.Url), token.Secret);
+    }
+}
