@@ -25,6 +25,7 @@ const NotificationsPage = lazy(() => import("./pages/notifications/Notifications
 const SettingsPage = lazy(() => import("./pages/settings/SettingsPage"));
 const EntryPage = lazy(() => import("./pages/entry/EntryPage"));
 const StartPage = lazy(() => import("./pages/start/StartPage"));
+const RecoverPage = lazy(() => import("./pages/recover/RecoverPage"));
 const AccountsPage = lazy(() => import("./pages/accounts/AccountsPage"));
 const AuditPage = lazy(() => import("./pages/audit/AuditPage"));
 const ReferencePage = lazy(() => import("./pages/reference/ReferencePage"));
@@ -71,6 +72,8 @@ export function AppRoutes(): ReactNode {
         <Route path="settings/:section" element={<EntryPage />} />
         <Route path="settings/:section/:name" element={<EntryPage />} />
         <Route path="start" element={<StartPage />} />
+        <Route path="recover" element={<RecoverPage />} />
+        <Route path="setup" element={<Navigate to="/" replace />} />
         <Route path="accounts" element={<AccountsPage />} />
         <Route path="audit" element={<AuditPage />} />
         <Route path="api" element={<ReferencePage />} />

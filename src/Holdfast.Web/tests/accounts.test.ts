@@ -58,6 +58,8 @@ it("a viewer sees actions disabled, with the reason", async () => {
   await run.hover();
   await page.getByText("Requires the role operator").waitFor();
   await run.click({ force: true });
+  await page.getByRole("button", { name: "All pages" }).click();
+  await page.getByRole("link", { name: "Events" }).waitFor();
   expect(await page.getByRole("link", { name: "Accounts" }).count()).toBe(0);
   await dashboard.open("/accounts");
   await page.getByText("Access denied").first().waitFor();

@@ -96,8 +96,8 @@ it("after ransomware renamed and overwrote everything, all is as it was in 6 cli
 
   await walk.signIn("/");
   await page.getByRole("heading", { name: "Overview" }).waitFor();
-  await walk.dashboard.loaded();
-  await walk.dashboard.screenshot("attacked-overview");
+  await page.getByText(/files were deleted or renamed/).waitFor();
+  await walk.look("attacked-overview");
   await walk.click(page.getByRole("navigation", { name: "Pages" }).getByRole("link", { name: "Timeline" }));
   await walk.link(/Mass deletion/).waitFor();
   await walk.click(walk.link("Show the last snapshot before"));

@@ -19,6 +19,7 @@ it("the first link skips the navigation", async () => {
 it("every page is reached by keyboard, and the focus goes to its heading", async () => {
   const { page } = dashboard();
   await dashboard().open("/nowhere");
+  await page.getByRole("button", { name: "All pages" }).press("Enter");
   const links = page.getByRole("navigation", { name: "Pages" }).getByRole("link");
   for (let at = 0; at < (await links.count()); at++) {
     const link = links.nth(at);

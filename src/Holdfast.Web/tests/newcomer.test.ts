@@ -1,97 +1,82 @@
-import { existsSync } from "node:fs";
+import { chmodSync, chownSync, existsSync, readdirSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
-import type { Locator } from "playwright-core";
-import { afterAll, beforeAll, expect, it } from "vitest";
+import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { dashboardPerTest } from "./support/dashboards";
 import { hasEmulators, startEmulator, type Emulator } from "./support/emulators";
 import { MailCatcher } from "./support/MailCatcher";
-import { password } from "./support/sampleDaemon";
 import { TestDaemon, until } from "./support/TestDaemon";
+import { Walk } from "./support/Walk";
+import { backUp, recover } from "./support/walks";
 
-const mostClicks = 20;
 const letters = Array.from({ length: 10 }, (_, at) => `letters/${at}.txt`);
-
 const openDashboard = dashboardPerTest();
-let daemon: TestDaemon;
-let bucket: Emulator<{ readonly address: string }>;
-let mail: MailCatcher;
 
-beforeAll(async () => {
-  if (!hasEmulators) return;
-  [daemon, bucket, mail] = await Promise.all([TestDaemon.createWithoutConfiguration(), startEmulator<{ address: string }>("s3"), MailCatcher.start()]);
-  for (const name of [...letters, "one.txt", "two.txt"]) daemon.write(`home/${name}`, `text of ${name}`);
-  await daemon.start();
-});
+// Each test continues the one before it.
+describe.skipIf(!hasEmulators)("a home directory in a bucket", () => {
+  let first: TestDaemon;
+  let second: TestDaemon;
+  let bucket: Emulator<{ readonly address: string }>;
+  let mail: MailCatcher;
+  let home: string;
+  let sheet = "";
 
-afterAll(async () => {
-  if (!hasEmulators) return;
-  await daemon.dispose();
-  bucket.stop();
-  mail.stop();
-});
+  const manifest = (): string[] =>
+    ["", ...readdirSync(home, { recursive: true, encoding: "utf8" })]
+      .filter((path) => !path.startsWith(".holdfast"))
+      .map((path) => {
+        const { uid, gid, mode } = statSync(join(home, path));
+        return `${path} ${uid}:${gid} ${mode} ${path.endsWith(".txt") ? readFileSync(join(home, path), "utf8") : ""}`;
+      })
+      .toSorted();
 
-it.skipIf(!hasEmulators)("from the setup link to restored files in 20 clicks, without a command [D6]", async () => {
-  const dashboard = await openDashboard({ as: "nobody", url: daemon.url, scheme: "light" });
-  const { page } = dashboard;
-  const clicks: string[] = [];
-  const click = async (what: string, target: Locator): Promise<void> => {
-    await target.click();
-    clicks.push(what);
-  };
-  const button = (name: string): Locator => page.getByRole("button", { name, exact: true });
+  beforeAll(async () => {
+    [first, second] = [await TestDaemon.createWithoutConfiguration(), await TestDaemon.createWithoutConfiguration()];
+    [bucket, mail] = await Promise.all([startEmulator<{ address: string }>("s3"), MailCatcher.start()]);
+    home = join(first.directory, "ada");
+    for (const name of [...letters, "one.txt", "two.txt"]) first.write(`ada/${name}`, `text of ${name}`);
+    chmodSync(home, 0o750);
+    if (process.getuid?.() === 0) for (const path of ["", "one.txt", "letters"]) chownSync(join(home, path), 4321, 4322);
+    await first.start();
+  });
 
-  clicks.push("the link that the installation shows");
-  await dashboard.open(`/setup#${daemon.setupCode()}`);
-  await page.getByLabel("Password", { exact: true }).fill(password);
-  await page.getByLabel("Confirm password", { exact: true }).fill(password);
-  await click("Create account", button("Create account"));
+  afterAll(async () => {
+    await Promise.all([first.dispose(), second.dispose()]);
+    bucket.stop();
+    mail.stop();
+  });
 
-  await page.getByLabel("Folder", { exact: true }).fill(join(daemon.directory, "home"));
-  await click("S3 bucket", page.getByRole("group", { name: "Your copies" }).getByText("S3 bucket"));
-  await page.getByLabel("Provider").selectOption("other");
-  clicks.push("Provider", "Other");
-  await page.getByLabel("Address of the server").fill(bucket.facts.address);
-  await page.getByLabel("Bucket", { exact: true }).fill("copies");
-  await page.getByLabel("Access key", { exact: true }).fill("AKTEST");
-  await page.getByLabel("Secret key", { exact: true }).fill("SKTESTSECRET");
-  await dashboard.screenshot("newcomer-1-places");
-  await click("Continue", button("Continue"));
+  it("is backed up encrypted, with a recovery sheet and mail on failure, in 12 clicks [D6]", async () => {
+    const walk = new Walk(await openDashboard({ as: "nobody", url: first.url }));
+    const { page } = walk.dashboard;
+    sheet = await backUp(walk, first.setupCode(), home, bucket.facts.address, mail);
 
-  await click("Send an email when something fails", page.getByLabel("Send an email when something fails"));
-  await page.getByLabel("Send to").fill("ada@example.org");
-  await page.getByLabel("Mail server").fill("127.0.0.1");
-  await page.getByLabel("Port").fill(String(mail.port));
-  await dashboard.screenshot("newcomer-2-schedule");
-  await click("Preview", button("Preview"));
-  await page.getByText("12 files").waitFor();
-  await click("Send a test email", button("Send a test email"));
-  await page.getByText("Sent", { exact: true }).waitFor();
-  expect(mail.messages.join()).toContain("ada@example.org");
-  await dashboard.screenshot("newcomer-3-preview");
-  await click("Save and start", button("Save and start"));
-  await page.getByRole("table", { name: "Runs" }).getByText("Succeeded").first().waitFor();
-  await dashboard.screenshot("newcomer-4-job");
+    await walk.link("Overview").click();
+    const copies = page.getByRole("region", { name: "Copies of your data" });
+    await copies.getByText("12 files").waitFor();
+    await copies.getByText("not yet").waitFor({ state: "detached" });
+    expect(await copies.innerText()).toMatch(/ada to s3:.*copies[^]*Encrypted\s+yes/);
+    await walk.look("overview-one-backup");
+  });
 
-  for (const name of letters) daemon.remove(`home/${name}`);
-  await click("Files", page.getByRole("link", { name: "Files", exact: true }));
-  await dashboard.loaded();
-  await dashboard.screenshot("newcomer-5-files");
-  await click("Restore everything", button("Restore everything"));
-  const restoring = page.getByRole("dialog");
-  await restoring.getByText("letters/9.txt").waitFor();
-  await dashboard.screenshot("newcomer-6-restore");
-  expect(await dashboard.accessibilityViolations()).toEqual([]);
-  await click("Restore", restoring.getByRole("button", { name: "Restore", exact: true }));
-  await until(() => letters.every((name) => existsSync(join(daemon.directory, "home", name))), () => "the files to come back");
-  await page.getByText(/^Restored: 10 added/).waitFor();
+  it("is back on a new machine with only that sheet in 10 clicks, and its backup goes on [D6]", async () => {
+    const before = manifest();
+    await first.stop();
+    for (const lost of ["ada", "state", "holdfast.yaml"]) first.remove(lost);
+    await second.start();
+    const walk = new Walk(await openDashboard({ as: "nobody", url: second.url }));
+    const { page } = walk.dashboard;
+    await recover(walk, second.setupCode(), home, sheet);
+    expect(manifest()).toEqual(before);
+    first.write("ada/three.txt", "new work");
+    expect(second.run("run", "backup-ada")).toMatch(/succeeded +1 created, 8 B/);
 
-  await click("Overview", page.getByRole("link", { name: "Overview" }));
-  await dashboard.screenshot("newcomer-7-overview");
-  await click("Pause until", button("Pause until"));
-  await click("Until Monday, 8:00", page.getByRole("menuitem", { name: "Until Monday, 8:00" }));
-  await page.getByText("Paused", { exact: true }).first().waitFor();
-  await page.getByText(/Paused until \d+ \w+ \d{4}, 08:00:00/).waitFor();
-  await dashboard.screenshot("newcomer-8-paused");
-  expect(clicks.length, clicks.join(" → ")).toBeLessThanOrEqual(mostClicks);
-  expect(dashboard.browserErrors).toEqual([]);
+    for (const name of letters) first.remove(`ada/${name}`);
+    await page.getByRole("link", { name: "Files", exact: true }).click();
+    await walk.button("Restore everything").click();
+    await page.getByRole("dialog").getByText("letters/9.txt").waitFor();
+    expect(await walk.dashboard.accessibilityViolations()).toEqual([]);
+    await walk.button("Restore").click();
+    await page.getByText(/^Restored: 10 added/).waitFor();
+    await until(() => letters.every((name) => existsSync(join(home, name))), () => "the files to come back");
+  });
 });

@@ -22,6 +22,7 @@ const pages: readonly (readonly [path: string, heading: string, sign: string])[]
   ["/settings?show=file", "Settings", "Valid"],
   ["/settings/jobs/nightly", "Edit nightly", "Changes to the configuration"],
   ["/start", "New backup", "Which data, and where to?"],
+  ["/recover", "Restore a backup", "Where is your backup?"],
   ["/accounts", "Accounts", "grace"],
   ["/audit", "Audit log", "ada"],
   ["/api", "API", "/api/v1/status"],

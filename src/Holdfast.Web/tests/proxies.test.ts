@@ -87,6 +87,7 @@ it.for(proxies)("behind $name people can sign in, open every page, and see chang
   await paused;
   daemon.run("resume", "mirror");
 
+  await page.getByRole("button", { name: "All pages" }).click();
   const pages = await page.getByRole("navigation").getByRole("link").evaluateAll((links) => links.map((link) => link.getAttribute("href") ?? ""));
   expect(pages.length).toBeGreaterThan(8);
   for (const one of pages) {

@@ -33,6 +33,7 @@ it("the first visit leads from the first account to the first backup [D6]", asyn
   await page.getByLabel("Confirm password", { exact: true }).fill(password);
   await page.getByRole("button", { name: "Create account" }).click();
 
+  await page.getByRole("link", { name: "Start a backup" }).click();
   await page.getByRole("heading", { name: "New backup" }).waitFor();
   await page.getByRole("button", { name: "Continue" }).click();
   await page.getByText("Enter the directory for the copies").waitFor();
@@ -97,7 +98,7 @@ it("deleted files come back with a few clicks, and everything is paused until Mo
   await page.getByText("No deleted files").waitFor();
 
   await dashboard.open("/");
-  await page.getByRole("button", { name: "Pause until" }).click();
+  await page.getByRole("button", { name: "Pause all" }).click();
   await dashboard.screenshot("pause-light-wide");
   await page.getByRole("menuitem", { name: "Until Monday, 8:00" }).click();
   await page.getByText("Paused", { exact: true }).first().waitFor();
@@ -170,7 +171,7 @@ it("a lost connection is shown, and the page reconnects [D6]", async () => {
   await page.getByLabel("Password", { exact: true }).fill(password);
   await page.keyboard.press("Enter");
   await page.getByRole("heading", { name: "Overview" }).waitFor();
-  await page.getByText("Last 30 days").waitFor();
+  await page.getByText("Copies of your data").waitFor();
   await daemon.stop();
   await page.getByText("Holdfast is not responding.").waitFor();
   await dashboard.screenshot("connection-lost-light-wide");

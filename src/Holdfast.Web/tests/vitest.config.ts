@@ -5,7 +5,7 @@ import CheckReporter from "../build/checkReporter.ts";
 import { isLong } from "./support/lanes.ts";
 
 // They share one daemon: tests that change its data run after those that only read.
-const order = ["pages", "environments", "cluster", "keyboard", "size", "broken", "signin", "proxies", "room", "newcomer", "history", "lab", "folders", "messages", "connect", "files", "data", "accounts", "jobs", "configuration"];
+const order = ["pages", "environments", "cluster", "keyboard", "size", "broken", "signin", "proxies", "room", "newcomer", "recovery", "history", "lab", "folders", "messages", "connect", "files", "data", "accounts", "jobs", "configuration"];
 
 class Fixed extends BaseSequencer {
   override sort(files: TestSpecification[]): Promise<TestSpecification[]> {
@@ -19,7 +19,7 @@ export default defineConfig({
   test: {
     root: import.meta.dirname,
     include: ["**/*.test.ts"],
-    exclude: isLong ? [] : ["proxies.test.ts"],
+    exclude: [...(isLong ? [] : ["proxies.test.ts", "recovery.test.ts"]), ...("SERVICE_WALK" in process.env ? [] : ["service.test.ts"])],
     globalSetup: ["support/globalSetup.ts"],
     fileParallelism: false,
     sequence: { sequencer: Fixed },

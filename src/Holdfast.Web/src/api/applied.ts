@@ -1,6 +1,7 @@
+import { connection } from "./connection";
 import { fetchDocument } from "./document";
 import type { Overview, SettingsText } from "./model";
-import { Unreachable } from "./problem";
+import { Problem, Unreachable } from "./problem";
 
 const patience = 15_000;
 const pause = 150;
@@ -28,6 +29,25 @@ export async function proposalApplied(): Promise<boolean> {
     if (await isProposalGone()) return true;
   }
   return false;
+}
+
+/** Starts work of a job that was just saved. The service takes up its file a moment after it was written. */
+export function whenJobIsThere<T>(job: string, start: () => Promise<T>): Promise<T> {
+  return connection.throughRestart(async () => {
+    for (const end = Date.now() + systemPatience; ; ) {
+      let isSent = false;
+      try {
+        await fetchDocument(`/api/v1/jobs/${encodeURIComponent(job)}`, AbortSignal.timeout(systemPatience));
+        isSent = true;
+        return await start();
+      } catch (error) {
+        // A request without an answer may have arrived, and is not repeated.
+        const isEarly = error instanceof Problem ? (isSent ? [409] : [404, 503]).includes(error.status) : error instanceof Unreachable && !isSent;
+        if (!isEarly || Date.now() > end) throw error;
+      }
+      await new Promise((resolve) => setTimeout(resolve, 4 * pause));
+    }
+  });
 }
 
 async function isProposalGone(): Promise<boolean> {

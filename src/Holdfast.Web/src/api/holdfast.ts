@@ -1,6 +1,6 @@
 import { runCommand } from "./command";
 import type { Schema } from "../configuration/schema";
-import type { DraftTest, FileRestore, FirstSettings, Role, UserChange, UserImport } from "./model";
+import type { DraftTest, FileRestore, FirstSettings, JobRecovery, NewKey, RecoverySettings, Role, StoreDraft, UserChange, UserImport } from "./model";
 import { api, dataOf } from "./request";
 import type { paths } from "./schema";
 
@@ -43,6 +43,7 @@ export const holdfast = {
     finish: (code: string, username: string, password: string) => dataOf(api.POST("/api/v1/setup", { body: { code, username, password } })),
   },
   status: (signal: Signal) => dataOf(api.GET("/api/v1/status", { signal })),
+  protection: (signal: Signal) => dataOf(api.GET("/api/v1/protection", { signal })),
   stats: (days: number, signal: Signal) => dataOf(api.GET("/api/v1/stats", { params: { query: { days } }, signal })),
   jobs: {
     list: (signal?: Signal) => dataOf(api.GET("/api/v1/jobs", { signal })),
@@ -51,6 +52,7 @@ export const holdfast = {
     /** Runs a job, and deletes old versions as far as new files need their space. */
     makeRoom: (job: string) => dataOf(api.POST("/api/v1/jobs/{job}/run", { params: { path: { job }, query: { make_room: true } } })),
     plan: (job: string) => dataOf(api.POST("/api/v1/jobs/{job}/plan", { params: { path: { job } } })),
+    recover: (job: string, body: JobRecovery) => dataOf(api.POST("/api/v1/jobs/{job}/recover", { params: { path: { job } }, body })),
     pauseUntil: (job: string, until: Date) => dataOf(api.POST("/api/v1/jobs/{job}/pause", { params: { path: { job }, query: { until: until.toISOString() } } })),
     turn: (job: string, action: "start" | "stop" | "pause" | "resume") => dataOf(api.POST(`/api/v1/jobs/{job}/${action}`, { params: { path: { job } } })),
   },
@@ -126,6 +128,10 @@ export const holdfast = {
     first: (answers: FirstSettings, signal: Signal) => dataOf(api.POST("/api/v1/settings/first", { body: answers, signal })),
     /** Saves a secret in a file that only Holdfast can read, and returns the reference to it. */
     saveSecret: async (name: string, text: string) => (await dataOf(api.POST("/api/v1/settings/secrets", { body: { name, text } }))).reference,
+    /** Saves an encryption key in the same way; a new one if none is given. */
+    saveKey: (body: NewKey) => dataOf(api.POST("/api/v1/settings/keys", { body })),
+    recovery: (body: RecoverySettings) => dataOf(api.POST("/api/v1/settings/recovery", { body })),
+    inspect: (body: StoreDraft) => dataOf(api.POST("/api/v1/settings/inspect", { body })),
     test: (test: DraftTest) => dataOf(api.POST("/api/v1/settings/test", { body: test })),
     preview: (text: string, job: string, signal: Signal) => dataOf(api.POST("/api/v1/settings/preview", { body: { text, job }, signal })),
   },

@@ -2,7 +2,7 @@ import { Progress } from "@mantine/core";
 import type { ReactNode } from "react";
 import type { Progress as Row } from "../api/model";
 import { useProgress } from "../api/progress";
-import { bytes, count } from "../formatting/amounts";
+import { bytes, count, counted } from "../formatting/amounts";
 import { duration } from "../formatting/times";
 import css from "./RunProgress.module.css";
 
@@ -67,7 +67,7 @@ function share(progress: Row): number | undefined {
 
 function details(progress: Row, rate: number): string {
   if (progress.phase === "scan") return `${count(progress.entries)} scanned`;
-  const parts = [progress.total_operations > 0 ? `${count(progress.done)} of ${count(progress.total_operations)}` : `${count(progress.done)} done`];
+  const parts = [counted(progress.files ?? progress.done, "file")];
   if (progress.bytes > 0) parts.push(progress.total_bytes > 0 ? `${bytes(progress.bytes)} of ${bytes(progress.total_bytes)}` : bytes(progress.bytes));
   if (rate > 0) parts.push(`${bytes(rate)}/s`);
   if (rate > 0 && progress.total_bytes > progress.bytes) parts.push(`${duration((1000 * (progress.total_bytes - progress.bytes)) / rate)} left`);

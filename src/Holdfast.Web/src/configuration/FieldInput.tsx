@@ -129,7 +129,7 @@ function LinesInput({ input, value, onChange, description, ...common }: CommonPr
   return (
     <Textarea
       {...common}
-      description={`${description} One per line.`}
+      description={`${description} One per line${input.type === "list" && input.isOfSecrets ? ", as file:PATH or env:NAME; never the secret itself" : ""}.`}
       rows={Math.min(8, Math.max(2, text.split("\n").length))}
       value={text}
       spellCheck={false}
@@ -216,9 +216,12 @@ function withCurrent(choices: readonly string[], ...current: readonly string[]):
 
 const acronyms: Readonly<Record<string, string>> = { acl: "ACL", url: "URL", tls: "TLS", id: "ID", ssh: "SSH", gb: "GB" };
 
+// Beside "Encrypt", their keys would not tell them apart.
+const labels: Readonly<Record<string, string>> = { encryption: "Server-side encryption", "encryption-key": "Server-side key ID" };
+
 /** The key of a field as a label: "max-delete" is "Max delete". */
 export function labelOf(key: string): string {
   const words = key.split("-").map((word) => acronyms[word] ?? word);
-  const text = words.join(" ");
+  const text = labels[key] ?? words.join(" ");
   return text.charAt(0).toUpperCase() + text.slice(1);
 }

@@ -34,7 +34,7 @@ export type Input =
   | { readonly type: "text" | "number" | "secret" }
   | { readonly type: "switch"; readonly initial: boolean | undefined }
   | { readonly type: "choice"; readonly choices: readonly string[] }
-  | { readonly type: "list"; readonly choices: readonly string[] | undefined }
+  | { readonly type: "list"; readonly choices: readonly string[] | undefined; readonly isOfSecrets?: true }
   /** One group of fields, or an ordered list of groups with the same fields. */
   | { readonly type: "group" | "groups"; readonly fields: readonly Field[] };
 
@@ -93,7 +93,7 @@ function inputOf(schema: Schema): Input {
   if (schema.properties !== undefined) return { type: "group", fields: fieldsOf(schema) };
   if (schema.items?.properties !== undefined) return { type: "groups", fields: fieldsOf(schema.items) };
   const items = schema.oneOf?.find((one) => one.type === "array")?.items;
-  if (items !== undefined) return { type: "list", choices: items.enum };
+  if (items !== undefined) return { type: "list", choices: items.enum, ...(items.writeOnly === true && { isOfSecrets: true }) };
   if (schema.type === "boolean") return { type: "switch", initial: typeof schema.default === "boolean" ? schema.default : undefined };
   if (schema.writeOnly === true) return { type: "secret" };
   return { type: schema.type === "integer" ? "number" : "text" };

@@ -18,12 +18,13 @@ it("an empty source has lost its files", () => {
 it("a tally is summed up by effect", () => {
   const tally = { ...nothing, creates: 10, directories: 2, removes: 412 };
   expect(effectsOf(tally)).toEqual([
-    { effect: "added", count: 12 },
+    { effect: "added", count: 10 },
     { effect: "removed", count: 412 },
   ]);
   const line = (state: string, counts: Partial<Tally>): string => changesLine({ state, tally: { ...nothing, ...counts } });
-  expect(line("succeeded", { ...tally, done: 424 })).toBe("12 added, 412 removed");
-  expect(line("refused", tally)).toBe("12 to add, 412 to remove");
+  expect(line("succeeded", { ...tally, done: 424 })).toBe("10 added, 412 removed, 2 new folders");
+  expect(line("refused", tally)).toBe("10 to add, 412 to remove, 2 new folders");
+  expect(line("succeeded", { gone: 27, skipped: 27 })).toBe("27 gone from the source (copies kept)");
   expect(line("succeeded", {})).toBe("no changes");
   expect(line("succeeded", { metadata: 1, done: 1 })).toBe("1 permission or time corrected");
   expect(line("planned", { metadata: 2, removes: 2000 })).toBe("2,000 to remove, 2 permissions or times to correct");

@@ -1,5 +1,5 @@
 import type { Tally } from "../api/model";
-import { count } from "./amounts";
+import { count, counted } from "./amounts";
 
 /** What an operation does to a file, in the words of the dashboard. */
 export type Effect = "added" | "changed" | "removed" | "moved" | "corrected" | "checked";
@@ -35,7 +35,7 @@ export function kindsOf(wanted: Effect): string {
 /** The number of operations with each effect, without effects that have none. */
 export function effectsOf(tally: Tally): { effect: Effect; count: number }[] {
   const counts: Record<Effect, number> = {
-    added: tally.creates + tally.links + tally.directories,
+    added: tally.creates + tally.links,
     changed: tally.replaces,
     removed: tally.removes,
     moved: tally.moves,
@@ -45,6 +45,14 @@ export function effectsOf(tally: Tally): { effect: Effect; count: number }[] {
   return Object.entries(counts)
     .filter(([, count]) => count > 0)
     .map(([name, count]) => ({ effect: name as Effect, count }));
+}
+
+/** What a run did besides: folders are no files, and what is gone from the source keeps its copy. */
+export function othersOf({ directories, gone = 0 }: Tally): string[] {
+  return [
+    ...(directories > 0 ? [counted(directories, "new folder")] : []),
+    ...(gone > 0 ? [`${count(gone)} gone from the source (${gone === 1 ? "copy" : "copies"} kept)`] : []),
+  ];
 }
 
 const planned: Readonly<Record<Effect, string>> = { added: "to add", changed: "to change", removed: "to remove", moved: "to move", corrected: "to correct", checked: "to check" };
@@ -57,7 +65,7 @@ export function isPlan(run: { readonly state: string; readonly tally: Tally }): 
 /** Whether a run ended before all of its changes were made. */
 export function isIncomplete(run: { readonly state: string; readonly tally: Tally }): boolean {
   const effects = effectsOf(run.tally);
-  return !isPlan(run) && effects.some(({ effect: name }) => name !== "checked") && run.tally.done < total(run.tally);
+  return !isPlan(run) && (run.tally.directories > 0 || effects.some(({ effect: name }) => name !== "checked")) && run.tally.done < total(run.tally);
 }
 
 /** Whether files have disappeared from the source of a run: it would remove their copies, or found nothing at all. */
@@ -79,7 +87,7 @@ export function madeText(tally: Tally): string {
 }
 
 function total(tally: Tally): number {
-  return effectsOf(tally).reduce((sum, { count: number }) => sum + number, 0);
+  return effectsOf(tally).reduce((sum, { count: number }) => sum + number, tally.directories);
 }
 
 /** What follows the number: "12 added", "1 permission or time corrected", "300 to remove". */
@@ -93,5 +101,5 @@ export function effectText(effect: Effect, number: number, isPlanned: boolean): 
 export function changesLine(run: { readonly state: string; readonly tally: Tally }): string {
   if (isIncomplete(run)) return madeText(run.tally);
   const parts = effectsOf(run.tally).map(({ effect: name, count: number }) => `${count(number)} ${effectText(name, number, isPlan(run))}`);
-  return parts.length > 0 ? parts.join(", ") : "no changes";
+  return [...parts, ...othersOf(run.tally)].join(", ") || "no changes";
 }

@@ -60,14 +60,25 @@ export class TestDaemon {
     rmSync(join(this.directory, path), { recursive: true, force: true });
   }
 
-  /** Runs a command; exit codes that report findings or a refused run are no failure. */
-  run(...words: string[]): void {
+  /** Runs a command, and returns its output; exit codes that report findings or a refused run are no failure. */
+  run(...words: string[]): string {
     try {
-      execFileSync(program(), [...words, ...this.options()], { stdio: "pipe", cwd: this.directory, env: this.environment() });
+      return execFileSync(program(), [...words, ...this.options()], { stdio: "pipe", cwd: this.directory, env: this.environment() }).toString();
     } catch (error) {
-      const { status, stderr } = error as { status: number | null; stderr: Buffer };
+      const { status, stdout, stderr } = error as { status: number | null; stdout: Buffer; stderr: Buffer };
       if (status !== 1 && status !== 3) throw new Error(`holdfast ${words.join(" ")} ended with ${status ?? "a signal"}: ${stderr.toString()}`, { cause: error });
+      return stdout.toString() + stderr.toString();
     }
+  }
+
+  /** Creates a key file, and returns its four lines as one. */
+  createKey(file: string): string {
+    this.run("key", "create", file);
+    return readFileSync(join(this.directory, file), "utf8").trim().split("\n").slice(-4).join(" ");
+  }
+
+  makeDirectory(path: string): void {
+    mkdirSync(join(this.directory, path), { recursive: true });
   }
 
   /** Starts the daemon, and waits until it answers. */

@@ -35,6 +35,28 @@ export class Walk {
     this.clicks.push(label, value);
   }
 
+  /** Chooses a file, which takes a click on the field and one in the browser's dialog. */
+  async upload(label: string, content: string): Promise<void> {
+    const { page } = this.dashboard;
+    const [chooser] = await Promise.all([page.waitForEvent("filechooser"), this.click(page.getByLabel(label))]);
+    await chooser.setFiles({ name: "sheet.txt", mimeType: "text/plain", buffer: Buffer.from(content) });
+    this.clicks.push("the file");
+  }
+
+  /** Follows the link that the installation shows, and creates the first account. */
+  async setUp(code: string): Promise<void> {
+    const { page } = this.dashboard;
+    await this.dashboard.open(`/setup#${code}`);
+    this.clicks.push("the setup link");
+    await page.evaluate(() => {
+      const report = () => document.title.startsWith("Page not found") && console.error("a wrong page was shown");
+      new MutationObserver(report).observe(document.head, { subtree: true, childList: true });
+    });
+    await this.type({ Password: password, "Confirm password": password });
+    await this.click(this.button("Create account"));
+    await page.getByRole("heading", { name: "Get started" }).waitFor();
+  }
+
   async signIn(path: string): Promise<void> {
     await this.dashboard.open(path);
     await this.type({ Name: "ada", Password: password });

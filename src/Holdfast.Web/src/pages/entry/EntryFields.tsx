@@ -6,6 +6,8 @@ import { fieldsOf, kindsOf, textOf, type Field } from "../../configuration/schem
 import { choicesOf, sections } from "../../configuration/sections";
 import { without, type Value } from "../../configuration/values";
 import { isWritten } from "../../configuration/yamlText";
+import { CreateKey } from "./CreateKey";
+import { entryOf } from "./entryText";
 import { JobSchedule } from "./JobSchedule";
 import { scheduleFields } from "./jobTimes";
 import type { EntryDraft } from "./useEntryDraft";
@@ -59,7 +61,7 @@ function EntryField({ draft, field }: { readonly draft: EntryDraft; readonly fie
   if (section === "stores" && field.key === "path" && entry.kind === "local")
     return <DirectoryField label="Path" description={`${field.description.replace(/;.*/, "")}.`} placeholder="/srv/data" value={textOf(entry.path)} error={errorOf("path")} onChange={(path) => set(path === "" ? undefined : path)} />;
   const isShared = before[field.key] !== undefined && !isWritten(text, [...path, field.key]);
-  return (
+  const input = (
     <FieldInput
       field={field}
       value={entry[field.key]}
@@ -68,5 +70,14 @@ function EntryField({ draft, field }: { readonly draft: EntryDraft; readonly fie
       names={names?.filter((name) => field.key !== "to" || name !== entry.from)}
       {...(isShared && { locked: "It is shared through a YAML anchor: change it in the file." })}
     />
+  );
+  if (field.key !== "encrypt") return input;
+  // A store that had a key needs that one for its copies.
+  const lacksKey = [before, entry].every(({ encrypt }) => entryOf(encrypt).key === undefined);
+  return (
+    <>
+      {lacksKey && <CreateKey draft={draft} />}
+      {input}
+    </>
   );
 }

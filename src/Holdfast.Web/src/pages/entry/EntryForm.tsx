@@ -74,7 +74,7 @@ function Form({ file, ...subject }: Subject & Pick<Props, "file">): ReactNode {
       <div className={css.side}>
         <Card title="Changes to the configuration">
           <div className={layout.stack}>
-            <DiffView before={text} after={edited} />
+            <DiffView before={draft.masked} after={edited} />
             {otherProblems.length > 0 && (
               <ul className={css.problems} role="alert">
                 {otherProblems.map((problem, at) => (

@@ -37,6 +37,8 @@ export interface EntryDraft extends Subject {
   readonly nameError: string | undefined;
   /** The text of the configuration with the entry. */
   readonly edited: string;
+  /** The text before, without the secrets that the entry has in it. */
+  readonly masked: string;
   readonly errorOf: (field: string) => string | undefined;
   /** Warnings, and errors that belong to none of the fields. */
   readonly otherProblems: readonly SettingsProblem[];
@@ -87,16 +89,23 @@ export function useEntryDraft(subject: Subject): EntryDraft {
     changeName: setTypedName,
     nameError,
     edited,
+    masked: name === undefined ? text : textWith(withSecrets(before, entrySchema, () => "(secret)")),
     errorOf,
     submissions,
     isChecked: settled === edited && verdict.data !== undefined && !verdict.isPlaceholderData,
     otherProblems: problems.filter(({ field, is_warning: isWarning }) => isWarning || !Object.keys(entrySchema.properties ?? {}).some((key) => `${field}.`.startsWith(`${address}.${key}.`) || field.startsWith(`${address}.${key}[`))),
-    secure: async () => textWith(await saveSecrets(entry, entrySchema, (field, secret) => holdfast.settings.saveSecret(`${name ?? newName}-${field}`.replaceAll("_", "-"), secret))),
+    secure: async () => textWith(await saveSecrets(entry, entrySchema, (field, secret) => saveSecret(name ?? newName, field, secret))),
     submit: () => {
       setSubmissions((count) => count + 1);
       settle();
     },
   };
+}
+
+// Keys are checked, and never replace another file.
+async function saveSecret(entry: string, field: string, text: string): Promise<string> {
+  if (field === "encrypt.key") return (await holdfast.settings.saveKey({ text })).reference;
+  return holdfast.settings.saveSecret(`${entry}-${field}`.replaceAll(/[_.]/g, "-"), text);
 }
 
 function initial(section: SectionName, kind: string | undefined): Entry {

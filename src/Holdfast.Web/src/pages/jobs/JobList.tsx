@@ -45,8 +45,9 @@ export function route(job: Job): string {
 }
 
 /** When a job runs that has no time for its next run. */
-export function noTime({ status, schedule }: Job): string {
+export function noTime({ status, schedule, after }: Job): string {
   if (status.watching === true) return "on change";
+  if (after.length > 0) return `after ${after.join(" and ")}`;
   return schedule.length > 0 && status.state === "running" ? "after this run" : "manual";
 }
 

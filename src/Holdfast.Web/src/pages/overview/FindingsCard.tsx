@@ -1,4 +1,3 @@
-import { IconShieldCheck } from "@tabler/icons-react";
 import type { ReactNode } from "react";
 import { Link } from "react-router";
 import type { Finding } from "../../api/model";
@@ -6,7 +5,6 @@ import { StateBadge } from "../../components/Badge";
 import { Card } from "../../components/Card";
 import { FindingSubject } from "../../components/FindingSubject";
 import layout from "../../components/layout.module.css";
-import { Notice } from "../../components/Notice";
 import css from "./FindingsCard.module.css";
 
 const most = 5;
@@ -23,23 +21,17 @@ export function FindingsCard({ findings }: { readonly findings: readonly Finding
         </Link>
       }
     >
-      {shown.length === 0 ? (
-        <Notice icon={IconShieldCheck} title="No open findings" tone="good">
-          Problems found by runs and checks are listed here.
-        </Notice>
-      ) : (
-        <ul className={css.findings}>
-          {shown.map((finding) => (
-            <li key={`${finding.job} ${finding.code} ${finding.store ?? ""} ${finding.path}`}>
-              <StateBadge state={finding.severity} />
-              <div>
-                <FindingSubject finding={finding} /> {finding.message}
-                <span className={`${layout.faint ?? ""} ${layout.small ?? ""}`}> · {finding.job}</span>
-              </div>
-            </li>
-          ))}
-        </ul>
-      )}
+      <ul className={css.findings}>
+        {shown.map((finding) => (
+          <li key={`${finding.job} ${finding.code} ${finding.store ?? ""} ${finding.path}`}>
+            <StateBadge state={finding.severity} />
+            <div>
+              <FindingSubject finding={finding} /> {finding.message}
+              <span className={`${layout.faint ?? ""} ${layout.small ?? ""}`}> · {finding.job}</span>
+            </div>
+          </li>
+        ))}
+      </ul>
     </Card>
   );
 }

@@ -1,16 +1,15 @@
 import { IconShieldCheck, IconShieldExclamation, IconShieldX, type Icon } from "@tabler/icons-react";
 import type { ReactNode } from "react";
-import type { Job, Overview } from "../../api/model";
+import type { Overview } from "../../api/model";
 import { Message } from "../../components/Message";
 import { withoutRepetitions } from "../../formatting/repeated";
 import { stateLabel, type Tone } from "../../formatting/states";
-import { SourceCopies } from "./SourceCopies";
 import css from "./StatusCard.module.css";
 
 const signs: Readonly<Partial<Record<Tone, Icon>>> = { good: IconShieldCheck, warn: IconShieldExclamation, bad: IconShieldX };
 
 /** The overall status in one sentence, with its reasons. */
-export function StatusCard({ status, jobs }: { readonly status: Overview; readonly jobs: readonly Job[] }): ReactNode {
+export function StatusCard({ status }: { readonly status: Overview }): ReactNode {
   const { tone, label } = stateLabel(status.health);
   const Sign = signs[tone] ?? IconShieldExclamation;
   // The page lists findings in a card of their own.
@@ -37,7 +36,6 @@ export function StatusCard({ status, jobs }: { readonly status: Overview; readon
             ))}
           </ul>
         )}
-        <SourceCopies jobs={jobs} />
       </div>
     </section>
   );

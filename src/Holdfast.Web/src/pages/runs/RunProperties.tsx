@@ -24,7 +24,7 @@ export function RunProperties({ run }: { readonly run: Run }): ReactNode {
         ["Completed", count(tally.done)],
         ["Failed", tally.failed > 0 ? count(tally.failed) : undefined],
         ["Changed since the plan", tally.changed > 0 ? count(tally.changed) : undefined],
-        ["Skipped", tally.skipped > 0 ? count(tally.skipped) : undefined],
+        ["Skipped", tally.skipped > (tally.gone ?? 0) ? count(tally.skipped - (tally.gone ?? 0)) : undefined],
         ["Run ID", <span key="run" className={layout.path}>{run.id}</span>],
         ["Plan digest", run.plan_digest === undefined ? undefined : <Digest key="plan" digest={run.plan_digest} />],
         // What needs approval is said at the top of the page.

@@ -1,7 +1,7 @@
 import { Button, PasswordInput, TextInput } from "@mantine/core";
 import { useMutation } from "@tanstack/react-query";
 import { useState, type ReactNode } from "react";
-import { useLocation, useNavigate } from "react-router";
+import { useLocation } from "react-router";
 import { holdfast } from "../../api/holdfast";
 import { sentence } from "../../api/problem";
 import { useSetSession } from "../../api/session";
@@ -19,17 +19,7 @@ export function SetupPage(): ReactNode {
   const [password, setPassword] = useState("");
   const [again, setAgain] = useState("");
   const setSession = useSetSession();
-  const navigate = useNavigate();
-  const finish = useMutation({
-    mutationFn: async () => {
-      const user = await holdfast.setup.finish(code.trim(), name, password);
-      return { user, jobs: await holdfast.jobs.list() };
-    },
-    onSuccess: ({ user, jobs }) => {
-      setSession(user);
-      void navigate(jobs.items.length === 0 ? "/start" : "/", { replace: true });
-    },
-  });
+  const finish = useMutation({ mutationFn: () => holdfast.setup.finish(code.trim(), name, password), onSuccess: (user) => setSession(user) });
   const isShort = password !== "" && password.length < shortest;
   const differs = again !== "" && again !== password;
   return (

@@ -8,7 +8,7 @@ import { StepForm } from "./StepForm";
 import type { StepProps } from "./steps";
 import css from "./StartPage.module.css";
 
-const times: readonly Schedule["type"][] = ["daily", "weekly", "cron"];
+export const times: readonly Schedule["type"][] = ["daily", "weekly", "cron"];
 
 /** Asks how and when the data is copied, and who is told about failures. */
 export function MethodStep({ answers, change, back, next }: StepProps): ReactNode {
@@ -42,13 +42,26 @@ export function MethodStep({ answers, change, back, next }: StepProps): ReactNod
         error={errors.keep}
         onChange={(event) => change({ keep: event.currentTarget.value.trim() })}
       />
-      <Checkbox label="Send an email when something fails" checked={answers.hasMail} onChange={(event) => change({ hasMail: event.currentTarget.checked })} />
-      {answers.hasMail && <MailFields answers={answers} change={change} errors={errors} />}
+      <CheckFields answers={answers} change={change} errors={errors} />
     </StepForm>
   );
 }
 
-function MailFields({ answers, change, errors }: Pick<StepProps, "answers" | "change"> & { readonly errors: Errors }): ReactNode {
+type FieldProps = Pick<StepProps, "answers" | "change"> & { readonly errors: Errors };
+
+/** Asks how faults are found and told. */
+export function CheckFields({ asksMail = true, ...props }: FieldProps & { readonly asksMail?: boolean }): ReactNode {
+  const { answers, change } = props;
+  return (
+    <>
+      <Checkbox label="Test the restore of a few files after each run" checked={answers.drills} onChange={(event) => change({ drills: event.currentTarget.checked })} />
+      {asksMail && <Checkbox label="Send an email when something fails" checked={answers.hasMail} onChange={(event) => change({ hasMail: event.currentTarget.checked })} />}
+      {answers.hasMail && <MailFields {...props} />}
+    </>
+  );
+}
+
+function MailFields({ answers, change, errors }: FieldProps): ReactNode {
   const field = (key: "mailTo" | "mailHost" | "mailPort" | "mailUser") => ({ value: answers[key], error: errors[key], autoComplete: "off", onChange: (event: { currentTarget: HTMLInputElement }) => change({ [key]: event.currentTarget.value.trim() }) });
   return (
     <div className={css.mail}>

@@ -23,7 +23,7 @@ export function PlaceFields({ legend, name, place, errors, directory, onChange, 
   return (
     <fieldset className={css.place}>
       <legend>{legend}</legend>
-      <SegmentedControl aria-label={`${legend}: kind of place`} fullWidth className={css.kinds} data={[...placeKinds]} value={place.kind} onChange={(kind: PlaceKind) => onChange(placeOfKind(kind))} />
+      <SegmentedControl aria-label={`${legend}: kind of place`} fullWidth withItemsBorders={false} className={css.kinds} data={[...placeKinds]} value={place.kind} onChange={(kind: PlaceKind) => onChange(placeOfKind(kind))} />
       {place.kind === "local" && <DirectoryField {...directory} value={place.fields.path ?? ""} error={errors[`${name}.path`]} onChange={(path) => set("path", path)} />}
       {place.kind !== "local" && (
         <div className={css.pair}>

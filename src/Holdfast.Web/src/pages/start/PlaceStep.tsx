@@ -9,7 +9,7 @@ import { useToast } from "../../components/toast";
 import { pathOf, placeErrors, type Errors } from "./answers";
 import { FoldersDialog } from "./FoldersDialog";
 import { PlaceFields } from "./PlaceFields";
-import type { Place } from "./places";
+import { typedFields, type Place } from "./places";
 import { StepForm } from "./StepForm";
 import type { StepProps } from "./steps";
 import css from "./StartPage.module.css";
@@ -26,12 +26,16 @@ export function PlaceStep({ answers, change, next }: StepProps): ReactNode {
       const found = placeErrors(answers);
       if (Object.keys(found).length > 0) return found;
       const [from, to] = await Promise.all([directoryError(answers.from), answers.creates ? undefined : directoryError(answers.to)]);
+      if (answers.encrypts && (from ?? to) === undefined) {
+        const store = { kind: answers.to.kind, fields: typedFields(answers.to) };
+        change({ key: await holdfast.settings.saveKey({ store, ...(answers.key?.sheet !== undefined && { text: answers.key.sheet }) }) });
+      }
       return { ...(from !== undefined && { "from.path": from }), ...(to !== undefined && { "to.path": to }) };
     },
     onSuccess: (found) => (Object.keys(found).length > 0 ? setErrors(found) : next()),
     onError: toast.problem,
   });
-  const { from, to, folders, creates } = answers;
+  const { from, to, folders, creates, encrypts } = answers;
   return (
     <StepForm title="Which data, and where to?" next="Continue" isBusy={check.isPending} onNext={() => check.mutate()} errors={errors}>
       <PlaceFields
@@ -57,11 +61,17 @@ export function PlaceStep({ answers, change, next }: StepProps): ReactNode {
         place={to}
         errors={creates ? {} : errors}
         directory={{ label: "Directory for the copies", description: "On another disk, or on a mounted network share.", placeholder: "/mnt/backup" }}
-        onChange={(place) => change({ to: place, creates: false })}
+        onChange={(place) => change({ to: place, creates: false, ...(place.kind !== to.kind && { encrypts: place.kind !== "local" }) })}
       >
         {to.kind === "local" && (creates || errors["to.path"] === notFound) && (
           <Checkbox label="Create this directory" description="If it is on a disk that is not mounted, mount the disk instead." checked={creates} onChange={(event) => change({ creates: event.currentTarget.checked })} />
         )}
+        <Checkbox
+          label="Encrypt the copies"
+          description="Only this machine and a recovery sheet can open them. This cannot be changed later."
+          checked={encrypts}
+          onChange={(event) => change({ encrypts: event.currentTarget.checked })}
+        />
       </PlaceFields>
       {isChoosing && <FoldersDialog close={choosing.close} choose={(path, chosen) => change({ from: { kind: "local", fields: { path } }, folders: chosen })} />}
     </StepForm>

@@ -1,8 +1,9 @@
 import { Button } from "@mantine/core";
 import { IconMail } from "@tabler/icons-react";
 import { useMutation, useQuery } from "@tanstack/react-query";
-import type { ReactNode } from "react";
+import { useState, type ReactNode } from "react";
 import { useNavigate } from "react-router";
+import { whenJobIsThere } from "../../api/applied";
 import { holdfast } from "../../api/holdfast";
 import type { DraftTestResult, JobPreview } from "../../api/model";
 import { ToneBadge } from "../../components/Badge";
@@ -10,6 +11,7 @@ import { ErrorNotice } from "../../components/ErrorNotice";
 import { QueryResult } from "../../components/QueryResult";
 import { useToast } from "../../components/toast";
 import { mergeConfigurations } from "../../configuration/merge";
+import { RecoverySheet } from "../../configuration/RecoverySheet";
 import { textOf } from "../../configuration/schema";
 import { namesIn, type SectionName } from "../../configuration/sections";
 import { latestText, useSaveConfiguration } from "../../configuration/useConfiguration";
@@ -41,6 +43,8 @@ interface Draft {
 /** Shows what the first run will do, and saves the configuration. */
 export function PreviewStep({ answers, back }: StepProps): ReactNode {
   const draft = useQuery({ queryKey: ["first", answers], queryFn: ({ signal }) => draftOf(answers, signal), gcTime: 0, staleTime: Infinity });
+  const sheet = answers.encrypts ? answers.key?.sheet : undefined;
+  const [isKept, setKept] = useState(sheet === undefined);
   const navigate = useNavigate();
   const toast = useToast();
   const save = useSaveConfiguration({
@@ -48,7 +52,7 @@ export function PreviewStep({ answers, back }: StepProps): ReactNode {
       const { job = "", signIn } = draft.data ?? {};
       if (signIn !== undefined) void navigate(`/stores?connect=${encodeURIComponent(signIn)}`);
       else if (applied !== "now") void navigate("/jobs");
-      else void holdfast.jobs.run(job).catch(toast.problem).then(() => navigate(`/jobs/${encodeURIComponent(job)}`));
+      else void whenJobIsThere(job, () => holdfast.jobs.run(job)).catch(toast.problem).then(() => navigate(`/jobs/${encodeURIComponent(job)}`));
     },
   });
   return (
@@ -56,8 +60,8 @@ export function PreviewStep({ answers, back }: StepProps): ReactNode {
       title="What the first run will do"
       back={back}
       next={draft.data?.lockedFile === undefined ? "Save and start" : "Save"}
-      isBusy={save.isPending}
-      isBlocked={draft.data === undefined || !isReady(draft.data)}
+      isBusy={save.isPending || save.data?.is_valid === true}
+      isBlocked={draft.data === undefined || !isReady(draft.data) || !isKept}
       onNext={() => draft.data !== undefined && save.mutate(draft.data)}
     >
       <QueryResult of={draft} what="the preview">
@@ -69,6 +73,7 @@ export function PreviewStep({ answers, back }: StepProps): ReactNode {
             {signIn !== undefined && <p className={css.note}>After saving you sign in to Google. The first run starts then.</p>}
             {signIn === undefined && tests.every(({ works }) => works) && <PreviewResult preview={preview} text={text} />}
             {channel !== undefined && <MailTest text={text} channel={channel} />}
+            {sheet !== undefined && draft.data !== undefined && isReady(draft.data) && <RecoverySheet sheet={sheet} onCheck={setKept} />}
             {lockedFile !== undefined && (
               <p className={css.note}>
                 Holdfast cannot write <code>{lockedFile}</code> itself, which is the default for the service. After saving, you get the command that applies the configuration on the machine.

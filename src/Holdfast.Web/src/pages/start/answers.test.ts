@@ -17,12 +17,13 @@ it("each wrong answer has its error", () => {
   expect(placeErrors({ ...answers, to: folder("/srv/data-copies") })).toEqual({});
   expect(placeErrors({ ...answers, to: bucket })).toEqual({});
   expect(placeErrors({ ...answers, to: placeOfKind("s3") })).toMatchObject({ "to.bucket": "Enter the bucket", "to.secret-key": "Enter the secret key" });
+  expect(placeErrors({ ...answers, to: { ...bucket, fields: { ...bucket.fields, provider: "other", endpoint: "nas:9000" } } })).toHaveProperty(["to.endpoint"]);
   expect(methodErrors(answers)).toEqual({});
   expect(Object.keys(methodErrors({ ...answers, keep: "0", schedule: { type: "weekly", time: "02:00", days: [] }, hasMail: true, mailPort: "70000", mailPassword: "x" }))).toEqual(["schedule", "keep", "mailTo", "mailHost", "mailPort", "mailUser"]);
 });
 
 it("the answers become a request; mail is optional", async () => {
-  expect(await requestOf(answers, save)).toEqual({ from: "/srv/data", to: "/mnt/disk/copies", create: false, kind: "backup", cron: "0 2 * * *", keep: "30d" });
+  expect(await requestOf(answers, save)).toEqual({ from: "/srv/data", to: "/mnt/disk/copies", create: false, kind: "backup", cron: "0 2 * * *", keep: "30d", drill: true });
   expect((await requestOf({ ...answers, hasMail: true, mailTo: "a@example.org", mailHost: "smtp.example.org" }, save)).mail).toEqual({ to: "a@example.org", host: "smtp.example.org", port: 587 });
 });
 

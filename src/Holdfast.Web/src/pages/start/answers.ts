@@ -1,7 +1,7 @@
-import type { FirstSettings } from "../../api/model";
+import type { FirstMail, FirstSettings, SavedKey } from "../../api/model";
 import { filtersOf, readFolders, withFolder } from "../../configuration/folders";
 import { cronOf, nightly, type Schedule } from "../../configuration/schedule";
-import { emptyPlace, fieldErrors, storeOf, type Place } from "./places";
+import { emptyPlace, fieldErrors, isPort, storeOf, type Place } from "./places";
 
 /** What the guide to the first job asks. */
 export interface Answers {
@@ -11,6 +11,11 @@ export interface Answers {
   readonly folders: readonly string[];
   /** Whether to create the directory for the copies. */
   readonly creates: boolean;
+  readonly encrypts: boolean;
+  /** The key, once it was made. It stays when other answers change, as its sheet may be printed already. */
+  readonly key?: SavedKey;
+  /** Whether a few files are restored after each run. */
+  readonly drills: boolean;
   readonly kind: "backup" | "mirror";
   readonly schedule: Schedule;
   /** Days, as typed. */
@@ -23,7 +28,7 @@ export interface Answers {
   readonly mailPassword: string;
 }
 
-export const defaults: Answers = { from: emptyPlace, to: emptyPlace, folders: [], creates: false, kind: "backup", schedule: nightly, keep: "30", hasMail: false, mailTo: "", mailHost: "", mailPort: "587", mailUser: "", mailPassword: "" };
+export const defaults: Answers = { from: emptyPlace, to: emptyPlace, folders: [], creates: false, encrypts: false, drills: true, kind: "backup", schedule: nightly, keep: "30", hasMail: false, mailTo: "", mailHost: "", mailPort: "587", mailUser: "", mailPassword: "" };
 
 /** Errors by question; those of a place by its field, such as "to.bucket". */
 export type Errors = Readonly<Record<string, string>>;
@@ -38,7 +43,8 @@ export function placeErrors({ from, to }: Pick<Answers, "from" | "to">): Errors 
   return isInside(pathOf(to), pathOf(from)) ? { "from.path": "The data is inside the directory for the copies" } : {};
 }
 
-function errorsOf(name: string, place: Place, what: string): Errors {
+/** What is wrong with one place. */
+export function errorsOf(name: string, place: Place, what: string): Errors {
   const errors = place.kind === "local" ? pathError(pathOf(place), what) : fieldErrors(place);
   return Object.fromEntries(Object.entries(errors).map(([key, error]) => [`${name}.${key}`, error]));
 }
@@ -61,7 +67,7 @@ export function methodErrors({ schedule, keep, hasMail, mailTo, mailHost, mailPo
     ...(hasMail && {
       mailTo: /^\S+@\S+$/.test(mailTo) ? undefined : "Enter an email address",
       mailHost: mailHost.trim() === "" ? "Enter the host name of the mail server" : undefined,
-      mailPort: /^[1-9]\d{0,4}$/.test(mailPort) && Number(mailPort) < 65_536 ? undefined : "Enter a port, such as 587",
+      mailPort: isPort(mailPort) ? undefined : "Enter a port, such as 587",
       mailUser: mailUser === "" && mailPassword !== "" ? "Enter the user name for the password" : undefined,
     }),
   });
@@ -73,7 +79,7 @@ function filled(errors: Readonly<Record<string, string | undefined>>): Errors {
 
 /** The answers as the API takes them. Secrets are saved first, and replaced by references. */
 export async function requestOf(answers: Answers, save: (name: string, text: string) => Promise<string>): Promise<FirstSettings> {
-  const { from, to, folders, creates, kind, schedule, keep, hasMail, mailTo, mailHost, mailPort, mailUser, mailPassword } = answers;
+  const { from, to, folders, creates, encrypts, key, drills, kind, schedule, keep } = answers;
   return {
     ...(from.kind === "local" ? { from: pathOf(from) } : { from_store: await storeOf(from, save) }),
     ...(to.kind === "local" ? { to: pathOf(to) } : { to_store: await storeOf(to, save) }),
@@ -82,6 +88,13 @@ export async function requestOf(answers: Answers, save: (name: string, text: str
     kind,
     cron: cronOf(schedule) ?? "",
     keep: `${keep}d`,
-    ...(hasMail && { mail: { to: mailTo, host: mailHost.trim(), port: Number(mailPort), ...(mailUser !== "" && { username: mailUser, password: mailPassword }) } }),
+    drill: drills,
+    ...(encrypts && { key: key?.reference ?? "" }),
+    ...mailOf(answers),
   };
+}
+
+/** The mail account as a field of a request. */
+export function mailOf({ hasMail, mailTo, mailHost, mailPort, mailUser, mailPassword }: Answers): { readonly mail?: FirstMail } {
+  return hasMail ? { mail: { to: mailTo, host: mailHost.trim(), port: Number(mailPort), ...(mailUser !== "" && { username: mailUser, password: mailPassword }) } } : {};
 }

@@ -38,6 +38,7 @@ export const placeFields: Readonly<Record<Exclude<PlaceKind, "local">, readonly 
     { key: "provider", label: "Provider", choices: [["aws", "Amazon Web Services"], ["scaleway", "Scaleway"], ["backblaze", "Backblaze B2"], ["other", "Other"]] },
     { key: "region", label: "Region", placeholder: "eu-central-1", isShown: (fields) => !isOther(fields) },
     { key: "endpoint", label: "Address of the server", placeholder: "https://s3.example.org", isShown: isOther },
+    { key: "region", label: "Region", isOptional: true, isShown: isOther },
     { key: "bucket", label: "Bucket", placeholder: "my-backups" },
     { key: "prefix", label: "Folder in the bucket", isOptional: true },
     { key: "access-key", label: "Access key", input: "secret" },
@@ -45,6 +46,7 @@ export const placeFields: Readonly<Record<Exclude<PlaceKind, "local">, readonly 
   ],
   sftp: [
     { key: "host", label: "Server", placeholder: "nas.example.org" },
+    { key: "port", label: "Port", placeholder: "22", isOptional: true },
     { key: "user", label: "User name" },
     { key: "path", label: "Directory on the server", placeholder: "/backups" },
     { key: "identity", label: "Private SSH key", input: "file", description: "The file whose public key the server knows, such as ~/.ssh/id_ed25519." },
@@ -69,19 +71,39 @@ export function shownFields({ kind, fields }: Place): readonly PlaceField[] {
   return kind === "local" ? [] : placeFields[kind].filter(({ isShown }) => isShown?.(fields) ?? true);
 }
 
-/** What is missing, by field. */
+/** What is missing or wrong, by field. */
 export function fieldErrors(place: Place): Readonly<Record<string, string>> {
   const missing = shownFields(place).filter(({ key, isOptional }) => isOptional !== true && (place.fields[key] ?? "").trim() === "");
-  return Object.fromEntries(missing.map(({ key, label, input }) => [key, input === "file" ? "Choose a file" : `Enter the ${label.charAt(0).toLowerCase()}${label.slice(1)}`]));
+  const { endpoint, port } = typedFields(place);
+  return {
+    ...(endpoint !== undefined && !/^https?:\/\/\S+$/.test(endpoint) && { endpoint: "Begin the address with https:// or http://" }),
+    ...(port !== undefined && !isPort(port) && { port: "Enter a port, such as 22" }),
+    ...Object.fromEntries(missing.map(({ key, label, input }) => [key, input === "file" ? "Choose a file" : `Enter the ${label.charAt(0).toLowerCase()}${label.slice(1)}`])),
+  };
+}
+
+export const isPort = (text: string): boolean => /^[1-9]\d{0,4}$/.test(text) && Number(text) < 65_536;
+
+/** The fields that were typed or chosen, as a recovery sheet has them. */
+export function typedFields(place: Place): Readonly<Record<string, string>> {
+  const keys = place.kind === "local" ? ["path"] : shownFields(place).flatMap(({ key, input }) => (input === "file" ? [] : [key]));
+  const fields = keys.map((key) => [key, (place.fields[key] ?? "").trim()] as const);
+  return Object.fromEntries(fields.filter(([key, value]) => value !== "" && !(key === "provider" && value === "other")));
+}
+
+/** The place with the fields of a recovery sheet; undefined if the guide has no such kind. */
+export function placeOfFields({ kind, ...fields }: Readonly<Record<string, string>>): Place | undefined {
+  const known = placeKinds.find(({ value }) => value === kind)?.value;
+  if (known === undefined) return undefined;
+  return { kind: known, fields: { ...placeOfKind(known).fields, ...fields, ...(known === "s3" && "endpoint" in fields && { provider: "other" }) } };
 }
 
 /** The fields as the configuration has them, once the secrets have been saved. */
 export async function storeOf(place: Place, save: (name: string, text: string) => Promise<string>): Promise<{ kind: string; fields: Record<string, string> }> {
-  const fields: Record<string, string> = {};
+  const fields = { ...typedFields(place) };
   for (const { key, input } of shownFields(place)) {
-    const value = (place.fields[key] ?? "").trim();
-    if (value === "" || (key === "provider" && value === "other")) continue;
-    const saved = input === undefined ? value : await save(`${place.kind}-${key}`, value);
+    if (input === undefined) continue;
+    const saved = await save(`${place.kind}-${key}`, (place.fields[key] ?? "").trim());
     // This field takes the path of a file, and no other reference.
     fields[key] = key === "identity" ? saved.replace(/^file:/, "") : saved;
   }

@@ -115,7 +115,7 @@ function GoBack({
   const request = { store: snapshot.store, to: source, path: "", snapshot: snapshotName(snapshot), exact: isExact };
   return (
     <RestoreDialog
-      title={`Take ${source} back to ${dateTime(new Date(snapshot.time))}?`}
+      title={`Restore ${source} as it was on ${dateTime(new Date(snapshot.time))}?`}
       id={JSON.stringify(request)}
       close={close}
       nothing={`Nothing to restore: ${source} has all files of this snapshot.`}
