@@ -144,6 +144,7 @@ internal sealed class S3HttpClient : IDisposable
         }
         // Not signed: proxies change this header.
         if (acceptsGzip) message.Headers.TryAddWithoutValidation("Accept-Encoding", "gzip");
+        if (request.ClosesConnection) message.Headers.ConnectionClose = true;
         if (request.Body is { Count: > WorthAsking }) message.Headers.ExpectContinue = true;
         return message;
     }

@@ -65,7 +65,8 @@ internal sealed class S3Lock(S3Service service, S3StoreOptions options, RemoteLe
         service.HonoursConditions = true;
         try
         {
-            _etag = await service.PutAsync(key, Shown, Content(), null, _words, WriteCondition.Absent, cancellation);
+            var unmet = WriteCondition.Absent with { IsTest = true };
+            _etag = await service.PutAsync(key, Shown, Content(), null, _words, unmet, cancellation);
             service.HonoursConditions = false;
         }
         catch (PreconditionFailedException) { /* as it should be */ }

@@ -61,10 +61,10 @@ internal sealed class S3Probe(S3Service service, ObjectKeys keys, S3StoreOptions
 
     // Each write has an id. A refused one that is repeated after a lost connection would otherwise find the object of
     // an earlier write, and count as done.
-    private Task<string> PutAsync(WriteCondition? condition, CancellationToken cancellation)
+    private Task<string> PutAsync(WriteCondition condition, CancellationToken cancellation)
     {
         var words = new Dictionary<string, string> { ["mtime"] = "1.5", [ObjectMetadata.Upload] = $"{++_writes}" };
-        return service.PutAsync(_key, TreePath.Root, Content, null, words, condition, cancellation);
+        return service.PutAsync(_key, TreePath.Root, Content, null, words, condition with { IsTest = true }, cancellation);
     }
 
     // Gateways to a file system may store the object of a directory as an empty file, below which nothing can be written.

@@ -18,6 +18,9 @@ internal sealed class S3Request(HttpMethod method, string key)
     private static readonly byte[] NothingsHash = SHA256.HashData([]);
     private readonly SortedDictionary<string, string> _query = new(StringComparer.Ordinal);
 
+    /// <summary>Whether its connection is not used again.</summary>
+    public bool ClosesConnection { get; set; }
+
     /// <summary>The HTTP method.</summary>
     public HttpMethod Method => method;
 

@@ -216,6 +216,12 @@ internal sealed record ListedUpload(string Key, string Id);
 /// <param name="ETag">The ETag of the existing object; null if the key must be free.</param>
 internal readonly record struct WriteCondition(string? ETag)
 {
+    /// <summary>
+    /// Whether it is meant to fail, and the request is the last on its connection. MinIO closes a connection after such
+    /// a refusal without announcing it, so the next request would fail or not, depending on who is faster.
+    /// </summary>
+    public bool IsTest { get; init; }
+
     /// <summary>The key must be free.</summary>
     public static WriteCondition Absent => default;
 

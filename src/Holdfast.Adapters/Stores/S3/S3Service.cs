@@ -360,6 +360,7 @@ internal sealed class S3Service : IDisposable
 
     private static void Demand(S3Request request, WriteCondition? condition, bool bare)
     {
+        request.ClosesConnection = condition is { IsTest: true };
         if (condition is { ETag: { } etag }) request.WithHeader("if-match", bare ? etag : Quoted(etag));
         else if (condition is not null) request.WithHeader("if-none-match", "*");
     }
