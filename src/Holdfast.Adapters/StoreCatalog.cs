@@ -14,6 +14,7 @@ using Holdfast.Adapters.Stores.Rclone;
 using Holdfast.Adapters.Stores.S3;
 using Holdfast.Adapters.Stores.Sftp;
 using Holdfast.Engine.Abstractions;
+using Holdfast.Engine.Model;
 
 namespace Holdfast.Adapters;
 
@@ -55,6 +56,12 @@ public static class StoreCatalog
         }
         return settings.Compresses || store.Facts.HasCompressed ? new CompressedStore(store, settings.Compresses, settings.TemporaryDirectory) : store;
     }
+
+    /// <summary>Creates an empty store in memory that nobody else can open.</summary>
+    public static IStore CreateInMemory(string name, TimeProvider time) => new MemoryStore(name, new MemoryDisk(name, time));
+
+    /// <summary>The content of a file in memory, to be written to a store.</summary>
+    public static IContentReader ContentOf(byte[] content, TreePath path) => new InMemoryContent(content, path);
 
     /// <summary>The server behind a store of kind <c>postgres</c> or <c>mysql</c>; null for other stores.</summary>
     public static DatabaseServer? ServerOf(IStore store) => store.GetCapability<DumpStore>()?.Source as DatabaseServer;

@@ -86,6 +86,9 @@ public abstract record NetworkStoreOptions
     /// <param name="directory">Its path in the store, with slashes.</param>
     public abstract NetworkStoreOptions Below(string directory);
 
+    /// <summary>The same for a directory whose content is read and deleted right after it was written.</summary>
+    public virtual NetworkStoreOptions ForTest(string directory) => Below(directory);
+
     /// <summary>The options for reading the store as it was at a moment, from versions that its server keeps. Null if no server of this kind does.</summary>
     public virtual NetworkStoreOptions? AsOf(DateTimeOffset moment) => null;
 

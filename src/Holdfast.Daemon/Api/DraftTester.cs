@@ -29,7 +29,12 @@ internal static class DraftTester
         var checks = new List<CheckRow>();
         try
         {
-            await foreach (var check in new StoreTester(config, state, (name, isWritable, token) => stores.OpenAsync(name, null, isWritable, token)).TestAsync(store, both.Token)) checks.Add(check);
+            await foreach (var check in new StoreTester(config, state, stores, services.Time).TestAsync(store, both.Token))
+            {
+                // The store answers. A test backup on a distant one takes longer, and its requests have limits of their own.
+                limit.CancelAfter(Timeout.InfiniteTimeSpan);
+                checks.Add(check);
+            }
         }
         catch (OperationCanceledException) when (!cancellation.IsCancellationRequested) { return new DraftTestResult { Works = false, Message = "no response within 30 seconds", Advice = "check the address and the network" }; }
         var worst = checks.Find(check => check.Result == "error") ?? checks.Find(check => check.Result == "warning");

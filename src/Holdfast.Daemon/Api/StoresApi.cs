@@ -102,10 +102,12 @@ internal sealed class StoresApi(ApiContext parts)
         var began = services.Time.GetTimestamp();
         var checks = new List<CheckRow>();
         await foreach (
-            var check in new StoreTester(services.Config, services.State, services.Stores.OpenAnewAsync).TestAsync(
-                store.Name,
-                cancellation
-            )
+            var check in new StoreTester(
+                services.Config,
+                services.State,
+                services.Stores.WithNewLogins(),
+                services.Time
+            ).TestAsync(store.Name, cancellation)
         )
             checks.Add(check);
         return new StoreTest

@@ -63,8 +63,15 @@ public interface IStagedDirectory : IAsyncDisposable
 /// <summary>A store that can test what its server supports and what this account may do there.</summary>
 public interface IProbingStore
 {
-    /// <summary>Runs the tests. Writes only into the store's own directory, and removes everything afterwards.</summary>
+    /// <summary>Creates an empty directory in <c>.holdfast</c>, which can be opened as a store of its own.</summary>
+    ValueTask CreateTestDirectoryAsync(string name, CancellationToken cancellation);
+
+    /// <summary>Deletes such a directory with its content.</summary>
+    ValueTask DeleteTestDirectoryAsync(string name, CancellationToken cancellation);
+
+    /// <summary>Tests what a backup does not show. Writes only into <c>.holdfast</c>, and removes that afterwards.</summary>
     /// <returns>The result of each test, also of successful ones.</returns>
+    /// <exception cref="StoreException">The tests cannot be continued.</exception>
     IAsyncEnumerable<Finding> ProbeAsync(CancellationToken cancellation);
 }
 

@@ -12,7 +12,7 @@ internal sealed class DriveProbe(DriveView view, DriveSystemFolder own, DriveSto
     private static readonly TreePath Shown = TreePath.From(".holdfast/probe");
     private static readonly TimeSpan Harmless = TimeSpan.FromMinutes(2);
 
-    /// <summary>Runs the tests. The first failed write ends them.</summary>
+    /// <summary>Runs the tests.</summary>
     public async IAsyncEnumerable<Finding> LookAsync([EnumeratorCancellation] CancellationToken cancellation)
     {
         if (options.Endpoints.Api is { Scheme: "http", IsLoopback: false })
@@ -28,32 +28,17 @@ internal sealed class DriveProbe(DriveView view, DriveSystemFolder own, DriveSto
             await view.Service.ChangesAsync(start, view.Place.Drive, cancellation);
             return "the change feed works";
         });
-        DriveFile? made = null;
-        var written = await TestAsync("write", async () =>
-        {
-            var folder = await own.MakeAsync(cancellation);
-            var words = new JsonObject { ["id"] = await newId(cancellation), ["name"] = "probe", ["parents"] = new JsonArray(folder), ["modifiedTime"] = "2001-02-03T04:05:06.789Z" };
-            made = await view.Service.SendAsync(null, words, Content, Shown, cancellation);
-            return "may write";
-        });
-        yield return written;
-        if (made is null) yield break;
+        var folder = await own.MakeAsync(cancellation);
+        var words = new JsonObject { ["id"] = await newId(cancellation), ["name"] = "probe", ["parents"] = new JsonArray(folder), ["modifiedTime"] = "2001-02-03T04:05:06.789Z" };
+        var made = await view.Service.SendAsync(null, words, Content, Shown, cancellation);
+        await view.Service.RemoveAsync(made.Id, Shown, cancellation);
         var apart = (made.Created - options.Time.GetUtcNow()).Duration();
         yield return apart < Harmless ? Fine("clock", "the clocks of server and client agree")
             : Lacks("clock", $"the clocks of server and client differ by {apart.TotalSeconds:0} seconds", "synchronize both with NTP");
         yield return made.Sha256 is not null ? Fine("checksums", "provides SHA-256 hashes") : Fine("checksums", "provides MD5 hashes only");
         yield return made.Modified == 981_173_106_789_000_000 ? Fine("times", "keeps modification times")
             : Lacks("times", "does not keep modification times");
-        yield return await TestAsync("read", async () =>
-        {
-            using var response = await view.Service.OpenAsync(made.Id, 0, Shown, cancellation);
-            return (await response.Content.ReadAsByteArrayAsync(cancellation)).AsSpan().SequenceEqual(Content)
-                ? "may read" : throw new IOException("the content read differs from what was written");
-        });
-        yield return await TestAsync("remove", async () =>
-        {
-            await view.Service.RemoveAsync(made.Id, Shown, cancellation);
-            return view.Service.OnlyTrashes ? "may remove files to Google's trash only, which keeps them for 30 days and needs space" : "may remove";
-        });
+        if (view.Service.OnlyTrashes)
+            yield return Fine("trash", "may remove files to Google's trash only, which keeps them for 30 days and needs space");
     }
 }

@@ -158,6 +158,12 @@ internal sealed partial class DriveStore
         return _trash.DropAsync(trashPath, cancellation);
     }
 
+    public async ValueTask CreateTestDirectoryAsync(string name, CancellationToken cancellation) =>
+        await _own.MakeFolderAsync(name, cancellation);
+
+    public async ValueTask DeleteTestDirectoryAsync(string name, CancellationToken cancellation) =>
+        await Service.RemoveAsync(await _own.MakeFolderAsync(name, cancellation), TreePath.Root, cancellation);
+
     public IAsyncEnumerable<Finding> ProbeAsync(CancellationToken cancellation) =>
         new DriveProbe(View, _own, Options, NewIdAsync).LookAsync(cancellation);
 

@@ -1,4 +1,3 @@
-using System.Runtime.CompilerServices;
 using Holdfast.Adapters.Files;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
@@ -37,18 +36,21 @@ public sealed partial class LocalStore
     }
 
     /// <inheritdoc/>
-    public async IAsyncEnumerable<Finding> ProbeAsync([EnumeratorCancellation] CancellationToken cancellation)
-    {
-        var problem = default(StoreException);
-        try { await Change(TreePath.Root, TryWriting, cancellation); }
-        catch (StoreException e) { problem = e; }
-        if (problem is not null)
+    public IAsyncEnumerable<Finding> ProbeAsync(CancellationToken cancellation) =>
+        TraitFindings.Of(_tree.Traits, Facts.Fidelity).ToAsyncEnumerable();
+
+    /// <inheritdoc/>
+    public async ValueTask CreateTestDirectoryAsync(string name, CancellationToken cancellation) =>
+        (await Change(TreePath.Root, () => _tree.Own.MakeFolder(TreePath.From(name).Bytes), cancellation)).Dispose();
+
+    /// <inheritdoc/>
+    public async ValueTask DeleteTestDirectoryAsync(string name, CancellationToken cancellation) =>
+        await Change(TreePath.Root, () =>
         {
-            yield return new Finding("write", Severity.Error, TreePath.Root, problem.Cause, problem.Advice);
-            yield break;
-        }
-        foreach (var finding in TraitFindings.Of(_tree.Traits, Facts.Fidelity)) yield return finding;
-    }
+            new TreeRemover(_tree.Root.At(_tree.Own.Self)).Remove(TreePath.From(name), cancellation);
+            if (Facts.MarkerIsNew && _tree.Moment == 0) _tree.Own.RemoveEmpty();
+            return true;
+        }, cancellation);
 
     /// <inheritdoc/>
     public async ValueTask<Written> WriteAsync(WriteRequest request, CancellationToken cancellation)
@@ -185,13 +187,6 @@ public sealed partial class LocalStore
     }
 
     // Creates directories for temporary files. Without a marker, everything is deleted again.
-    private bool TryWriting()
-    {
-        _ = _tree.Own.Workspace;
-        if (Facts.MarkerIsNew && _tree.Moment == 0) _tree.Own.RemoveEmpty();
-        return true;
-    }
-
     private void Begin(bool hasRoom, CancellationToken cancellation)
     {
         if (hasRoom) _tree.Own.RenewWorkspace();

@@ -12,9 +12,9 @@ internal static class TraitFindings
     /// <summary>One finding for each difference from a file system of Linux.</summary>
     public static IEnumerable<Finding> Of(FileSystemTraits traits, Fidelity fidelity)
     {
-        yield return traits.Exchanges ? Fine("write", "may write, and replaces files in one step")
-            : Fine("write", traits.HasHardLinks ? "may write, and replaces files in one step. A version that another program saves in the same moment can be lost"
-                : "may write. A file is missing for a moment while it is replaced; after an interruption the next run completes it");
+        yield return traits.Exchanges ? Fine("replace", "replaces files in one step")
+            : Fine("replace", traits.HasHardLinks ? "replaces files in one step. A version that another program saves in the same moment can be lost"
+                : "a file is missing for a moment while it is replaced; after an interruption the next run completes it");
         if (!traits.KeepsModes)
         {
             yield return Lacks("modes", "does not keep owners and permissions: everybody who can open the disk can read the copies. A restore sets them as they were in the source",

@@ -176,9 +176,6 @@ internal sealed partial class RcloneStore
     protected override ValueTask RaiseMarkerAsync(int version, CancellationToken cancellation) =>
         Marker.RaiseAsync(version, null, cancellation);
 
-    public IAsyncEnumerable<Finding> ProbeAsync(CancellationToken cancellation) =>
-        new RcloneProbe(_service, _files, _features, Options).LookAsync(cancellation);
-
     public async ValueTask DisposeAsync()
     {
         if (_server is not null)

@@ -1,6 +1,5 @@
 using System.Net;
 using System.Runtime.CompilerServices;
-using System.Text;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
 using static Holdfast.Adapters.Stores.ProbeResults;
@@ -17,17 +16,13 @@ internal sealed class S3Probe(S3Service service, ObjectKeys keys, S3StoreOptions
     private readonly string _key = keys.InOwn($"probe-{options.NewId():N}");
     private int _writes;
 
-    /// <summary>Runs the tests. The first failed write ends them.</summary>
+    /// <summary>Runs the tests.</summary>
     public async IAsyncEnumerable<Finding> LookAsync([EnumeratorCancellation] CancellationToken cancellation)
     {
         if (options.Server.Url is { Scheme: "http", IsLoopback: false })
             yield return Lacks("encryption", "requests are sent unencrypted", "use https:// in the endpoint");
-        yield return await CheckAsync("list", token => service.ListAsync(keys.Prefix, "", 1, token), cancellation);
-        var written = await CheckAsync("write", token => PutAsync(WriteCondition.Absent, token), cancellation);
-        yield return written;
-        if (written.Severity == Severity.Error) yield break;
+        await PutAsync(WriteCondition.Absent, cancellation);
         if (options.StorageClass is not null) yield return await CheckAsync("storage-class", StoreAsync, cancellation);
-        yield return await CheckAsync("read", ReadBackAsync, cancellation);
         yield return Clock();
         yield return await RefusedAsync("conditional-writes", token => PutAsync(WriteCondition.Absent, token), "supports conditional writes",
             "does not support conditional writes: each write checks first, but two programs that write the same name at the same moment can overwrite each other", cancellation);
@@ -44,9 +39,6 @@ internal sealed class S3Probe(S3Service service, ObjectKeys keys, S3StoreOptions
             "does not support conditional copies: each rename, restore and change of metadata checks first", cancellation) with { Severity = Severity.Info };
         var hasVersions = await service.VersionsAsync(cancellation);
         yield return Versions(hasVersions);
-        // A bucket with versions is no gateway, and would keep the object.
-        if (hasVersions != true)
-            yield return await TestAsync("directories", "keeps directories", () => DirectoryAsync(cancellation));
         if (await ArchiveAsync(hasVersions, cancellation) is { } archive) yield return archive;
         var locked = await service.LockedAsync(cancellation);
         if (locked is { IsEnabled: true })
@@ -55,7 +47,7 @@ internal sealed class S3Probe(S3Service service, ObjectKeys keys, S3StoreOptions
         yield return await RefusedAsync("conditional-removals", token => service.DeleteAsync(_key, TreePath.Root, NoETag, token),
             "refuses to delete a file that was changed meanwhile",
             "cannot refuse to delete a file that was changed meanwhile: Holdfast checks each one first", cancellation);
-        yield return await CheckAsync("remove", token => service.DeleteAsync(_key, TreePath.Root, null, token), cancellation);
+        await service.DeleteAsync(_key, TreePath.Root, null, cancellation);
         foreach (var finding in await new S3Protection(service, keys, _key).ExamineAsync(hasVersions, locked, cancellation)) yield return finding;
     }
 
@@ -65,22 +57,6 @@ internal sealed class S3Probe(S3Service service, ObjectKeys keys, S3StoreOptions
     {
         var words = new Dictionary<string, string> { ["mtime"] = "1.5", [ObjectMetadata.Upload] = $"{++_writes}" };
         return service.PutAsync(_key, TreePath.Root, Content, null, words, condition with { IsTest = true }, cancellation);
-    }
-
-    // Gateways to a file system may store the object of a directory as an empty file, below which nothing can be written.
-    private async Task DirectoryAsync(CancellationToken cancellation)
-    {
-        var name = $"{_key}-directory";
-        var words = new Dictionary<string, string>();
-        await service.PutAsync($"{name}/", TreePath.Root, ArraySegment<byte>.Empty, null, words, null, cancellation);
-        var isFile = (await service.ListAsync(name, "", 1, cancellation)).Objects.Any(found => found.Key == name);
-        await service.DeleteAsync(isFile ? name : $"{name}/", TreePath.Root, null, cancellation);
-        if (!isFile) return;
-        var cause = "stores objects for directories as files, so no directory can be copied to it";
-        throw new StoreException(service.Store, TreePath.Root, StoreFault.Refused, cause)
-        {
-            Advice = "use a store of kind rclone or sftp for this server",
-        };
     }
 
     // Our own objects have the storage class of the bucket, except for those in the trash.
@@ -99,20 +75,24 @@ internal sealed class S3Probe(S3Service service, ObjectKeys keys, S3StoreOptions
         return await service.CopyAsync(head, _key, TreePath.Root, head.Metadata, condition, cancellation);
     }
 
-    private async Task<bool> ReadBackAsync(CancellationToken cancellation)
-    {
-        var opened = await service.OpenAsync(_key, TreePath.Root, 4, null, cancellation) ?? throw new IOException("the file just written does not exist");
-        await using var content = opened.Content;
-        using var reader = new StreamReader(content, Encoding.ASCII);
-        return await reader.ReadToEndAsync(cancellation) == "fast" && opened.Head.Metadata.GetValueOrDefault("mtime") == "1.5"
-            ? true : throw new IOException("the content read differs from what was written");
-    }
-
     private async Task<bool> PartsAsync(CancellationToken cancellation)
     {
-        var upload = await service.BeginAsync(_key, TreePath.Root, new Dictionary<string, string>(), cancellation);
-        await service.PartsAsync(_key, TreePath.Root, upload, cancellation);
-        await service.AbortAsync(_key, TreePath.Root, upload, cancellation);
+        var (path, words) = (TreePath.Root, new Dictionary<string, string>());
+        await service.AbortAsync(_key, path, await service.BeginAsync(_key, path, words, cancellation), cancellation);
+        // Only the last part may be small, so this is the only one.
+        var upload = await service.BeginAsync(_key, path, words, cancellation);
+        try
+        {
+            var part = await service.PutPartAsync(_key, path, upload, 1, Content, ContentParts.Sha256(Content), cancellation);
+            if (await service.PartsAsync(_key, path, upload, cancellation) is not { Count: 1 })
+                throw new IOException("the server does not list the parts of an upload");
+            await service.CompleteAsync(_key, path, upload, [part], null, words, cancellation);
+        }
+        catch
+        {
+            await service.AbortAsync(_key, path, upload, CancellationToken.None);
+            throw;
+        }
         return true;
     }
 

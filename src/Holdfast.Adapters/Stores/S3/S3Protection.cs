@@ -10,11 +10,11 @@ namespace Holdfast.Adapters.Stores.S3;
 /// </summary>
 /// <param name="service">The server.</param>
 /// <param name="keys">The keys of the store.</param>
-/// <param name="probe">Key of the test object, which has been written and deleted.</param>
+/// <param name="probe">Key of the test object, or the prefix of several. They have been written and deleted.</param>
 internal sealed class S3Protection(S3Service service, ObjectKeys keys, string probe)
 {
     private const string Code = "protection";
-    private const int MaxVersions = 100;
+    private const int MaxVersions = 1000;
     private const string UseOtherKey = "use a key that may not delete versions (s3:DeleteObjectVersion); docs/stores/ransomware.md describes it";
 
     /// <summary>Examines the bucket and the key.</summary>
@@ -48,20 +48,20 @@ internal sealed class S3Protection(S3Service service, ObjectKeys keys, string pr
         return new Finding(Code, Severity.Warning, TreePath.Root, cause, UseOtherKey);
     }
 
-    /// <summary>Removes all versions of the test object, as far as the lock allows it.</summary>
+    /// <summary>Removes all versions of the test objects, as far as the lock allows it.</summary>
     /// <returns>Whether the lock could be ignored.</returns>
-    private async Task<bool> RemoveProbeAsync(BucketLock locked, CancellationToken cancellation)
+    public async Task<bool> RemoveProbeAsync(BucketLock locked, CancellationToken cancellation)
     {
         var isLockIgnored = false;
-        var versions = (await service.VersionsAsync(new VersionRequest(probe, "", "", MaxVersions), cancellation)).Versions.Where(version => version.Object.Key == probe).ToList();
+        var versions = (await service.VersionsAsync(new VersionRequest(probe, "", "", MaxVersions), cancellation)).Versions;
         foreach (var version in versions.Where(version => !version.IsDeleted))
         {
-            if (await service.DeleteVersionAsync(probe, version.Id, false, cancellation)) continue;
+            if (await service.DeleteVersionAsync(version.Object.Key, version.Id, false, cancellation)) continue;
             // Without the records of its deletion, a version that remains would be an object again.
-            if (locked.Mode != "GOVERNANCE" || !await service.DeleteVersionAsync(probe, version.Id, true, cancellation)) return isLockIgnored;
+            if (locked.Mode != "GOVERNANCE" || !await service.DeleteVersionAsync(version.Object.Key, version.Id, true, cancellation)) return isLockIgnored;
             isLockIgnored = true;
         }
-        foreach (var version in versions.Where(version => version.IsDeleted)) await service.DeleteVersionAsync(probe, version.Id, false, cancellation);
+        foreach (var version in versions.Where(version => version.IsDeleted)) await service.DeleteVersionAsync(version.Object.Key, version.Id, false, cancellation);
         return isLockIgnored;
     }
 

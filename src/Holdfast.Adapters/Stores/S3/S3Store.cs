@@ -190,6 +190,25 @@ internal sealed partial class S3Store
         Facts = Facts with { Division = division };
     }
 
+    // A prefix needs no object.
+    public ValueTask CreateTestDirectoryAsync(string name, CancellationToken cancellation) => ValueTask.CompletedTask;
+
+    public async ValueTask DeleteTestDirectoryAsync(string name, CancellationToken cancellation)
+    {
+        var prefix = _keys.InOwn($"{name}/");
+        await _trash.RemoveAsync(prefix, cancellation);
+        if (await _service.VersionsAsync(cancellation) != true)
+            return;
+        try
+        {
+            await new S3Protection(_service, _keys, prefix).RemoveProbeAsync(BucketLock.None, cancellation);
+        }
+        catch (StoreException e) when (e.Fault == StoreFault.Denied)
+        {
+            // A key that may not list versions leaves them to the rules of the bucket.
+        }
+    }
+
     public IAsyncEnumerable<Finding> ProbeAsync(CancellationToken cancellation) =>
         new S3Probe(_service, _keys, Options).LookAsync(cancellation);
 

@@ -107,6 +107,9 @@ public sealed record S3StoreOptions : NetworkStoreOptions
     public override NetworkStoreOptions Below(string directory) => this with { Prefix = $"{Prefix}/{directory}".Trim('/') };
 
     /// <inheritdoc/>
+    public override NetworkStoreOptions ForTest(string directory) => (this with { StorageClass = null }).Below(directory);
+
+    /// <inheritdoc/>
     public override NetworkStoreOptions? AsOf(DateTimeOffset moment) => VersionAt <= moment ? this : this with { VersionAt = moment };
 
     /// <summary>The same options with the credentials they refer to.</summary>

@@ -202,9 +202,6 @@ internal sealed partial class SftpStore
     protected override ValueTask RaiseMarkerAsync(int version, CancellationToken cancellation) =>
         SftpMarker.Of(_service, _places).RaiseAsync(version, null, cancellation);
 
-    public IAsyncEnumerable<Finding> ProbeAsync(CancellationToken cancellation) =>
-        new SftpProbe(_service, _places, Options).LookAsync(cancellation);
-
     public async ValueTask DisposeAsync()
     {
         _uploads.Dispose();

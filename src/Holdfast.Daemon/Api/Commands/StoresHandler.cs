@@ -63,7 +63,8 @@ internal static class StoresHandler
     private static async Task<ExitCode> TestAsync(CommandCall call, string name, CancellationToken cancellation)
     {
         var rows = new List<CheckRow>();
-        await foreach (var row in new StoreTester(call.Services.Config, call.Services.State, call.Services.Stores.OpenAnewAsync).TestAsync(name, cancellation))
+        var tester = new StoreTester(call.Services.Config, call.Services.State, call.Services.Stores.WithNewLogins(), call.Services.Time);
+        await foreach (var row in tester.TestAsync(name, cancellation))
         {
             rows.Add(row);
             await call.RowAsync(row, RowJson.Default.CheckRow, cancellation);

@@ -99,9 +99,28 @@ public sealed class StoreOpener(HoldfastConfig config, TimeProvider time, string
     /// <exception cref="StoreException">It is not there or cannot be opened.</exception>
     public ValueTask<IStore> OpenAsync(string name, JobConfig? job, bool writable, CancellationToken cancellation) => OpenAsync(name, job, writable, null, cancellation);
 
-    /// <summary>Opens a store with a new login, which shows whether its keys are still accepted; the caller disposes it.</summary>
+    /// <summary>Opens a store with a new login; the caller disposes it.</summary>
     /// <exception cref="StoreException">It is not there or cannot be opened.</exception>
-    public ValueTask<IStore> OpenAnewAsync(string name, bool writable, CancellationToken cancellation) => For(config, Others, connections: null).OpenAsync(name, null, writable, cancellation);
+    public ValueTask<IStore> OpenAnewAsync(string name, bool writable, CancellationToken cancellation) => WithNewLogins().OpenAsync(name, null, writable, cancellation);
+
+    /// <summary>Opens stores with new logins, which show whether their keys are still accepted.</summary>
+    internal StoreOpener WithNewLogins() => For(config, Others, connections: null);
+
+    /// <summary>Opens a test directory of a store as a store of its own; the caller disposes it.</summary>
+    /// <exception cref="StoreException">It is not there or cannot be opened.</exception>
+    internal ValueTask<IStore> OpenTestDirectoryAsync(string name, string directory, bool writable, CancellationToken cancellation)
+    {
+        var whole = SettingsOf(config.FindStore(name)!, null, writable);
+        var network = whole.Network?.ForTest(directory);
+        var settings = whole with
+        {
+            Path = whole.Path is null ? null : Path.Combine(whole.Path, directory),
+            Network = network is DriveStoreOptions drive ? drive with { KeepIn = null } : network,
+            OwnDirectories = null,
+            OtherDisks = [],
+        };
+        return StoreCatalog.OpenAsync(Adjusted(settings), time, cancellation);
+    }
 
     /// <summary>Opens the store a job reads what it carries from; the caller disposes it.</summary>
     /// <exception cref="StoreException">It is not there or cannot be opened.</exception>

@@ -13,10 +13,11 @@ namespace Holdfast.Daemon.Monitoring.Health;
 /// <summary>Checks whether a run could use a store: whether it can be reached, is the store used before, can be read and written, and has room.</summary>
 /// <param name="config">The configuration.</param>
 /// <param name="state">What is recorded of stores.</param>
-/// <param name="open">Opens stores.</param>
-public sealed class StoreTester(HoldfastConfig config, IStateDb state, StoreOpening open)
+/// <param name="opener">Opens stores.</param>
+/// <param name="time">The clock.</param>
+public sealed class StoreTester(HoldfastConfig config, IStateDb state, StoreOpener opener, TimeProvider time)
 {
-    /// <summary>Tries one, and tells each thing as it is known. A store that some job writes is written to, in its own directory, and left as it was.</summary>
+    /// <summary>Tries one, and tells each thing as it is known. A store that some job writes gets a test backup in its own directory, and is left as it was.</summary>
     public async IAsyncEnumerable<CheckRow> TestAsync(string name, [EnumeratorCancellation] CancellationToken cancellation)
     {
         var isWritten = config.Jobs.Any(job => job.Needs(name));
@@ -25,11 +26,11 @@ public sealed class StoreTester(HoldfastConfig config, IStateDb state, StoreOpen
         try
         {
             // Nothing is written to a store before it is known to be the right one.
-            await using (var stores = new OpenStores(open, state.Stores))
+            await using (var stores = new OpenStores(OpenAsync, state.Stores))
             {
                 if ((await stores.FindAsync(name, cancellation)).Store is { } found) StorePresence.Check(await stores.BeforeAsync(cancellation), found.Facts);
             }
-            store = await open(name, isWritten, cancellation);
+            store = await OpenAsync(name, isWritten, cancellation);
         }
         catch (StoreException e) { problem = e; }
         if (store is null)
@@ -46,8 +47,19 @@ public sealed class StoreTester(HoldfastConfig config, IStateDb state, StoreOpen
         if (store.GetCapability<IRemoteStore>() is null && !config.IsDestination(name)) yield break;
         foreach (var row in await WritableAsync(store, cancellation)) yield return row;
         if (store.GetCapability<IProbingStore>() is not { } probing) yield break;
-        await foreach (var found in probing.ProbeAsync(cancellation)) yield return Row(found.Code, name, found.Severity, found.Message, found.Advice);
+        var backup = new TestBackup(probing, (directory, isWritable) => opener.OpenTestDirectoryAsync(name, directory, isWritable, cancellation), time);
+        var findings = await backup.RunAsync(cancellation);
+        // Where nothing can be saved, the features of the server do not matter, and their tests would fail in the same way.
+        if (findings[0].Severity != Severity.Error)
+        {
+            try { await foreach (var found in probing.ProbeAsync(cancellation)) findings.Add(found); }
+            catch (StoreException e) { findings.Add(new Finding("features", Severity.Error, TreePath.Root, e.Cause, e.Advice)); }
+        }
+        foreach (var found in findings) yield return Row(found.Code, name, found.Severity, found.Message, found.Advice);
     }
+
+    private ValueTask<IStore> OpenAsync(string name, bool isWritable, CancellationToken cancellation) =>
+        opener.OpenAsync(name, null, isWritable, cancellation);
 
     private async Task<IReadOnlyList<CheckRow>> WritableAsync(IStore store, CancellationToken cancellation)
     {

@@ -390,7 +390,7 @@ public sealed class DriveTrapTests
                 await store.EmptyTrashAsync($"run-{run}", Cancellation);
             }
             Assert.Empty(await store.ListTrashAsync(Cancellation));
-            Assert.Contains(await store.ProbeAsync(Cancellation).ToListAsync(Cancellation), found => found is { Code: "remove", Severity: Severity.Info } && found.Message.Contains("Google's trash", StringComparison.Ordinal));
+            Assert.Contains(await store.ProbeAsync(Cancellation).ToListAsync(Cancellation), found => found is { Code: "trash", Severity: Severity.Info } && found.Message.Contains("Google's trash", StringComparison.Ordinal));
         }
     }
 

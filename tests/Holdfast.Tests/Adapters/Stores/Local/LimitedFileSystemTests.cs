@@ -94,9 +94,9 @@ public sealed class LimitedFileSystemTests : IDisposable
     [Trait("row", "L8")]
     public async Task The_test_of_a_store_says_what_the_disk_keeps_and_leaves_nothing_on_it()
     {
-        Assert.Equal([("write", Severity.Info)], await ProbeAsync("complete", null));
-        Assert.Equal([("write", Severity.Info)], await ProbeAsync("nfs", LimitedFileSystem.Nfs));
-        Assert.Equal([("write", Severity.Info), ("modes", Severity.Warning), ("links", Severity.Info), ("hard-links", Severity.Info), ("names", Severity.Info), ("times", Severity.Info)],
+        Assert.Equal([("replace", Severity.Info)], await ProbeAsync("complete", null));
+        Assert.Equal([("replace", Severity.Info)], await ProbeAsync("nfs", LimitedFileSystem.Nfs));
+        Assert.Equal([("replace", Severity.Info), ("modes", Severity.Warning), ("links", Severity.Info), ("hard-links", Severity.Info), ("names", Severity.Info), ("times", Severity.Info)],
             await ProbeAsync("exfat", LimitedFileSystem.ExFat));
     }
 

@@ -122,25 +122,6 @@ public sealed class OtherServersTests
         Assert.All(found, one => Assert.Equal(Severity.Info, one.Severity));
     }
 
-    [Fact]
-    public async Task A_gateway_that_stores_directories_as_files_fails_the_test()
-    {
-        Answer(
-            (request, pass) =>
-            {
-                if (request.Method == HttpMethod.Put)
-                    request.RequestUri = new Uri(request.RequestUri!.AbsoluteUri.TrimEnd('/'));
-                return pass();
-            }
-        );
-        await using var store = await _bench.OpenAsync();
-
-        var found = await store.ProbeAsync(Cancellation).ToListAsync(Cancellation);
-
-        Assert.Contains(found, one => one is { Code: "directories", Severity: Severity.Error });
-        Assert.Empty(_bench.Server.Contents);
-    }
-
     private void Answer(Func<HttpRequestMessage, Func<Task<HttpResponseMessage>>, Task<HttpResponseMessage>> answer) =>
         _bench.Between = server => new Front(server, answer);
 

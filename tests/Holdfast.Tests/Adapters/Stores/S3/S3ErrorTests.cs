@@ -20,7 +20,7 @@ public sealed class S3ErrorTests
 
     public static TheoryData<string> Permissions { get; } =
     [
-        "s3:ListBucket", "s3:GetObject", "s3:PutObject", "s3:DeleteObject", "s3:AbortMultipartUpload", "s3:ListMultipartUploadParts", "s3:GetObjectTagging",
+        "s3:AbortMultipartUpload", "s3:ListMultipartUploadParts", "s3:GetObjectTagging",
         "s3:ListBucketMultipartUploads", "s3:PutObjectTagging", "s3:GetBucketVersioning",
     ];
 

@@ -79,7 +79,7 @@ public sealed class SftpMetadataTests
         await using var store = await bench.OpenAsync();
         var found = await store.ProbeAsync(Cancellation).ToDictionaryAsync(one => one.Code, cancellationToken: Cancellation);
         Assert.Equal((severity, severity), (found["modes"].Severity, found["times"].Severity));
-        Assert.Equal(["write", "read", "remove", "modes", "times", "links", "replace"], found.Keys);
+        Assert.Equal(["modes", "times", "links", "replace"], found.Keys);
         Assert.Equal([".holdfast"], bench.Server.Disk.Find("/lab", follow: false).Names.Keys);
         Assert.Empty(bench.Server.Disk.Find("/lab/.holdfast", follow: false).Names);
     }
