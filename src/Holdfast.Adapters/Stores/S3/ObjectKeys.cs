@@ -17,6 +17,9 @@ internal sealed class ObjectKeys(string prefix)
     /// <summary>Maximum length of a key in bytes.</summary>
     public const int Longest = 1024;
 
+    /// <summary>Name of the file that stands for its directory, see <see cref="HasPlaceholders"/>.</summary>
+    public const string Placeholder = ".holdfast-directory";
+
     private const char Escape = '\u241b';
     private const char Delete = '\u007f';
 
@@ -25,6 +28,12 @@ internal sealed class ObjectKeys(string prefix)
     private const string Nul = "\u241b00";
     private const string PlainDelete = "\u241b7F";
     private readonly string _prefix = prefix.Length == 0 ? "" : prefix + "/";
+
+    /// <summary>
+    /// Whether the object of a directory is a file in it. Gateways to a file system drop the slash at the end of a key,
+    /// and would store it as a file in place of the directory.
+    /// </summary>
+    public bool HasPlaceholders { get; set; }
 
     /// <summary>The beginning of all keys.</summary>
     public string Prefix => _prefix;
@@ -41,7 +50,11 @@ internal sealed class ObjectKeys(string prefix)
     }
 
     /// <summary>The key of the object for a directory.</summary>
-    public string OfDirectory(TreePath path) => path.IsRoot ? InOwn("root") : Below(path);
+    public string OfDirectory(TreePath path) => path.IsRoot ? InOwn("root") : HasPlaceholders ? Below(path) + Placeholder : Below(path);
+
+    /// <summary>A listed key as other servers would have it.</summary>
+    public string WithoutPlaceholder(string key) =>
+        HasPlaceholders && key.EndsWith($"/{Placeholder}", StringComparison.Ordinal) ? key[..^Placeholder.Length] : key;
 
     /// <summary>The beginning of all keys below a directory.</summary>
     public string Below(TreePath path) => path.IsRoot ? _prefix : $"{_prefix}{Key(EscapedNames.Text(path))}/";

@@ -43,7 +43,7 @@ internal sealed class S3Listing(S3Service service, ObjectKeys names, FilterSet f
     {
         _open.Add(top);
         _below = names.Below(top);
-        await using var pages = new S3Pages(service, _below, Cuts(seen, cancellation), atOnce, cancellation);
+        await using var pages = new S3Pages(service, names, _below, Cuts(seen, cancellation), atOnce, cancellation);
         while (await pages.NextAsync() is { } objects)
         {
             var skip = default(string);

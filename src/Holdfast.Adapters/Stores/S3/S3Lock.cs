@@ -22,10 +22,13 @@ internal sealed class S3Lock(S3Service service, S3StoreOptions options, RemoteLe
     public static ValueTask<RemoteLease?> TryTakeAsync(string store, S3Service service, ObjectKeys keys, S3StoreOptions options,
         Action<LeaseText> met, CancellationToken cancellation)
     {
-        var key = keys.InOwn(options.Part is { } part ? $"parts/{part}/lock" : "lock");
+        var key = keys.InOwn(NameOf(options));
         return RemoteLease.TryTakeAsync(store, $"{options.Server}/{options.Bucket}/{key}",
             options.Time, options.Lease, lease => new S3Lock(service, options, lease, key, met), cancellation);
     }
+
+    /// <summary>The name of the lock in <c>.holdfast</c>.</summary>
+    public static string NameOf(S3StoreOptions options) => options.Part is { } part ? $"parts/{part}/lock" : "lock";
 
     /// <summary>Whether a run holds the lock of the whole store. Writes nothing.</summary>
     public static async ValueTask<bool> IsHeldAsync(

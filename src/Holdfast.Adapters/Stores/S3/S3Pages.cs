@@ -15,6 +15,7 @@ internal sealed class S3Pages : IAsyncDisposable
         static (x, y) => x.Key == y.Key ? 0 : IsBehind(x.Key, y.Key) ? 1 : -1);
     private readonly Lazy<Task<List<ListedObject>>> _sorted;
     private readonly S3Service _service;
+    private readonly ObjectKeys _keys;
     private readonly string _prefix;
     private readonly int _atOnce;
     private readonly IAsyncEnumerator<string> _cuts;
@@ -26,16 +27,18 @@ internal sealed class S3Pages : IAsyncDisposable
 
     /// <summary>Creates the list without a request.</summary>
     /// <param name="service">The server.</param>
+    /// <param name="keys">The keys of the store.</param>
     /// <param name="prefix">The beginning of all keys.</param>
     /// <param name="cuts">Dividing keys. Keys that are not in order are ignored.</param>
     /// <param name="atOnce">Number of pages requested at the same time.</param>
     /// <param name="cancellation">Cancels the request.</param>
-    public S3Pages(S3Service service, string prefix, IAsyncEnumerable<string> cuts, int atOnce, CancellationToken cancellation)
+    public S3Pages(S3Service service, ObjectKeys keys, string prefix, IAsyncEnumerable<string> cuts, int atOnce, CancellationToken cancellation)
     {
-        (_service, _prefix, _atOnce) = (service, prefix, atOnce);
+        (_service, _keys, _prefix, _atOnce) = (service, keys, prefix, atOnce);
         _stop = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         _cuts = cuts.GetAsyncEnumerator(_stop.Token);
-        _sorted = new(async () => Sorted(await service.ListAllAsync(prefix, _stop.Token).ToListAsync(_stop.Token)));
+        _sorted = new(async () => Sorted(await service.ListAllAsync(prefix, _stop.Token)
+            .Select(found => found with { Key = keys.WithoutPlaceholder(found.Key) }).ToListAsync(_stop.Token)));
     }
 
     // The keys up to a dividing key, or all remaining ones, with the request for the next page.
@@ -106,7 +109,7 @@ internal sealed class S3Pages : IAsyncDisposable
     // Servers that keep a tree list 'docs/a' before 'docs.txt'. Their pages cannot be continued at a key of ours.
     private async Task<(IReadOnlyList<ListedObject> Objects, bool More)> PageAfter(string key)
     {
-        if (!_sorted.IsValueCreated)
+        if (!_sorted.IsValueCreated && !_keys.HasPlaceholders)
         {
             var page = await _service.ListAsync(_prefix, key, PageSize, _stop.Token);
             var isSorted = page.Objects.Zip(page.Objects.Skip(1)).All(pair => IsBehind(pair.Second.Key, pair.First.Key));

@@ -98,19 +98,19 @@ internal sealed class S3Service : IDisposable
         return await CallAsync("look at", path, 0, (_, token) => FindOnceAsync(key, version, token), cancellation);
     }
 
-    /// <summary>Whether the server calls a key invalid, so that no object can have it.</summary>
-    public async Task<bool> RefusesAsync(string key, CancellationToken cancellation) =>
-        await CallAsync("look at", TreePath.Root, 0, async (_, token) =>
+    /// <summary>How the server answers when it is asked for a key that cannot exist.</summary>
+    public Task<HttpStatusCode> StatusOfAsync(string key, CancellationToken cancellation) =>
+        CallAsync("look at", TreePath.Root, 0, async (_, token) =>
         {
             try
             {
                 using var response = await _wire.SendAsync(new S3Request(HttpMethod.Head, key), token);
-                return false;
+                return response.StatusCode;
             }
             // Servers that keep objects as files can answer with an internal error, which would come again.
-            catch (S3RefusedException e) when ((int)e.StatusCode is 400 or 403 or 404 or 414 or 500)
+            catch (S3RefusedException e) when ((int)e.StatusCode is 400 or 403 or 404 or 405 or 409 or 414 or 500)
             {
-                return e.StatusCode == HttpStatusCode.BadRequest;
+                return e.StatusCode;
             }
         }, cancellation);
 

@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Net;
 using Holdfast.Adapters.Networking;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
@@ -90,7 +91,9 @@ internal sealed partial class S3Store
                     StoreFault.Refused,
                     "the bucket keeps no old versions, because versioning is off"
                 );
-            var marker = await S3Marker.ReadAsync(name, service, keys, options.ClientEncryption, cancellation);
+            var reading = S3Marker.ReadAsync(name, service, keys, options.ClientEncryption, cancellation).AsTask();
+            await Task.WhenAll(reading, DetectGatewayAsync(service, keys, options, RemoteMarker.Name, cancellation));
+            var marker = await reading;
             var id = $"s3-{options.Bucket}";
             var location = $"s3://{options.Bucket}/{keys.Prefix} at {options.Server}";
             if (options.VersionAt is { } at)
@@ -119,8 +122,8 @@ internal sealed partial class S3Store
             // Only encryption makes names that long, and the known providers take them.
             var refuses =
                 options is { ClientEncryption: not null, Endpoint: not null }
-                && await service.RefusesAsync(keys.InOwn(new string('a', 256)), cancellation)
-                && !await service.RefusesAsync(keys.InOwn(new string('a', 255)), cancellation);
+                && await service.StatusOfAsync(keys.InOwn(new string('a', 256)), cancellation) == HttpStatusCode.BadRequest
+                && await service.StatusOfAsync(keys.InOwn(new string('a', 255)), cancellation) != HttpStatusCode.BadRequest;
             store.Facts = store.Facts with { Uuid = uuid, Division = marker?.Division, RefusesLongNames = refuses };
             return store;
         }
@@ -140,7 +143,15 @@ internal sealed partial class S3Store
         S3Lock.TryTakeAsync(Name, _service, _keys, Options, other => ForeignLock = other.Describe(), cancellation);
 
     protected override async ValueTask PrepareAsync(CancellationToken cancellation) =>
-        await Task.WhenAll(PrepareMarkerAsync(cancellation), AbortOldUploadsAsync(cancellation));
+        await Task.WhenAll(
+            PrepareMarkerAsync(cancellation),
+            AbortOldUploadsAsync(cancellation),
+            OpenedMarker?.Stored is null ? DetectGatewayAsync(_service, _keys, Options, S3Lock.NameOf(Options), cancellation) : Task.CompletedTask
+        );
+
+    // A server that finds one of our objects with a slash after its key does not keep such slashes.
+    private static async Task DetectGatewayAsync(S3Service service, ObjectKeys keys, S3StoreOptions options, string own, CancellationToken cancellation) =>
+        keys.HasPlaceholders = options.Endpoint is not null && await service.StatusOfAsync(keys.InOwn($"{own}/"), cancellation) == HttpStatusCode.OK;
 
     private async Task PrepareMarkerAsync(CancellationToken cancellation)
     {
@@ -225,6 +236,8 @@ internal sealed partial class S3Store
         var key = _keys.Of(path);
         if (key.StartsWith(_keys.OwnPrefix, StringComparison.Ordinal))
             throw Fail(path, StoreFault.Refused, "the name is reserved: its key would be in .holdfast");
+        if (_keys.WithoutPlaceholder(key) != key)
+            throw Fail(path, StoreFault.Refused, "the name is reserved: on this server it stands for a directory");
         if (System.Text.Encoding.UTF8.GetByteCount(key) >= ObjectKeys.Longest)
             throw Fail(
                 path,

@@ -122,6 +122,38 @@ public sealed class OtherServersTests
         Assert.All(found, one => Assert.Equal(Severity.Info, one.Severity));
     }
 
+    [Fact]
+    public async Task A_gateway_that_drops_the_slash_of_a_directory_gets_a_file_in_it()
+    {
+        Answer(
+            (request, pass) =>
+            {
+                if (!IsListing(request))
+                    request.RequestUri = new Uri(request.RequestUri!.AbsoluteUri.TrimEnd('/'));
+                return pass();
+            }
+        );
+        var directory = new Entry
+        {
+            Path = TreePath.From("docs"),
+            Kind = EntryKind.Directory,
+            Mode = Modes.O750,
+        };
+        await using (var writer = await _bench.OpenAsync())
+        {
+            await using var held = await writer.TryLockAsync(Cancellation);
+            await writer.MakeDirectoryAsync(directory, Cancellation);
+        }
+        _bench.Server.Plant("lab/docs/.a", [1]);
+        await using var store = await _bench.OpenAsync();
+
+        var listed = await store.ListAsync(ListRequest.Everything, Cancellation).ToListAsync(Cancellation);
+
+        Assert.Equal(["./", "docs/", "docs/.a"], listed.Select(entry => entry.ToString()));
+        Assert.Equal(Modes.O750, listed[1].Mode);
+        Assert.DoesNotContain("lab/docs", _bench.Server.Contents.Keys);
+    }
+
     private void Answer(Func<HttpRequestMessage, Func<Task<HttpResponseMessage>>, Task<HttpResponseMessage>> answer) =>
         _bench.Between = server => new Front(server, answer);
 
