@@ -19,7 +19,7 @@ internal static class SystemFiles
     public static TreePath Shown(string folder, string name = "") => TreePath.From(name.Length == 0 ? $".holdfast/{folder}" : $".holdfast/{folder}/{name}");
 
     /// <summary>Whether a name can be that of a system file. Other files in such a folder belong to the server.</summary>
-    public static bool IsName(ReadOnlySpan<char> name) => name is [not ('.' or '-'), ..] && name.Length <= 200 && !name.ContainsAnyExcept(Allowed);
+    public static bool IsName(ReadOnlySpan<char> name) => name is [not ('.' or '-'), ..] && name.Length <= 256 && !name.ContainsAnyExcept(Allowed);
 
     /// <summary>Refuses invalid names of folders.</summary>
     /// <exception cref="ArgumentException">The name is invalid.</exception>

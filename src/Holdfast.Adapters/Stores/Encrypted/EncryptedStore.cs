@@ -50,6 +50,15 @@ internal sealed partial class EncryptedStore : TransformingStore, IEncryptedStor
 
     public bool HidesNames => _paths.IsOn;
 
+    // Each of these kinds stands for many servers.
+    private bool MayRefuseLongNames => Inner.Facts.Kind is "s3" or "rclone";
+
+    /// <summary>Finds out in which form long names are stored. Called once, before anything else.</summary>
+    public ValueTask LoadNamesAsync(CancellationToken cancellation) =>
+        MayRefuseLongNames && _paths.LongNames is { } names
+            ? names.LoadAsync(Inside<ISystemFileStore>(), cancellation)
+            : ValueTask.CompletedTask;
+
     public TreePath StoredPath(TreePath path) => _paths.Close(path);
 
     protected override Type Added => typeof(IEncryptedStore);
@@ -112,6 +121,12 @@ internal sealed partial class EncryptedStore : TransformingStore, IEncryptedStor
     private async ValueTask PrepareAsync(TreePath path, CancellationToken cancellation)
     {
         CheckName(path);
+        if (
+            MayRefuseLongNames
+            && _paths.Longest(path) > EncryptedStoreErrors.LongestName
+            && _paths.LongNames is { } probed
+        )
+            await probed.ProbeAsync(Inside<ISystemFileStore>(), cancellation);
         if (_paths.LongNames is { } names && _paths.Close(path) is var stored && LongNames.IsIn(stored))
             await names.RecordAsync(stored, this, cancellation);
     }

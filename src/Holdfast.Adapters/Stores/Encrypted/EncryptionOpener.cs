@@ -42,19 +42,21 @@ internal static class EncryptionOpener
                 else if (!settings.Writable)
                     encryption = await DetectAsync(inner, keys, used, cancellation) ?? encryption;
             }
+            if (encryption is null)
+                return inner;
+            // The last key encrypts the names.
+            if (keys[^1].Id != encryption.Key)
+                keys = [.. keys, keys.First(key => key.Id == encryption.Key)];
+            var options = encrypt! with { Names = encryption.Names, SpillDirectory = settings.TemporaryDirectory };
+            var store = new EncryptedStore(inner, keys, options);
+            await store.LoadNamesAsync(cancellation);
+            return store;
         }
         catch
         {
             await inner.DisposeAsync();
             throw;
         }
-        if (encryption is null)
-            return inner;
-        // The last key encrypts the names.
-        if (keys[^1].Id != encryption.Key)
-            keys = [.. keys, keys.First(key => key.Id == encryption.Key)];
-        var options = encrypt! with { Names = encryption.Names, SpillDirectory = settings.TemporaryDirectory };
-        return new EncryptedStore(inner, keys, options);
     }
 
     // The key with which a store was last written, if it has lost its marker.

@@ -10,7 +10,7 @@ namespace Holdfast.Adapters.Stores.Encrypted;
 /// from them, so that files are found and renamed without a table. Only listings need the system file with the name.
 /// </summary>
 /// <param name="cipher">Encrypts names.</param>
-/// <param name="shortens">Whether the store has a limit. Other stores have such names in full, and keep them so.</param>
+/// <param name="shortens">Whether the store is known to have a limit. Other stores have such names in full, and keep them so.</param>
 internal sealed class LongNames(NameCipher cipher, bool shortens)
 {
     /// <summary>The folder of <c>.holdfast</c> that has a file for each name.</summary>
@@ -20,6 +20,11 @@ internal sealed class LongNames(NameCipher cipher, bool shortens)
     private readonly ConcurrentDictionary<TreePath, TreePath> _plain = new();
     private readonly ConcurrentDictionary<TreePath, TreePath> _stored = new();
     private readonly ConcurrentDictionary<TreePath, Lazy<Task>> _recorded = new();
+
+    private Lazy<Task>? _probe;
+
+    /// <summary>Whether new long names get their short form.</summary>
+    public bool Shortens { get; private set; } = shortens;
 
     // No encrypted name has a hyphen.
     private static ReadOnlySpan<byte> Prefix => "long-"u8;
@@ -34,7 +39,7 @@ internal sealed class LongNames(NameCipher cipher, bool shortens)
             return listed.Bytes.ToArray();
         var shortName = ShortOf(name);
         _plain[shortName] = plain;
-        return shortens ? shortName.Bytes.ToArray() : cipher.Name(name);
+        return Shortens ? shortName.Bytes.ToArray() : cipher.Name(name);
     }
 
     /// <summary>The name that a stored one stands for; null if it is of another key, or not known.</summary>
@@ -48,6 +53,42 @@ internal sealed class LongNames(NameCipher cipher, bool shortens)
         if (name is not null && NameCipher.LengthOf(name.Length) > LongestName)
             _stored[TreePath.Trusted(name)] = TreePath.Trusted(stored.ToArray());
         return name;
+    }
+
+    /// <summary>Finds out whether a store has short names already.</summary>
+    public async ValueTask LoadAsync(ISystemFileStore files, CancellationToken cancellation) =>
+        Shortens =
+            Shortens
+            || (await files.ListSystemFilesAsync(Folder, cancellation)).Any(file =>
+                file.Name.StartsWith("long-", StringComparison.Ordinal)
+            );
+
+    /// <summary>
+    /// Tries a long name, before the first one is written. A store that refuses it has none in full, so it can change to
+    /// short ones.
+    /// </summary>
+    public async ValueTask ProbeAsync(ISystemFileStore files, CancellationToken cancellation)
+    {
+        if (Shortens)
+            return;
+        Interlocked.CompareExchange(ref _probe, new Lazy<Task>(TryAsync), null);
+        await _probe.Value.WaitAsync(cancellation);
+
+        async Task TryAsync()
+        {
+            var name = new string('n', LongestName + 1);
+            try
+            {
+                await files.WriteSystemFileAsync(Folder, name, new byte[1], CancellationToken.None);
+            }
+            // Servers have no common error for it. It is the length if a shorter name is taken.
+            catch (StoreException e) when (e.Fault is not (StoreFault.Unavailable or StoreFault.Full))
+            {
+                await files.WriteSystemFileAsync(Folder, name = "probe", new byte[1], CancellationToken.None);
+                Shortens = true;
+            }
+            await files.DeleteSystemFileAsync(Folder, name, CancellationToken.None);
+        }
     }
 
     /// <summary>Writes the files for the short names in a stored path, before an entry gets that path.</summary>

@@ -44,7 +44,7 @@ internal sealed class PathCipher(NameCipher? names, bool shortens = false)
     {
         var longest = 0;
         foreach (var range in path.Bytes.Split((byte)'/')) longest = Math.Max(longest, path.Bytes[range].Length);
-        return names is null ? longest : shortens ? 0 : NameCipher.LengthOf(longest);
+        return names is null ? longest : LongNames!.Shortens ? 0 : NameCipher.LengthOf(longest);
     }
 
     // Somebody with the key could have encrypted an invalid name.
@@ -55,6 +55,8 @@ internal sealed class PathCipher(NameCipher? names, bool shortens = false)
         if (path.IsRoot) return path;
         if (_closed.TryGetValue(path, out var known)) return known;
         var made = CloseDirectory(path.Parent).Child(LongNames!.Close(path.Name));
+        // The store may turn out to refuse long names.
+        if (made.Bytes.Length > EncryptedStoreErrors.LongestName && Longest(path) > EncryptedStoreErrors.LongestName) return made;
         if (_closed.Count >= MaxRemembered) _closed.Clear();
         return _closed[path] = made;
     }

@@ -30,13 +30,25 @@ public sealed class LongNamesInBucketsTests
     }
 
     [Theory]
+    [InlineData(HttpStatusCode.BadRequest)]
+    [InlineData(HttpStatusCode.InternalServerError)]
+    public async Task A_server_that_refuses_only_to_write_long_components_takes_long_names(HttpStatusCode status)
+    {
+        _bucket.Between = server => new Limit(server, status, HttpMethod.Put);
+
+        await WriteAsync();
+
+        await AssertFoundAsync();
+    }
+
+    [Theory]
     [InlineData(null)]
     [InlineData(HttpStatusCode.Forbidden)]
     [InlineData(HttpStatusCode.InternalServerError)]
     public async Task Other_servers_keep_the_keys_that_earlier_releases_gave_long_names(HttpStatusCode? answer)
     {
         if (answer is { } status)
-            _bucket.Between = server => new Limit(server, status, "/.holdfast/");
+            _bucket.Between = server => new Limit(server, status, HttpMethod.Head, "/.holdfast/");
 
         await WriteAsync();
 
@@ -70,17 +82,24 @@ public sealed class LongNamesInBucketsTests
     private async Task<EncryptedStore> OpenAsync()
     {
         var options = _bucket.Options with { ClientEncryption = new StoreEncryption(Samples.Key.Id, true) };
-        return new EncryptedStore(await _bucket.OpenAsync(options), [Samples.Key]);
+        var store = new EncryptedStore(await _bucket.OpenAsync(options), [Samples.Key]);
+        await store.LoadNamesAsync(Cancellation);
+        return store;
     }
 
-    private sealed class Limit(HttpMessageHandler server, HttpStatusCode status, string within = "/")
-        : DelegatingHandler(server)
+    private sealed class Limit(
+        HttpMessageHandler server,
+        HttpStatusCode status,
+        HttpMethod? only = null,
+        string within = "/"
+    ) : DelegatingHandler(server)
     {
         protected override Task<HttpResponseMessage> SendAsync(
             HttpRequestMessage request,
             CancellationToken cancellationToken
         ) =>
             request.RequestUri!.AbsolutePath is var path
+            && (only ?? request.Method) == request.Method
             && path.Contains(within, StringComparison.Ordinal)
             && path.Split('/').Any(name => name.Length > 255)
                 ? Task.FromResult(FakeS3.Fault(status, null))
