@@ -52,7 +52,8 @@ internal sealed class FileSystemProbe(TreeRoot root)
     {
         var known = Look();
         // Of others that look like it, it is not known yet.
-        if (ReferenceEquals(known, FileSystemTraits.Complete)) return known;
+        if (ReferenceEquals(known, FileSystemTraits.Complete))
+            return TakesRenameFlags(Encoding.ASCII.GetBytes(name)) ? known : known with { Exchanges = false };
         var made = new Stack<byte[]>();
         try
         {
@@ -74,6 +75,11 @@ internal sealed class FileSystemProbe(TreeRoot root)
             while (made.TryPop(out var place)) _ = _calls.UnlinkAt(root.Number, place, At.RemoveDirectory);
         }
     }
+
+    // A sandbox, or a kernel that only imitates these file systems, refuses the flags before it looks for the file.
+    private bool TakesRenameFlags(ReadOnlySpan<byte> unused) =>
+        _calls.RenameAt2(root.Number, unused, root.Number, unused, RenameFlags.NoReplace)
+            is not (-Errno.EINVAL or -Errno.ENOSYS or -Errno.EOPNOTSUPP);
 
     private FileSystemTraits Try(FileSystemTraits known, int directory)
     {

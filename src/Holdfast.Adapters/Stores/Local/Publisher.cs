@@ -1,4 +1,5 @@
 using Holdfast.Adapters.Files;
+using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
 
 namespace Holdfast.Adapters.Stores.Local;
@@ -119,7 +120,9 @@ internal sealed class Publisher(LocalTree tree, Trash trash)
     {
         if (result is -Errno.EINVAL or -Errno.ENOSYS)
         {
-            throw tree.Refused(path, "the file system does not support renameat2 with RENAME_NOREPLACE, so a file that somebody saves at the same moment could be lost");
+            // No other file can be saved either, so this is a failure and not a file that is left out.
+            throw new StoreException(tree.Name, path, StoreFault.Other,
+                "the file system does not support renameat2 with RENAME_NOREPLACE, so a file that somebody saves at the same moment could be lost");
         }
         SystemCallException.Check(result, "renameat2", path);
     }

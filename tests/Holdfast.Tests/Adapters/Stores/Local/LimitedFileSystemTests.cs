@@ -100,6 +100,18 @@ public sealed class LimitedFileSystemTests : IDisposable
             await ProbeAsync("exfat", LimitedFileSystem.ExFat));
     }
 
+    [Fact]
+    public async Task Files_are_written_and_replaced_where_a_sandbox_refuses_the_flags_of_renames_on_ext4()
+    {
+        var sandboxed = LimitedFileSystem.Nfs with { Type = 0xEF53 };
+        var old = await WriteAsync("ext4", new LimitedFileSystemCalls(sandboxed), "old", null);
+
+        await WriteAsync("ext4", new LimitedFileSystemCalls(sandboxed), "newer", old);
+
+        await using var store = Open("ext4", new LimitedFileSystemCalls(sandboxed));
+        Assert.Equal("newer", await ReadAsync(store, TreePath.From("f")));
+    }
+
     private async Task<List<(string Code, Severity Severity)>> ProbeAsync(string disk, LimitedFileSystem? system)
     {
         _directory.Make(disk);

@@ -42,12 +42,13 @@ public sealed class LocalStoreFaultTests : IDisposable
     [Trait("row", "N7")]
     public async Task A_replacement_of_which_the_answer_to_any_rename_is_lost_loses_nothing()
     {
-        for (var nth = 1; nth < MaxCalls; nth++)
+        // The first rename only asks whether flags are supported.
+        for (var nth = 2; nth < MaxCalls; nth++)
         {
             var calls = new FaultySystemCalls();
             await ReplaceAsync(calls, () => calls.Fault = new CallFault(SystemCall.RenameAt2, nth, Errno.EIO, AfterTheFact: true), $"the answer to rename number {nth} being lost");
             if (calls.Struck > 0) continue;
-            Assert.True(nth > 2, "hardly any rename was made");
+            Assert.True(nth > 3, "hardly any rename was made");
             return;
         }
     }
