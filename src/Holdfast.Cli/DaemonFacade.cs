@@ -48,6 +48,10 @@ internal sealed partial class DaemonFacade(CommandContext context, string? confi
     /// <summary>The configuration that is written when there is none.</summary>
     public string NewConfigFile => _locator.Files(config)[0];
 
+    /// <summary>Gives <c>ssh</c> the password of a store; null if this process was not started for that.</summary>
+    public static int? AnswerSsh(string prompt, TextWriter output) =>
+        Adapters.Networking.SshPassword.Answer(prompt, Environment.GetEnvironmentVariable, output);
+
     /// <summary>The only argument of the helper process that copies a database in use; not a command for users.</summary>
     public const string CaptureWord = CaptureProgram.Word;
 

@@ -18,6 +18,7 @@ try
     if (args is [DaemonFacade.CaptureWord]) return DaemonFacade.Capture(Console.In, Console.Out);
     if (args is [DaemonFacade.MergeWord, .. var directories]) return DaemonFacade.Merge(directories, Console.In, Console.Out);
     if (args is [DaemonFacade.StartWord]) return await DaemonFacade.StartContainerAsync(Console.In);
+    if (args is [var prompt] && DaemonFacade.AnswerSsh(prompt, Console.Out) is { } answered) return answered;
 
     using var stop = new CancellationTokenSource();
     // The first signal asks for a clean end: the operation under way is finished or undone, then recorded. A second one ends at once.

@@ -85,7 +85,7 @@ internal sealed partial class SftpStore
         CancellationToken cancellation
     )
     {
-        options = await options.WithConnectionAsync(cancellation);
+        options = await options.WithConnectionAsync(name, cancellation);
         var calls = new NetworkCalls(
             name,
             options.Rules,

@@ -1,5 +1,6 @@
 using Holdfast.Adapters.Captures;
 using Holdfast.Adapters.Networking;
+using Holdfast.Adapters.Secrets;
 
 namespace Holdfast.Adapters.Stores.Sftp;
 
@@ -23,6 +24,9 @@ public sealed record SftpStoreOptions : NetworkStoreOptions
 
     /// <summary>The file of the private key; null for those of <c>ssh_config</c> and the agent.</summary>
     public string? Identity { get; init; }
+
+    /// <summary>The password of the user; null for none.</summary>
+    public Secret? Password { get; init; }
 
     /// <summary>An <c>ssh_config</c> to use instead of the user's.</summary>
     public string? ConfigFile { get; init; }
@@ -86,17 +90,19 @@ public sealed record SftpStoreOptions : NetworkStoreOptions
     public override NetworkStoreOptions Below(string directory) => this with { Path = $"{Path.TrimEnd('/')}/{directory}" };
 
     /// <summary>The same options with a way to connect.</summary>
-    internal async ValueTask<SftpStoreOptions> WithConnectionAsync(CancellationToken cancellation)
+    internal async ValueTask<SftpStoreOptions> WithConnectionAsync(string store, CancellationToken cancellation)
     {
         if (Connect is not null) return this;
         var settings = await SshSettings.ReadAsync(this, cancellation);
         var ciphers = settings.Ciphers;
+        var variables = Password is not { } secret ? null
+            : SshPassword.Variables(settings.Account, await ReadSecretAsync(store, secrets => secrets.ReadAsync(secret, cancellation)));
         return this with
         {
             // A name that ssh_config leads to another server, user or key is another account.
             Account = Account with { Name = string.Join('\0', [Program, .. SshCommand.Arguments(this), settings.Configured]) },
-            Connect = () => SshCommand.Start(Program, SshCommand.Arguments(this, ciphers), Time),
-            Command = RunsCommands ? command => SshCommand.Start(Program, SshCommand.Arguments(this, ciphers, command), Time) : null,
+            Connect = () => SshCommand.Start(Program, SshCommand.Arguments(this, ciphers), Time, variables),
+            Command = RunsCommands ? command => SshCommand.Start(Program, SshCommand.Arguments(this, ciphers, command), Time, variables) : null,
         };
     }
 }

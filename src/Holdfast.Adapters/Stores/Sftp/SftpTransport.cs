@@ -58,11 +58,14 @@ internal sealed class ProcessTransport : SftpTransport
     /// <param name="words">Its arguments.</param>
     /// <param name="advice">The advice when it cannot be started.</param>
     /// <param name="time">The clock.</param>
+    /// <param name="variables">Further environment variables.</param>
     /// <exception cref="SftpConnectionException">It could not be started.</exception>
-    public static ProcessTransport Start(string program, IReadOnlyList<string> words, string advice, TimeProvider time)
+    public static ProcessTransport Start(string program, IReadOnlyList<string> words, string advice, TimeProvider time,
+        Dictionary<string, string>? variables = null)
     {
         var start = new ProcessStartInfo(program) { RedirectStandardInput = true, RedirectStandardOutput = true, RedirectStandardError = true };
         foreach (var word in words) start.ArgumentList.Add(word);
+        foreach (var (name, value) in variables ?? []) start.Environment[name] = value;
         try { return new ProcessTransport(Process.Start(start) ?? throw new SftpConnectionException($"{program} could not be started"), time); }
         catch (System.ComponentModel.Win32Exception e) { throw new SftpConnectionException($"{program} could not be started ({e.Message}): {advice}", e); }
     }

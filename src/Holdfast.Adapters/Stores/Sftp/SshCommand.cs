@@ -10,8 +10,8 @@ internal static class SshCommand
 {
     /// <summary>Starts <c>ssh</c>.</summary>
     /// <exception cref="SftpConnectionException">The program could not be started.</exception>
-    public static SftpTransport Start(string program, IReadOnlyList<string> words, TimeProvider time) =>
-        ProcessTransport.Start(program, words, "is the OpenSSH client installed?", time);
+    public static SftpTransport Start(string program, IReadOnlyList<string> words, TimeProvider time, Dictionary<string, string>? variables = null) =>
+        ProcessTransport.Start(program, words, "is the OpenSSH client installed?", time, variables);
 
     /// <summary>The arguments of <c>ssh</c>.</summary>
     /// <param name="options">The options of the store.</param>
@@ -22,7 +22,7 @@ internal static class SshCommand
         var words = new List<string>
         {
             "-x", "-a", "-T",
-            "-o", "BatchMode=yes",
+            "-o", options.Password is null ? "BatchMode=yes" : "BatchMode=no",
             "-o", $"StrictHostKeyChecking={(options.TakesNewHosts ? "accept-new" : "yes")}",
             "-o", "ClearAllForwardings=yes",
             "-o", "PermitLocalCommand=no",
@@ -32,6 +32,9 @@ internal static class SshCommand
             "-o", "ServerAliveInterval=15",
             "-o", "ServerAliveCountMax=3",
         };
+        if (options.Password is not null) words.AddRange(["-o", "NumberOfPasswordPrompts=1"]);
+        // The keys of an agent could use up the attempts that the server allows.
+        if (options is { Password: not null, Identity: null }) words.AddRange(["-o", "PubkeyAuthentication=no"]);
         if (ciphers is not null) words.AddRange(["-o", $"Ciphers={ciphers}"]);
         if (options.ConfigFile is { } file) words.AddRange(["-F", file]);
         if (options.Identity is { } identity) words.AddRange(["-i", identity, "-o", "IdentitiesOnly=yes"]);

@@ -14,6 +14,12 @@ internal sealed record SshSettings(string Configured, string Usual)
     /// <summary>The ciphers in order of preference; null for OpenSSH's default.</summary>
     public string? Ciphers => X86Aes.IsSupported || ArmAes.IsSupported ? SshCiphers.Prefer(Configured, Usual) : null;
 
+    /// <summary>User and host, as <c>ssh</c> names them when it asks for a password.</summary>
+    public string Account => $"{ValueOf("user")}@{ValueOf("hostkeyalias") ?? ValueOf("hostname")}";
+
+    private string? ValueOf(string name) =>
+        Array.Find(Configured.Split('\n'), line => line.StartsWith($"{name} ", StringComparison.Ordinal))?[(name.Length + 1)..];
+
     /// <summary>Asks <c>ssh</c>. What it does not answer is empty.</summary>
     public static async Task<SshSettings> ReadAsync(SftpStoreOptions options, CancellationToken cancellation)
     {
