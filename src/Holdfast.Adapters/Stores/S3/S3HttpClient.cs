@@ -29,7 +29,7 @@ internal sealed class S3HttpClient : IDisposable
         _address = S3Address.Of(options.Server, options.Bucket);
         _signature = new S3Signature(options.Server.Region);
         (_options, _tools) = (options, new AwsToolCredentials(options.Profile));
-        _http = new HttpMessageInvoker(options.Transport?.Invoke() ?? HttpConnections.Create(options.MaxParallel));
+        _http = new HttpMessageInvoker(options.Transport?.Invoke() ?? Connect(options));
     }
 
     /// <summary>The time in the last answer; null if the server sends none.</summary>
@@ -83,6 +83,14 @@ internal sealed class S3HttpClient : IDisposable
     }
 
     public void Dispose() => _http.Dispose();
+
+    private static SocketsHttpHandler Connect(S3StoreOptions options)
+    {
+        var handler = HttpConnections.Create(options.MaxParallel);
+        if (options.CaBundle is { Length: > 0 } file)
+            handler.SslOptions.RemoteCertificateValidationCallback = new CertificateBundle(S3StoreOptions.CaBundleVariable, file).Validate;
+        return handler;
+    }
 
     // Some servers unpack objects with Content-Encoding: gzip for clients that do not accept it, and then tell no size.
     // It is not accepted at first, because proxies would compress other objects.

@@ -74,6 +74,12 @@ public sealed record S3StoreOptions : NetworkStoreOptions
     /// <summary>The credentials; null for the default credential chain of AWS.</summary>
     internal S3Credentials? Credentials { get; init; }
 
+    /// <summary>The variable with which the AWS tools are given further certificate authorities.</summary>
+    internal const string CaBundleVariable = "AWS_CA_BUNDLE";
+
+    /// <summary>The file that it names; null for none.</summary>
+    internal string? CaBundle { get; init; } = Environment.GetEnvironmentVariable(CaBundleVariable);
+
     /// <summary>Bytes of a range; large objects are read in several at a time.</summary>
     internal int RangeSize { get; init; } = DefaultRangeSize;
 
