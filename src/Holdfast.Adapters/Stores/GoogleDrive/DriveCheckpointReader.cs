@@ -36,10 +36,12 @@ internal sealed class DriveCheckpointReader : IDisposable
         if (listed < oldest || listed > now)
             throw new InvalidDataException($"it was listed at {listed.UtcDateTime:yyyy-MM-dd HH:mm:ss} UTC, which is {(listed > now ? "yet to come" : "too long ago")}");
         var cursor = reader.Text();
+        var keys = new List<KeyValuePair<string, string>>();
+        for (var left = reader.Number(); left > 0; left--) keys.Add(new(reader.Text(), reader.Text()));
         // The open folders; their number is the depth.
         var folders = new List<DriveNode> { tree.Root };
         for (var left = reader.Number(); left > 0; left--) reader.Node(tree, folders);
-        return reader.IsWhole() ? new DriveCheckpoint(tree, cursor, listed, overlapped) : throw Torn();
+        return reader.IsWhole() ? new DriveCheckpoint(tree, cursor, listed, overlapped) { Keys = keys } : throw Torn();
     }
 
     /// <inheritdoc/>

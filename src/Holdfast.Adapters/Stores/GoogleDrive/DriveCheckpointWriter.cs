@@ -7,13 +7,13 @@ using Holdfast.Adapters.Files;
 namespace Holdfast.Adapters.Stores.GoogleDrive;
 
 /// <summary>
-/// Writes a checkpoint as a stream: its identity, the cursor, and all nodes. Each node follows its folder and has its
+/// Writes a checkpoint as a stream: its identity, the cursor, resource keys, and all nodes. Each node follows its folder and has its
 /// depth, so that no table of parents is needed. The SHA-256 of everything at the end proves that the file is complete.
 /// </summary>
 internal sealed class DriveCheckpointWriter : IDisposable
 {
     /// <summary>The beginning of the file. The last byte is the version of the format. Increase it with each change of the format or of the content of nodes.</summary>
-    public static readonly byte[] Magic = [.. "HFDRIVE"u8, 2];
+    public static readonly byte[] Magic = [.. "HFDRIVE"u8, 3];
 
     /// <summary>Length in bytes of the numbers of a node.</summary>
     public const int Fixed = 49;
@@ -47,6 +47,12 @@ internal sealed class DriveCheckpointWriter : IDisposable
         writer.Put(checkpoint.Listed.ToUnixTimeMilliseconds());
         writer.Put(checkpoint.Overlapped.ToUnixTimeMilliseconds());
         writer.Put(checkpoint.Cursor);
+        writer.Put(checkpoint.Keys.Count);
+        foreach (var (id, key) in checkpoint.Keys)
+        {
+            writer.Put(id);
+            writer.Put(key);
+        }
         writer.Put(nodes.Count);
         foreach (var (node, depth) in nodes) writer.Put(node, depth);
         writer.Flush();

@@ -7,7 +7,7 @@ namespace Holdfast.Adapters.Stores.GoogleDrive;
 internal sealed record DriveFile
 {
     /// <summary>The requested fields.</summary>
-    public const string Fields = "id,name,mimeType,parents,size,md5Checksum,sha256Checksum,modifiedTime,createdTime,trashed,properties,appProperties,shortcutDetails(targetId,targetMimeType),driveId,ownedByMe,sharedWithMeTime";
+    public const string Fields = "id,name,mimeType,parents,size,md5Checksum,sha256Checksum,modifiedTime,createdTime,trashed,properties,appProperties,resourceKey,shortcutDetails(targetId,targetMimeType,targetResourceKey),driveId,ownedByMe,sharedWithMeTime";
 
     public const string FolderMime = "application/vnd.google-apps.folder";
     public const string ShortcutMime = "application/vnd.google-apps.shortcut";

@@ -38,6 +38,9 @@ internal sealed class DriveHttp : IDisposable
     /// <summary>Rate limit and retries of all calls.</summary>
     public NetworkCalls Calls { get; }
 
+    /// <summary>The resource keys that answers have had.</summary>
+    public ResourceKeys Keys { get; } = new();
+
     /// <summary>Limits the speed of transfers.</summary>
     public Bandwidth Bandwidth { get; }
 
@@ -47,7 +50,11 @@ internal sealed class DriveHttp : IDisposable
         return await CallAsync(what, path, bytes, async (_, token) =>
         {
             using var response = await SendAsync(make, token);
-            return await ReadAsync(response, read, token);
+            return await ReadAsync(response, json =>
+            {
+                Keys.Learn(json);
+                return read(json);
+            }, token);
         }, cancellation);
     }
 
@@ -69,6 +76,7 @@ internal sealed class DriveHttp : IDisposable
             using var request = make();
             if (!_options.Endpoints.MayKnowToken(request.RequestUri!)) throw Elsewhere(request.RequestUri!.Host);
             request.Headers.Authorization = new AuthenticationHeaderValue("Bearer", token);
+            Keys.AddTo(request);
             var response = await _http.SendAsync(request, cancellation);
             if (response.IsSuccessStatusCode || response.StatusCode == Resume) return response;
             using (response)
@@ -98,6 +106,7 @@ internal sealed class DriveHttp : IDisposable
             if (steps > MaxSteps || !(address.Scheme == "https" || _options.Endpoints.MayKnowToken(address))) throw Elsewhere(address.Host);
             using var request = new HttpRequestMessage(HttpMethod.Get, address);
             if (steps == 0 && token is not null) request.Headers.Authorization = new AuthenticationHeaderValue("Bearer", token);
+            if (steps == 0 && token is not null) Keys.AddTo(request);
             var response = await _http.SendAsync(request, cancellation);
             if (response.IsSuccessStatusCode) return response;
             using (response)

@@ -31,7 +31,7 @@ internal sealed record DrivePlace(string? Drive, DriveNode RootNode, bool IsWhol
         if (options.Root is not { } root || root.Trim('/').Length == 0) return new DrivePlace(drive, DriveNode.Of(top, formats), true, false);
         string[] names = root.Trim('/').Split('/', StringSplitOptions.RemoveEmptyEntries);
         var hasId = names[0].StartsWith("id:", StringComparison.Ordinal);
-        var at = hasId ? await service.GetAsync(names[0][3..], TreePath.Root, cancellation) : top;
+        var at = hasId ? await service.GetAsync(service.Http.Keys.LearnFromLink(names[0][3..]), TreePath.Root, cancellation) : top;
         foreach (var name in hasId ? names[1..] : names)
         {
             var found = await FoldersAsync(service, at, name, cancellation);

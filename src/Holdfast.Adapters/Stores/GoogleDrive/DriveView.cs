@@ -156,6 +156,7 @@ internal sealed class DriveView(string store, DriveService service, DrivePlace p
     private async Task<DriveTree?> ResumeAsync(TimeSpan within, CancellationToken cancellation)
     {
         if (await _kept.ReadAsync(within, cancellation) is not { } kept) return null;
+        foreach (var (id, key) in kept.Keys) service.Http.Keys.Known.TryAdd(id, key);
         var (feeds, overlapped) = (new DriveFeeds(service) { Cursor = kept.Cursor }, kept.Overlapped);
         try
         {
@@ -195,7 +196,7 @@ internal sealed class DriveView(string store, DriveService service, DrivePlace p
 
     private void Keep()
     {
-        _kept.Write(new DriveCheckpoint(_tree!, _feeds!.Cursor, _listed, _overlapped));
+        _kept.Write(new DriveCheckpoint(_tree!, _feeds!.Cursor, _listed, _overlapped) { Keys = service.Http.Keys.Known.ToArray() });
         (_keptAt, _hasNews) = (options.Time.GetTimestamp(), false);
     }
 
