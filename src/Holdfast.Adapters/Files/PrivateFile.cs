@@ -58,6 +58,25 @@ internal sealed class PrivateFile(ISystemCalls calls, string above, string name)
         }
     }
 
+    /// <summary>Opens it to be changed in place, for a caller that sees to its consistency. Creates it if it is missing.</summary>
+    /// <exception cref="SystemCallException">It cannot be opened.</exception>
+    public Descriptor Edit()
+    {
+        using var directory = Directory();
+        var how = new OpenHow { Flags = OpenFlags.ReadWrite | OpenFlags.Create | OpenFlags.NoFollow | OpenFlags.CloseOnExec, Mode = OwnerOnly };
+        return new Descriptor(calls, SystemCallException.Check(calls.OpenAt2(directory.Number, "kept"u8, how), "openat2", Shown));
+    }
+
+    /// <summary>Deletes it with its directory.</summary>
+    /// <exception cref="SystemCallException">It cannot be deleted.</exception>
+    public void Delete()
+    {
+        using var directory = Opened(At.WorkingDirectory, Encoding.UTF8.GetBytes(above), 0);
+        var result = calls.UnlinkAt(directory.Number, [.. _name, .. "/kept"u8], 0);
+        if (result != -Errno.ENOENT) SystemCallException.Check(result, "unlinkat", Shown);
+        _ = calls.UnlinkAt(directory.Number, _name, At.RemoveDirectory);
+    }
+
     private Descriptor Directory()
     {
         var path = above.TrimEnd('/');

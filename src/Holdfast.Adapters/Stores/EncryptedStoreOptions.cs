@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using Holdfast.Adapters.Encryption;
+using Holdfast.Adapters.Files;
 using Holdfast.Adapters.Secrets;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
@@ -26,6 +27,18 @@ public sealed record EncryptedStoreOptions
 
     /// <summary>The directory in which larger listings are sorted, in files without a name.</summary>
     internal string SpillDirectory { get; init; } = "/tmp";
+
+    /// <summary>The directory for the journals of large uploads; null if they are not resumed.</summary>
+    internal string? Journals { get; init; }
+
+    /// <summary>Larger files get a journal. It is the smallest part that S3 allows.</summary>
+    internal long ResumedAbove { get; init; } = 5 << 20;
+
+    /// <summary>System calls for the journals.</summary>
+    internal ISystemCalls Calls { get; init; } = LinuxSystemCalls.Instance;
+
+    /// <summary>Receives lines for the log.</summary>
+    internal Action<string>? Note { get; init; }
 
     /// <summary>Reads the keys, in the same order.</summary>
     /// <exception cref="StoreException">One cannot be read.</exception>

@@ -1,3 +1,4 @@
+using Holdfast.Adapters.Files;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
 
@@ -9,13 +10,12 @@ internal sealed partial class EncryptedStore : IStagingStore
     public override async ValueTask<Written> WriteAsync(WriteRequest request, CancellationToken cancellation)
     {
         await PrepareAsync(request.Wanted.Path, cancellation);
-        await using var content = Encrypt(request);
+        using var journal = OpenJournal(request);
+        await using var content = journal is null ? Encrypt(request) : Encrypt(request, journal);
         var closed = await CloseAsync(request, content, cancellation);
-        return Opened(
-            await Do(request.Wanted.Path, () => Inner.WriteAsync(closed, cancellation)),
-            request.Wanted.Path,
-            content?.Hash
-        );
+        var written = await Do(request.Wanted.Path, () => Inner.WriteAsync(closed, cancellation));
+        journal?.Delete();
+        return Opened(written, request.Wanted.Path, content?.Hash);
     }
 
     public async ValueTask<IStagedWrite> StageAsync(WriteRequest request, CancellationToken cancellation)
@@ -38,6 +38,35 @@ internal sealed partial class EncryptedStore : IStagingStore
         request.Wanted.IsFile
             ? new EncryptingReader(request.Content, request.Wanted, _keys[0], _options.RandomBytes)
             : null;
+
+    // Only buckets keep what an interrupted run has sent.
+    private UploadJournal? OpenJournal(WriteRequest request) =>
+        request.Content?.Entry is { IsGenerated: false } source
+        && source.Size > _options.ResumedAbove
+        && _options.Journals is not null
+        && Inner.Facts.Kind == "s3"
+            ? UploadJournal.TryOpen(_options, Inner.Facts, request.Wanted.Path, source, _keys[0])
+            : null;
+
+    private EncryptingReader Encrypt(WriteRequest request, UploadJournal journal) =>
+        new(request.Content, request.Wanted, _keys[0], salt => journal.Salt.CopyTo(salt))
+        {
+            CheckTag = tag =>
+            {
+                var cause = "the file has changed since its upload was interrupted";
+                try
+                {
+                    if (journal.TryAdd(tag))
+                        return;
+                }
+                catch (SystemCallException e)
+                {
+                    cause = e.Message;
+                }
+                journal.Delete();
+                throw Fail(request.Wanted.Path, StoreFault.Transient, $"{cause}; the next attempt sends all of it");
+            },
+        };
 
     private async ValueTask<WriteRequest> CloseAsync(
         WriteRequest request,

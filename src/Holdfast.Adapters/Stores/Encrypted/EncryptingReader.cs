@@ -47,6 +47,9 @@ internal sealed class EncryptingReader : IContentReader
 
     public Entry Entry { get; }
 
+    /// <summary>Gets the tag of each chunk before the chunk is passed on, and may throw; null for nobody.</summary>
+    public Action<ReadOnlySpan<byte>>? CheckTag { get; init; }
+
     /// <summary>Hash of the original content, after all of it was read.</summary>
     public ContentHash? Hash { get; private set; }
 
@@ -89,6 +92,7 @@ internal sealed class EncryptingReader : IContentReader
         var made = length + EncryptionFormat.TagSize;
         var isFitting = to.Length >= made;
         _cipher.Seal(_plain.AsSpan(_from, length), _isDone, isFitting ? to[..made] : _made);
+        CheckTag?.Invoke((isFitting ? to : _made).Slice(length, EncryptionFormat.TagSize));
         _from += length;
         if (isFitting) return made;
         _due = _made.AsMemory(0, made);

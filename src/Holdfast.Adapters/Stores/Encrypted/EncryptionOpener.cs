@@ -47,7 +47,14 @@ internal static class EncryptionOpener
             // The last key encrypts the names.
             if (keys[^1].Id != encryption.Key)
                 keys = [.. keys, keys.First(key => key.Id == encryption.Key)];
-            var options = encrypt! with { Names = encryption.Names, SpillDirectory = settings.TemporaryDirectory };
+            var options = encrypt! with
+            {
+                Names = encryption.Names,
+                SpillDirectory = settings.TemporaryDirectory,
+                Journals = settings.BlockLists,
+                Calls = settings.Calls,
+                Note = settings.Note,
+            };
             var store = new EncryptedStore(inner, keys, options);
             await store.LoadNamesAsync(cancellation);
             return store;
