@@ -35,6 +35,18 @@ public sealed class SshTests : IAsyncDisposable
         Assert.True(store.Facts.Fidelity.Owner, "root on the server gives files away");
     }
 
+    [Fact]
+    public async Task A_sync_that_does_not_know_its_option_is_not_waited_for()
+    {
+        var clock = new TestTime();
+        await using var flush = new ServerFlush(
+            _ => ProcessTransport.Start("sh", ["-c", "sync() { return 1; }; . /dev/stdin"], "", TimeProvider.System), "/"u8.ToArray(), clock);
+
+        await Eventually.SoonAsync(flush.RunAsync(Cancellation).AsTask(), "the flush");
+
+        Assert.False(flush.Works);
+    }
+
     [Theory]
     [InlineData("direct", true)]
     [InlineData("behind", true)]

@@ -115,7 +115,7 @@ internal sealed class ServerFlush(Func<string, SftpTransport>? run, byte[] place
     public static byte[]? CommandFor(ReadOnlySpan<byte> place)
     {
         foreach (var one in place) if (one is < 0x20 or > 0x7E) return null;
-        return Encoding.ASCII.GetBytes($"sync -f -- '{Encoding.ASCII.GetString(place).Replace("'", @"'\''", StringComparison.Ordinal)}' </dev/null && echo {Done}\n");
+        return Encoding.ASCII.GetBytes($"sync -f -- '{Encoding.ASCII.GetString(place).Replace("'", @"'\''", StringComparison.Ordinal)}' </dev/null && echo {Done} || exit\n");
     }
 
     /// <inheritdoc/>

@@ -145,8 +145,8 @@ public sealed class SftpFlushTests
     }
 
     [Theory]
-    [InlineData("/srv/it's", @"sync -f -- '/srv/it'\''s' </dev/null && echo holdfast-flushed")]
-    [InlineData("/srv/a b;$(x)`y`\"", "sync -f -- '/srv/a b;$(x)`y`\"' </dev/null && echo holdfast-flushed")]
+    [InlineData("/srv/it's", @"sync -f -- '/srv/it'\''s' </dev/null && echo holdfast-flushed || exit")]
+    [InlineData("/srv/a b;$(x)`y`\"", "sync -f -- '/srv/a b;$(x)`y`\"' </dev/null && echo holdfast-flushed || exit")]
     [InlineData("/srv/a\nb", null)]
     [InlineData("/srv/é", null)]
     public void A_name_is_one_word_of_the_command_or_there_is_none(string place, string? command) =>
