@@ -16,6 +16,9 @@ internal sealed class RemoteMarker(
 
     private const string CopyName = "marker.copy";
 
+    /// <summary>Called if the marker is missing, while its copy is read. Throws if the store itself is missing.</summary>
+    public Func<CancellationToken, Task>? CheckPlace { get; init; }
+
     /// <summary>Reads the marker; null if the store has none.</summary>
     /// <exception cref="StoreException">See <see cref="MarkerText.Read"/>.</exception>
     public async ValueTask<StoreMarker?> ReadAsync(
@@ -25,7 +28,11 @@ internal sealed class RemoteMarker(
     )
     {
         var text = await read(Name, cancellation);
-        return Parse(store, encryption, text, IsIntact(text) ? null : await read(CopyName, cancellation));
+        if (IsIntact(text))
+            return Parse(store, encryption, text, null);
+        var copy = read(CopyName, cancellation).AsTask();
+        await Task.WhenAll(copy, text is null && CheckPlace is { } check ? check(cancellation) : Task.CompletedTask);
+        return Parse(store, encryption, text, await copy);
     }
 
     /// <summary>The same for a marker that is probably missing: its copy is read at the same time.</summary>

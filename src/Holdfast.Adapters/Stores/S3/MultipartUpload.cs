@@ -49,8 +49,8 @@ internal sealed class MultipartUpload(S3Service service, ObjectKeys keys, S3Stor
             for (var number = 1; !parts.HasEnded || begun is not null; number++)
             {
                 if (number > MaxParts) throw new PreconditionFailedException(service.Store, path, "the file grew while it was read");
-                if (sending.Count(task => !task.IsCompleted) >= service.PartsAtOnce)
-                    await await Task.WhenAny(sending.Where(task => !task.IsCompleted));
+                if (sending.FindAll(task => !task.IsCompleted) is var running && running.Count >= service.PartsAtOnce)
+                    await await Task.WhenAny(running);
                 var taken = await memory.TakeAsync(partSize, stop.Token);
                 var buffer = ArrayPool<byte>.Shared.Rent(partSize);
                 int filled;
@@ -89,10 +89,8 @@ internal sealed class MultipartUpload(S3Service service, ObjectKeys keys, S3Stor
         }
     }
 
-    /// <summary>Completes the upload after comparing the server's list of parts with what was sent.</summary>
-    /// <returns>Its ETag.</returns>
-    public async Task<string> CompleteAsync(IReadOnlyList<SentPart> parts, long length, WriteCondition condition, Dictionary<string, string> words,
-        ContentHash hash, CancellationToken cancellation)
+    /// <summary>Compares the server's list of parts with what was sent.</summary>
+    public async Task CheckPartsAsync(IReadOnlyList<SentPart> parts, long length, CancellationToken cancellation)
     {
         var listed = await service.PartsAsync(key, path, _upload!, cancellation)
             ?? throw new StoreException(service.Store, path, StoreFault.Transient, "the server no longer knows the multipart upload");
@@ -103,6 +101,13 @@ internal sealed class MultipartUpload(S3Service service, ObjectKeys keys, S3Stor
             sum += there.Size;
         }
         if (listed.Count != parts.Count || sum != length) throw Lost($"the server has {listed.Count} parts with {sum} bytes, expected {parts.Count} parts with {length} bytes");
+    }
+
+    /// <summary>Completes the upload, whose parts were checked.</summary>
+    /// <returns>Its ETag.</returns>
+    public async Task<string> CompleteAsync(IReadOnlyList<SentPart> parts, long length, WriteCondition condition, Dictionary<string, string> words,
+        ContentHash hash, CancellationToken cancellation)
+    {
         var etag = await service.CompleteAsync(key, path, _upload!, parts, condition, words, cancellation);
         var made = await service.HeadAsync(key, path, cancellation);
         if (made is null || made.Size != length || made.ETag != etag) throw Lost("the uploaded object differs from what was sent");
@@ -155,7 +160,8 @@ internal sealed class MultipartUpload(S3Service service, ObjectKeys keys, S3Stor
         try
         {
             var content = new ArraySegment<byte>(buffer, 0, length);
-            var sha256 = _hashes[number] = ContentParts.Sha256(content);
+            // The caller reads the next part meanwhile.
+            var sha256 = _hashes[number] = await Task.Run(() => ContentParts.Sha256(content), cancellation);
             if (_there.TryGetValue(number, out var there) && there.Size == length && IsSame(there, content, sha256))
                 return new SentPart(number, there.ETag, there.Sha256.Length > 0 ? there.Sha256 : null);
             return await service.PutPartAsync(key, path, _upload!, number, content, sha256, cancellation);

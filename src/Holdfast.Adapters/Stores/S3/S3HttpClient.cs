@@ -153,7 +153,8 @@ internal sealed class S3HttpClient : IDisposable
         // Not signed: proxies change this header.
         if (acceptsGzip) message.Headers.TryAddWithoutValidation("Accept-Encoding", "gzip");
         if (request.ClosesConnection) message.Headers.ConnectionClose = true;
-        if (request.Body is { Count: > WorthAsking }) message.Headers.ExpectContinue = true;
+        // For parts, the server has agreed when the upload began.
+        if (request.Body is { Count: > WorthAsking } && !query.Contains("uploadId=", StringComparison.Ordinal)) message.Headers.ExpectContinue = true;
         return message;
     }
 

@@ -64,7 +64,8 @@ internal sealed class S3Lock(S3Service service, S3StoreOptions options, RemoteLe
     /// <summary>Tries a write whose condition does not hold. A server that accepts it ignores conditions.</summary>
     private async ValueTask ProbeAsync(CancellationToken cancellation)
     {
-        if (!options.Server.Provider.HasConditions) return;
+        // AWS documents that it honours them.
+        if (!options.Server.Provider.HasConditions || options is { Endpoint: null, Provider: null or "aws" }) return;
         service.HonoursConditions = true;
         try
         {

@@ -28,6 +28,7 @@ internal sealed class S3Service : IDisposable
     private readonly SemaphoreSlim _rangeBuffers;
     private readonly TransferWindow _parts;
     private readonly PastObjects? _past;
+    private long _received;
     private volatile Task<bool>? _listsAsTree;
 
     // Some older servers expect ETags without quotes in conditions; detected at the first refusal.
@@ -48,7 +49,7 @@ internal sealed class S3Service : IDisposable
         _inFlight = new SemaphoreSlim(options.MaxParallel);
         _rangeBuffers = new SemaphoreSlim(Math.Min(RangesAtOnce, options.Parallel - 1));
         Calls = new NetworkCalls(name, options.Rules, S3Errors.Classify, options.Time, options.Random, options.Note);
-        _parts = new TransferWindow(options.Time);
+        _parts = new TransferWindow(options.Time, () => Interlocked.Read(ref _received));
         _keys = new ObjectKeys(options.Prefix);
         _past = options.VersionAt is { } at ? new PastObjects(at, options.Time, () => ServerTime, VersionsAsync) : null;
         Unfinished = new UnfinishedUploads(this, _keys);
@@ -148,7 +149,12 @@ internal sealed class S3Service : IDisposable
             // The object has changed, or the server ignores ranges.
             if (content is null || opened!.Value.Head.ETag != head.ETag || opened.Value.Head.Size != end) return 0;
             for (var read = -1; read != 0 && filled < buffer.Length; filled += read)
+            {
                 read = await content.ReadAsync(buffer[filled..], _options.Rules.TryLimit, _options.Time, cancellation);
+                // On a fast network, further ranges need not wait for the end of the first.
+                Interlocked.Add(ref _received, read);
+                _parts.Update();
+            }
         }
         catch (Exception e) when (e is StoreException || S3Errors.Classify(e).Kind != FailureKind.Permanent)
         {

@@ -19,6 +19,7 @@ internal sealed partial class S3Store
         [EnumeratorCancellation] CancellationToken cancellation
     )
     {
+        await DetectGatewayAsync(cancellation);
         var completer = new EntryCompleter(request.OmitsMetadata ? NameAsync : LookAsync, Parallel);
         var known = request.Known?.Invoke(cancellation);
         if (request.Scope.IsAll)
@@ -110,6 +111,7 @@ internal sealed partial class S3Store
     /// <summary>A directory, by its object or by its content; null when there is neither.</summary>
     private async ValueTask<Entry?> StatDirectoryAsync(TreePath path, CancellationToken cancellation)
     {
+        await DetectGatewayAsync(cancellation);
         if (await _service.HeadAsync(_keys.OfDirectory(path), path, cancellation) is { } head)
         {
             _directories.Add(path);

@@ -126,7 +126,10 @@ internal sealed partial class S3Store
         {
             CheckWritable(request.Wanted.Path);
             // The upload took a while, and some servers honour conditions of all writes but this one.
-            await CheckPlaceAsync(request, place, cancellation);
+            await Task.WhenAll(
+                CheckPlaceAsync(request, place, cancellation).AsTask(),
+                upload.CheckPartsAsync(sent, length, cancellation)
+            );
             etag = await upload.CompleteAsync(sent, length, place.Condition, words, hash, cancellation);
         }
         catch (PreconditionFailedException)

@@ -30,6 +30,7 @@ internal sealed partial class S3Store
     private readonly KnownDirectories _directories;
     private readonly MemoryBudget _memory;
     private readonly S3Trash _trash;
+    private volatile Task? _gatewayDetection;
 
     private S3Store(string name, S3StoreOptions options, S3Service service, ObjectKeys keys)
         : base(name, options)
@@ -91,9 +92,7 @@ internal sealed partial class S3Store
                     StoreFault.Refused,
                     "the bucket keeps no old versions, because versioning is off"
                 );
-            var reading = S3Marker.ReadAsync(name, service, keys, options.ClientEncryption, cancellation).AsTask();
-            await Task.WhenAll(reading, DetectGatewayAsync(service, keys, options, RemoteMarker.Name, cancellation));
-            var marker = await reading;
+            var marker = await S3Marker.Of(service, keys).ReadAsync(name, options.ClientEncryption, cancellation);
             var id = $"s3-{options.Bucket}";
             var location = $"s3://{options.Bucket}/{keys.Prefix} at {options.Server}";
             if (options.VersionAt is { } at)
@@ -122,8 +121,10 @@ internal sealed partial class S3Store
             // Only encryption makes names that long, and the known providers take them.
             var refuses =
                 options is { ClientEncryption: not null, Endpoint: not null }
-                && await service.StatusOfAsync(keys.InOwn(new string('a', 256)), cancellation) == HttpStatusCode.BadRequest
-                && await service.StatusOfAsync(keys.InOwn(new string('a', 255)), cancellation) != HttpStatusCode.BadRequest;
+                && await service.StatusOfAsync(keys.InOwn(new string('a', 256)), cancellation)
+                    == HttpStatusCode.BadRequest
+                && await service.StatusOfAsync(keys.InOwn(new string('a', 255)), cancellation)
+                    != HttpStatusCode.BadRequest;
             store.Facts = store.Facts with { Uuid = uuid, Division = marker?.Division, RefusesLongNames = refuses };
             return store;
         }
@@ -146,12 +147,24 @@ internal sealed partial class S3Store
         await Task.WhenAll(
             PrepareMarkerAsync(cancellation),
             AbortOldUploadsAsync(cancellation),
-            OpenedMarker?.Stored is null ? DetectGatewayAsync(_service, _keys, Options, S3Lock.NameOf(Options), cancellation) : Task.CompletedTask
+            DetectGatewayAsync(S3Lock.NameOf(Options), cancellation)
         );
 
+    /// <summary>Called before the key of a directory is used without a lock.</summary>
+    private Task DetectGatewayAsync(CancellationToken cancellation) =>
+        OpenedMarker?.Stored is null ? Task.CompletedTask : DetectGatewayAsync(RemoteMarker.Name, cancellation);
+
     // A server that finds one of our objects with a slash after its key does not keep such slashes.
-    private static async Task DetectGatewayAsync(S3Service service, ObjectKeys keys, S3StoreOptions options, string own, CancellationToken cancellation) =>
-        keys.HasPlaceholders = options.Endpoint is not null && await service.StatusOfAsync(keys.InOwn($"{own}/"), cancellation) == HttpStatusCode.OK;
+    private Task DetectGatewayAsync(string own, CancellationToken cancellation)
+    {
+        var known = _gatewayDetection;
+        return known is null or { IsFaulted: true } or { IsCanceled: true } ? _gatewayDetection = AskAsync() : known;
+
+        async Task AskAsync() =>
+            _keys.HasPlaceholders =
+                Options.Endpoint is not null
+                && await _service.StatusOfAsync(_keys.InOwn($"{own}/"), cancellation) == HttpStatusCode.OK;
+    }
 
     private async Task PrepareMarkerAsync(CancellationToken cancellation)
     {
@@ -262,22 +275,6 @@ internal sealed partial class S3Store
 /// <summary>The object with the identity of the store.</summary>
 internal static class S3Marker
 {
-    /// <summary>The marker; null when there is none.</summary>
-    public static async ValueTask<StoreMarker?> ReadAsync(
-        string store,
-        S3Service service,
-        ObjectKeys keys,
-        StoreEncryption? encryption,
-        CancellationToken cancellation
-    )
-    {
-        if (await Of(service, keys).ReadAsync(store, encryption, cancellation) is { } marker)
-            return marker;
-        // A missing marker and a missing bucket look the same here; a listing fails only without a bucket.
-        await service.ListAsync(keys.OwnPrefix, "", 1, cancellation);
-        return null;
-    }
-
     /// <summary>The marker and its copy.</summary>
     public static RemoteMarker Of(S3Service service, ObjectKeys keys) =>
         new(
@@ -292,7 +289,11 @@ internal static class S3Marker
                     null,
                     token
                 )
-        );
+        )
+        {
+            // A missing marker and a missing bucket look the same; a listing fails only without a bucket.
+            CheckPlace = token => service.ListAsync(keys.OwnPrefix, "", 1, token),
+        };
 
     private static async ValueTask<byte[]?> ReadTextAsync(S3Service service, string key, CancellationToken cancellation)
     {
@@ -335,7 +336,7 @@ internal static class S3Marker
         }
         catch (PreconditionFailedException)
         {
-            return ((await ReadAsync(store, service, keys, encryption, cancellation))?.Uuid ?? uuid, null);
+            return ((await Of(service, keys).ReadAsync(store, encryption, cancellation))?.Uuid ?? uuid, null);
         }
     }
 }
