@@ -41,7 +41,7 @@ public static class StoreGuard
         if (facts.MarkerProblem is { } problem && expected.Any(one => one.IsMarked))
             return new Refusal(RunReasons.MarkerMissing, $"{facts.Name}: {problem}", false);
         return expected.Any(one => one.IsMarked) && IsBare(facts)
-            ? new Refusal(RunReasons.MarkerMissing, $"{facts.Name}: {facts.Location} is not the store used before (marker missing): {(facts.Kind == "local" ? "is its file system mounted?" : "were its files deleted?")} {IfOnPurpose(facts)}", false)
+            ? new Refusal(RunReasons.MarkerMissing, $"{facts.Name}: {facts.Location} is not the store used before (marker missing): {(facts.Kind is "local" or "sftp" ? "is its file system mounted?" : "were its files deleted?")} {IfOnPurpose(facts)}", false)
             : new Refusal(RunReasons.OtherStore, $"{facts.Name}: {facts.Location} is a different store than before{Why(facts)}", false);
     }
 

@@ -35,6 +35,7 @@ internal sealed class SftpListing(SftpService service, SftpPaths places, FilterS
                 await Task.Yield();
                 var own = names.FindIndex(name => name.Name.AsSpan().SequenceEqual(".holdfast"u8));
                 if (own >= 0 && (directory.Path.IsRoot || await SftpMarker.IsOfInnerStoreAsync(session, places.Of(directory.Path.Child(names[own].Name)), token))) names.RemoveAt(own);
+                if (places.Variants is { } variants) names = names.ConvertAll(name => name with { Name = variants.Open(directory.Path, name.Name) });
                 entries.AddRange(names.Where(IsPlain).Select(name => SftpEntries.Of(directory.Path.Child(name.Name), name.Attributes)));
                 foreach (var asked in names.Where(name => !IsPlain(name)).Chunk(AtOnce))
                 {

@@ -18,8 +18,11 @@ internal sealed class SftpPaths(byte[] root)
     /// <summary>The trash.</summary>
     public byte[] Trash => Below(Own, "trash"u8);
 
+    /// <summary>Names that differ only in case; null if the server tells them apart.</summary>
+    public SftpCaseVariants? Variants { get; set; }
+
     /// <summary>The path of a file or directory.</summary>
-    public byte[] Of(TreePath path) => path.IsRoot ? Root : Below(Root, path.Bytes);
+    public byte[] Of(TreePath path) => path.IsRoot ? Root : Below(Root, (Variants?.Stored(path) ?? path).Bytes);
 
     /// <summary>A path in <c>.holdfast</c>.</summary>
     public byte[] InOwn(ReadOnlySpan<byte> name) => Below(Own, name);

@@ -78,6 +78,7 @@ internal sealed partial class SftpStore
                             new SftpAttributes { Owner = ((uint)directory.Made.Uid, owner.Gid) },
                             token
                         );
+                    _places.Variants?.Forget(path);
                     await session.RenameAsync(directory.Temporary, _places.Of(path), token);
                     return true;
                 }

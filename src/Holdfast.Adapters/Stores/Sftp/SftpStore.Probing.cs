@@ -20,22 +20,47 @@ internal sealed partial class SftpStore
         await _service.CallAsync(
             "remove",
             TreePath.Root,
-            async (session, _, token) => await SftpTrash.RemoveAsync(session, _places.InOwn(Encoding.UTF8.GetBytes(name)), token),
+            async (session, _, token) =>
+                await SftpTrash.RemoveAsync(session, _places.InOwn(Encoding.UTF8.GetBytes(name)), token),
             cancellation
         );
 
     public async IAsyncEnumerable<Finding> ProbeAsync([EnumeratorCancellation] CancellationToken cancellation)
     {
-        var (metadata, offers) = await _service.CallAsync("look at", TreePath.Root, 0, (session, _, _) => Task.FromResult((session.Metadata, session.Offers)), cancellation);
-        yield return metadata.KeepsModes ? Fine("modes", "keeps modes")
-            : Lacks("modes", "does not keep modes: files and directories, and the trash in .holdfast, are accessible as the server decides");
-        yield return metadata.KeepsTimes ? Fine("times", "keeps modification times")
+        var (metadata, offers) = await _service.CallAsync(
+            "look at",
+            TreePath.Root,
+            0,
+            (session, _, _) => Task.FromResult((session.Metadata, session.Offers)),
+            cancellation
+        );
+        yield return metadata.KeepsModes
+            ? Fine("modes", "keeps modes")
+            : Lacks(
+                "modes",
+                "does not keep modes: files and directories, and the trash in .holdfast, are accessible as the server decides"
+            );
+        yield return metadata.KeepsTimes
+            ? Fine("times", "keeps modification times")
             : Lacks("times", "does not keep modification times: files have the time of their upload");
-        yield return offers.ContainsKey(Extensions.LSetStat) ? Fine("links", "keeps symbolic links")
+        yield return offers.ContainsKey(Extensions.LSetStat)
+            ? Fine("links", "keeps symbolic links")
             : Lacks("links", $"does not support {Extensions.LSetStat}: symbolic links are not copied");
-        yield return offers.ContainsKey(Extensions.PosixRename) ? Fine("replace", "replaces files in one step")
-            : Lacks("replace", $"does not support {Extensions.PosixRename}: a file is missing for a moment while it is replaced");
+        yield return offers.ContainsKey(Extensions.PosixRename)
+            ? Fine("replace", "replaces files in one step")
+            : Lacks(
+                "replace",
+                $"does not support {Extensions.PosixRename}: a file is missing for a moment while it is replaced"
+            );
+        if (_places.Variants is not null)
+            yield return Fine(
+                "case",
+                "does not distinguish upper and lower case: of names that differ only in case, all but the first are stored with the ending '‛case-…'"
+            );
         if (Options.Syncs && !offers.ContainsKey(Extensions.FSync))
-            yield return Lacks("flush", $"does not support {Extensions.FSync}: files of the last minutes can be lost if the server loses power");
+            yield return Lacks(
+                "flush",
+                $"does not support {Extensions.FSync}: files of the last minutes can be lost if the server loses power"
+            );
     }
 }

@@ -47,6 +47,13 @@ internal sealed partial class SftpStore
         var path = expected.Path;
         if (path.IsRoot || StoreChecks.IsReserved(path))
             throw StoreErrors.NotReadable(Name, path);
+        if (_places.Variants is not null)
+            await _service.CallAsync(
+                "look at",
+                path,
+                (session, _, token) => ResolveAsync(session, path, token),
+                cancellation
+            );
         var attributes = _acls is null ? null : await _acls.ReadAsync(path, cancellation);
         var reader = new SftpReader(_service, _places.Of(path), path, _bandwidth) { Xattrs = attributes };
         if (
@@ -104,6 +111,7 @@ internal sealed partial class SftpStore
         CancellationToken cancellation
     )
     {
+        await ResolveAsync(session, path, cancellation);
         var (way, place) = (IsInsideAsync(session, path, cancellation), _places.Of(path));
         SftpAttributes? attributes = null;
         SftpStatusException? failure = null;
@@ -129,6 +137,17 @@ internal sealed partial class SftpStore
             ),
             true
         );
+    }
+
+    private async Task ResolveAsync(SftpSession session, TreePath path, CancellationToken cancellation)
+    {
+        if (_places.Variants is { } variants)
+            await variants.ResolveAsync(path, ListAsync);
+
+        async Task<List<SftpEntry>?> ListAsync(TreePath directory) =>
+            await session.LStatAsync(_places.Of(directory), cancellation) is { Kind: EntryKind.Directory }
+                ? await SftpTrash.ListAsync(session, _places.Of(directory), cancellation)
+                : null;
     }
 
     private async Task<bool> IsInsideAsync(SftpSession session, TreePath path, CancellationToken cancellation)

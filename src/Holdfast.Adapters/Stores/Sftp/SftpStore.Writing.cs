@@ -384,6 +384,7 @@ internal sealed partial class SftpStore
     {
         try
         {
+            _places.Variants?.Forget(to);
             await session.RenameAsync(from, _places.Of(to), cancellation);
         }
         catch (SftpStatusException e)

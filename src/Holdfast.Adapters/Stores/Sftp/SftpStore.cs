@@ -187,6 +187,7 @@ internal sealed partial class SftpStore
         );
         await SftpMarker.Of(_service, _places).RepairAsync(OpenedMarker, cancellation);
         _uploads.Reset();
+        _places.Variants?.Forget(TreePath.Root);
     }
 
     public async ValueTask<Capacity> CapacityAsync(CancellationToken cancellation) =>
@@ -234,6 +235,8 @@ internal sealed partial class SftpStore
         var room = await session.RoomAsync(places.Root, cancellation);
         var id = $"sftp-{options.Server}-{room?.Id ?? 0:x}";
         var account = options.Writable ? (await DetectAsync(session, places, options, cancellation)).Owner : null;
+        if (await IgnoresCaseAsync(session, places, options.Writable || marker is not null, cancellation))
+            places.Variants = new SftpCaseVariants();
         var isSuperuser = account is { Uid: 0 };
         var metadata = session.Metadata;
         var fidelity = new Fidelity
@@ -258,6 +261,13 @@ internal sealed partial class SftpStore
         store.Facts = store.Facts with { MayRot = true };
         return store;
     }
+
+    private static async ValueTask<bool> IgnoresCaseAsync(
+        SftpSession session,
+        SftpPaths places,
+        bool isOurs,
+        CancellationToken cancellation
+    ) => isOurs && await session.LStatAsync(SftpPaths.Below(places.Root, ".HoldfasT"u8), cancellation) is not null;
 
     /// <summary>Creates <c>.holdfast</c> if it is missing, and detects which metadata the server supports.</summary>
     /// <returns>The attributes of <c>.holdfast</c>. Only the superuser can set owners, and owns new files.</returns>

@@ -26,7 +26,7 @@ internal sealed class SftpNode(uint kind)
     public string Target { get; init; } = "";
 
     /// <summary>What lies in a directory.</summary>
-    public SortedDictionary<string, SftpNode> Names { get; } = new(StringComparer.Ordinal);
+    public SortedDictionary<string, SftpNode> Names { get; set; } = new(StringComparer.Ordinal);
 
     /// <summary>What a file holds.</summary>
     public MemoryStream Data { get; private set; } = new();
