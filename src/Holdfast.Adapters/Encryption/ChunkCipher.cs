@@ -25,8 +25,12 @@ internal sealed class ChunkCipher : IDisposable
         CryptographicOperations.ZeroMemory(own);
     }
 
-    /// <summary>Chunks that were done.</summary>
-    public ulong Done => _next;
+    /// <summary>Chunks that were done. Setting it continues with another chunk.</summary>
+    public ulong Done
+    {
+        get => _next;
+        set => _next = value;
+    }
 
     /// <summary>Encrypts the next chunk.</summary>
     /// <param name="plain">Its content.</param>

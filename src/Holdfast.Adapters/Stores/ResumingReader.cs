@@ -26,6 +26,7 @@ internal abstract class ResumingReader(
     private long _offset;
     private int _attempts;
     private bool _skipsHash;
+    private EarlierDownload _earlier = EarlierDownload.None;
 
     protected string Store => store;
 
@@ -37,6 +38,13 @@ internal abstract class ResumingReader(
 
     public sealed override async ValueTask<ContentBlock> ReadAsync(Memory<byte> buffer, CancellationToken cancellation)
     {
+        if (_earlier.Read(buffer.Span, _offset) is > 0 and var had)
+        {
+            await CloseAsync();
+            Hash(buffer.Span[..had]);
+            _offset += had;
+            return new ContentBlock(had, 0);
+        }
         while (!buffer.IsEmpty && _offset != size)
         {
             if (Ahead is not null && await Ahead.ReadAsync(_offset, buffer, cancellation) is > 0 and var fetched)
@@ -77,6 +85,12 @@ internal abstract class ResumingReader(
     }
 
     public override void Salvage(DamagedRanges damage) => _skipsHash = true;
+
+    public override bool TryResume(EarlierDownload earlier)
+    {
+        _earlier = earlier;
+        return true;
+    }
 
     public override async ValueTask DisposeAsync()
     {

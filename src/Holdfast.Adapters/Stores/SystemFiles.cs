@@ -13,7 +13,7 @@ internal static class SystemFiles
     private static readonly SearchValues<char> Allowed = SearchValues.Create("abcdefghijklmnopqrstuvwxyz0123456789-.");
 
     /// <summary>Names in <c>.holdfast</c> that have another purpose.</summary>
-    private static readonly string[] Taken = ["lock", "lock-remote", "locks", "marker", "marker.copy", "marker.new", "parts", "probe", "root", "sha256", "swap", "tmp", "trash", "uploads", "versions"];
+    private static readonly string[] Taken = ["lock", "lock-remote", "locks", "marker", "marker.copy", "marker.new", "partial", "parts", "probe", "root", "sha256", "swap", "tmp", "trash", "uploads", "versions"];
 
     /// <summary>The path of a file, for messages.</summary>
     public static TreePath Shown(string folder, string name = "") => TreePath.From(name.Length == 0 ? $".holdfast/{folder}" : $".holdfast/{folder}/{name}");

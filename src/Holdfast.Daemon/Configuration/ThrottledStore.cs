@@ -12,10 +12,20 @@ internal sealed class ThrottledStore(IStore inner, BandwidthLimiter limiter) : S
     private sealed class ThrottledReader(IContentReader reader, BandwidthLimiter limiter)
         : ReaderWrapper(reader, ownsInner: true)
     {
+        private long _downloaded;
+
+        public override bool TryResume(EarlierDownload earlier)
+        {
+            var resumes = Inner.TryResume(earlier);
+            _downloaded = resumes ? earlier.Length : 0;
+            return resumes;
+        }
+
         public override async ValueTask<ContentBlock> ReadAsync(Memory<byte> buffer, CancellationToken cancellation)
         {
             var block = await Inner.ReadAsync(buffer, cancellation);
-            if (block.Length > 0) await limiter.TakeAsync(block.Length, cancellation);
+            _downloaded -= block.Length;
+            if (block.Length > 0 && _downloaded < 0) await limiter.TakeAsync(block.Length, cancellation);
             return block;
         }
     }

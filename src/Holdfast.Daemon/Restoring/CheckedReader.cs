@@ -43,6 +43,8 @@ internal sealed class CheckedReader(IContentReader inner, ContentHash recorded, 
         return !ReadHash.Equals(recorded) && !_isSalvaging && differs() is { } error ? throw error : block;
     }
 
+    public bool TryResume(EarlierDownload earlier) => inner.TryResume(earlier);
+
     public void Salvage(DamagedRanges damage)
     {
         _isSalvaging = true;

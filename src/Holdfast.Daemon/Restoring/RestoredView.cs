@@ -341,6 +341,8 @@ internal sealed class RestoredView(SnapshotStore past, RestoreRequest request)
 
         public IContentReader Origin => content.Origin;
 
+        public bool TryResume(EarlierDownload earlier) => content.TryResume(earlier);
+
         public void Salvage(DamagedRanges damage) => content.Salvage(damage);
 
         public async ValueTask<ContentBlock> ReadAsync(Memory<byte> buffer, CancellationToken cancellation)

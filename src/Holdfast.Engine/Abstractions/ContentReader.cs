@@ -20,6 +20,9 @@ public abstract class ContentReader(Entry entry) : IContentReader
     public virtual void Salvage(DamagedRanges damage) { }
 
     /// <inheritdoc/>
+    public virtual bool TryResume(EarlierDownload earlier) => false;
+
+    /// <inheritdoc/>
     public virtual ValueTask DisposeAsync() => ValueTask.CompletedTask;
 }
 
@@ -46,6 +49,9 @@ public abstract class ReaderWrapper(IContentReader inner, bool ownsInner) : ICon
 
     /// <inheritdoc/>
     public void Salvage(DamagedRanges damage) => inner.Salvage(damage);
+
+    /// <inheritdoc/>
+    public virtual bool TryResume(EarlierDownload earlier) => inner.TryResume(earlier);
 
     /// <inheritdoc/>
     public virtual ValueTask DisposeAsync() => ownsInner ? inner.DisposeAsync() : ValueTask.CompletedTask;

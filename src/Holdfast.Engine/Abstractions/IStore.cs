@@ -148,6 +148,31 @@ public interface IContentReader : IAsyncDisposable
     /// </summary>
     /// <param name="damage">Takes what is lost.</param>
     void Salvage(DamagedRanges damage) { }
+
+    /// <summary>
+    /// Makes a reader that downloads take the start of the content from an earlier download. It returns and checks
+    /// those bytes like all others.
+    /// </summary>
+    /// <returns>Whether this reader can do that.</returns>
+    bool TryResume(EarlierDownload earlier) => false;
+}
+
+/// <summary>The start of a file that an interrupted download has left on this machine.</summary>
+/// <param name="Length">Its bytes, fewer than the file has.</param>
+/// <param name="Fill">Fills a buffer with its bytes from an offset on.</param>
+public sealed record EarlierDownload(long Length, Action<Span<byte>, long> Fill)
+{
+    /// <summary>Nothing.</summary>
+    public static EarlierDownload None { get; } = new(0, static (_, _) => { });
+
+    /// <summary>Reads bytes at an offset.</summary>
+    /// <returns>Their number; 0 after its end.</returns>
+    public int Read(Span<byte> buffer, long offset)
+    {
+        var length = (int)Math.Clamp(Length - offset, 0, buffer.Length);
+        if (length > 0) Fill(buffer[..length], offset);
+        return length;
+    }
 }
 
 /// <summary>Can also read any part of a file.</summary>

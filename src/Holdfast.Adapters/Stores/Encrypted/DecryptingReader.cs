@@ -21,6 +21,8 @@ internal sealed class DecryptingReader : IContentReader
     private readonly int _room;
     private ChunkCipher? _cipher;
     private DamagedRanges? _damage;
+    private EarlierDownload _earlier = EarlierDownload.None;
+    private ChunkCipher? _again;
     private long _hole;
     private ReadOnlyMemory<byte> _due;
     private int _from;
@@ -77,11 +79,19 @@ internal sealed class DecryptingReader : IContentReader
         _content.Salvage(new DamagedRanges());
     }
 
+    // The inner reader learns of it when the header is known.
+    public bool TryResume(EarlierDownload earlier)
+    {
+        _earlier = earlier;
+        return _content.TryResume(EarlierDownload.None);
+    }
+
     public async ValueTask<Entry> StatAsync(CancellationToken cancellation) => _open(await _content.StatAsync(cancellation));
 
     public async ValueTask DisposeAsync()
     {
         _cipher?.Dispose();
+        _again?.Dispose();
         ArrayPool<byte>.Shared.Return(_sealed);
         ArrayPool<byte>.Shared.Return(_plain);
         await _content.DisposeAsync();
@@ -101,6 +111,27 @@ internal sealed class DecryptingReader : IContentReader
             _cipher = FindCipher(header);
         }
         _cipher ??= new ChunkCipher(EncryptionFormat.KeyOf(header, _keys), header);
+        if (_earlier.Length < EncryptionFormat.ChunkSize) return;
+        _again = new ChunkCipher(EncryptionFormat.KeyOf(header, _keys), header);
+        var length = _earlier.Length / EncryptionFormat.ChunkSize * EncryptionFormat.EncryptedChunkSize;
+        _content.TryResume(new EarlierDownload(EncryptionFormat.HeaderSize + length, EncryptEarlier));
+    }
+
+    // The inner reader checks the hash of what is stored, so it needs those bytes. They do not leave this process.
+    private void EncryptEarlier(Span<byte> buffer, long offset)
+    {
+        var chunk = ArrayPool<byte>.Shared.Rent(EncryptionFormat.EncryptedChunkSize);
+        var plain = chunk.AsSpan(0, EncryptionFormat.ChunkSize);
+        var (number, from) = Math.DivRem(offset - EncryptionFormat.HeaderSize, EncryptionFormat.EncryptedChunkSize);
+        for (_again!.Done = (ulong)number; !buffer.IsEmpty; (number, from) = (number + 1, 0))
+        {
+            _earlier.Fill(plain, number * EncryptionFormat.ChunkSize);
+            _again.Seal(plain, isLast: false, chunk);
+            var length = (int)Math.Min(buffer.Length, EncryptionFormat.EncryptedChunkSize - from);
+            chunk.AsSpan((int)from, length).CopyTo(buffer);
+            buffer = buffer[length..];
+        }
+        ArrayPool<byte>.Shared.Return(chunk);
     }
 
     // All chunks depend on the header. Null if the first chunk fits no header, and may be damaged itself.

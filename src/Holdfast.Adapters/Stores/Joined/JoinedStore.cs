@@ -371,6 +371,8 @@ internal sealed class JoinedStore
 
         public IContentReader Origin => content.Origin;
 
+        public bool TryResume(EarlierDownload earlier) => content.TryResume(earlier);
+
         public async ValueTask<ContentBlock> ReadAsync(Memory<byte> buffer, CancellationToken cancellation)
         {
             try

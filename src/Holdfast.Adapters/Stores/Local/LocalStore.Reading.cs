@@ -120,7 +120,8 @@ public sealed partial class LocalStore
         long Sum(Func<StatFs, long> of) => (long)Int128.Min(long.MaxValue, all.Aggregate(Int128.Zero, (sum, one) => sum + of(one)));
         var countsFiles = all.TrueForAll(one => one.Files > 0) || all.Count == 1;
         return new Capacity(
-            Sum(one => (long)one.Blocks * one.FragmentSize), Sum(one => (long)one.BlocksAvailable * one.FragmentSize),
+            Sum(one => (long)one.Blocks * one.FragmentSize),
+            Sum(one => (long)one.BlocksAvailable * one.FragmentSize) + (_options.Writable ? PartialDownload.Measure(_tree) : 0),
             countsFiles ? Sum(one => (long)one.Files) : 0, countsFiles ? Sum(one => (long)one.FilesFree) : 0)
         {
             SharesBlocks = StatFs.MayShareBlocks(stat.Type),

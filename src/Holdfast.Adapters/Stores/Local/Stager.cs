@@ -43,9 +43,10 @@ internal sealed class Stager(LocalTree tree, Publisher publisher)
             // This file system ignores case, so two files of the source have the same name. Nothing was read yet.
             return await StageAsync(request, null, cancellation);
         }
-        catch
+        catch (Exception e)
         {
             if (!tree.Own.Abandon(temporary)) directory?.KeepBack();
+            if (e is SystemCallException { Error: Errno.ENOSPC or Errno.EDQUOT }) PartialDownload.Clean(tree, all: true);
             throw;
         }
     }
@@ -56,9 +57,12 @@ internal sealed class Stager(LocalTree tree, Publisher publisher)
         // The file system would report both only after the content was copied.
         if (request.Wanted.Size > tree.Traits.MaxFileSize) throw new SystemCallException("pwrite", path, Errno.EFBIG);
         if (IsTooLong(path)) throw new SystemCallException("openat2", path, Errno.ENAMETOOLONG);
-        using var spare = TryTakeSpare(request, temporary);
+        var download = PartialDownload.Of(tree, request, temporary);
+        var resumed = download?.TryResume(request.Content!);
+        using var spare = resumed ?? TryTakeSpare(request, temporary);
         using var file = spare ?? Create(temporary, request.Wanted.Mode, path);
-        var hash = request.Content is { } content ? await CopyAsync(request, content, file, spare is not null, cancellation) : ContentHash.Empty;
+        var hash = request.Content is { } content ? await CopyAsync(request, content, file, spare != resumed, download, cancellation) : ContentHash.Empty;
+        download?.Forget();
         var born = spare is null ? _birth ??= EntryStat.Of(tree.Calls, file.Number, path, out _) : EntryStat.Of(tree.Calls, file.Number, path, out _);
         // Each change of metadata costs an entry in the journal of the file system, so only those parts are set that differ from the first new file.
         var parts = PartsToSet(request.Wanted, born, spare is null ? request.Wanted.Mode & ~_masked : born.Mode);
@@ -103,7 +107,8 @@ internal sealed class Stager(LocalTree tree, Publisher publisher)
         return parts;
     }
 
-    private async ValueTask<ContentHash> CopyAsync(WriteRequest request, IContentReader content, Descriptor file, bool isSpare, CancellationToken cancellation)
+    private async ValueTask<ContentHash> CopyAsync(WriteRequest request, IContentReader content, Descriptor file, bool isSpare, PartialDownload? download,
+        CancellationToken cancellation)
     {
         var (replaces, path) = (request.Replaces, request.Wanted.Path);
         // Servers, archives and some disks keep the holes of the original as zeros.
@@ -112,13 +117,15 @@ internal sealed class Stager(LocalTree tree, Publisher publisher)
         var hashing = content.Entry is { Size: > 0, IsSizeUnknown: false } && content.Origin is IHashingReader other && other.HashKind == kind ? other : null;
         using var hasher = hashing is null ? new ContentHasher(kind) : null;
         var buffer = ArrayPool<byte>.Shared.Rent(content.Entry.Size > SmallBuffer ? BigBuffer : SmallBuffer);
+        var (offset, resumed) = (0L, download?.Resumed ?? 0);
         try
         {
             var isShared = !isSpare && !findsHoles && content.Origin is LocalContentReader local && local.TryShareWith(file);
-            using var blocks = isShared ? null
+            using var blocks = isShared || resumed > 0 ? null
                 : isSpare ? ReusedBlocks.Of(tree, file, buffer.Length)
                 : ReusedBlocks.TryMake(tree, file, replaces, content.Entry.Size, buffer.Length);
-            long offset = 0;
+            // Reused blocks are in their places only at the end.
+            if (blocks is not null) download = null;
             var endsInHole = false;
             for (var block = await content.ReadAsync(buffer, cancellation); !block.IsEnd; block = await content.ReadAsync(buffer, cancellation))
             {
@@ -126,9 +133,9 @@ internal sealed class Stager(LocalTree tree, Publisher publisher)
                 {
                     var data = buffer.AsSpan(0, block.Length);
                     hasher?.Append(data);
-                    for (var done = 0; done < data.Length;)
+                    for (var done = (int)Math.Clamp(resumed - offset, 0, data.Length); done < data.Length;)
                     {
-                        var (length, isHole) = findsHoles ? NextRun(data[done..], offset + done) : (data.Length, false);
+                        var (length, isHole) = findsHoles ? NextRun(data[done..], offset + done) : (data.Length - done, false);
                         if (isHole) blocks?.WriteHole(offset + done, length, path);
                         else if (blocks is not null) blocks.Write(data.Slice(done, length), offset + done, path);
                         else if (!isShared) ContentWriter.WriteAll(tree.Calls, file.Number, data.Slice(done, length), offset + done, path);
@@ -142,11 +149,20 @@ internal sealed class Stager(LocalTree tree, Publisher publisher)
                 }
                 endsInHole = block.Length == 0 || findsHoles;
                 offset += block.Length + block.Hole;
+                if (offset < content.Entry.Size) download?.Advance(file, offset);
                 cancellation.ThrowIfCancellationRequested();
             }
             if (blocks is not null) blocks.Finish(offset, path);
             else if (endsInHole || (isShared && tree.Calls.LSeek(file.Number, 0, Whence.End) != offset)) SystemCallException.Check(tree.Calls.FTruncate(file.Number, offset), "ftruncate", path);
             return hasher?.Finish() ?? hashing!.ReadHash ?? throw new InvalidOperationException("the content was not read to its end");
+        }
+        catch (Exception e) when (download is not null)
+        {
+            // An error in the last piece is about the hash, which the kept bytes may have spoiled.
+            var isInterrupted = e is OperationCanceledException or StoreException { Fault: StoreFault.Transient or StoreFault.Unavailable };
+            if (isInterrupted && content.Entry.Size - offset > buffer.Length) download.Save(file, offset);
+            else download.Forget();
+            throw;
         }
         finally
         {

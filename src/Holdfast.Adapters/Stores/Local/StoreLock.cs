@@ -52,6 +52,7 @@ internal sealed class StoreLock : IAsyncDisposable
         ClearTemporary(tree, cancellation);
         SteppedReplacement.CompleteAll(tree, cancellation);
         new SpareFiles(tree).Clean();
+        PartialDownload.Clean(tree);
         var swapped = DirectoryReader.Names(tree.Calls, tree.Own.Swap, TreePath.From(".holdfast/swap"));
         if (swapped.Count == 0) return;
         var run = string.Create(CultureInfo.InvariantCulture, $"recovered-{tree.Time.GetUtcNow():yyyyMMddTHHmmssZ}");

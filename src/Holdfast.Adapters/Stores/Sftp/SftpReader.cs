@@ -20,6 +20,7 @@ internal sealed class SftpReader(SftpService service, byte[] place, TreePath pat
     private long _next;
     private long _read;
     private bool _isAtEnd;
+    private EarlierDownload _earlier = EarlierDownload.None;
 
     /// <inheritdoc/>
     public Entry Entry => _entry ?? throw new InvalidOperationException("the file is not open");
@@ -38,6 +39,12 @@ internal sealed class SftpReader(SftpService service, byte[] place, TreePath pat
     public async ValueTask<ContentBlock> ReadAsync(Memory<byte> buffer, CancellationToken cancellation)
     {
         if (_isAtEnd || buffer.IsEmpty) return default;
+        if (_earlier.Read(buffer.Span, _read) is > 0 and var had)
+        {
+            Forget();
+            _next = _read += had;
+            return new ContentBlock(had, 0);
+        }
         var read = await service.CallOnAsync(() => _session, "read", path, 0, async (session, _, token) =>
         {
             if (session != _session) await OpenOnAsync(session, token);
@@ -45,6 +52,13 @@ internal sealed class SftpReader(SftpService service, byte[] place, TreePath pat
         }, cancellation);
         await bandwidth.TakeAsync(read, cancellation);
         return new ContentBlock(read, 0);
+    }
+
+    /// <inheritdoc/>
+    public bool TryResume(EarlierDownload earlier)
+    {
+        _earlier = earlier;
+        return true;
     }
 
     /// <inheritdoc/>

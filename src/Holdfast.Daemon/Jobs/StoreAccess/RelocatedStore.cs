@@ -58,6 +58,8 @@ internal sealed class RelocatedStore(IStore inner, TreePath inside, TreePath pat
     {
         public Entry Entry { get; } = store.Shown(content.Entry);
 
+        public bool TryResume(EarlierDownload earlier) => content.TryResume(earlier);
+
         public ValueTask<ContentBlock> ReadAsync(Memory<byte> buffer, CancellationToken cancellation) => content.ReadAsync(buffer, cancellation);
 
         public async ValueTask<Entry> StatAsync(CancellationToken cancellation) => store.Shown(await content.StatAsync(cancellation));
