@@ -33,7 +33,9 @@ internal sealed class RcloneDirectories(RcloneService service, RcloneFeatures fe
     /// <summary>Whether a directory exists now.</summary>
     public async ValueTask<bool> LookAsync(string name, TreePath path, CancellationToken cancellation)
     {
-        var isThere = await service.ListAsync(name, path, cancellation) is { } found && (features.HasDirectories || found.Count > 0);
+        // On WebDAV a file can be listed too, and looks like an empty directory.
+        var isThere = await service.ListAsync(name, path, cancellation) is { } found
+            && (found.Count > 0 || (features.HasDirectories && (name.Length == 0 || await service.LookAsync(name, path, cancellation) is null)));
         if (isThere) Add(name);
         else _known.TryRemove(name, out _);
         return isThere;
