@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Holdfast.Adapters.Networking;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
@@ -8,6 +9,7 @@ namespace Holdfast.Adapters.Stores;
 internal abstract class NetworkStore<TOptions>(string name, TOptions options) : ILockingStore, IRemoteStore
     where TOptions : NetworkStoreOptions
 {
+    private readonly ConcurrentDictionary<TreePath, bool> _claimed = new();
     private RemoteLease? _lease;
 
     public StoreFacts Facts { get; protected set; } = null!;
@@ -93,6 +95,15 @@ internal abstract class NetworkStore<TOptions>(string name, TOptions options) : 
     {
         StoreChecks.CheckWritable(name, path, options.Writable);
         _lease?.Check(path);
+    }
+
+    /// <summary>Keeps other calls from creating a name until the result is disposed. Not every server does.</summary>
+    protected IDisposable Claim(TreePath path) =>
+        _claimed.TryAdd(path, true) ? new HeldName(_claimed, path) : throw StoreErrors.Exists(name, path);
+
+    private sealed class HeldName(ConcurrentDictionary<TreePath, bool> claimed, TreePath path) : IDisposable
+    {
+        public void Dispose() => claimed.TryRemove(path, out _);
     }
 
     /// <summary>Refuses names that users' files cannot have.</summary>

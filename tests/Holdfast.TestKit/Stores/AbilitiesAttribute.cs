@@ -27,6 +27,12 @@ public sealed class AbilitiesAttribute(Ability always) : Attribute
     /// <summary>Maximum length of a name in bytes.</summary>
     public int LongestName { get; init; } = 255;
 
+    /// <summary>Whether the composed and the decomposed form of a character are one name on the server.</summary>
+    public bool NormalizesNames { get; init; }
+
+    /// <summary>Whether it is a bucket in which an object cannot be below another one.</summary>
+    public bool HasKeysAsFiles { get; init; }
+
     /// <summary>The declaration of a test class; an empty one if it has none.</summary>
     public static AbilitiesAttribute Of(Type testClass) =>
         testClass.GetCustomAttribute<AbilitiesAttribute>() ?? new(Ability.None);

@@ -105,7 +105,7 @@ public abstract partial class StoreContract
         var trash = Need<ITrashStore>();
         var file = await trash.DiscardAsync((await Write("x", "a file")).Entry, Run, Cancellation);
         await Build("x/y = below");
-        var below = await trash.DiscardAsync(await Stat("x/y"), Run, Cancellation);
+        var below = await trash.DiscardAsync(await Stat("x/y"), Declaration.HasKeysAsFiles ? $"{Run}-2" : Run, Cancellation);
         var directory = await trash.DiscardAsync(await Stat("x"), Run, Cancellation);
         await trash.RecoverAsync(directory, P("x"), Cancellation);
         await trash.RecoverAsync(below, P("x/y"), Cancellation);

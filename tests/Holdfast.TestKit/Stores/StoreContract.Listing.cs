@@ -47,6 +47,7 @@ public abstract partial class StoreContract
     {
         var names = new[] { new byte[Declaration.LongestName], [0xFF], [1], "é"u8.ToArray(), "e\u0301"u8.ToArray(), "A"u8.ToArray(), "a"u8.ToArray() };
         Array.Fill(names[0], (byte)'x');
+        if (Declaration.NormalizesNames) names = [.. names[..4], .. names[5..]];
         foreach (var name in names)
         {
             await Store.WriteAsync(new WriteRequest { Wanted = new Entry { Path = TreePath.FromBytes(name), Kind = EntryKind.File, Mode = Modes.O644 } }, Cancellation);

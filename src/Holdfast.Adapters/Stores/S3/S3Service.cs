@@ -20,6 +20,7 @@ internal sealed class S3Service : IDisposable
     private const long Mebi = 1L << 20;
     private const int CopyPartsAtOnce = 4;
     private const int RangesAtOnce = 8;
+    private const int LongestDirectoryOfMinio = 246;
     private readonly string _name;
     private readonly S3StoreOptions _options;
     private readonly S3HttpClient _wire;
@@ -431,6 +432,9 @@ internal sealed class S3Service : IDisposable
     {
         try { return await HeadOnceAsync(key, cancellation, version); }
         catch (S3RefusedException e) when (e.StatusCode == HttpStatusCode.NotFound && e.ErrorCode != "NoSuchBucket") { return null; }
+        // MinIO stores a directory under a longer name, so it cannot have one for each name that a file can have.
+        catch (S3RefusedException e) when (e.StatusCode == HttpStatusCode.BadRequest && key.Split('/') is [.., var name, ""]
+            && System.Text.Encoding.UTF8.GetByteCount(name) > LongestDirectoryOfMinio) { return null; }
     }
 
     private static string Quoted(string etag) => $"\"{etag}\"";
@@ -449,8 +453,9 @@ internal sealed class S3Service : IDisposable
 
     private async Task<string> CopyWholeAsync(ObjectHead from, string to, TreePath path, IReadOnlyDictionary<string, string> words, WriteCondition? condition, CancellationToken cancellation)
     {
-        // What has no content needs no copy, which an archive storage class would prevent.
-        if (from is { Size: 0, IsArchived: true }) return await PutAsync(to, path, ArraySegment<byte>.Empty, null, words, condition, cancellation);
+        // What has no content needs no copy, which an archive storage class would prevent, and SeaweedFS refuses for directories.
+        if (from.Size == 0 && (from.IsArchived || from.Key.EndsWith('/') || to.EndsWith('/')))
+            return await PutAsync(to, path, ArraySegment<byte>.Empty, null, words, condition, cancellation);
         return await CallAsync("copy", path, from.Size / 64, async (number, token) =>
         {
             try { return await ConditionallyAsync(WriteCondition.Match(from.ETag), bare => CopyOnceAsync(from, to, words, condition, bare, token)); }
@@ -467,7 +472,12 @@ internal sealed class S3Service : IDisposable
         var isConditional = condition is not null && HonoursConditions && !_refusesCopyConditions;
         var request = Described(From(new S3Request(HttpMethod.Put, to), from, bare), words, from.Size).WithHeader("x-amz-metadata-directive", "REPLACE");
         if (isConditional) Demand(request, condition, bare);
-        try { return ObjectMetadata.Bare((await _wire.SendForXmlAsync(request, cancellation)).ChildText("ETag")); }
+        try
+        {
+            var etag = ObjectMetadata.Bare((await _wire.SendForXmlAsync(request, cancellation)).ChildText("ETag"));
+            // 'rclone serve s3' answers with another one than the copy has.
+            return etag == from.ETag || !from.HasMd5 ? etag : (await HeadOnceAsync(to, cancellation)).ETag;
+        }
         catch (S3RefusedException e) when (isConditional && e.StatusCode == HttpStatusCode.NotImplemented)
         {
             _refusesCopyConditions = true;

@@ -17,6 +17,7 @@ internal sealed partial class S3Store
         CheckFileName(wanted.Path);
         StoreChecks.CheckKind(Name, wanted);
         await EnsureParentAsync(wanted.Path, cancellation);
+        using var claim = request.Replaces is null && !_service.HonoursConditions ? Claim(wanted.Path) : null;
         var place = await PlaceAsync(request, cancellation);
         if (wanted.Kind == EntryKind.Symlink)
             return await WriteLinkAsync(request, place, cancellation);

@@ -112,6 +112,8 @@ internal sealed partial class SftpStore
         CancellationToken cancellation
     )
     {
+        if (request.Content is { Entry.IsSparse: true } sparse && !await TakesHolesAsync(cancellation))
+            request = request with { Content = new FilledReader(sparse) };
         using var upload = new SftpUpload(
             _service,
             temporary,
@@ -122,6 +124,53 @@ internal sealed partial class SftpStore
             _bandwidth
         );
         return await upload.RunAsync(cancellation);
+    }
+
+    // Servers that pass files on to object storage take their bytes only in order.
+    private async ValueTask<bool> TakesHolesAsync(CancellationToken cancellation)
+    {
+        if (_takesHoles is { } known)
+            return known;
+        var place = NewTemporary();
+        _takesHoles = await _service.CallAsync(
+            "write",
+            TreePath.Root,
+            0,
+            async (session, _, token) =>
+            {
+                var handle = await session.OpenAsync(place, OpenMode.Write | OpenMode.Create, Modes.O600, token);
+                try
+                {
+                    await session.WriteAsync(handle, 1, [0], token);
+                    return true;
+                }
+                catch (SftpStatusException)
+                {
+                    return false;
+                }
+                finally
+                {
+                    session.Close(handle);
+                }
+            },
+            cancellation
+        );
+        await AbandonAsync(place, TreePath.Root);
+        return _takesHoles.Value;
+    }
+
+    private sealed class FilledReader(IContentReader inner) : ReaderWrapper(inner, ownsInner: false)
+    {
+        private long _hole;
+
+        public override async ValueTask<ContentBlock> ReadAsync(Memory<byte> buffer, CancellationToken cancellation)
+        {
+            var block = _hole > 0 ? new ContentBlock(0, _hole) : await Inner.ReadAsync(buffer, cancellation);
+            var zeros = (int)Math.Min(block.Hole, buffer.Length);
+            buffer.Span[..zeros].Clear();
+            _hole = block.Hole - zeros;
+            return new ContentBlock(block.Length + zeros, 0);
+        }
     }
 
     /// <summary>
@@ -221,6 +270,7 @@ internal sealed partial class SftpStore
             {
                 var path = staged.Request.Wanted.Path;
                 CheckWritable(path);
+                using var claim = staged.Request.Replaces is null ? Claim(path) : null;
                 var (there, isInside) = await SeeAsync(session, path, token);
                 if (!isInside)
                     throw NoParent(path);

@@ -36,6 +36,7 @@ internal sealed partial class SftpStore
     private readonly SftpDatabases? _databases;
     private readonly SftpAcls? _acls;
     private long _temporaries;
+    private bool? _takesHoles;
 
     /// <summary>Whether the server reports free space.</summary>
     private bool ReportsSpace { get; init; }

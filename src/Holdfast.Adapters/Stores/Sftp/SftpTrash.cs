@@ -15,7 +15,12 @@ internal sealed class SftpTrash(SftpPaths places)
 
     /// <summary>Creates a hard link in the trash, so that the original name can be replaced in one step.</summary>
     public ValueTask<TreePath> LinkAsync(SftpSession session, TreePath path, string run, CancellationToken cancellation) =>
-        ShelveAsync(session, path, run, place => session.LinkAsync(places.Of(path), place, cancellation), cancellation);
+        ShelveAsync(session, path, run, async place =>
+        {
+            await session.LinkAsync(places.Of(path), place, cancellation);
+            // Some releases of 'rclone serve sftp' report success and do nothing.
+            if (await session.LStatAsync(place, cancellation) is null) throw new SftpStatusException(StatusCode.Unsupported, "");
+        }, cancellation);
 
     /// <summary>Moves a temporary copy to the trash.</summary>
     public ValueTask<TreePath> PutAsync(SftpSession session, byte[] temporary, TreePath path, string run, CancellationToken cancellation) =>

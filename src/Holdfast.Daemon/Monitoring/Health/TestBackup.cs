@@ -168,6 +168,13 @@ internal sealed class TestBackup(IProbingStore store, Func<string, bool, ValueTa
         };
         var run = await new SyncEngine(state, time).RunAsync(request, cancellation);
         await CheckAsync(state, run, cancellation);
+        await foreach (var outcome in state.Runs.OutcomesAsync(run.Id, cancellation))
+        {
+            if (outcome.TrashPath is not { } kept || copy.GetCapability<IVersionStore>() is not { } versions)
+                continue;
+            await using var version = await versions.OpenKeptAsync(kept, cancellation);
+            await CheckedReader.ReadToEndAsync(version, cancellation);
+        }
         return run.Tally;
     }
 

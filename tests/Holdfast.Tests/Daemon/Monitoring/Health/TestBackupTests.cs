@@ -79,7 +79,8 @@ public sealed class TestBackupTests
     [Theory]
     [InlineData("PUT", "/docs/", "write")]
     [InlineData("PUT", "/trash/", "change")]
-    [InlineData("GET", "/docs.txt", "read")]
+    [InlineData("GET", "/trash/", "change")]
+    [InlineData("GET", "/docs/renamed", "read")]
     public async Task The_step_that_a_server_refuses_fails_and_nothing_is_left(string method, string path, string step)
     {
         _bucket.Between = server => new Front(
