@@ -1,4 +1,5 @@
 using System.Net;
+using System.Runtime.CompilerServices;
 using System.Security.Authentication;
 using System.Xml.Linq;
 using Holdfast.Adapters.Networking;
@@ -13,6 +14,11 @@ internal sealed class S3HttpClient : IDisposable
 {
     // Asking the server before sending a body costs a round trip, which is only useful for large bodies.
     private const int WorthAsking = 1 << 20;
+    private const string Backslash = "%5C";
+    private const string CopySource = "x-amz-copy-source";
+
+    /// <summary>A backslash in the form that keys have for bytes which are not text.</summary>
+    public const string EscapedBackslash = "\u007f5C";
 
     private readonly HttpMessageInvoker _http;
     private readonly S3Signature _signature;
@@ -21,6 +27,7 @@ internal sealed class S3HttpClient : IDisposable
     private readonly Bandwidth _bandwidth;
     private volatile S3Address _address;
     private volatile bool _isPublic;
+    private StrongBox<bool>? _escapesBackslashes;
     private long _serverTime;
 
     public S3HttpClient(S3StoreOptions options, Bandwidth bandwidth)
@@ -44,6 +51,9 @@ internal sealed class S3HttpClient : IDisposable
     {
         if (_options.BeforeChange is { } check && request.Method != HttpMethod.Get && request.Method != HttpMethod.Head) check();
         var keys = _options.IsAnonymous ? null : _options.Credentials ?? await _tools.GetAsync();
+        if ($"{request.Key} {request.Query} {request.Headers.GetValueOrDefault(CopySource)}" is var names
+            && (names.Contains('\\', StringComparison.Ordinal) || names.Contains(Backslash, StringComparison.Ordinal)))
+            await EscapesBackslashesAsync(cancellation);
         var response = await SendAsync(request, keys, cancellation);
         _options.CountRequest?.Invoke(request.Count);
         if (IsUnpacked(request, response))
@@ -80,6 +90,26 @@ internal sealed class S3HttpClient : IDisposable
         using var response = await SendAsync(request, cancellation);
         var answer = S3Responses.Read(await response.Content.ReadAsStringAsync(cancellation));
         return S3RefusedException.In(answer, response.StatusCode) is { } refusal ? throw refusal.To(request, _options.Bucket) : answer;
+    }
+
+    /// <summary>
+    /// Whether the server takes a backslash for a slash, as SeaweedFS does. It then finds the marker with one, and they
+    /// are sent as <see cref="EscapedBackslash"/>. Asked when a key has one.
+    /// </summary>
+    public async ValueTask<bool> EscapesBackslashesAsync(CancellationToken cancellation)
+    {
+        if (_escapesBackslashes is { } known) return known.Value;
+        if (_options.Endpoint is null) return false;
+        var request = new S3Request(HttpMethod.Head, $"{new ObjectKeys(_options.Prefix).OwnPrefix[..^1]}\\{RemoteMarker.Name}");
+        var keys = _options.IsAnonymous ? null : _options.Credentials ?? await _tools.GetAsync();
+        using var response = await SendAsync(request, keys, cancellation);
+        _options.CountRequest?.Invoke(request.Count);
+        if (!response.IsSuccessStatusCode && await S3RefusedException.OfAsync(response, cancellation) is var refusal
+            && S3Errors.Classify(refusal).Kind != FailureKind.Permanent)
+            throw refusal;
+        // A later probe may have been escaped itself, but then the answer was known before it was sent.
+        Interlocked.CompareExchange(ref _escapesBackslashes, new StrongBox<bool>(response.IsSuccessStatusCode), null);
+        return _escapesBackslashes.Value;
     }
 
     public void Dispose() => _http.Dispose();
@@ -138,6 +168,12 @@ internal sealed class S3HttpClient : IDisposable
     private HttpRequestMessage Message(S3Request request, S3Credentials? keys, S3Address address, bool acceptsGzip)
     {
         var (path, query, headers) = (address.PathOf(request.Key), request.Query, request.Headers);
+        if (_escapesBackslashes is { Value: true })
+        {
+            static string Escape(string text) => text.Replace(Backslash, S3Signature.Escaped(EscapedBackslash), StringComparison.Ordinal);
+            (path, query) = (Escape(path), Escape(query));
+            if (headers.TryGetValue(CopySource, out var source)) headers[CopySource] = Escape(source);
+        }
         headers["host"] = address.Host;
         headers["x-amz-date"] = S3Signature.Stamp(_options.Time.GetUtcNow());
         headers["x-amz-content-sha256"] = Convert.ToHexStringLower(request.BodyHash);

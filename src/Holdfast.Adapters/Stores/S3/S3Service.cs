@@ -253,7 +253,10 @@ internal sealed class S3Service : IDisposable
         using var text = new MemoryStream(await response.Content.ReadAsByteArrayAsync(inner));
         var page = S3Page.Read(text);
         HasArchived |= page.Objects.Any(found => found.IsArchived);
-        return page;
+        const string Escaped = S3HttpClient.EscapedBackslash;
+        return page.Objects.Any(found => found.Key.Contains(Escaped, StringComparison.Ordinal)) && await _wire.EscapesBackslashesAsync(inner)
+            ? page with { Objects = [.. page.Objects.Select(found => found with { Key = found.Key.Replace(Escaped, "\\", StringComparison.Ordinal) })] }
+            : page;
     }, cancellation);
 
     /// <summary>Writes an object in one request.</summary>
@@ -289,8 +292,8 @@ internal sealed class S3Service : IDisposable
     /// <summary>Deletes objects in <c>.holdfast</c> unconditionally.</summary>
     public async Task DeleteAsync(IReadOnlyList<string> keys, CancellationToken cancellation)
     {
-        // XML cannot represent most control characters, not even escaped.
-        var isText = keys.ToLookup(key => key.EnumerateRunes().All(rune => rune.Value >= 0x10000 || XmlConvert.IsXmlChar((char)rune.Value)));
+        // XML cannot represent most control characters, not even escaped. Backslashes are escaped only in addresses.
+        var isText = keys.ToLookup(key => !key.Contains('\\', StringComparison.Ordinal) && key.EnumerateRunes().All(rune => rune.Value >= 0x10000 || XmlConvert.IsXmlChar((char)rune.Value)));
         if (isText[true].Any()) await DeleteTogetherAsync([.. isText[true]], cancellation);
         foreach (var key in isText[false]) await DeleteAsync(key, TreePath.Root, null, cancellation);
     }

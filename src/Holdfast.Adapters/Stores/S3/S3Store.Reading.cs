@@ -83,7 +83,8 @@ internal sealed partial class S3Store
             await _service.OpenAsync(_keys.Of(path), path, 0, null, cancellation)
             ?? throw StoreErrors.NotFound(Name, path);
         var entry = ObjectMetadata.ToEntry(path, false, head.Size, head.ETag, head.Modified, head.Metadata);
-        if (entry.IsFile)
+        // SeaweedFS also finds a directory without the slash.
+        if (entry.IsFile && !(head.Size == 0 && _directories.Find(path) == true))
             return new S3Reader(_service, side, Name, head, entry, content, Options.Time)
             {
                 Ahead = _service.ReadAhead(head, path),
