@@ -30,6 +30,7 @@ internal sealed class S3Service : IDisposable
     private readonly TransferWindow _parts;
     private readonly PastObjects? _past;
     private long _received;
+    private bool? _knowsTags;
     private volatile Task<bool>? _listsAsTree;
 
     // Some older servers expect ETags without quotes in conditions; detected at the first refusal.
@@ -740,7 +741,7 @@ internal sealed class S3Service : IDisposable
     /// <summary>Stores the hash of an object as a tag; false where tags are not supported or not permitted.</summary>
     public Task<bool> TagAsync(string key, TreePath path, string sha256, CancellationToken cancellation) => CallAsync("tag", path, 0, async (_, token) =>
     {
-        if (!_options.Server.Provider.HasTags) return false;
+        if (!_options.Server.Provider.HasTags || !(_knowsTags ??= await KnowsTagsAsync(key, token))) return false;
         var tag = S3Request.Element("Tag", S3Request.Element("Key", ObjectMetadata.Sha256), S3Request.Element("Value", sha256));
         try { (await _wire.SendAsync(new S3Request(HttpMethod.Put, key).WithQuery("tagging").WithBody(S3Request.Element("Tagging", S3Request.Element("TagSet", tag))), token)).Dispose(); }
         catch (S3RefusedException e) when (IsUnsupported(e))
@@ -749,6 +750,22 @@ internal sealed class S3Service : IDisposable
         }
         return true;
     }, cancellation);
+
+    // A server that does not know tags may ignore the query: it returns the object, and would replace it with the tags.
+    private async Task<bool> KnowsTagsAsync(string key, CancellationToken cancellation)
+    {
+        if (_options.Endpoint is null) return true;
+        try
+        {
+            using var response = await _wire.SendAsync(new S3Request(HttpMethod.Get, key).WithQuery("tagging"), cancellation);
+            await using var content = await response.Content.ReadAsStreamAsync(cancellation);
+            var start = new byte[256];
+            var length = await content.ReadAtLeastAsync(start, start.Length, throwOnEndOfStream: false, cancellation);
+            return start.AsSpan(0, length).IndexOf("<Tagging"u8) >= 0;
+        }
+        // Whoever refuses has seen the query.
+        catch (S3RefusedException e) when (IsUnsupported(e) || e.StatusCode == HttpStatusCode.NotFound) { return true; }
+    }
 
     /// <summary>The hash in an object's tags; null when there is none, or where tags are not supported or not permitted.</summary>
     public Task<string?> TagOfAsync(ObjectHead head, TreePath path, CancellationToken cancellation) => CallAsync("look at the tags of", path, 0, async (_, token) =>

@@ -154,6 +154,25 @@ public sealed class OtherServersTests
         Assert.DoesNotContain("lab/docs", _bench.Server.Contents.Keys);
     }
 
+    [Fact]
+    public async Task A_server_that_would_take_tags_for_content_gets_none()
+    {
+        Answer(
+            (request, pass) =>
+            {
+                if (request.RequestUri!.Query.StartsWith("?tagging", StringComparison.Ordinal))
+                    request.RequestUri = new Uri(request.RequestUri.GetLeftPart(UriPartial.Path));
+                return pass();
+            }
+        );
+        await using var store = await _bench.OpenAsync();
+        var (wanted, content) = (new Entry { Path = TreePath.From("large"), Kind = EntryKind.File }, new byte[200_000]);
+
+        await store.WriteAsync(new WriteRequest { Wanted = wanted, Content = new BytesReader(content) }, Cancellation);
+
+        Assert.Equal(content, _bench.Server.Contents["lab/large"]);
+    }
+
     private void Answer(Func<HttpRequestMessage, Func<Task<HttpResponseMessage>>, Task<HttpResponseMessage>> answer) =>
         _bench.Between = server => new Front(server, answer);
 

@@ -24,6 +24,9 @@ public sealed class S3RequestCostsTests
         await using var store = await _bench.OpenAsync();
         // Which uploads were left unfinished is asked once, when a run begins.
         await store.Service.Unfinished.FindAsync("", TestContext.Current.CancellationToken);
+        // So is whether the server knows tags, before the first one.
+        _bench.Server.Plant("other", []);
+        await store.Service.TagAsync("other", TreePath.Root, "0", TestContext.Current.CancellationToken);
         await OneOperation.DoAsync(store, kind, size, _sent.Clear);
         Assert.Equal(OneOperation.Of(Table, kind, size), _sent.Count);
     }
