@@ -156,7 +156,14 @@ internal sealed partial class RcloneStore
     protected override async ValueTask PrepareAsync(CancellationToken cancellation)
     {
         // Deletes temporary files of an interrupted run. Nobody else writes while the lock is held.
-        await _service.PurgeAsync(RclonePaths.Temporary, TreePath.Root, cancellation);
+        try
+        {
+            await _service.PurgeAsync(RclonePaths.Temporary, TreePath.Root, cancellation);
+        }
+        catch (StoreException e) when (e.Fault is StoreFault.Other or StoreFault.Transient)
+        {
+            Options.Note?.Invoke($"{Name}: temporary files stay until the next run: {e.Cause}");
+        }
         _directories.Forget(RclonePaths.Temporary);
         if (Facts.MarkerIsNew)
         {

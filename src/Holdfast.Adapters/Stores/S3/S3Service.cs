@@ -462,13 +462,25 @@ internal sealed class S3Service : IDisposable
             return await PutAsync(to, path, ArraySegment<byte>.Empty, null, words, condition, cancellation);
         return await CallAsync("copy", path, from.Size / 64, async (number, token) =>
         {
-            try { return await ConditionallyAsync(WriteCondition.Match(from.ETag), bare => CopyOnceAsync(from, to, words, condition, bare, token)); }
+            try { return await CopyIfSameAsync(from, to, words, condition, token); }
             catch (S3RefusedException e) when (number.MayHaveBeenDone && e.StatusCode == HttpStatusCode.PreconditionFailed)
             {
                 // An earlier attempt may have succeeded although its response was lost.
                 return await FindOwnAsync(to, path, from.Size, words, token);
             }
         }, cancellation);
+    }
+
+    private async Task<string> CopyIfSameAsync(
+        ObjectHead source, string to, IReadOnlyDictionary<string, string> words, WriteCondition? condition, CancellationToken cancellation)
+    {
+        try { return await ConditionallyAsync(WriteCondition.Match(source.ETag), bare => CopyOnceAsync(source, to, words, condition, bare, cancellation)); }
+        // SeaweedFS compares an object of parts with another ETag than the one that it shows.
+        catch (S3RefusedException e) when (e.StatusCode == HttpStatusCode.PreconditionFailed && source.IsOfParts && _options.Endpoint is not null)
+        {
+            if ((await FindOnceAsync(source.Key, source.IsPinned ? source.Version : null, cancellation))?.ETag != source.ETag) throw;
+            return await CopyOnceAsync(source with { ETag = "" }, to, words, condition, _bareETags, cancellation);
+        }
     }
 
     private async Task<string> CopyOnceAsync(ObjectHead from, string to, IReadOnlyDictionary<string, string> words, WriteCondition? condition, bool bare, CancellationToken cancellation)
@@ -786,7 +798,7 @@ internal sealed class S3Service : IDisposable
     /// <summary>Sets the source of a copy.</summary>
     private S3Request From(S3Request request, ObjectHead from, bool bare) => request
         .WithHeader("x-amz-copy-source", S3Address.Joined(_options.Bucket, from.Key) + (from.IsPinned ? $"?versionId={S3Signature.Escaped(from.Version!)}" : ""))
-        .WithHeader("x-amz-copy-source-if-match", bare ? from.ETag : Quoted(from.ETag));
+        .WithHeader("x-amz-copy-source-if-match", from.ETag.Length == 0 ? null : bare ? from.ETag : Quoted(from.ETag));
 
     private static XElement Part(SentPart part)
     {
