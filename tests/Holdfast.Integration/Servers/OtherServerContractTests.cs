@@ -22,7 +22,7 @@ public abstract class OtherServerContractTests(OtherServer server, string name, 
 [Abilities(StoreAbilities.S3)]
 public sealed class MinioContractTests(OtherServer server) : OtherServerContractTests(server, "minio");
 
-[Abilities(StoreAbilities.S3, HasKeysAsFiles = true)]
+[Abilities(StoreAbilities.S3, HasKeysAsFiles = true, SetsDirectoryTimes = true)]
 public sealed class SeaweedContractTests(OtherServer server) : OtherServerContractTests(server, "seaweedfs");
 
 [Abilities(StoreAbilities.S3)]

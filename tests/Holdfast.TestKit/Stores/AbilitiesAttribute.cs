@@ -33,6 +33,9 @@ public sealed class AbilitiesAttribute(Ability always) : Attribute
     /// <summary>Whether it is a bucket in which an object cannot be below another one.</summary>
     public bool HasKeysAsFiles { get; init; }
 
+    /// <summary>Whether the server gives directories times of its own.</summary>
+    public bool SetsDirectoryTimes { get; init; }
+
     /// <summary>The declaration of a test class; an empty one if it has none.</summary>
     public static AbilitiesAttribute Of(Type testClass) =>
         testClass.GetCustomAttribute<AbilitiesAttribute>() ?? new(Ability.None);

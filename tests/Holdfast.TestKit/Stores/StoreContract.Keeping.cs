@@ -27,7 +27,8 @@ public abstract partial class StoreContract
         Assert.Equal(Strip(before), Strip(await Snapshot()));
 
         // The root's own time follows what happens in it.
-        static string Strip(string snapshot) => snapshot[snapshot.IndexOf('\n', StringComparison.Ordinal)..];
+        string Strip(string snapshot) => string.Join('\n', snapshot.Split('\n').Skip(1).Select(line =>
+            Declaration.SetsDirectoryTimes && line.StartsWith("dir ", StringComparison.Ordinal) ? line.Split(" mtime=")[0] : line));
     }
 
     [FactIf(Ability.TrashStore | Ability.DirectoryTrashStore)]
