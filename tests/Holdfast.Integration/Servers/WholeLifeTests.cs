@@ -85,7 +85,7 @@ public sealed class WholeLifeTests : IAsyncDisposable
         var password = Path.Combine(_lab.Directory, "password");
         var configuration = $$"""
             stores:
-              nas: { {{_server.FieldsOf(_server.MakePlace())}}, password: "file:{{password}}" }
+              nas: { {{_server.FieldsOf(_server.MakePlace())}}, ssh-password: "file:{{password}}" }
             """;
         await File.WriteAllTextAsync(_lab.ConfigFile, configuration, Cancellation);
 

@@ -17,7 +17,7 @@ internal sealed class SftpKind() : NetworkStoreKind<SftpStoreOptions>("sftp", "a
         Text("user", "the name of an account", "User name on the server.", (options, user) => options with { User = user }) with { DefaultInWords = "from ssh_config, or the current user" },
         Option<int>("port", new CountValue(1, 65535), "Port of the server.", (options, port) => options with { Port = port }) with { DefaultInWords = "from ssh_config, or 22" },
         File("identity", "Private key file.", (options, file) => options with { Identity = file }) with { DefaultInWords = "from ssh_config and the SSH agent" },
-        Secret("password", "Password of the user: file:PATH, env:NAME or command:PROGRAM.", (options, password) => options with { Password = password }) with { DefaultInWords = "none" },
+        Secret("ssh-password", "Password of the user on the server: file:PATH, env:NAME or command:PROGRAM.", (options, password) => options with { Password = password }) with { DefaultInWords = "none" },
         File("ssh-config", "ssh_config file to use instead of the user's and the system's.", (options, file) => options with { ConfigFile = file }) with
         {
             NamesProgram = true,
