@@ -102,7 +102,7 @@ it("deleted files come back with a few clicks, and everything is paused until Mo
   await dashboard.screenshot("pause-light-wide");
   await page.getByRole("menuitem", { name: "Until Monday, 8:00" }).click();
   await page.getByText("Paused", { exact: true }).first().waitFor();
-  await page.getByRole("button", { name: "Resume", exact: true }).first().click();
+  await page.getByRole("button", { name: "Resume all" }).click();
   expect(dashboard.browserErrors).toEqual([]);
 });
 
