@@ -11,10 +11,10 @@ internal static class PurgedRows
 
     // The purge itself stays in the history, and directories of users who are gone are in no snapshot.
     private const string OfStore =
-        "run IN (SELECT number FROM runs WHERE destination_uuid = ?1 AND kind NOT IN ('purge', 'orphans'))";
+        "run IN (SELECT number FROM runs WHERE destination_uuid = ?1 AND coalesce(source = ?6, 1) AND kind NOT IN ('purge', 'orphans'))";
 
     private const string IsRename =
-        "kind = 3 AND outcome <> 0 AND outcome = 1 AND (SELECT destination_uuid FROM runs WHERE number = run) = ?1";
+        "kind = 3 AND outcome <> 0 AND outcome = 1 AND (SELECT destination_uuid FROM runs WHERE number = run AND coalesce(source = ?6, 1)) = ?1";
 
     private const string Renames =
         $"SELECT from_path, coalesce((SELECT max(run) FROM operations INDEXED BY operations_moved WHERE {IsRename} "
@@ -24,10 +24,15 @@ internal static class PurgedRows
     private const string Ended = $"{Within} AND until > ?4 AND until <= ?5";
     private const string Lasting = $"{Within} AND ?4 < 0 AND ?5 > 0";
 
-    public static List<EarlierName> FindEarlierNames(Connection connection, string storeUuid, TreePath path)
+    public static List<EarlierName> FindEarlierNames(
+        Connection connection,
+        string storeUuid,
+        TreePath path,
+        string? source
+    )
     {
         var (found, legs) = (new List<EarlierName>(), ContentPlaces.ReadLegs(connection, storeUuid));
-        foreach (var use in FindUses(connection, storeUuid, path))
+        foreach (var use in FindUses(connection, storeUuid, path, source))
         {
             var (states, versions) = (new List<(long, SavedState)>(), new List<TrashedVersion>());
             foreach (var leg in legs)
@@ -47,9 +52,17 @@ internal static class PurgedRows
         return found;
     }
 
-    public static void Delete(Connection connection, string storeUuid, TreePath path)
+    public static void Delete(
+        Connection connection,
+        string storeUuid,
+        TreePath path,
+        (string Source, long[] Pairs)? only
+    )
     {
-        var (legs, uses) = (ContentPlaces.ReadLegs(connection, storeUuid), FindUses(connection, storeUuid, path));
+        var (legs, uses) = (
+            only?.Pairs ?? [.. ContentPlaces.ReadLegs(connection, storeUuid)],
+            FindUses(connection, storeUuid, path, only?.Source)
+        );
         foreach (var leg in legs)
             BaselineWriter.FoldAll(connection, leg);
         foreach (var use in uses)
@@ -62,6 +75,7 @@ internal static class PurgedRows
                 .Bind(2, use.Name.Bytes)
                 .Bind(3, use.First)
                 .Bind(4, use.End)
+                .Bind(6, only?.Source)
                 .Run();
             foreach (var leg in legs)
                 DeleteStates(
@@ -80,6 +94,7 @@ internal static class PurgedRows
                 .Bind(1, storeUuid)
                 .Bind(2, range.First)
                 .Bind(3, range.End!)
+                .Bind(6, only?.Source)
                 .Run();
             foreach (var leg in legs)
                 DeleteStates(connection, leg, range, null);
@@ -106,7 +121,7 @@ internal static class PurgedRows
     }
 
     // Follows renames backwards. A name belongs to a file since another one was last renamed away from it.
-    private static List<NameUse> FindUses(Connection connection, string storeUuid, TreePath path)
+    private static List<NameUse> FindUses(Connection connection, string storeUuid, TreePath path, string? source)
     {
         var uses = new List<NameUse>();
         foreach (var range in ScopeRanges.Of(Scope.Of([new ScopeItem(path, true)])))
@@ -118,7 +133,7 @@ internal static class PurgedRows
         void AddRenamedTo(KeyRange names, long first, long end)
         {
             var row = connection.Prepare(Renames).Bind(1, storeUuid).Bind(2, names.First).Bind(3, names.End!);
-            for (row.Bind(4, first).Bind(5, end); row.Step(); )
+            for (row.Bind(4, first).Bind(5, end).Bind(6, source); row.Step(); )
             {
                 var name = row.Path(0);
                 if (name != path && !name.IsBelow(path))

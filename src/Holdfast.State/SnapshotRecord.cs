@@ -239,15 +239,20 @@ internal sealed class SnapshotRecord(Gate writer, Gate reader) : ISnapshots
     public ValueTask<IReadOnlyList<EarlierName>> FindEarlierNamesAsync(
         string storeUuid,
         TreePath path,
-        CancellationToken cancellation
+        CancellationToken cancellation,
+        string? source = null
     ) =>
         reader.ReadAsync<IReadOnlyList<EarlierName>>(
-            connection => PurgedRows.FindEarlierNames(connection, storeUuid, path),
+            connection => PurgedRows.FindEarlierNames(connection, storeUuid, path, source),
             cancellation
         );
 
-    public ValueTask PurgeAsync(string storeUuid, TreePath path, CancellationToken cancellation) =>
-        writer.ChangeAsync(connection => PurgedRows.Delete(connection, storeUuid, path), cancellation);
+    public ValueTask PurgeAsync(
+        string storeUuid,
+        TreePath path,
+        CancellationToken cancellation,
+        (string Source, long[] Pairs)? only = null
+    ) => writer.ChangeAsync(connection => PurgedRows.Delete(connection, storeUuid, path, only), cancellation);
 
     public ValueTask ForgetAsync(SyncPair pair, IReadOnlyList<long> snapshots, CancellationToken cancellation) =>
         writer.ChangeAsync(

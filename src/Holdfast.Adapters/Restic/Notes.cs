@@ -14,6 +14,12 @@ internal static class Notes
     /// <summary>Whether data of a purged path is left.</summary>
     public const string HasPurged = "purged";
 
+    /// <summary>Whether a check has found snapshots damaged that can be written again.</summary>
+    public const string HasDamagedSnapshots = "damaged-snapshots";
+
+    /// <summary>When snapshots of a job of this machine were last found to be gone.</summary>
+    public const string LostSnapshots = "lost-snapshots";
+
     /// <summary>When pruning last came to its end.</summary>
     public const string Pruned = "pruned";
 

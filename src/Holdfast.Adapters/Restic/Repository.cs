@@ -51,8 +51,8 @@ internal sealed class Repository(
     public void Note(string name, long value) =>
         index.Put(CachedKind.Note, Encoding.UTF8.GetBytes(name), BitConverter.GetBytes(value));
 
-    /// <summary>Whether a noted time is less than a day ago.</summary>
-    public bool IsRecent(string name) => Now - Note(name) is >= 0 and < Notes.Day;
+    /// <summary>Whether a noted time is less than some days ago.</summary>
+    public bool IsRecent(string name, int days = 1) => Now - Note(name) is >= 0 and var age && age < days * Notes.Day;
 
     /// <summary>Lists the packs, and marks the blobs as damaged that are missing or cut off.</summary>
     public async Task<Dictionary<ObjectId, RepositoryFile>> ListPacksAsync(CancellationToken cancellation)
@@ -88,6 +88,20 @@ internal sealed class Repository(
         index.Unlist(file.Id);
         Note(Notes.HasGarbage, 1);
         Note(Notes.Pruned, 0);
+    }
+
+    /// <summary>Deletes damaged index files, with which restic reads nothing. Other files must list all packs.</summary>
+    public async Task DeleteDamagedIndexesAsync(CancellationToken cancellation)
+    {
+        var empty = index.ListFiles().Where(file => file.Value == 0).Select(file => file.Key).ToList();
+        if (empty.Count == 0 || !_hasSearched)
+            return;
+        var listed = await files.ListAsync(RepositoryFiles.Index, cancellation);
+        foreach (var file in empty.Select(listed.GetValueOrDefault).OfType<RepositoryFile>())
+        {
+            if (await files.IsDamagedAsync(file, cancellation) && await files.TryDeleteAsync(file, cancellation))
+                index.RemoveFiles([file.Id]);
+        }
     }
 
     /// <summary>Writes an index, a snapshot or a lock.</summary>

@@ -6,7 +6,7 @@ namespace Holdfast.Adapters.Restic;
 /// <summary>Looks for damage in the files of a repository, and marks the blobs that it costs. It changes no file.</summary>
 /// <param name="repository">The repository, which gets the findings.</param>
 /// <param name="snapshots">Its snapshots.</param>
-/// <param name="reads">Whether a pack is read, and not only listed.</param>
+/// <param name="reads">Whether a pack of file data is read, and not only listed.</param>
 /// <param name="progress">Counts what is read.</param>
 internal sealed class RepositoryCheck(
     Repository repository,
@@ -30,7 +30,7 @@ internal sealed class RepositoryCheck(
             .Index.ListPacks()
             .Select(listed.GetValueOrDefault)
             .OfType<RepositoryFile>()
-            .Where(file => !file.Stored.IsCold && (reads(file.Path) || suspects.Contains(file.Id)))
+            .Where(file => !file.Stored.IsCold && (reads(file.Path) || suspects.Contains(file.Id) || HasTrees(file)))
             .ToList();
         progress.TotalBytes += packs.Sum(file => file.Stored.Size);
         await Parallel.ForEachAsync(packs, repository.Files.AtOnce(8, cancellation), CheckPackAsync);
@@ -39,6 +39,9 @@ internal sealed class RepositoryCheck(
         await CheckTreesAsync(cancellation);
     }
 
+    private bool HasTrees(RepositoryFile pack) =>
+        repository.Index.FindPack(pack.Id)?.Blobs.All(one => one.Blob.IsTree) == true;
+
     // This machine has them in its index, but a new one needs the files.
     private async Task CheckSmallFilesAsync(CancellationToken cancellation)
     {
@@ -46,7 +49,7 @@ internal sealed class RepositoryCheck(
         {
             var files = (await repository.Files.ListAsync(folder, cancellation)).Values;
             await Parallel.ForEachAsync(
-                files.Where(file => folder == RepositoryFiles.Keys || reads(file.Path)),
+                files,
                 repository.Files.AtOnce(8, cancellation),
                 (file, token) => CheckSmallFileAsync(folder, file, token)
             );
@@ -68,7 +71,7 @@ internal sealed class RepositoryCheck(
             if (folder == RepositoryFiles.Index)
                 repository.DropIndex(file, e);
             else if (folder == RepositoryFiles.Snapshots)
-                snapshots.Report(file.Path, e);
+                snapshots.Report(file.Id, e);
             else
                 repository.Report(
                     file.Path,
@@ -90,6 +93,7 @@ internal sealed class RepositoryCheck(
             return;
         repository.Report(file.Path, $"this pack is damaged: {problem}", Advice);
         repository.Note(Notes.HasGarbage, 1);
+        repository.Note(Notes.Pruned, 0);
     }
 
     private async Task CheckTreesAsync(CancellationToken cancellation)

@@ -102,6 +102,34 @@ internal sealed class RepositoryFiles(string store, IObjectStore objects, int? p
         }
     }
 
+    /// <summary>Whether a file can be read, and has another hash than its name says.</summary>
+    public async Task<bool> IsDamagedAsync(RepositoryFile file, CancellationToken cancellation)
+    {
+        try
+        {
+            await ReadAsync(file, cancellation);
+            return false;
+        }
+        catch (Exception e) when (IsDamage(e))
+        {
+            return e is DamageException;
+        }
+    }
+
+    /// <summary>Deletes a file, and returns whether the key of the store allows that.</summary>
+    public async Task<bool> TryDeleteAsync(RepositoryFile file, CancellationToken cancellation)
+    {
+        try
+        {
+            await objects.DeleteObjectAsync(file.Path, cancellation);
+            return true;
+        }
+        catch (StoreException e) when (e.Fault == StoreFault.Denied)
+        {
+            return false;
+        }
+    }
+
     /// <summary>Writes a file, and returns its id.</summary>
     public async Task<ObjectId> WriteAsync(
         string folder,

@@ -33,6 +33,9 @@ internal sealed class RepositoryHistory(StoreFacts store, RepositoryOptions opti
 
     private OpenRepository Open => _open ?? throw Refused("there is no repository yet");
 
+    // Their data may be the only copy of archived or deleted files.
+    private bool HasLostSnapshots => Repository.IsRecent(Notes.LostSnapshots, days: 30);
+
     private Repository Repository => Open.Repository;
 
     /// <summary>Takes the repository, once it exists.</summary>
@@ -86,7 +89,7 @@ internal sealed class RepositoryHistory(StoreFacts store, RepositoryOptions opti
         CancellationToken cancellation
     )
     {
-        if (pair.Entries > 0 && run.WasFull && (!Repository.Files.IsRemote || !Repository.IsRecent(Notes.Listed)))
+        if (pair.Entries > 0 && (!Repository.Files.IsRemote || !Repository.IsRecent(Notes.Listed)))
             await Repository.ListPacksAsync(cancellation);
         // A new snapshot must not rely on packs that only this machine can find.
         if (Repository.Index.ListFiles().Values.Any(blobs => blobs == 0))
@@ -167,12 +170,15 @@ internal sealed class RepositoryHistory(StoreFacts store, RepositoryOptions opti
         IStateDb state,
         SyncPair pair,
         IReadOnlyList<long> snapshots,
+        bool keepsDeleted,
         CancellationToken cancellation
     )
     {
         using var turn = await TakeTurnAsync(isFresh: false, cancellation);
         if (await WriterOfAsync(state, pair, cancellation) is { } writer)
-            await writer.ForgetAsync(snapshots, cancellation);
+            await writer.ForgetAsync(snapshots, keepsDeleted, cancellation);
+        if (await ReaderOf(state).HasNewsAsync(cancellation))
+            await ReaderOf(state).ReadAsync(pair.Job, cancellation);
     }
 
     public async ValueTask PurgeAsync(IStateDb state, IReadOnlyList<SavedPath> paths, CancellationToken cancellation)
@@ -206,7 +212,7 @@ internal sealed class RepositoryHistory(StoreFacts store, RepositoryOptions opti
 
     public async ValueTask PruneAsync(SyncPair pair, bool isFull, CancellationToken cancellation)
     {
-        if (!Exists || (!isFull && Repository.IsRecent(Notes.Pruned)))
+        if (!Exists || HasLostSnapshots || (!isFull && Repository.IsRecent(Notes.Pruned)))
             return;
         var isDue = Repository.Note(Notes.HasGarbage) != 0 || Repository.Index.ListFiles().Count >= Pruner.ManyFiles;
         await using var maintenance = isDue ? await MaintainAsync(cancellation) : null;
@@ -272,6 +278,14 @@ internal sealed class RepositoryHistory(StoreFacts store, RepositoryOptions opti
 
     private IEnumerable<Finding> FindObstacles()
     {
+        if (HasLostSnapshots)
+            yield return new Finding(
+                "lost-snapshots",
+                Severity.Warning,
+                TreePath.Root,
+                "snapshots of this machine were deleted or rewritten by something else; no data is pruned for 30 days after that",
+                "'restic recover' finds their files; if it was intended, 'restic prune' frees their space"
+            );
         if (Repository.Note(Notes.PruningBlocked) != 0)
             yield return new Finding(
                 "not-pruned",

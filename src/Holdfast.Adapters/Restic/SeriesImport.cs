@@ -73,6 +73,8 @@ internal sealed class SeriesImport(
     /// <returns>What could not be read.</returns>
     public async Task<IReadOnlyList<Finding>> ApplyAsync(CancellationToken cancellation)
     {
+        if (_gone.Count > 0 && !Series.IsForeign(pair.Job))
+            repository.Note(Notes.LostSnapshots, repository.Now);
         if (!_beginsAnew)
         {
             if (_last is { Recorded.Number: var number } && number > _written)

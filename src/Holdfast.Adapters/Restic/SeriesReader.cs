@@ -103,7 +103,7 @@ internal sealed class SeriesReader(
             ) == series;
         if (job is not null && host is null && isFirst && await IsFreeAsync(job, cancellation))
             return job;
-        var name = Series.NameOf(job, host, series.Path);
+        var name = Series.NameOf(series.Last.HasDeletedFiles ? Series.Deleted : job, host, series.Path);
         return known?.Job ?? (job is null || isFirst ? name : $"{name}#{series.Id}");
     }
 

@@ -33,6 +33,9 @@ internal sealed class SeriesWriter(
         // A snapshot of half a run would be what 'restic restore latest' returns.
         if (recorded.Count > 0 && run.State is RunState.Succeeded or RunState.Partial or RunState.Refused)
             await AddAsync(recorded, run, held, checkedIn, cancellation);
+        await open.Snapshots.RepairAsync(cancellation);
+        if (checkedIn is not null && _repository.Index.ListPacks(onlyUnlisted: true).Count == 0)
+            await _repository.DeleteDamagedIndexesAsync(cancellation);
         var find = Series.Finder();
         foreach (var snapshot in recorded)
         {
@@ -56,11 +59,19 @@ internal sealed class SeriesWriter(
     }
 
     /// <summary>See <see cref="IRepository.ForgetAsync"/>.</summary>
-    public async Task ForgetAsync(IReadOnlyList<long> numbers, CancellationToken cancellation)
+    public async Task ForgetAsync(IReadOnlyList<long> numbers, bool keepsDeleted, CancellationToken cancellation)
     {
         var (series, expired) = (Series, numbers.ToHashSet());
         // The next snapshot is made from the last one.
         var files = series.Snapshots.SkipLast(1).Where(file => expired.Contains(file.Own!.Number)).ToList();
+        if (
+            keepsDeleted
+            && !await TryKeepDeletedAsync(
+                series.Snapshots.Zip(series.Snapshots.Skip(1)).Where(two => expired.Contains(two.First.Own!.Number)),
+                cancellation
+            )
+        )
+            return;
         if (await open.Snapshots.DeleteAsync([.. series.Replaced, .. files], cancellation))
             await state.Snapshots.ForgetAsync(pair, files.ConvertAll(file => file.Own!.Number), cancellation);
     }
@@ -165,6 +176,28 @@ internal sealed class SeriesWriter(
         }
         if (checkedIn == generation)
             _repository.Note(Notes.CheckedOf(pair), generation);
+    }
+
+    private async Task<bool> TryKeepDeletedAsync(
+        IEnumerable<(SnapshotFile, SnapshotFile)> expired,
+        CancellationToken cancellation
+    )
+    {
+        try
+        {
+            foreach (var (file, old) in await new DeletedFileKeeper(open, state, pair).CollectAsync(expired, cancellation))
+            {
+                await WriteIndexAsync(cancellation);
+                await open.Snapshots.WriteAsync(file, cancellation);
+                await open.Snapshots.DeleteAsync(old, cancellation);
+            }
+            return true;
+        }
+        catch (DamageException)
+        {
+            _repository.Note(Notes.PruningBlocked, 1);
+            return false;
+        }
     }
 
     private async Task WriteIndexAsync(CancellationToken cancellation)

@@ -82,12 +82,32 @@ internal sealed class SnapshotFiles(Repository repository)
     }
 
     /// <summary>Notes a damaged snapshot.</summary>
-    public void Report(TreePath path, Exception damage) =>
+    public void Report(ObjectId id, Exception damage)
+    {
+        var isKnown = repository.Index.Get(CachedKind.Snapshot, id.Bytes) is not null;
+        if (isKnown)
+            repository.Note(Notes.HasDamagedSnapshots, 1);
         repository.Report(
-            path,
+            RepositoryFiles.PathOf(RepositoryFiles.Snapshots, id),
             $"this snapshot is damaged: {RepositoryFiles.CauseOf(damage)}",
-            "restore this file from a copy of the repository, or delete it"
+            isKnown
+                ? "the next backup writes it again"
+                : "restore this file from a copy of the repository, or delete it"
         );
+    }
+
+    /// <summary>Writes the damaged snapshots again that this machine has a copy of.</summary>
+    public async Task RepairAsync(CancellationToken cancellation)
+    {
+        if (repository.Note(Notes.HasDamagedSnapshots) == 0)
+            return;
+        foreach (var file in (await repository.Files.ListAsync(RepositoryFiles.Snapshots, cancellation)).Values)
+        {
+            if (_all.TryGetValue(file.Id, out var known) && await repository.Files.IsDamagedAsync(file, cancellation))
+                await ReplaceAsync(known, cancellation);
+        }
+        repository.Note(Notes.HasDamagedSnapshots, 0);
+    }
 
     // Null if it is gone or damaged.
     private async Task<SnapshotFile?> TryReadAsync(ObjectId id, RepositoryFile? file, CancellationToken cancellation)
@@ -113,7 +133,7 @@ internal sealed class SnapshotFiles(Repository repository)
         }
         catch (Exception e) when (RepositoryFiles.IsDamage(e))
         {
-            Report(path, e);
+            Report(id, e);
             lock (_all)
                 Unreadable.Add(path);
             return null;

@@ -40,7 +40,9 @@ internal sealed record SnapshotSeries(string Id, List<SnapshotFile> Snapshots, L
             foreign
                 .OrderBy(one => one.Time)
                 .ThenBy(RunOf, StringComparer.Ordinal)
-                .GroupBy(one => $"restic {one.Host} {string.Join(",", one.Paths.Order(StringComparer.Ordinal))}")
+                .GroupBy(one =>
+                    $"{(one.HasDeletedFiles ? Series.Deleted : "restic")} {one.Host} {string.Join(",", one.Paths.Order(StringComparer.Ordinal))}"
+                )
                 .Select(files => new SnapshotSeries(files.Key, [.. files], []))
         );
         return [.. found.OrderByDescending(series => series.Last.Time)];

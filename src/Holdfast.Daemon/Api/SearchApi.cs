@@ -86,6 +86,8 @@ internal sealed class SearchApi(ApiContext parts)
         await using var records =
             query.Store is null || query.Failed ? null : await parts.Records.OpenAsync(query.Store, cancellation);
         var recorded = records?.State ?? parts.Services.State;
+        if (query.Store is { } source)
+            query = FindHandler.WithSeries(query, await recorded.Versions.CopiesAsync(source, cancellation));
         // Before the page is cut: its cursor has a name.
         var found = await FindHandler
             .ReadAsync(recorded, query, cancellation)

@@ -153,7 +153,13 @@ internal sealed class Deleter(IStateDb state, IStore store, JobConfig job)
         );
         await store
             .GetCapability<IRepository>()!
-            .ForgetAsync(state, pair, [.. free.Select(one => one.Snapshot.Number)], cancellation);
+            .ForgetAsync(
+                state,
+                pair,
+                [.. free.Select(one => one.Snapshot.Number)],
+                job.Keep.Deleted is null,
+                cancellation
+            );
     }
 
     /// <summary>The runs in the trash, the oldest first. Directories of users that are not backed up yet are left out.</summary>
@@ -301,7 +307,7 @@ internal sealed class Deleter(IStateDb state, IStore store, JobConfig job)
         if (store.GetCapability<ICapacityStore>() is { } room)
             await room.ReleaseSpareAsync(cancellation);
         // Last, so that a purge that was interrupted can be planned again.
-        await state.Snapshots.PurgeAsync(store.Facts.Uuid, plan.Path, cancellation);
+        await state.Snapshots.PurgeAsync(store.Facts.Uuid, plan.Path, cancellation, plan.Only);
     }
 
     private async Task<Outcome> RemoveAsync(Operation operation, string run, CancellationToken cancellation)

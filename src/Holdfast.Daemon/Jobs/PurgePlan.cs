@@ -1,4 +1,5 @@
 using Holdfast.Daemon.Jobs.StoreAccess;
+using Holdfast.Daemon.Configuration;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
 using Holdfast.Formatting;
@@ -37,27 +38,51 @@ internal sealed class PurgePlan(IStateDb state, IStore store, TreePath path)
     /// <summary>The names under which other disks of the store keep it.</summary>
     public List<(TreePath Path, KnownDisk Disk)> Elsewhere { get; } = [];
 
+    /// <summary>In a repository, the source whose snapshots are changed, and their pairs; otherwise null.</summary>
+    public (string Source, long[] Pairs)? Only { get; private set; }
+
     private bool HasLostRecords => _snapshots.Values.Any(all => all.Any(one => one.IsDoubtful));
 
     /// <summary>Makes the plan. The store must be open for writing, but is not changed.</summary>
+    /// <exception cref="JobException">No source is named, and several have the path in a repository.</exception>
     public static async Task<PurgePlan> ReadAsync(
         IStateDb state,
         IStore store,
         TreePath path,
+        string? source,
         CancellationToken cancellation
     )
     {
         var plan = new PurgePlan(state, store, path);
-        await plan.ReadAsync(cancellation);
+        await plan.ReadAsync(source, cancellation);
         return plan;
     }
 
-    private async Task ReadAsync(CancellationToken cancellation)
+    // The jobs of a store of files share one tree. In a repository the same path of another source is another file.
+    private async Task<IReadOnlyList<RecordedCopy>> ChooseAsync(string? source, CancellationToken cancellation)
+    {
+        var copies = await state.Versions.CopiesToAsync(store.Facts.Uuid, cancellation);
+        if (!store.Facts.IsRepository)
+            return copies;
+        var having = await copies
+            .ToAsyncEnumerable()
+            .Where((copy, token) => state.Snapshots.ReadAllAsync(copy.Pair, _scope, token).AnyAsync(token))
+            .Where(copy => source is null || (copy.Source == source && Series.HostOf(copy.Pair.Job).Length == 0))
+            .ToListAsync(cancellation);
+        var names = having.Select(copy => copy.Pair.Job).Order(StringComparer.Ordinal).ToList();
+        if (having.DistinctBy(copy => (copy.Source, Series.HostOf(copy.Pair.Job))).Count() > 1)
+            throw new JobException(
+                $"{store.Facts.Name}: several sources have {path} ({string.Join(", ", names)}); name one: holdfast purge SOURCE:PATH"
+            );
+        Only = (having.FirstOrDefault()?.Source ?? "", [.. having.Select(copy => copy.Pair.Id)]);
+        Note("It changes the snapshots of", names);
+        return having;
+    }
+
+    private async Task ReadAsync(string? source, CancellationToken cancellation)
     {
         var own = new List<(long Pair, SavedState State)>();
-        foreach (
-            var copy in (await state.Versions.CopiesToAsync(store.Facts.Uuid, cancellation)).OrderBy(one => one.Pair.Id)
-        )
+        foreach (var copy in (await ChooseAsync(source, cancellation)).OrderBy(one => one.Pair.Id))
         {
             _snapshots[copy.Pair] = await state.Snapshots.ListAsync(
                 copy.Pair,
@@ -68,7 +93,7 @@ internal sealed class PurgePlan(IStateDb state, IStore store, TreePath path)
             await foreach (var saved in state.Snapshots.ReadAllAsync(copy.Pair, _scope, cancellation))
                 own.Add((copy.Pair.Id, saved));
         }
-        var earlier = await state.Snapshots.FindEarlierNamesAsync(store.Facts.Uuid, path, cancellation);
+        var earlier = await state.Snapshots.FindEarlierNamesAsync(store.Facts.Uuid, path, cancellation, Only?.Source);
         Saved.AddRange(_snapshots.Keys.Select(pair => new SavedPath(pair, path)));
         Saved.AddRange(
             from name in earlier
@@ -190,7 +215,7 @@ internal sealed class PurgePlan(IStateDb state, IStore store, TreePath path)
             }
         }
         // Otherwise files without a record are those of others.
-        if (!HasLostRecords)
+        if (!HasLostRecords || Only is not null)
             return;
         var recorded = Copies.ToHashSet();
         await foreach (var entry in store.ListAsync(new ListRequest(_scope, FilterSet.Empty), cancellation))
@@ -293,8 +318,9 @@ internal sealed class PurgePlan(IStateDb state, IStore store, TreePath path)
             .SelectMany(name => name.States)
             .Select(one => (one.Pair, one.State.Row.Path, one.State.Since))
             .ToHashSet();
-        return await _snapshots
-            .Keys.Where(_ => _contents.Count > 0)
+        return await (await state.Versions.CopiesToAsync(store.Facts.Uuid, cancellation))
+            .Select(copy => copy.Pair)
+            .Where(_ => _contents.Count > 0)
             .ToAsyncEnumerable()
             .SelectMany(pair =>
                 state
@@ -302,11 +328,11 @@ internal sealed class PurgePlan(IStateDb state, IStore store, TreePath path)
                     .Where(one =>
                         one.Row.Hash is { } hash
                         && _contents.Contains(hash)
-                        && !IsWithin(one.Row.Path)
+                        && !(IsWithin(one.Row.Path) && _snapshots.ContainsKey(pair))
                         && !removed.Contains((pair.Id, one.Row.Path, one.Since))
                     )
+                    .Select(one => _snapshots.ContainsKey(pair) ? $"{one.Row.Path}" : $"{one.Row.Path} ({pair.Job})")
             )
-            .Select(one => $"{one.Row.Path}")
             .ToListAsync(cancellation);
     }
 }

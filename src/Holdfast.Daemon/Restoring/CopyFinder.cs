@@ -56,6 +56,7 @@ internal sealed class CopyFinder(HoldfastConfig config, IStateDb state)
                 var content = await ContentAsync(records, pair, path, at, cancellation) ?? (at is null ? null : (0, 0));
                 if (content is { } copied) standing.Add(new Copy(destination, at is { } time ? await RunAtAsync(records, pair, time, cancellation) : await LastCompleteAsync(records, pair, destination, path, cancellation), copied));
                 else if (await UntilAsync(records, pair.DestinationUuid, path, cancellation) is { } until) trashed.Add((destination, until));
+                else if (await IsInOtherSeriesAsync(records, pair, store, path, cancellation)) unknown.Add(destination);
                 else if ((await StoreDisks.WithPathAsync(state, AbsentDisks, path, cancellation))
                     .Any(disk => disk.Store.Name == destination)) unknown.Add(destination);
             }
@@ -82,8 +83,14 @@ internal sealed class CopyFinder(HoldfastConfig config, IStateDb state)
         (await records.Baselines.PairsAsync(job, cancellation))
             .LastOrDefault(known => known.Store == destination && !IsAbsent(known.Pair)).Pair
         ?? (await records.Versions.CopiesAsync(destination, cancellation))
-            .Where(copy => !IsAbsent(copy.Pair))
+            .Where(copy => !IsAbsent(copy.Pair) && !Series.IsForeign(copy.Pair.Job))
             .FirstOrDefault(copy => copy.Destination == destination && config.FindJob(copy.Pair.Job) is null)?.Pair;
+
+    // A repository can also have it among the deleted files of the source, or in what restic saved of that.
+    private static async ValueTask<bool> IsInOtherSeriesAsync(IStateDb records, SyncPair pair, string store, TreePath path, CancellationToken cancellation) =>
+        await (await records.Versions.CopiesToAsync(pair.DestinationUuid, cancellation)).ToAsyncEnumerable()
+            .Where(copy => copy.Source == store && Series.IsForeign(copy.Pair.Job))
+            .AnyAsync(async (copy, token) => await ContentAsync(records, copy.Pair, path, null, token) is not null, cancellation);
 
     private bool IsAbsent(SyncPair pair) => AbsentDisks.Any(disk => disk.Store.Uuid == pair.DestinationUuid);
 

@@ -21,18 +21,40 @@ internal static class SeriesChoice
         CancellationToken cancellation
     )
     {
+        var named = request.WantsLatest ? null : request.Snapshot?.Job;
+        // Deleted files are the state of no moment.
+        if (request.At is not null && !request.WantsLatest)
+            parts =
+            [
+                .. parts.Where(part => part.Copy.Pair.Job == named || !Series.HasDeletedFiles(part.Copy.Pair.Job)),
+            ];
+        // The same path in a snapshot of another directory is another file.
+        if (request.Origin != request.Store && parts.Any(IsOfOtherSource))
+        {
+            parts = [.. parts.Where(part => !IsOfOtherSource(part))];
+            if (parts.Count == 0)
+                throw new RestoreException(
+                    $"{request.Store} has no snapshot of just {request.Origin}; find one with 'holdfast snapshots {request.Store}', "
+                        + $"and run: holdfast restore {request.Store}:PATH --at RUN --to DIR"
+                );
+        }
         var series = parts.Where(part => Series.IsRepository(part.Copy.Pair.DestinationUuid)).ToList();
         if (series.Count < 2)
             return parts;
-        var named = request.WantsLatest ? null : request.Snapshot?.Job;
         Prefer(part => part.Copy.Pair.Job == named);
         Prefer(part => part.Copy.Source == request.Origin);
         Prefer(part => Series.HostOf(part.Copy.Pair.Job).Length == 0);
+        series = [.. series.OrderBy(part => (Series.HasDeletedFiles(part.Copy.Pair.Job), !Series.IsOfJob(part.Copy.Pair.Job)))];
         var chosen = await series.ToAsyncEnumerable().FirstOrDefaultAsync(HasPathAsync, cancellation) ?? series[0];
         return
         [
             .. parts.Where(part => !Series.IsRepository(part.Copy.Pair.DestinationUuid) || SharesTree(part, chosen)),
         ];
+
+        bool IsOfOtherSource(SavedPart part) =>
+            Series.IsRepository(part.Copy.Pair.DestinationUuid)
+            && part.Copy.Source != request.Origin
+            && part.Copy.Pair.Job != named;
 
         void Prefer(Predicate<SavedPart> isBetter) =>
             series = series.Exists(isBetter) ? series.FindAll(isBetter) : series;

@@ -80,9 +80,12 @@ internal sealed partial class SnapshotNames(IStateDb state, string store)
         var found = new List<StoredSnapshot>();
         if (name == Last)
             found.AddRange(await (await ListAsync(cancellation)).Take(1).ToListAsync(cancellation));
-        foreach (var copy in await RecordedTree.CopiesAsync(state, store, cancellation))
+        var copies = await RecordedTree.CopiesAsync(state, store, cancellation);
+        // A number that a job has given never means another snapshot, even if that one has expired.
+        var isOfJob = name.Length < 8 && copies.Any(copy => Series.IsOfJob(copy.Pair.Job));
+        foreach (var copy in copies.Where(copy => !isOfJob || Series.IsOfJob(copy.Pair.Job)))
         {
-            var snapshot = await state.Snapshots.FindAsync(copy.Pair, name.Split('.')[^1], cancellation);
+            var snapshot = await state.Snapshots.FindAsync(copy.Pair, name.Length == 64 ? name[..8] : name.Split('.')[^1], cancellation);
             if (snapshot is not null && (!name.Contains('.', StringComparison.Ordinal) || NameOf(snapshot) == name))
                 found.Add((await DescribeAsync(copy, cancellation))(snapshot));
         }
@@ -117,7 +120,7 @@ internal sealed partial class SnapshotNames(IStateDb state, string store)
                 $"'{text}' is neither a time nor a snapshot; expected a time such as 2026-11-21T18:00Z, a number or the id of a run"
             );
 
-    [GeneratedRegex(@"\A(last|[0-9]+|[0-9a-f]{8}|[0-9]{8}-[0-9]{6}-[0-9a-z-]+(\.[0-9]+)?)\z")]
+    [GeneratedRegex(@"\A(last|[0-9]+|[0-9a-f]{8}|[0-9a-f]{64}|[0-9]{8}-[0-9]{6}-[0-9a-z-]+(\.[0-9]+)?)\z")]
     private static partial Regex Name();
 
     private async IAsyncEnumerable<StoredSnapshot> ListAsync(

@@ -65,8 +65,14 @@ public interface IRepository
     /// <summary>Whether nothing is known that would keep the content of a row from being read.</summary>
     ValueTask<bool> IsIntactAsync(BaselineEntry row, CancellationToken cancellation);
 
-    /// <summary>Deletes snapshots of a pair, here and in the state. Needs the store's lock.</summary>
-    ValueTask ForgetAsync(IStateDb state, SyncPair pair, IReadOnlyList<long> snapshots, CancellationToken cancellation);
+    /// <summary>Deletes snapshots of a pair, here and in the state, and may keep their deleted files. Needs the store's lock.</summary>
+    ValueTask ForgetAsync(
+        IStateDb state,
+        SyncPair pair,
+        IReadOnlyList<long> snapshots,
+        bool keepsDeleted,
+        CancellationToken cancellation
+    );
 
     /// <summary>Removes paths from snapshots, and deletes their data. Needs the store's lock.</summary>
     ValueTask PurgeAsync(IStateDb state, IReadOnlyList<SavedPath> paths, CancellationToken cancellation);

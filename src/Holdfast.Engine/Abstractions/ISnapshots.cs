@@ -107,18 +107,24 @@ public interface ISnapshots
         CancellationToken cancellation
     );
 
-    /// <summary>The names outside a path that the files in it had before.</summary>
+    /// <summary>The names outside a path that the files in it had before, in all sources or in one.</summary>
     ValueTask<IReadOnlyList<EarlierName>> FindEarlierNamesAsync(
         string storeUuid,
         TreePath path,
-        CancellationToken cancellation
+        CancellationToken cancellation,
+        string? source = null
     );
 
     /// <summary>
     /// Deletes all records of a path and of what is below it in a store, also those under their earlier names.
-    /// Its catalogs are written anew the next time.
+    /// Its catalogs are written anew the next time. In a repository, that is limited to a source and its pairs.
     /// </summary>
-    ValueTask PurgeAsync(string storeUuid, TreePath path, CancellationToken cancellation);
+    ValueTask PurgeAsync(
+        string storeUuid,
+        TreePath path,
+        CancellationToken cancellation,
+        (string Source, long[] Pairs)? only = null
+    );
 
     /// <summary>
     /// Deletes snapshots, and the states that no other one has. The last and pinned snapshots stay.

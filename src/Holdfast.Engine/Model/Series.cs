@@ -9,6 +9,11 @@ public static class Series
     /// <summary>How the identity of a repository begins.</summary>
     public const string StorePrefix = "restic-";
 
+    /// <summary>Stands for the job of the snapshot that has the deleted files of a source.</summary>
+    public const string Deleted = "deleted";
+
+    private const string OtherProgram = "restic";
+
     /// <summary>Whether a store with some identity is a repository.</summary>
     public static bool IsRepository(string storeUuid) => storeUuid.StartsWith(StorePrefix, StringComparison.Ordinal);
 
@@ -17,11 +22,19 @@ public static class Series
     /// <param name="host">Their machine; null for this one.</param>
     /// <param name="path">What they are snapshots of.</param>
     public static string NameOf(string? job, string? host, string path) =>
-        $"{job ?? "restic"}{(host is null ? "" : $"@{host.Replace(':', '-')}")}:{path}";
+        $"{job ?? OtherProgram}{(host is null ? "" : $"@{host.Replace(':', '-')}")}:{path}";
 
     /// <summary>Whether a name is not that of a job of this machine.</summary>
     public static bool IsForeign(string name) => name.Contains(':', StringComparison.Ordinal);
 
+    /// <summary>Whether a name is that of the deleted files of a source.</summary>
+    public static bool HasDeletedFiles(string name) => JobOf(name) == Deleted;
+
+    /// <summary>Whether the numbers of the snapshots were given by a job, and so are the same on each machine.</summary>
+    public static bool IsOfJob(string name) => JobOf(name) is not (Deleted or OtherProgram);
+
     /// <summary>The machine in a name; empty for this one.</summary>
     public static string HostOf(string name) => name.Split(':')[0].Split('@', 2) is [_, var host] ? $"@{host}" : "";
+
+    private static string? JobOf(string name) => IsForeign(name) ? name.Split(':', '@')[0] : null;
 }

@@ -7,7 +7,7 @@ using Holdfast.Engine.Recording;
 
 namespace Holdfast.Adapters.Restic.Format;
 
-/// <summary>What a snapshot of Holdfast has in the field <c>holdfast</c>, which restic ignores.</summary>
+/// <summary>What a snapshot of Holdfast has beside the fields of restic.</summary>
 /// <param name="Header">The job, its source and its rules, as a catalog has them.</param>
 /// <param name="Kind">The kind of the job.</param>
 /// <param name="Series">The id of the snapshots of that job, which stays when job or machine are renamed.</param>
@@ -48,6 +48,9 @@ internal sealed record SnapshotFile
     /// <summary>The tag of snapshots that lack files, or have them as they were before.</summary>
     public const string IncompleteTag = "incomplete";
 
+    // restic drops unknown fields when it tags or copies a snapshot. It keeps this list, and never applies it.
+    private const string OwnMark = "holdfast:";
+
     /// <summary>The name of the file, once it is written.</summary>
     public ObjectId Id { get; init; }
 
@@ -68,6 +71,22 @@ internal sealed record SnapshotFile
 
     /// <summary>The JSON of all fields that are only passed on when it is written again.</summary>
     public required string Others { get; init; }
+
+    /// <summary>Whether it is no state of its source, but has files that were deleted there.</summary>
+    public bool HasDeletedFiles =>
+        Own is null && Paths.Count == 1 && Tags.Contains(OwnTag) && Tags.Contains(Series.Deleted);
+
+    /// <summary>Such a snapshot.</summary>
+    public static SnapshotFile OfDeletedFiles(DateTimeOffset time, ObjectId tree, string host, string path) =>
+        new()
+        {
+            Time = time,
+            Tree = tree,
+            Paths = [path],
+            Host = host,
+            Tags = [OwnTag, Series.Deleted],
+            Others = Encoding.UTF8.GetString(Json.Write(json => json.WriteString("time", time)).Span),
+        };
 
     /// <summary>The fields of a new snapshot that only restic shows.</summary>
     public static string Describe(Snapshot snapshot, ObjectId? parent, DateTimeOffset now) =>
@@ -100,6 +119,8 @@ internal sealed record SnapshotFile
                 var time = DateTimeOffset.UnixEpoch.AddTicks(
                     TreeFormat.ParseTime(Encoding.UTF8.GetBytes(json.Text("time"))) / 100
                 );
+                var excludes = json.Texts("excludes");
+                var own = Array.Find(excludes, one => one.StartsWith(OwnMark + "{", StringComparison.Ordinal));
                 return new SnapshotFile
                 {
                     Id = id,
@@ -108,11 +129,13 @@ internal sealed record SnapshotFile
                     Paths = json.Texts("paths"),
                     Host = json.Text("hostname"),
                     Tags = json.Texts("tags"),
-                    Excludes = json.Texts("excludes"),
-                    Own =
-                        json.Find(OwnTag) is { } own && own.GetProperty("version").GetInt32() == OwnFields.Version
-                            ? ReadOwn(own, time)
-                            : null,
+                    Excludes = [.. excludes.Where(one => one != own)],
+                    Own = own is null
+                        ? null
+                        : Json.Read(
+                            Encoding.UTF8.GetBytes(own[OwnMark.Length..]),
+                            fields => ReadOwn(fields, json.Id("tree"), time)
+                        ),
                     Others = json.GetRawText(),
                 };
             }
@@ -126,8 +149,11 @@ internal sealed record SnapshotFile
         json["paths"] = ArrayOf(Paths);
         json["hostname"] = Host;
         json["tags"] = ArrayOf(Tags);
-        if (Own is not null)
-            json[OwnTag] = JsonNode.Parse(Json.Write(writer => WriteOwn(writer, Own)).Span);
+        json["excludes"] = ArrayOf(
+            Own is null
+                ? Excludes
+                : [OwnMark + Encoding.UTF8.GetString(Json.Write(writer => WriteOwn(writer, Own)).Span)]
+        );
         // restic reads no time in which the sign of the zone is escaped.
         return Encoding.UTF8.GetBytes(
             json.ToJsonString(new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping })
@@ -136,8 +162,11 @@ internal sealed record SnapshotFile
         static JsonArray ArrayOf(IEnumerable<string> texts) => [.. texts.Select(text => (JsonNode)text)];
     }
 
-    private static OwnFields ReadOwn(JsonElement json, DateTimeOffset time)
+    // With another tree, the record of its job no longer describes it.
+    private static OwnFields? ReadOwn(JsonElement json, ObjectId tree, DateTimeOffset time)
     {
+        if (json.GetProperty("version").GetInt32() != OwnFields.Version || json.Id("tree") != tree)
+            return null;
         var mounts = json.GetProperty("mounts")
             .EnumerateArray()
             .Select(mount =>
@@ -171,9 +200,10 @@ internal sealed record SnapshotFile
         };
     }
 
-    private static void WriteOwn(Utf8JsonWriter json, OwnFields own)
+    private void WriteOwn(Utf8JsonWriter json, OwnFields own)
     {
         json.WriteNumber("version", OwnFields.Version);
+        json.WriteString("tree", Tree.ToString());
         json.WriteString("job", own.Header.Job);
         json.WriteString("kind", own.Kind);
         json.WriteString("source", own.Header.Source);

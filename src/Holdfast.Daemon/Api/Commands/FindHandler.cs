@@ -26,6 +26,7 @@ internal static class FindHandler
                 IsDistinct = true,
                 OnlyDeleted = call.Has("deleted"),
             };
+            query = WithSeries(query, copies);
             await foreach (var file in ReadAsync(state, query, cancellation))
             {
                 var origin = copies.FirstOrDefault(copy => copy.Pair.Job == file.Job)?.Source ?? where.Store;
@@ -64,6 +65,12 @@ internal static class FindHandler
             Directory = where.Path,
             Jobs = [.. Copying(config).Where(job => job.From == where.Store).Select(job => job.Name)],
         };
+
+    /// <summary>Also searches what a repository has of the source outside the snapshots of its jobs.</summary>
+    public static FileQuery WithSeries(FileQuery query, IEnumerable<RecordedCopy> copies) =>
+        query.Jobs.Count == 0
+            ? query
+            : query with { Jobs = [.. query.Jobs, .. copies.Select(copy => copy.Pair.Job).Where(Series.IsForeign)] };
 
     private static IEnumerable<JobConfig> Copying(HoldfastConfig config) =>
         config.Jobs.Where(job => job.KindInfo.Effect == JobEffect.CopiesFiles && job.From is not null);

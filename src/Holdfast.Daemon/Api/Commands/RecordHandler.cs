@@ -152,7 +152,7 @@ internal static class RecordHandler
                 )
                     continue;
                 Task<RunRecord?> PlanAsync(CancellationToken token) =>
-                    EditorOf(services).PlanPurgeAsync(id, store, where.Path, isDry, token);
+                    EditorOf(services).PlanPurgeAsync(id, store, where.Path, where.Store, isDry, token);
                 if (await services.Gate.ReserveAsync([store], PlanAsync, cancellation) is { } run)
                     runs.Add(run);
             }

@@ -59,6 +59,8 @@ internal sealed class OverlapValidator(HoldfastConfig config, IPathResolver path
             for (var j = i + 1; j < writers.Length; j++)
             {
                 if (writers[i].Job == writers[j].Job || Relation(writers[i].Store!, writers[j].Store!) is not { } relation) continue;
+                // In a repository each job has its own snapshots.
+                if (writers[i].Store == writers[j].Store && writers[i].Store!.Repository is not null) continue;
                 var field = $"jobs.{writers[j].Job.Name}.to";
                 var found = $"a second writer: {relation}, which job '{writers[i].Job.Name}' also writes";
                 var (place, other) = (config.OriginOf(field) ?? writers[j].Job.Place, config.OriginOf($"jobs.{writers[i].Job.Name}.to"));

@@ -26,13 +26,15 @@ internal sealed class RecordEditor(
         string id,
         string name,
         TreePath path,
+        string named,
         bool isDry,
         CancellationToken cancellation
     )
     {
         await using var held = await OpenAsync(name, null, cancellation);
         var store = held.Store;
-        var plan = await PurgePlan.ReadAsync(state, store, path, cancellation);
+        var source = store.Facts.IsRepository && named != name ? named : null;
+        var plan = await PurgePlan.ReadAsync(state, store, path, source, cancellation);
         if (!isDry)
             await new PendingPurges(state, name, time).UpdateAsync(plan.Elsewhere, cancellation);
         var elsewhere = PendingPurges.Describe(plan.Elsewhere);
@@ -41,6 +43,7 @@ internal sealed class RecordEditor(
             Id = id,
             Job = Purge,
             Kind = Purge,
+            Source = source,
             Destination = name,
             DestinationUuid = store.Facts.Uuid,
             Trigger = RunTrigger.Plan,
@@ -102,7 +105,7 @@ internal sealed class RecordEditor(
             ?.Operation
             .Path;
         using var digest = new PlanDigest();
-        var plan = path is null ? null : await PurgePlan.ReadAsync(state, store, path.Value, cancellation);
+        var plan = path is null ? null : await PurgePlan.ReadAsync(state, store, path.Value, run.Source, cancellation);
         foreach (var operation in plan?.Operations ?? [])
             digest.Add(operation);
         if (digest.Finish() != run.PlanDigest)

@@ -107,6 +107,32 @@ public sealed class DamagedRepositoryTests : IDisposable
         await _repository.AssertSavedAsync();
     }
 
+    [Theory]
+    [InlineData("snapshots")]
+    [InlineData("index")]
+    [InlineData("data")]
+    public async Task What_describes_the_files_is_checked_without_reading_them_and_repaired_by_the_next_run(
+        string folder
+    )
+    {
+        _repository.WriteNoise("file", 100_000);
+        Stage.Write("data/sub/file", "content");
+        await _repository.RunAsync("run", "backup");
+        var file = _repository.Files(folder)[^1];
+        RepositoryFixture.Damage(file, 20);
+
+        Assert.Contains(
+            Path.GetFileName(file),
+            await Stage.RunAsync(ExitCode.Failed, "verify"),
+            StringComparison.Ordinal
+        );
+        await _repository.RunAsync("run", "backup");
+
+        _repository.LoseState();
+        Assert.Equal(Stage.Tree("data"), await _repository.RestoreAsync());
+        Assert.Equal(folder == "data", File.Exists(file));
+    }
+
     [Fact]
     public async Task Nothing_is_pruned_while_a_snapshot_cannot_be_read()
     {

@@ -4,6 +4,7 @@ using FsCheck.Fluent;
 using Holdfast.Adapters.Restic.Format;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
+using Holdfast.Engine.Recording;
 
 namespace Holdfast.Tests.Adapters.Restic;
 
@@ -132,22 +133,20 @@ public sealed class FormatTests
             Content = [pack.Id],
             Subtree = pack.Id,
         };
-        var snapshot = $$"""
-            {"time":"2026-01-02T03:04:05.6+01:00","tree":"{{pack.Id}}","paths":["/"],"hostname":"h","tags":["t"],
-            "holdfast":{"version":1,"job":"j","number":1,"revision":0,"changing":false,"lacks_files":false,"top":"",
-            "questions":"","keep":{},"gaps":[{"first":1,"time":"2026-01-01T00:00:00Z"}],"mounts":[{"path":"YQ=="}]} }
-            """;
+        var header = new CatalogHeader("job", "source", "", "", "run", default, [(TreePath.From("a"), "b")]) { Keep = KeepRules.Default };
+        var own = new OwnFields(header, "backup", "series", 1) { Gaps = { [1] = DateTimeOffset.UnixEpoch } };
+        var snapshot = (SnapshotFile.OfDeletedFiles(DateTimeOffset.UnixEpoch, pack.Id, "host", "/") with { Own = own }).Write();
         return kind switch
         {
             "tree" => (TreeFormat.Write([TreeFormat.Write(node, new())]).ToArray(), input => TreeFormat.Read(input)),
             "index" => (PackFormat.WriteIndex([pack]).ToArray(), input => PackFormat.ReadIndex(input)),
-            "snapshot" => (Encoding.UTF8.GetBytes(snapshot), input => SnapshotFile.Read(default, input)),
+            "snapshot" => (snapshot, input => SnapshotFile.Read(default, input)),
             "header" => (
                 _key.Open(PackFormat.WriteHeader(_key, pack.Blobs).AsSpan(..^PackFormat.Trailer)),
                 input => PackFormat.ReadHeader(_key, [.. _key.Seal(input), 0, 0, 0, 0], pack.Size())
             ),
             _ => (
-                _key.Open(_key.SealFile(Encoding.UTF8.GetBytes(snapshot), true)),
+                _key.Open(_key.SealFile(snapshot, true)),
                 input => _key.OpenFile(_key.Seal(input))
             ),
         };

@@ -96,6 +96,63 @@ public sealed class RepositoryHistoryTests : IDisposable
     }
 
     [Fact]
+    public async Task A_purge_leaves_files_of_the_same_name_in_other_sources()
+    {
+        _repository.Configure("", jobs: "other: { kind: backup, from: two, to: one }");
+        foreach (var place in new[] { "data", "two", "third" })
+        {
+            Stage.Write($"{place}/config", $"of {place}");
+            Stage.Write($"{place}/stays", "stays");
+        }
+        await _repository.RunAsync("run");
+        await _repository.ResticAsync("backup", _repository.Place("third"));
+        await _repository.ResticAsync("backup", _repository.Place("data"));
+        await _repository.RunAsync("run");
+
+        var refusal = await Stage.TryAsync("purge", "one:config");
+        var plan = BackupFixture.Rows(await Stage.RunAsync(ExitCode.Refused, "purge", "data:config", "--json"))[0];
+        await _repository.RunAsync("approve", plan.GetProperty("id").GetString()!);
+
+        Assert.Contains("several sources have config", refusal.Told, StringComparison.Ordinal);
+        var left = (await _repository.ResticAsync("find", "config")).Split('\n').Where(line => line.StartsWith('/'));
+        Assert.Equal(
+            [_repository.Place("third/config"), _repository.Place("two/config")],
+            left.Order(StringComparer.Ordinal)
+        );
+        await _repository.RunAsync("restore", "two:config", "--to", "./back");
+        Assert.Equal("of two", Stage.Read("back/config"));
+    }
+
+    [Theory]
+    [InlineData("keep: { last: 1 }", true)]
+    [InlineData("keep: { last: 1, deleted: 2d }", false)]
+    public async Task Deleted_files_outlive_their_snapshots_unless_a_rule_limits_that(string rules, bool stay)
+    {
+        _repository.Configure(rules);
+        Stage.Write("data/renamed", "renamed");
+        for (var day = 0; day < 9; day++)
+        {
+            if (day < 2)
+                Stage.Write($"data/sub/gone {day}", $"last version {day}");
+            else if (day == 2)
+                File.Move(_repository.Place("data/renamed"), _repository.Place("data/new name"));
+            File.Delete(_repository.Place($"data/sub/gone {day - 2}"));
+            Stage.Write("data/busy", $"day {day}");
+            await Stage.DayAsync();
+        }
+        await _repository.AssertSavedAsync();
+
+        Assert.Equal(stay ? 3 : 2, (await _repository.ListByResticAsync()).Length);
+        Assert.DoesNotContain("/renamed", await _repository.ResticAsync("find", "*"), StringComparison.Ordinal);
+        Assert.NotEqual(ExitCode.Done, (await Stage.TryAsync("restore", "one:.", "--at", "1", "--to", "./1")).Code);
+        Assert.Equal(stay, (await Stage.TryAsync("find", "gone")).Code == ExitCode.Done);
+        await Stage.TryAsync("restore", "data:sub/gone 0");
+        _repository.LoseState();
+        await Stage.TryAsync("restore", "data:sub/gone 1");
+        Assert.Equal(stay ? ["gone 0=last version 0", "gone 1=last version 1"] : [], Stage.Tree("data/sub"));
+    }
+
+    [Fact]
     public async Task Earlier_and_deleted_versions_are_listed_and_restored()
     {
         Stage.Write("data/stays", "stays");

@@ -71,7 +71,7 @@ public sealed class SharedRepositoryTests : IDisposable
     }
 
     [Fact]
-    public async Task A_snapshot_that_restic_has_tagged_is_still_restored()
+    public async Task A_snapshot_that_restic_has_tagged_stays_that_of_its_job()
     {
         Stage.Write("data/file", "first");
         await Stage.DayAsync();
@@ -81,9 +81,44 @@ public sealed class SharedRepositoryTests : IDisposable
         await Stage.DayAsync();
 
         var rows = BackupFixture.Rows(await _repository.RunAsync("snapshots", "one", "--json"));
-        Assert.Equal(2, rows.Length);
+        Assert.Equal(["backup", "backup"], rows.Select(row => row.GetProperty("job").GetString()));
         Assert.Equal(["file=first"], await _repository.RestoreAsync("--at", rows[1].GetProperty("run").GetString()!));
         await _repository.AssertSavedAsync();
+    }
+
+    [Fact]
+    public async Task Snapshots_that_vanish_are_reported_and_their_data_stays()
+    {
+        _repository.WriteNoise("file", 100_000);
+        await Stage.DayAsync();
+        var packs = _repository.Files("data");
+        File.Delete(_repository.Files("snapshots")[0]);
+
+        await Stage.TryAsync("verify");
+        var (_, told) = await Stage.TryAsync("findings");
+        _repository.WriteNoise("file", 1000);
+        await Stage.DayAsync();
+        await Stage.DayAsync();
+
+        Assert.Contains("deleted or rewritten by something else", told, StringComparison.Ordinal);
+        Assert.All(packs, pack => Assert.True(File.Exists(pack)));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_source_gets_no_file_from_the_snapshot_of_another_directory(bool hasRun)
+    {
+        Stage.Write("data/own", "own");
+        Stage.Write("two/config", "other");
+        await _repository.ResticAsync("init");
+        await _repository.ResticAsync("backup", _repository.Place("two"));
+        if (hasRun)
+            await Stage.DayAsync();
+
+        Assert.NotEqual(ExitCode.Done, (await Stage.TryAsync("restore", "data:config")).Code);
+        Assert.NotEqual(ExitCode.Done, (await Stage.TryAsync("restore", "data:config", "--from", "one")).Code);
+        Assert.Equal(["own=own"], Stage.Tree("data"));
     }
 
     [Fact]

@@ -1,0 +1,93 @@
+using Holdfast.Adapters.Restic.Format;
+using Holdfast.Engine.Abstractions;
+using Holdfast.Engine.Model;
+
+namespace Holdfast.Adapters.Restic;
+
+/// <summary>
+/// Collects the last versions of deleted files in a snapshot of their own, before the snapshots that have them expire.
+/// </summary>
+internal sealed class DeletedFileKeeper(OpenRepository open, IStateDb state, SyncPair pair)
+{
+    private TreePath _top;
+
+    /// <summary>Saves the files that expired snapshots have and their successors lack.</summary>
+    /// <param name="expired">The snapshots with their successors, the oldest first.</param>
+    /// <param name="cancellation">Cancels the call.</param>
+    /// <returns>The snapshots to write, and those that they replace. Their trees are not flushed yet.</returns>
+    /// <exception cref="DamageException">A tree cannot be read.</exception>
+    public async Task<List<(SnapshotFile New, List<SnapshotFile> Old)>> CollectAsync(
+        IEnumerable<(SnapshotFile File, SnapshotFile Next)> expired,
+        CancellationToken cancellation
+    )
+    {
+        var changed = new List<(SnapshotFile, List<SnapshotFile>)>();
+        foreach (var same in expired.GroupBy(one => (one.File.Host, Path: one.File.Paths[0])))
+        {
+            var old = open
+                .Snapshots.All.Where(one => one.HasDeletedFiles && (one.Host, one.Paths[0]) == same.Key)
+                .ToList();
+            var last = old.MaxBy(one => one.Time);
+            var tree = last?.Tree;
+            foreach (var (file, next) in same)
+            {
+                _top = (await SnapshotTop.FindAsync(open.Reader, file, cancellation)).Path;
+                tree = await AddAsync(TreePath.Root, tree, file.Tree, next.Tree, cancellation);
+            }
+            if (tree is null || tree == last?.Tree)
+                continue;
+            // It must never be what 'restic restore latest' returns.
+            var time = new[] { same.Max(one => one.File.Time), last?.Time.AddTicks(10) ?? default }.Max();
+            changed.Add((SnapshotFile.OfDeletedFiles(time, tree.Value, same.Key.Host, same.Key.Path), old));
+        }
+        return changed;
+    }
+
+    private async Task<ObjectId?> AddAsync(
+        TreePath path,
+        ObjectId? kept,
+        ObjectId? old,
+        ObjectId? next,
+        CancellationToken cancellation
+    )
+    {
+        if (old == next)
+            return kept;
+        var (nodes, later, isChanged) = (await ReadAsync(kept), await ReadAsync(next), false);
+        foreach (var (name, node) in await ReadAsync(old))
+        {
+            var (child, known) = (path.Child(name.Bytes), nodes.GetValueOrDefault(name));
+            var successor = later.GetValueOrDefault(name);
+            if (node.IsDirectory)
+            {
+                node.Subtree = await AddAsync(child, known?.Subtree, node.Subtree, successor?.Subtree, cancellation);
+                if (node.Subtree == known?.Subtree)
+                    continue;
+            }
+            else if (successor is not null || IsNewer(known, node) || !await IsGoneAsync(child, cancellation))
+                continue;
+            (nodes[name], isChanged) = (node, true);
+        }
+        return isChanged
+            ? await new TreeEditor(open.Reader, open.Writer, new Node()).SaveAsync(nodes.Values, cancellation)
+            : kept;
+
+        async Task<Dictionary<TreePath, Node>> ReadAsync(ObjectId? tree) =>
+            (tree is { } id ? await open.Reader.ReadTreeAsync(id, cancellation) : []).ToDictionary(one =>
+                TreePath.Trusted(one.Name)
+            );
+    }
+
+    // A snapshot that the rules keep longer has an earlier version.
+    private static bool IsNewer(Node? known, Node node) =>
+        known is not null && (known.Ctime, known.Mtime).CompareTo((node.Ctime, node.Mtime)) > 0;
+
+    // A file that was renamed has no row, and one that is back has a current one.
+    private async Task<bool> IsGoneAsync(TreePath inSnapshot, CancellationToken cancellation)
+    {
+        var path = TreePath.Trusted(inSnapshot.Bytes[(_top.IsRoot ? 0 : _top.Bytes.Length + 1)..].ToArray());
+        return await state
+            .Baselines.ReadAsync(pair, Scope.Of([new ScopeItem(path, false)]), cancellation)
+            .AnyAsync(row => row.Path == path && row is { GoneAt: > 0, IsDirectory: false }, cancellation);
+    }
+}
