@@ -4,6 +4,7 @@ namespace Holdfast.Integration.Cluster;
 /// Games are merged wherever their copies are, and the balance accounts for each, with the built program.
 /// </summary>
 [Trait("row", "C13")]
+[Trait("row", "N25")]
 public sealed class MergeBalanceTests : IDisposable
 {
     private const string Player = """

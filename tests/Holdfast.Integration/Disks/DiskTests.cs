@@ -6,6 +6,7 @@ using Holdfast.TestKit;
 namespace Holdfast.Integration.Disks;
 
 /// <summary>Backups to external disks as people buy them.</summary>
+[Trait("row", "N20")]
 public sealed class DiskTests : IDisposable
 {
     private const int Files = 60;

@@ -15,6 +15,7 @@ namespace Holdfast.Integration.History;
 /// </summary>
 [Trait("lane", "slow")]
 [Trait("row", "L13")]
+[Trait("row", "N21")]
 public sealed class ModelTests(NewCeph bucket) : IClassFixture<NewCeph>, IDisposable
 {
     private readonly TempDirectory _directory = new();

@@ -8,6 +8,7 @@ namespace Holdfast.Integration.S3;
 /// <summary>Somebody with the key of a backup deletes or overwrites everything in its bucket. The state before that is restored all the same.</summary>
 [Trait("lane", "slow")]
 [Trait("row", "C5")]
+[Trait("row", "N18")]
 public sealed class AttackTests(NewCeph server) : IClassFixture<NewCeph>, IDisposable
 {
     private readonly CliFixture _lab = new();

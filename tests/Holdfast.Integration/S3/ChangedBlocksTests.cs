@@ -8,6 +8,7 @@ namespace Holdfast.Integration.S3;
 /// <summary>A large file that changes a little is sent as changes, and everything that people do with a backup works with them.</summary>
 [Trait("lane", "slow")]
 [Trait("row", "C5")]
+[Trait("row", "N19")]
 public sealed class ChangedBlocksTests : IDisposable
 {
     private readonly CliFixture _lab = new();

@@ -8,6 +8,7 @@ namespace Holdfast.TestKit.Cluster;
 public abstract partial class RegistryContract
 {
     [Fact]
+    [Trait("row", "C12")]
     public async Task A_changed_file_is_at_risk_until_enough_copies_have_it()
     {
         var (origin, holders, tree) = await ClusterAsync(copies: 2, holders: 2);

@@ -158,6 +158,7 @@ public sealed class HostsImportTests
     }
 
     [Fact]
+    [Trait("row", "C8")]
     public void All_contradictions_are_found_with_both_lines()
     {
         var found = Contradictions(HostFiles.Read("contradictory"));
