@@ -94,7 +94,8 @@ internal sealed class RecordedTree(IStateDb state, string store, Moment at, Retu
     {
         var deleted = entries.MaxBy(one => one.Entry.DeletedAt)!;
         var present = entries.FirstOrDefault(one => one.Entry.DeletedAt == 0 && (one.Entry.IsDirectory || deleted.Entry.DeletedAt <= one.Copy.Latest.ToUnixTimeSeconds()));
-        return present ?? deleted;
+        if (present?.Entry.TotalSize is null) return present ?? deleted;
+        return present with { Entry = present.Entry with { TotalSize = entries.Max(one => one.Entry.TotalSize) } };
     }
 
     private async IAsyncEnumerable<RecordedEntry> ReadAsync(SavedPart part, TreePath directory, bool withDeleted, byte[]? after, [EnumeratorCancellation] CancellationToken cancellation)

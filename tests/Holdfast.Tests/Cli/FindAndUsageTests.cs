@@ -131,6 +131,7 @@ public sealed class FindAndUsageTests : IDisposable
         await _backup.RunAsync(ExitCode.Done, "run");
 
         Assert.Equal(["home 123 3"], Entries(await UsageAsync("data"), "bytes", "files"));
+        Assert.Matches("103 B.*home/", await _backup.RunAsync(ExitCode.Done, "ls", "data:."));
     }
 
     private static IEnumerable<string> Entries(JsonElement usage, params string[] fields) =>

@@ -60,7 +60,7 @@ export default function FilesPage(): ReactNode {
     >
       <Card isFull>
         <div className={layout.filters}>
-          <SearchField className={layout.grow} label="Search in all folders" placeholder="Words of the name, or a pattern such as *.csv" value={text} onChange={(value) => setWord("q", value)} />
+          <SearchField className={layout.grow} label="Search in all folders" placeholder="Words, or *.csv" value={text} onChange={(value) => setWord("q", value)} />
           {isSearch ? (
             <>
               <SelectField label="Store" value={word("store")} onChange={(value) => setWord("store", value)} options={[["", "All stores"], ...names.map((name) => [name, name] as const)]} />

@@ -26,7 +26,7 @@ export default function OwnFilesPage(): ReactNode {
               <SearchField
                 className={layout.grow}
                 label="Search in all folders"
-                placeholder="Words of the name, or a pattern such as *.csv"
+                placeholder="Words of the name, or *.csv"
                 value={text}
                 onChange={(value) => setWord("q", value)}
               />
