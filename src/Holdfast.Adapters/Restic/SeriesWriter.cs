@@ -185,7 +185,9 @@ internal sealed class SeriesWriter(
     {
         try
         {
-            foreach (var (file, old) in await new DeletedFileKeeper(open, state, pair).CollectAsync(expired, cancellation))
+            foreach (
+                var (file, old) in await new DeletedFileKeeper(open, state, pair).CollectAsync(expired, cancellation)
+            )
             {
                 await WriteIndexAsync(cancellation);
                 await open.Snapshots.WriteAsync(file, cancellation);

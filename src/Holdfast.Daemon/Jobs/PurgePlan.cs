@@ -1,5 +1,5 @@
-using Holdfast.Daemon.Jobs.StoreAccess;
 using Holdfast.Daemon.Configuration;
+using Holdfast.Daemon.Jobs.StoreAccess;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
 using Holdfast.Formatting;

@@ -44,7 +44,12 @@ internal static class SeriesChoice
         Prefer(part => part.Copy.Pair.Job == named);
         Prefer(part => part.Copy.Source == request.Origin);
         Prefer(part => Series.HostOf(part.Copy.Pair.Job).Length == 0);
-        series = [.. series.OrderBy(part => (Series.HasDeletedFiles(part.Copy.Pair.Job), !Series.IsOfJob(part.Copy.Pair.Job)))];
+        series =
+        [
+            .. series.OrderBy(part =>
+                (Series.HasDeletedFiles(part.Copy.Pair.Job), !Series.IsOfJob(part.Copy.Pair.Job))
+            ),
+        ];
         var chosen = await series.ToAsyncEnumerable().FirstOrDefaultAsync(HasPathAsync, cancellation) ?? series[0];
         return
         [

@@ -85,7 +85,11 @@ internal sealed partial class SnapshotNames(IStateDb state, string store)
         var isOfJob = name.Length < 8 && copies.Any(copy => Series.IsOfJob(copy.Pair.Job));
         foreach (var copy in copies.Where(copy => !isOfJob || Series.IsOfJob(copy.Pair.Job)))
         {
-            var snapshot = await state.Snapshots.FindAsync(copy.Pair, name.Length == 64 ? name[..8] : name.Split('.')[^1], cancellation);
+            var snapshot = await state.Snapshots.FindAsync(
+                copy.Pair,
+                name.Length == 64 ? name[..8] : name.Split('.')[^1],
+                cancellation
+            );
             if (snapshot is not null && (!name.Contains('.', StringComparison.Ordinal) || NameOf(snapshot) == name))
                 found.Add((await DescribeAsync(copy, cancellation))(snapshot));
         }

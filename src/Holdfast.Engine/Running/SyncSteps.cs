@@ -261,7 +261,11 @@ internal sealed class SyncSteps(
         var lost = await repository.MarkLostAsync(state, own, _run, cancellation);
         if (lost is not null)
             request = request with { Noted = [.. request.Noted, lost] };
-        if (lost is not null || await state.Catalogs.FindAsync(own, cancellation) is { IsUnconfirmed: true } || await state.Snapshots.ListAsync(own, long.MaxValue, 1, cancellation) is [])
+        if (
+            lost is not null
+            || await state.Catalogs.FindAsync(own, cancellation) is { IsUnconfirmed: true }
+            || await state.Snapshots.ListAsync(own, long.MaxValue, 1, cancellation) is []
+        )
             (request, _run) = (request with { Scope = Scope.All }, _run with { WasFull = true });
     }
 

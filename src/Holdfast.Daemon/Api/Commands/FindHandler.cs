@@ -70,7 +70,10 @@ internal static class FindHandler
     public static FileQuery WithSeries(FileQuery query, IEnumerable<RecordedCopy> copies) =>
         query.Jobs.Count == 0
             ? query
-            : query with { Jobs = [.. query.Jobs, .. copies.Select(copy => copy.Pair.Job).Where(Series.IsForeign)] };
+            : query with
+            {
+                Jobs = [.. query.Jobs, .. copies.Select(copy => copy.Pair.Job).Where(Series.IsForeign)],
+            };
 
     private static IEnumerable<JobConfig> Copying(HoldfastConfig config) =>
         config.Jobs.Where(job => job.KindInfo.Effect == JobEffect.CopiesFiles && job.From is not null);

@@ -133,9 +133,17 @@ public sealed class FormatTests
             Content = [pack.Id],
             Subtree = pack.Id,
         };
-        var header = new CatalogHeader("job", "source", "", "", "run", default, [(TreePath.From("a"), "b")]) { Keep = KeepRules.Default };
+        var header = new CatalogHeader("job", "source", "", "", "run", default, [(TreePath.From("a"), "b")])
+        {
+            Keep = KeepRules.Default,
+        };
         var own = new OwnFields(header, "backup", "series", 1) { Gaps = { [1] = DateTimeOffset.UnixEpoch } };
-        var snapshot = (SnapshotFile.OfDeletedFiles(DateTimeOffset.UnixEpoch, pack.Id, "host", "/") with { Own = own }).Write();
+        var snapshot = (
+            SnapshotFile.OfDeletedFiles(DateTimeOffset.UnixEpoch, pack.Id, "host", "/") with
+            {
+                Own = own,
+            }
+        ).Write();
         return kind switch
         {
             "tree" => (TreeFormat.Write([TreeFormat.Write(node, new())]).ToArray(), input => TreeFormat.Read(input)),
@@ -145,10 +153,7 @@ public sealed class FormatTests
                 _key.Open(PackFormat.WriteHeader(_key, pack.Blobs).AsSpan(..^PackFormat.Trailer)),
                 input => PackFormat.ReadHeader(_key, [.. _key.Seal(input), 0, 0, 0, 0], pack.Size())
             ),
-            _ => (
-                _key.Open(_key.SealFile(snapshot, true)),
-                input => _key.OpenFile(_key.Seal(input))
-            ),
+            _ => (_key.Open(_key.SealFile(snapshot, true)), input => _key.OpenFile(_key.Seal(input))),
         };
     }
 
