@@ -225,7 +225,7 @@ internal sealed class BackupCommand(GlobalOptions globals)
         if (change.Location is { } location)
             screen.Line(
                 Printable.Text(
-                    $"New machine: {StoreProtection.RestoreCommand(location, StoreProtection.IsProtected(change.Destination))}"
+                    $"New machine: {StoreProtection.RestoreCommand(location, change.Destination)}"
                 )
             );
         if (context.IsRoot && change is { IsNewJob: true, Destination.Kind: "sftp" })

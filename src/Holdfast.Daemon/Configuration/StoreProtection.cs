@@ -9,6 +9,8 @@ namespace Holdfast.Daemon.Configuration;
 /// <param name="Sheet">The new recovery sheet; null if the user brought the key.</param>
 internal sealed record StoreProtection(string Field, RecoverySheet? Sheet)
 {
+    private const string KeyOption = " --key sheet.txt";
+
     /// <summary>The protection of a new destination; null for none.</summary>
     /// <param name="store">The destination.</param>
     /// <param name="location">Its location as <c>--backup</c> takes it, without secrets.</param>
@@ -33,11 +35,19 @@ internal sealed record StoreProtection(string Field, RecoverySheet? Sheet)
     }
 
     /// <summary>Whether only the owner of a secret can read a store.</summary>
-    public static bool IsProtected(StoreConfig store) => store.Encrypt is not null;
+    public static bool IsProtected(StoreConfig store) => store.Protection is not null;
 
     /// <summary>The command that restores a backup on another machine.</summary>
-    public static string RestoreCommand(string location, bool isProtected) =>
-        $"holdfast restore --backup {ShellWord.Of(location)}{(isProtected ? " --key sheet.txt" : "")} --to ./restored";
+    public static string RestoreCommand(string location, StoreConfig store) =>
+        RestoreCommand(
+            location,
+            store.Repository is not null ? " --password-file FILE"
+                : store.Encrypt is not null ? KeyOption
+                : ""
+        );
+
+    private static string RestoreCommand(string location, string secret) =>
+        $"holdfast restore --backup {ShellWord.Of(location)}{secret} --to ./restored";
 
     /// <summary>The setting of a store for references to its keys, the newest first.</summary>
     public static string FieldOf(IReadOnlyList<string> keys, bool hasPlainNames = false) =>
@@ -68,7 +78,7 @@ internal sealed record StoreProtection(string Field, RecoverySheet? Sheet)
                 Or in a terminal:
                 1. Save this text as sheet.txt, and run: chmod 600 sheet.txt
                    From paper, run 'holdfast key restore sheet.txt' and type the last four lines.
-                2. {RestoreCommand(location, isProtected: true)}
+                2. {RestoreCommand(location, KeyOption)}
 
                 """;
         if (fields.Contains(("kind", "s3")))

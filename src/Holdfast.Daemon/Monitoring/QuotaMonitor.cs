@@ -1,7 +1,6 @@
 using System.Text.Json.Nodes;
 using Holdfast.Adapters.Secrets;
 using Holdfast.Daemon.Configuration;
-using Holdfast.Daemon.Configuration.Loading;
 using Holdfast.Daemon.Jobs.Problems;
 using Holdfast.Daemon.Restoring;
 using Holdfast.Engine.Abstractions;

@@ -2,7 +2,6 @@ using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Holdfast.Engine.Abstractions;
-using Holdfast.Engine.Model;
 
 namespace Holdfast.Engine.Running;
 

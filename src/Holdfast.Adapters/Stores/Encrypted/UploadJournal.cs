@@ -2,7 +2,6 @@ using System.Security.Cryptography;
 using System.Text;
 using Holdfast.Adapters.Encryption;
 using Holdfast.Adapters.Files;
-using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
 
 namespace Holdfast.Adapters.Stores.Encrypted;

@@ -90,13 +90,13 @@ internal sealed class ReferenceValidator(SettingsMap settings, HoldfastConfig co
         if (settings.IsBroken(at + "format") || store.Dumps is not null) return;
         if (store.Repository is null)
         {
-            foreach (var word in new[] { "password", "snapshot-host" }.Where(word => settings.Find(at + word) is not null))
+            foreach (var word in ((string[])["password", "snapshot-host"]).Where(word => settings.Find(at + word) is not null))
                 check.Error(word, $"'{word}' in a store of plain files", "'format: restic' beside it", "add that, or remove it");
             return;
         }
         if (store.Repository.Password is null && !settings.IsBroken(at + "password"))
             check.Error("password", "nothing", "the location of the password, such as file:/etc/holdfast/backup.password");
-        foreach (var word in new[] { "encrypt.key", "share", "receive" }.Where(word => settings.Find(at + word) is not null))
+        foreach (var word in ((string[])["encrypt.key", "share", "receive"]).Where(word => settings.Find(at + word) is not null))
             check.Error(word, $"'{word}' with 'format: restic'", "one of the two", "a repository is always encrypted, and only holds backups");
     }
 

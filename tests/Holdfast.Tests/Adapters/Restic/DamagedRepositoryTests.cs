@@ -1,7 +1,6 @@
 using System.Text;
 using Holdfast.Adapters.Restic.Format;
 using Holdfast.Contracts;
-using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
 using Holdfast.Tests.Cli;
 

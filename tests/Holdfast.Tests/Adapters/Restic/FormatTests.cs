@@ -2,9 +2,7 @@ using System.Text;
 using FsCheck;
 using FsCheck.Fluent;
 using Holdfast.Adapters.Restic.Format;
-using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
-using Holdfast.Engine.Recording;
 
 namespace Holdfast.Tests.Adapters.Restic;
 
