@@ -42,6 +42,11 @@ class Restic:
         target = os.path.join(self.directory, "by-restic")
         yield from self.run("restore", "latest", "--tag", "holdfast", "--target", target, "--no-lock")
         wanted, found = manifest(os.fsencode(source)), manifest(os.fsencode(target + source))
+        yield from self.run("version")
+        for entry in wanted.values():
+            # That version knows only targets in UTF-8.
+            if entry["mode"].startswith("l") and self.output.startswith("restic 0.14"):
+                entry["content"] = entry["content"].decode(errors="replace").encode()
         for entry in [*wanted.values(), *found.values()]:
             # restic links only regular files.
             if not entry["mode"].startswith("-"):

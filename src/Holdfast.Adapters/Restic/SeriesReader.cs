@@ -116,9 +116,12 @@ internal sealed class SeriesReader(
     {
         var series = _all.Find(one => one.Id == id);
         var job = options.Jobs.FirstOrDefault(one => one.Directory == series?.Path);
+        var ofJob = series is { Last.HasDeletedFiles: true }
+            ? _all.Find(one => one.Last.Own is not null && (one.Last.Host, one.Path) == (series.Last.Host, series.Path))
+            : null;
         return new SeriesImport(repository, reader, store, state, pair, series ?? new SnapshotSeries(id, [], []))
         {
-            Source = series is null ? "" : job?.Source ?? series.Path,
+            Source = series is null ? "" : ofJob?.Last.Own!.Header.Source ?? job?.Source ?? series.Path,
         };
     }
 

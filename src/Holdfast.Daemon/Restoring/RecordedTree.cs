@@ -60,6 +60,13 @@ internal sealed class RecordedTree(IStateDb state, string store, Moment at, Retu
         try
         {
             var parts = await PartsAsync(cancellation);
+            foreach (var deleted in withDeleted && at == Moment.Latest ? await FindDeletedAsync(parts, cancellation) : [])
+            {
+                var entries = ReadAsync(deleted, directory, false, after, cancellation)
+                    .Select(entry => entry with { DeletedAt = deleted.Found!.Snapshot.Time.ToUnixTimeSeconds() }).GetAsyncEnumerator(cancellation);
+                listings.Add((deleted.Copy, entries));
+                if (!await entries.MoveNextAsync()) await RemoveAsync(listings, listings.Count - 1);
+            }
             foreach (var part in parts)
             {
                 // One copy has to know what was deleted where another has not noticed it yet.
@@ -81,6 +88,13 @@ internal sealed class RecordedTree(IStateDb state, string store, Moment at, Retu
         {
             foreach (var (_, entries) in listings) await entries.DisposeAsync();
         }
+    }
+
+    // In a repository they outlive the snapshots of their job.
+    private async Task<IReadOnlyList<SavedPart>> FindDeletedAsync(IReadOnlyList<SavedPart> parts, CancellationToken cancellation)
+    {
+        var series = (await CopiesAsync(state, store, cancellation)).Where(copy => parts.Any(part => SeriesChoice.HasDeletedFilesOf(copy, part.Copy)));
+        return (await SavedTree.OpenAsync(state, store, [.. series], Moment.Latest, cancellation)).Parts;
     }
 
     private static async ValueTask RemoveAsync(List<(RecordedCopy Copy, IAsyncEnumerator<RecordedEntry> Entries)> listings, int index)

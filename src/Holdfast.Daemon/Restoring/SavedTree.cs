@@ -166,10 +166,27 @@ internal sealed class SavedTree(IStateDb state, IReadOnlyList<SavedPart> parts)
                 .Baselines.ReadAsync(part.Copy.Pair, scope, cancellation)
                 .Select(row => new SavedEntry(part, new SavedState(row, 0, 0)));
 
+    // The name of a deleted entry, or of a directory above it, may now be that of a link or a file.
+    private async ValueTask<bool> IsNameTakenAsync(SavedEntry deleted, CancellationToken cancellation)
+    {
+        var path = deleted.Row.Path;
+        var scope = Scope.Of([.. path.AndAbove().Select(name => new ScopeItem(name, false))]);
+        return await parts
+            .Where(part => part != deleted.Part)
+            .ToAsyncEnumerable()
+            .SelectMany(part => ReadAsync(part, scope, cancellation))
+            .AnyAsync(
+                one => one.Row.Path == path || (!one.Row.IsDirectory && path.IsBelow(one.Row.Path)),
+                cancellation
+            );
+    }
+
     // A job that got another name has taken over the files of the earlier one, and knows when they were deleted.
     // Its complete snapshot of the same source also has all that it selects.
     private async ValueTask<bool> IsOutdatedAsync(SavedEntry entry, CancellationToken cancellation)
     {
+        if (Series.HasDeletedFiles(entry.Part.Copy.Pair.Job))
+            return await IsNameTakenAsync(entry, cancellation);
         var scope = Scope.Of([new ScopeItem(entry.Row.Path, false)]);
         foreach (var later in parts.Where(entry.Part.IsFollowedBy))
         {

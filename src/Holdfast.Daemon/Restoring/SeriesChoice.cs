@@ -44,6 +44,19 @@ internal static class SeriesChoice
         Prefer(part => part.Copy.Pair.Job == named);
         Prefer(part => part.Copy.Source == request.Origin);
         Prefer(part => Series.HostOf(part.Copy.Pair.Job).Length == 0);
+        // Of a single file, the newest version counts, whichever program saved it.
+        foreach (
+            var part in series
+                .Where(part => part.Copy.Source == request.Origin && !Series.HasDeletedFiles(part.Copy.Pair.Job))
+                .Take(1)
+        )
+        {
+            if (
+                await new SavedTree(state, [part]).FindAsync(request.Path, cancellation) is
+                { Row: { IsDirectory: false, GoneAt: 0 } }
+            )
+                series = [part];
+        }
         series =
         [
             .. series.OrderBy(part =>
@@ -54,6 +67,8 @@ internal static class SeriesChoice
         return
         [
             .. parts.Where(part => !Series.IsRepository(part.Copy.Pair.DestinationUuid) || SharesTree(part, chosen)),
+            // Without a snapshot, all that a store has is wanted.
+            .. parts.Where(part => part.Found is null && HasDeletedFilesOf(part.Copy, chosen.Copy)),
         ];
 
         bool IsOfOtherSource(SavedPart part) =>
@@ -68,11 +83,19 @@ internal static class SeriesChoice
             await new SavedTree(state, [part]).FindAsync(request.Path, token) is not null;
     }
 
+    /// <summary>Whether a series has the deleted files of a job.</summary>
+    public static bool HasDeletedFilesOf(RecordedCopy series, RecordedCopy job) =>
+        Series.HasDeletedFiles(series.Pair.Job) && Series.IsOfJob(job.Pair.Job) && AreOfOneSource(series, job);
+
+    /// <summary>Whether two series are of the same source on the same machine.</summary>
+    public static bool AreOfOneSource(RecordedCopy one, RecordedCopy other) =>
+        one.Source == other.Source && Series.HostOf(one.Pair.Job) == Series.HostOf(other.Pair.Job);
+
     private static bool SharesTree(SavedPart part, SavedPart chosen) =>
         part == chosen
         || (
-            part.Copy.Source == chosen.Copy.Source
-            && !Series.IsForeign(part.Copy.Pair.Job)
-            && !Series.IsForeign(chosen.Copy.Pair.Job)
+            AreOfOneSource(part.Copy, chosen.Copy)
+            && Series.IsOfJob(part.Copy.Pair.Job)
+            && Series.IsOfJob(chosen.Copy.Pair.Job)
         );
 }

@@ -60,21 +60,41 @@ internal static class SnapshotFindings
             || tree.Parts is not [var part, ..]
         )
             return [];
+        const string Advice = "'holdfast snapshots' lists them, and --at RUN chooses one";
         var job = part.Copy.Pair.Job;
         var isOwn = part.Copy.Source == request.Origin && !Series.IsForeign(job);
-        if (isOwn || (await state.Versions.CopiesToAsync(store.Uuid, cancellation)).Count == tree.Parts.Count)
+        var copies = await state.Versions.CopiesToAsync(store.Uuid, cancellation);
+        var newer = copies.FirstOrDefault(copy =>
+            SeriesChoice.AreOfOneSource(copy, part.Copy)
+            && !Series.IsOfJob(copy.Pair.Job)
+            && copy.Latest > part.Copy.Latest
+            && !(copy.Latest > request.At)
+        );
+        if (isOwn && newer is not null)
+            return
+            [
+                new Finding(
+                    Note,
+                    Severity.Info,
+                    request.Path,
+                    $"'{newer.Pair.Job}' has a newer snapshot of this directory",
+                    Advice
+                ),
+            ];
+        var others = copies
+            .Where(copy =>
+                !SeriesChoice.AreOfOneSource(copy, part.Copy) || Series.IsOfJob(copy.Pair.Job) != Series.IsOfJob(job)
+            )
+            .Select(copy => copy.Pair.Job)
+            .Where(name => !Series.HasDeletedFiles(name))
+            .ToList();
+        if (isOwn || others.Count == 0)
             return [];
-        var message = $"this is from the snapshots of '{job}'; {store.Name} also has others";
-        return
-        [
-            new Finding(
-                Note,
-                Severity.Info,
-                request.Path,
-                message,
-                "'holdfast snapshots' lists them, and --at RUN chooses one"
-            ),
-        ];
+        // Whoever asks for the whole backup gets only a part of it.
+        var jobs = request.Path.IsRoot ? others.FindAll(Series.IsOfJob) : [];
+        var message =
+            $"this is from the snapshots of '{job}'; {store.Name} also has {(jobs.Count > 0 ? $"those of {string.Join(", ", jobs)}" : "others")}";
+        return [new Finding(Note, jobs.Count > 0 ? Severity.Warning : Severity.Info, request.Path, message, Advice)];
     }
 
     // A run writes the catalog before it unlocks the store, so one that ends meanwhile shows in either.

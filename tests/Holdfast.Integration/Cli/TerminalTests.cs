@@ -17,7 +17,7 @@ public sealed class TerminalTests
         var shown = await AtTerminalAsync(lab, "run mirror");
 
         Assert.Equal(0, shown.Code);
-        Assert.Matches(@"\rmirror → copy  transfer  \d+/\d+ files  \S+ [kM]B/30 MB", shown.Output);
+        Assert.Matches(@"\rmirror → copy  transfer  \d+ files?  \d+ %  \S+ [kM]B/30 MB", shown.Output);
         Assert.Contains("succeeded", shown.Output, StringComparison.Ordinal);
         lab.Write("larger.bin", new string('y', 12_000_000));
         var plain = (await lab.RunAsync("run", "mirror")).Ended(0);

@@ -20,6 +20,27 @@ public sealed class RcloneJobTests : IDisposable
 
     [Fact]
     [Trait("row", "N3")]
+    public async Task A_repository_on_a_remote_is_what_restic_reads_there()
+    {
+        await ConfigureAsync("backup: { kind: backup, from: lab, to: [vault] }");
+        const string Password = "a password of at least 32 characters";
+        var text = await File.ReadAllTextAsync(_lab.ConfigFile, Cancellation);
+        text = text.Replace("remote: \"vault:", $"format: restic, password: {Password}, remote: \"vault:", StringComparison.Ordinal);
+        await File.WriteAllTextAsync(_lab.ConfigFile, text, Cancellation);
+        _lab.Write("d/one.txt", "one");
+        await File.WriteAllBytesAsync(_lab.Source("large"), System.Security.Cryptography.RandomNumberGenerator.GetBytes(3 << 20), Cancellation);
+
+        (await _lab.RunAsync("run")).Ended(0);
+
+        (await _lab.RunAsync("verify", "--read")).Ended(0);
+        await _place.RunAsync("copy", "vault:", _lab.Copy("plain"));
+        string[] restic = [$"RESTIC_PASSWORD={Password}", Holdfast.TestKit.Programs.Debian("restic"), "--no-cache", "-r", _lab.Copy("plain")];
+        (await _lab.StartAsync("env", [.. restic, "check", "--read-data"])).Ended(0);
+        Assert.Equal("one", (await _lab.StartAsync("env", [.. restic, "dump", "latest", _lab.Source("d/one.txt")])).Output);
+    }
+
+    [Fact]
+    [Trait("row", "N3")]
     public async Task A_mirror_to_an_encrypting_remote_is_what_rclone_reads_there()
     {
         await ConfigureAsync("mirror: { kind: mirror, from: lab, to: [vault], extraneous: delete, max-overwrite: none }");

@@ -73,6 +73,8 @@ internal sealed class Sequence(SequenceFixture bench, IReadOnlyList<JobRules> jo
         // Every job fails as long as the source has files in the place of a disk that is away.
         isBlocked |= source.Items.Any(item => item.Value.Sort != Sort.Directory
             && bench.Away.Any(disk => item.Key == disk || Tree.IsBelow(item.Key, disk)));
+        // A backup also fails as long as it misses that disk.
+        isBlocked |= job.KeepsVersions && bench.Away.Any();
         if (run.State != (reportsLoss ? RunState.Partial : RunState.Succeeded) && !(isBlocked && run.State == RunState.Partial))
             wrong.Add($"state: the run ended as {run.State}: {run.Message} [{Describe(notDone)}]");
         wrong.AddRange(_models[job].Check(source, bench.Away, before, after, Contents(bench.Trash(job)), bench.Theirs));

@@ -1,5 +1,6 @@
 using System.Reflection;
 using Holdfast.Adapters;
+using Holdfast.Adapters.Stores;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
 
@@ -13,7 +14,9 @@ public abstract partial class StoreContract
     [
         .. new[] { typeof(IStore), typeof(StoreCatalog) }
             .SelectMany(type => type.Assembly.GetTypes())
-            .Where(type => type.IsInterface && !type.IsGenericType && type != typeof(IStore)),
+            .Where(type => type.IsInterface && !type.IsGenericType && type != typeof(IStore))
+            // No capability: a repository takes the place of its store, and nobody else asks for this.
+            .Where(type => type != typeof(IObjectStore)),
     ];
 
     private AbilitiesAttribute Declaration => AbilitiesAttribute.Of(GetType());

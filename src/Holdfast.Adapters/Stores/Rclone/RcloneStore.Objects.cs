@@ -9,6 +9,9 @@ internal sealed partial class RcloneStore : IObjectStore
 {
     private const int MaxBreaks = 8;
 
+    // A store that has no marker of Holdfast is opened for reading, and so without a server.
+    private readonly Lazy<ContentServer> _objectServer = new(() => new ContentServer());
+
     public async ValueTask<IReadOnlyList<StoredObject>> ListObjectsAsync(
         TreePath folder,
         CancellationToken cancellation
@@ -68,7 +71,14 @@ internal sealed partial class RcloneStore : IObjectStore
         if (file.IsExclusive && await FileAsync(file.Path, cancellation) is not null)
             throw StoreErrors.Exists(Name, file.Path);
         var name = RclonePaths.Of(_features.HasObjects ? file.Path : file.NewTemporary());
-        using var upload = new RcloneUpload(_service, _server, _bandwidth, Name, file.Path, name);
+        using var upload = new RcloneUpload(
+            _service,
+            _server ?? _objectServer.Value,
+            _bandwidth,
+            Name,
+            file.Path,
+            name
+        );
         await using var content = new InMemoryContent(file.Content, file.Path);
         await upload.RunAsync(
             content,

@@ -187,6 +187,8 @@ internal sealed partial class RcloneStore
     {
         if (_server is not null)
             await _server.DisposeAsync();
+        if (_objectServer.IsValueCreated)
+            await _objectServer.Value.DisposeAsync();
         await _line.DisposeAsync();
     }
 

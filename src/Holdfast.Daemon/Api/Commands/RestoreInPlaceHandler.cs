@@ -19,7 +19,38 @@ internal static class RestoreInPlaceHandler
         var state = call.Services.State;
         var copies = await RecordedTree.CopiesAsync(state, store, cancellation);
         var tree = await SavedTree.OpenAsync(state, store, copies, request.Moment ?? Moment.Latest, cancellation);
-        var recorded = await RecordedNames.ReadAsync(state, tree, cancellation);
+        var chosen = await SeriesChoice.OfAsync(state, tree.Parts, request, cancellation);
+        var isWhole =
+            request is { Path.IsRoot: true, At: not null } && (request.Snapshot is null || request.WantsLatest);
+        if (!isWhole || chosen is not [var first, ..] || !Series.IsRepository(first.Copy.Pair.DestinationUuid))
+            return await RestoreAsync(call, request, new SavedTree(state, chosen), cancellation);
+        // In a repository, each job of the machine has its own sources.
+        var (worst, host) = (ExitCode.Done, Series.HostOf(first.Copy.Pair.Job));
+        var jobs = tree.Parts.Where(part =>
+            Series.IsOfJob(part.Copy.Pair.Job) && Series.HostOf(part.Copy.Pair.Job) == host
+        );
+        foreach (var part in jobs.Prepend(first).DistinctBy(part => part.Copy.Source))
+        {
+            var named = request.Of(new StoredSnapshot(part.Copy, part.Found!.Snapshot).Moment) with
+            {
+                WantsLatest = false,
+            };
+            worst = RunHandler.Worse(
+                worst,
+                await RestoreAsync(call, named, new SavedTree(state, [part]), cancellation)
+            );
+        }
+        return worst;
+    }
+
+    private static async Task<ExitCode> RestoreAsync(
+        CommandCall call,
+        RestoreRequest request,
+        SavedTree tree,
+        CancellationToken cancellation
+    )
+    {
+        var recorded = await RecordedNames.ReadAsync(call.Services.State, tree, cancellation);
         var (names, locations) = (SourceList.StoresOf(recorded.Source), SourceList.StoresOf(recorded.Location));
         if (recorded.Location.Length == 0 || names.Count != locations.Count)
             throw new RestoreException("this backup does not tell where its sources were; name a directory with --to");

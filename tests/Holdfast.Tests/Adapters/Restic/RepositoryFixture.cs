@@ -125,7 +125,7 @@ internal sealed class RepositoryFixture : IDisposable
         await ResticAsync("restore", "latest", "--tag", "holdfast", "--target", Place("judged"));
         Assert.Equal(Stage.Tree("data"), Stage.Tree($"judged{Place("data")}"));
         Directory.Delete(Place("judged"), true);
-        Assert.Equal(Stage.Tree("data"), await RestoreAsync());
+        Assert.Equal(Stage.Tree("data"), await RestoreAsync("--at", "last"));
     }
 
     public async Task<string[]> RestoreAsync(params string[] options)

@@ -115,10 +115,8 @@ public sealed class RepositoryHistoryTests : IDisposable
 
         Assert.Contains("several sources have config", refusal.Told, StringComparison.Ordinal);
         var left = (await _repository.ResticAsync("find", "config")).Split('\n').Where(line => line.StartsWith('/'));
-        Assert.Equal(
-            [_repository.Place("third/config"), _repository.Place("two/config")],
-            left.Order(StringComparer.Ordinal)
-        );
+        var paths = left.Select(line => Path.GetRelativePath(_repository.Place(""), line));
+        Assert.Equal(["third/config", "two/config"], paths.Order(StringComparer.Ordinal));
         await _repository.RunAsync("restore", "two:config", "--to", "./back");
         Assert.Equal("of two", Stage.Read("back/config"));
     }
@@ -146,6 +144,11 @@ public sealed class RepositoryHistoryTests : IDisposable
         Assert.DoesNotContain("/renamed", await _repository.ResticAsync("find", "*"), StringComparison.Ordinal);
         Assert.NotEqual(ExitCode.Done, (await Stage.TryAsync("restore", "one:.", "--at", "1", "--to", "./1")).Code);
         Assert.Equal(stay, (await Stage.TryAsync("find", "gone")).Code == ExitCode.Done);
+        Assert.Equal(
+            stay,
+            (await Stage.TryAsync("ls", "data:sub", "--deleted")).Told.Contains("gone 0", StringComparison.Ordinal)
+        );
+        Assert.Equal(stay ? 4 : 2, (await _repository.RestoreAsync()).Length);
         await Stage.TryAsync("restore", "data:sub/gone 0");
         _repository.LoseState();
         await Stage.TryAsync("restore", "data:sub/gone 1");
@@ -189,6 +192,26 @@ public sealed class RepositoryHistoryTests : IDisposable
 
         Assert.True(code == 0, told);
         Assert.Equal(["file=content"], Stage.Tree("back"));
+    }
+
+    [Fact]
+    public async Task A_new_machine_gets_the_sources_of_all_jobs_or_is_told_what_it_lacks()
+    {
+        _repository.Configure("", "snapshot-host: lost", "other: { kind: backup, from: two, to: one }");
+        Stage.Write("data/file", "first");
+        Stage.Write("two/file", "second");
+        await _repository.RunAsync("run");
+        foreach (var lost in new[] { "data", "two", "state" })
+            Directory.Delete(_repository.Place(lost), true);
+        string[] restore = ["restore", "--backup", _repository.Place("one"), "--password-file", "password"];
+
+        var one = await CommandLine.RunAsync(_repository.Place(""), [.. restore, "--to", "./back"]);
+        var all = await CommandLine.RunAsync(_repository.Place(""), [.. restore, "--in-place"]);
+
+        Assert.Equal(1, one.ExitCode);
+        Assert.Contains("also has those of", one.Output, StringComparison.Ordinal);
+        Assert.True(all.ExitCode == 0, all.Output + all.Error);
+        Assert.Equal(["file=first", "file=second"], [.. Stage.Tree("data"), .. Stage.Tree("two")]);
     }
 
     [Fact]

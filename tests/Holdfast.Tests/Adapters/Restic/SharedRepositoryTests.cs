@@ -122,6 +122,24 @@ public sealed class SharedRepositoryTests : IDisposable
     }
 
     [Fact]
+    public async Task A_file_is_restored_as_restic_saved_it_after_the_last_run()
+    {
+        Stage.Write("data/file", "by holdfast");
+        await _repository.RunAsync("run", "backup");
+        Stage.Write("data/file", "by restic");
+        Stage.Time.Advance(TimeSpan.FromHours(1));
+        var time = (Stage.Time.GetUtcNow() - TimeSpan.FromMinutes(1)).ToLocalTime();
+        await _repository.ResticAsync("backup", "--time", $"{time:yyyy-MM-dd HH:mm:ss}", _repository.Place("data"));
+        File.Delete(_repository.Place("data/file"));
+
+        var told = await _repository.RunAsync("restore", "data:.", "--to", "./back");
+        await _repository.RunAsync("restore", "data:file");
+
+        Assert.Contains("has a newer snapshot", told, StringComparison.Ordinal);
+        Assert.Equal("by restic", Stage.Read("data/file"));
+    }
+
+    [Fact]
     public async Task Machines_share_data_and_keep_their_own_snapshots()
     {
         _repository.WriteNoise("both", 1 << 20);
@@ -146,6 +164,7 @@ public sealed class SharedRepositoryTests : IDisposable
     [Fact]
     public async Task A_run_does_not_write_while_another_program_prunes()
     {
+        _repository.Configure("retries: 1");
         Stage.Write("data/file", "first");
         await Stage.DayAsync();
         _repository.AddLock(TimeSpan.FromMinutes(1), host: "pruner");

@@ -38,7 +38,7 @@ public sealed class RunReporterTests : IAsyncDisposable
 
         var happened = Assert.Single(await EventsAsync());
         Assert.Equal((EventNames.SyncFailed, "warning", "mirror", "legacy"), (happened.Name, happened.Severity, happened.Job, happened.Store));
-        Assert.Equal("""{"source":"lab","target":"legacy","error":"1 failed","data_at_risk_mb":2.5,"kind":"mirror","trigger":"schedule","state":"partial","done":2,"failed":1,"changed":0,"store_absent":false,"no_space":false}""", happened.Data.GetRawText());
+        Assert.Equal("""{"source":"lab","target":"legacy","error":"1 failed","data_at_risk_mb":2.5,"kind":"mirror","trigger":"schedule","state":"partial","done":2,"failed":1,"changed":0,"store_absent":false,"no_space":false,"absent_store":null}""", happened.Data.GetRawText());
     }
 
     [Fact]
