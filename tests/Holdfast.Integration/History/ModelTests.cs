@@ -4,6 +4,7 @@ using Holdfast.Integration.Disks;
 using Holdfast.Integration.Faults;
 using Holdfast.Integration.Hostile;
 using Holdfast.Integration.S3;
+using Holdfast.Integration.Servers;
 using Holdfast.Integration.Sftp;
 using Holdfast.TestKit;
 
@@ -99,9 +100,10 @@ public sealed class ModelTests(NewCeph bucket) : IClassFixture<NewCeph>, IDispos
     [Fact]
     public async Task Snapshots_in_a_repository_in_a_bucket_are_restored_as_they_were()
     {
-        await using var empty = await new S3Place(bucket).OpenAsync();
-        var place = $"s3:{bucket.Endpoint.ToString().TrimEnd('/')}/{S3Place.Bucket}/NAME";
-        Check(Bucket, null, "--restic", Programs.Debian("restic"), place);
+        // Ceph refuses restic's uploads.
+        await using var server = new OtherServer();
+        await server.StartAsync("minio");
+        Check(server.FieldsOf("NAME"), null, "--restic", Programs.Debian("restic"), server.RepositoryOf("NAME"));
     }
 
     private static void Check(string store, string? files, params string[] options)
@@ -113,7 +115,7 @@ public sealed class ModelTests(NewCeph bucket) : IClassFixture<NewCeph>, IDispos
         var script = Path.Combine(AppContext.BaseDirectory, "model", "history.py");
 
         var (code, output) = Shell.Try(
-            $"AWS_ACCESS_KEY_ID={S3Place.AccessKey} AWS_SECRET_ACCESS_KEY={S3Place.SecretKey} python3 -B \"$@\"",
+            $"AWS_ACCESS_KEY_ID={OtherServer.AccessKey} AWS_SECRET_ACCESS_KEY={OtherServer.SecretKey} python3 -B \"$@\"",
             [script, CliFixture.Executable, store, "--seed", seed, "--seconds", seconds, .. damaged, .. options]
         );
 

@@ -14,8 +14,8 @@ namespace Holdfast.Integration.Servers;
 public sealed class OtherServer : IAsyncDisposable
 {
     public const string Password = "a password of the tests";
-    private const string AccessKey = "GK0123456789abcdef01234567";
-    private const string SecretKey = "0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef";
+    public const string AccessKey = "GK0123456789abcdef01234567";
+    public const string SecretKey = "0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef";
     private const string Bucket = "holdfast-tests";
     private readonly TempDirectory _directory = new();
     private Process? _process;
@@ -83,6 +83,9 @@ public sealed class OtherServer : IAsyncDisposable
             "sftp" => $"kind: sftp, host: server, path: {place}, ssh-config: {SshConfig}",
             _ => $"kind: rclone, remote: \"server:{place}\", rclone-config: {RcloneConfig}, rclone-program: {_program}",
         };
+
+    /// <summary>What restic calls a place in the bucket.</summary>
+    public string RepositoryOf(string place) => $"s3:{Endpoint}/{Bucket}/{place}";
 
     /// <summary>Opens a store for writing.</summary>
     public ValueTask<IStore> OpenAsync(string place)
