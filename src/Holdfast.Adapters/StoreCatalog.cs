@@ -57,7 +57,7 @@ public static class StoreCatalog
         return settings.Compresses || store.Facts.HasCompressed ? new CompressedStore(store, settings.Compresses, settings.TemporaryDirectory) : store;
     }
 
-    /// <summary>Creates an empty store in memory that nobody else can open.</summary>
+    /// <summary>Creates an empty, private store in memory.</summary>
     public static IStore CreateInMemory(string name, TimeProvider time) => new MemoryStore(name, new MemoryDisk(name, time));
 
     /// <summary>The content of a file in memory, to be written to a store.</summary>

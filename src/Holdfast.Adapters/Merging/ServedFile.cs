@@ -55,7 +55,7 @@ public sealed class ServedFile : IAsyncDisposable
     }
 
     /// <summary>Connects to the socket in an open directory.</summary>
-    /// <exception cref="MergeFailedException">Nobody listens there.</exception>
+    /// <exception cref="MergeFailedException">The socket has no listener.</exception>
     internal static NetworkStream Connect(int directory)
     {
         var socket = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);

@@ -53,7 +53,7 @@ internal sealed class BaselineImport
     /// <exception cref="DamageException">The snapshot before it can no longer be read.</exception>
     public async Task<string?> TakeAsync(SnapshotFile snapshot, CancellationToken cancellation)
     {
-        // Contents without a hash are told apart by this time.
+        // This time distinguishes contents that have no hash.
         (_snapshot, _placed) = (
             snapshot,
             Math.Max(snapshot.Time.ToUnixTimeSeconds(), snapshot.Own is null ? _placed + 1 : 0)

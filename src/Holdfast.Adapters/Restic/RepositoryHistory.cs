@@ -266,7 +266,7 @@ internal sealed class RepositoryHistory(StoreFacts store, RepositoryOptions opti
             return null;
         await Repository.RefreshAsync(cancellation);
         await Repository.CheckUnlistedAsync(cancellation);
-        // Whoever had the shared one goes on with this, and releases it.
+        // A caller that held the shared lock now owns the exclusive one, and releases it.
         return new Held(wasLocked ? null : this);
     }
 

@@ -145,7 +145,7 @@ internal sealed class RepositoryLock : IAsyncDisposable
         var listed = (await _repository.Files.ListAsync(RepositoryFiles.Locks, cancellation)).Values;
         var others = listed.Where(file => file.Id != _id).ToList();
         var newest = others.Select(file => file.Stored.Modified).DefaultIfEmpty().Max();
-        // Those that nobody can delete are not read again and again.
+        // Old locks that cannot be deleted are skipped.
         var isKept = others.Count > 20 && _repository.IsRecent(Notes.LeftLock);
         foreach (var file in others.Where(file => !isKept || file.Stored.Modified > newest - (2 * Stale.TotalSeconds)))
         {

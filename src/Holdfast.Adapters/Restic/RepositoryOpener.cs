@@ -68,7 +68,7 @@ internal sealed class RepositoryOpener(RepositoryFiles files, string password)
         );
     }
 
-    /// <summary>Creates a repository in an empty store, unless somebody else just has.</summary>
+    /// <summary>Creates a repository in an empty store, unless another process just has.</summary>
     /// <exception cref="StoreException">The store is not empty.</exception>
     public async Task<(RepositoryKey Key, RepositoryConfig Config)> CreateAsync(
         IStore store,

@@ -50,7 +50,7 @@ internal sealed record NewObject(TreePath Path, ArraySegment<byte> Content, Obje
     /// <summary>Whether an existing file must stay. Otherwise the name stands for the content.</summary>
     public bool IsExclusive { get; init; }
 
-    /// <summary>A name beside the final one that nobody else uses.</summary>
+    /// <summary>A unique temporary name beside the final one.</summary>
     public TreePath NewTemporary() =>
         TreePath.From(
             $"{Path}{IObjectStore.Temporary}{System.Security.Cryptography.RandomNumberGenerator.GetHexString(12, lowercase: true)}"

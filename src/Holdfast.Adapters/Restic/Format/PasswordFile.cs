@@ -13,7 +13,7 @@ internal static class PasswordFile
     private const long MaxMemory = 1L << 30;
     private const long MaxWork = 1L << 26;
 
-    // Nobody guesses a generated password of this length, however cheap a try is.
+    // A generated password of this length resists guessing without an expensive key derivation.
     private const int LongPassword = 32;
 
     // A daemon opens its stores for each run.

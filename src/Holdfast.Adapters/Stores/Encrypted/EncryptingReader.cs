@@ -47,7 +47,7 @@ internal sealed class EncryptingReader : IContentReader
 
     public Entry Entry { get; }
 
-    /// <summary>Gets the tag of each chunk before the chunk is passed on, and may throw; null for nobody.</summary>
+    /// <summary>Gets the tag of each chunk before the chunk is passed on, and may throw; optional.</summary>
     public Action<ReadOnlySpan<byte>>? CheckTag { get; init; }
 
     /// <summary>Hash of the original content, after all of it was read.</summary>
