@@ -27,7 +27,7 @@ internal sealed class Versions(Gate writer, Gate reader) : IVersions
     private const string AllCopies =
         "SELECT l.id, l.job, l.destination_uuid, l.source_file_system, l.destination_file_system, l.entries, r.source, r.destination, r.started, "
         + "(SELECT f.started FROM runs f INDEXED BY runs_job WHERE f.job = l.job AND f.destination_uuid = l.destination_uuid AND f.trigger <> 'plan' AND f.state <> 'planned' ORDER BY f.number LIMIT 1), r.kind "
-        + "FROM legs l JOIN runs r ON r.number = (SELECT n.number FROM runs n INDEXED BY runs_job WHERE n.job = l.job AND n.trigger <> 'plan' AND n.state <> 'planned' AND n.kind IN ('mirror', 'copy', 'backup', 'archive') "
+        + "FROM legs l JOIN runs r ON r.number = (SELECT n.number FROM runs n INDEXED BY runs_job WHERE n.job = l.job AND n.trigger <> 'plan' AND n.state <> 'planned' AND n.kind IN ('mirror', 'copy', 'backup', 'archive', 'orphans') "
         + "AND n.destination_uuid = l.destination_uuid ORDER BY n.number DESC LIMIT 1) "
         + "WHERE ";
 
@@ -157,12 +157,6 @@ internal sealed class Versions(Gate writer, Gate reader) : IVersions
         return new SteadyMoment(moment, missed?.Steady ?? removed.Steady - Math.Max(removed.Clock.ToUnixTimeSeconds() - at, 0));
     }
 
-    // What others put in the place of a copy is kept as a version too; the hash is that of the copy.
-    // Another size with the recorded time is no edit: it is the copy, damaged.
-    private static bool IsRecorded(BaselineEntry? known, Entry? was) =>
-        known is not null
-        && (was is null || known.IsCopy(was) || (was.Mtime == known.Destination.Mtime && was.Size != known.Size));
-
     /// <summary>Reads a row of <see cref="Select"/>.</summary>
     public static TrashedVersion Read(Connection connection, Statement row)
     {
@@ -176,8 +170,8 @@ internal sealed class Versions(Gate writer, Gate reader) : IVersions
         var span = new VersionSpan(known is { IsDamaged: true } ? until : known?.PlacedAt ?? 0, until) { Steady = ended.Steady };
         return new TrashedVersion(row.Text(RunColumn), outcome.Operation.Seq, outcome.Operation.Path, outcome.TrashPath!.Value, was is null ? null : known?.WithUncopied(was) ?? was, span)
         {
-            Hash = IsRecorded(known, was) ? known!.Hash : null,
-            Headers = IsRecorded(known, was) ? known!.Headers : "",
+            Hash = known?.Describes(was) == true ? known.Hash : null,
+            Headers = known?.Describes(was) == true ? known.Headers : "",
             WasDamaged = known is { IsDamaged: true },
             WasDeleted = known is { GoneAt: > 0 } || outcome.Operation.Kind is OperationKind.Remove,
         };

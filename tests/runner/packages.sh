@@ -14,9 +14,10 @@ missing_packages() {
 
 # Of the packages named, those that this system's release has. One that it does not know would keep apt-get from installing any.
 available_packages() {
-    local package
+    local package known
+    known=$(apt-cache show "$@" 2>/dev/null | sed -n 's/^Package: //p')
     for package; do
-        if apt-cache show "$package" >/dev/null 2>&1; then printf '%s ' "$package"
+        if grep -qxF -e "$package" <<<"$known"; then printf '%s ' "$package"
         elif [ "$package" = chromium-headless-shell ]; then printf 'chromium '; fi
     done
 }

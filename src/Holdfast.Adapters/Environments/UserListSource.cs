@@ -31,7 +31,7 @@ public sealed class UserListSource(string name, string path, Func<string, string
                 var line = raw.Trim();
                 if (line.Length == 0 || line[0] == '#') continue;
                 // Users that are missing from the list count as gone, and their directories can be removed: nothing is guessed.
-                if (line.Any(IsSeparator)) return Failed(string.Create(CultureInfo.InvariantCulture, $"{path}:{index + 1}: '{line}' is not one user id; write one per line, without quotes or further columns"));
+                if (HasColumns(line)) return Failed(string.Create(CultureInfo.InvariantCulture, $"{path}:{index + 1}: '{line}' is not one user id; write one per line, without quotes, comments or further columns"));
                 users.Add(line);
             }
             return users.Count > 0 ? new EnvironmentListing { Source = name, Users = [.. users] } : Failed($"{path} names no user: a list that is still being written looks like this; write at least one user id");
@@ -39,7 +39,9 @@ public sealed class UserListSource(string name, string path, Func<string, string
         catch (Exception e) when (e is IOException or UnauthorizedAccessException) { return Failed($"{path} cannot be read: {e.Message}"); }
     }
 
-    private static bool IsSeparator(char c) => c is ',' or ';' or '"' || char.IsControl(c);
+    // An id can have spaces, and a colon after the name of its provider. A line of /etc/passwd or /etc/group has more.
+    private static bool HasColumns(string line) =>
+        line.Any(c => c is ',' or ';' or '"' || char.IsControl(c)) || line.Contains(" #", StringComparison.Ordinal) || line.Count(c => c == ':') >= 3;
 
     private EnvironmentListing Failed(string problem) => new() { Source = name, Problem = problem };
 }

@@ -34,6 +34,20 @@ public static class PermissionReader
         return found;
     }
 
+    /// <summary>The directories above an absolute path that can be examined, the nearest first, with modes that are safe without their ACLs.</summary>
+    public static IEnumerable<(string Path, FilePermissions Access)> Above(string path)
+    {
+        var how = new OpenHow { Flags = OpenFlags.Path | OpenFlags.Directory | OpenFlags.CloseOnExec };
+        for (var above = Path.GetDirectoryName(path); above is not null; above = Path.GetDirectoryName(above))
+        {
+            var number = Calls.OpenAt2(At.WorkingDirectory, Encoding.UTF8.GetBytes(above), how);
+            if (number < 0) continue;
+            using var held = new Descriptor(Calls, number);
+            var (entry, list) = (EntryStat.Of(Calls, number, TreePath.Root, out _), AccessList(held));
+            yield return (above, new FilePermissions(entry.Uid, entry.Gid, list.Count == 0 ? entry.Mode : Acl.LimitMode(entry.Mode, list)));
+        }
+    }
+
     // False when there are enough. A directory that cannot be listed is left as it is: whoever asks sees its own permissions.
     private static bool List(TreeRoot root, DirectoryReader reader, int parent, List<PermissionEntry> found, int most)
     {

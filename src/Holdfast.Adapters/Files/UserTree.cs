@@ -8,7 +8,7 @@ namespace Holdfast.Adapters.Files;
 /// <summary>
 /// Adds entries to a directory on behalf of a user, who may change it at any moment. It follows no link, works only in
 /// open directories that the user may change, and sets owner and mode only of what it has just created. Nothing gets
-/// set-id bits, attributes or a second name, and nothing that exists is overwritten.
+/// set-id bits, other attributes than ACLs or a second name, and nothing that exists is overwritten.
 /// </summary>
 public sealed class UserTree : IDisposable
 {
@@ -212,13 +212,24 @@ public sealed class UserTree : IDisposable
         }
     }
 
-    // Gives an entry the owner that it gets if the user creates it. Returns the mode that goes with that.
+    // Gives an entry the owner that it gets if the user creates it, and its ACLs. Returns the mode that goes with that.
     private int Give(Descriptor created, Entry wanted, Entry directory)
     {
         var group = (directory.Mode & Modes.O2000) != 0 ? directory.Gid : _top.Gid;
         Check(Calls.FChownAt(created.Number, [], _top.Uid, group, At.EmptyPath), wanted.Path);
         var plain = wanted.ForStore(keepsAcls: false);
-        return (group == wanted.Gid ? plain : AccessLimit.ForOtherGroup(plain)).Mode & Modes.O777;
+        var given = group == wanted.Gid ? wanted.ForStore(keepsAcls: true) : AccessLimit.ForOtherGroup(plain);
+        // The list that it has inherited can name users whom the original kept out.
+        var hasLists =
+            wanted.Kind == EntryKind.Symlink
+            || new XattrAccess(Calls).ReplaceAcls(
+                created,
+                given.Xattrs ?? Xattrs.None,
+                given.Mode & Modes.O777,
+                wanted.IsDirectory,
+                wanted.Path
+            );
+        return (hasLists ? given : given.ForStore(keepsAcls: false)).Mode & Modes.O777;
     }
 
     private void MakeLink(Descriptor parent, TreePath temporary, Entry wanted, Entry above)

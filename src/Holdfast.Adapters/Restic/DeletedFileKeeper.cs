@@ -56,7 +56,11 @@ internal sealed class DeletedFileKeeper(OpenRepository open, IStateDb state, Syn
         var (nodes, later, isChanged) = (await ReadAsync(kept), await ReadAsync(next), false);
         foreach (var (name, node) in await ReadAsync(old))
         {
-            var (child, known) = (path.Child(name.Bytes), nodes.GetValueOrDefault(name));
+            // A deleted file and a deleted directory can have had the same name.
+            var key = name;
+            while (nodes.TryGetValue(key, out var other) && other.IsDirectory != node.IsDirectory)
+                key = TreePath.Trusted([.. key.Bytes, (byte)'~']);
+            var (child, known) = (path.Child(name.Bytes), nodes.GetValueOrDefault(key));
             var successor = later.GetValueOrDefault(name);
             if (node.IsDirectory)
             {
@@ -64,9 +68,15 @@ internal sealed class DeletedFileKeeper(OpenRepository open, IStateDb state, Syn
                 if (node.Subtree == known?.Subtree)
                     continue;
             }
-            else if (successor is not null || IsNewer(known, node) || !await IsGoneAsync(child, cancellation))
+            else if (
+                successor is { IsDirectory: false }
+                || IsNewer(known, node)
+                || !await IsGoneAsync(child, cancellation)
+            )
                 continue;
-            (nodes[name], isChanged) = (node, true);
+            if (key != name)
+                (node.Name, node.Text) = (key.Bytes.ToArray(), default);
+            (nodes[key], isChanged) = (node, true);
         }
         return isChanged
             ? await new TreeEditor(open.Reader, open.Writer, new Node()).SaveAsync(nodes.Values, cancellation)
@@ -83,11 +93,20 @@ internal sealed class DeletedFileKeeper(OpenRepository open, IStateDb state, Syn
         known is not null && (known.Ctime, known.Mtime).CompareTo((node.Ctime, node.Mtime)) > 0;
 
     // A file that was renamed has no row, and one that is back has a current one.
+    // A deleted one loses its row when its name, or that of a directory above it, is needed for another kind of entry.
     private async Task<bool> IsGoneAsync(TreePath inSnapshot, CancellationToken cancellation)
     {
         var path = TreePath.Trusted(inSnapshot.Bytes[(_top.IsRoot ? 0 : _top.Bytes.Length + 1)..].ToArray());
         return await state
-            .Baselines.ReadAsync(pair, Scope.Of([new ScopeItem(path, false)]), cancellation)
-            .AnyAsync(row => row.Path == path && row is { GoneAt: > 0, IsDirectory: false }, cancellation);
+            .Baselines.ReadAsync(
+                pair,
+                Scope.Of([.. path.AndAbove().Select(name => new ScopeItem(name, false))]),
+                cancellation
+            )
+            .AnyAsync(
+                row =>
+                    row.Path == path ? row.GoneAt > 0 || row.IsDirectory : !row.IsDirectory && path.IsBelow(row.Path),
+                cancellation
+            );
     }
 }

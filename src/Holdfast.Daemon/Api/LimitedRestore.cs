@@ -205,7 +205,7 @@ internal sealed class LimitedRestore(Services services, RestoreRequest request, 
             return null;
         if (there is not null && !request.Force)
             return "another version is there, and replacing was not asked for";
-        if (wanted.IsFile && (HasContent(DatabaseFiles.Log) || HasContent(DatabaseFiles.Journal)))
+        if (wanted.IsFile && DatabaseFiles.PartsOf(path).Any(part => tree.Find(part) is { Size: > 0 }))
             return "it is a database in use or with a log, which would damage it; download it instead";
         tree.CheckWritable(path);
         if (wanted.IsDirectory && !asked.DryRun)
@@ -237,8 +237,6 @@ internal sealed class LimitedRestore(Services services, RestoreRequest request, 
             }
         );
         return null;
-
-        bool HasContent(ReadOnlySpan<byte> suffix) => tree.Find(DatabaseFiles.Beside(path, suffix)) is { Size: > 0 };
 
         async Task<bool> IsSameAsync(Entry other)
         {

@@ -114,7 +114,7 @@ public sealed record JobConfig
     public double? ReadPercent { get; init; }
 
     /// <summary>Which versions a backup keeps. An archive keeps all, because the source no longer has them.</summary>
-    public KeepRules Keep { get => field ?? (KindInfo.RemovesSource ? new KeepRules() : KeepRules.Default); init; }
+    public KeepRules Keep { get => KindInfo.RemovesSource ? new KeepRules() : field ?? KeepRules.Default; init; }
 
     /// <summary>How old the whole files on servers may get while changes to them are stored; null to send each change as a whole file.</summary>
     public TimeSpan? WholeEvery { get; init; }

@@ -16,6 +16,7 @@ internal sealed class PurgePlan(IStateDb state, IStore store, TreePath path)
     private readonly HashSet<TreePath> _names = [];
     private readonly HashSet<ContentHash> _contents = [];
     private readonly Dictionary<SyncPair, IReadOnlyList<Snapshot>> _snapshots = [];
+    private bool _isBackup;
 
     /// <summary>The path.</summary>
     public TreePath Path => path;
@@ -62,6 +63,7 @@ internal sealed class PurgePlan(IStateDb state, IStore store, TreePath path)
     private async Task<IReadOnlyList<RecordedCopy>> ChooseAsync(string? source, CancellationToken cancellation)
     {
         var copies = await state.Versions.CopiesToAsync(store.Facts.Uuid, cancellation);
+        _isBackup = copies.Any(copy => JobKinds.Find(copy.Kind) is { KeepsVersions: true });
         if (!store.Facts.IsRepository)
             return copies;
         var having = await copies
@@ -214,17 +216,20 @@ internal sealed class PurgePlan(IStateDb state, IStore store, TreePath path)
                 Copies.Add((row.Path, row.Kind));
             }
         }
-        // Otherwise files without a record are those of others.
-        if (!HasLostRecords || Only is not null)
+        // Outside of a backup, files without a record are those of its users.
+        if (Only is not null || !(HasLostRecords || _isBackup))
             return;
-        var recorded = Copies.ToHashSet();
+        // Nothing tells whether a killed run or somebody else put them there, so the plan names them.
+        var (recorded, unrecorded) = (Copies.ToHashSet(), new List<string>());
         await foreach (var entry in store.ListAsync(new ListRequest(_scope, FilterSet.Empty), cancellation))
         {
             if (entry.IsDirectory || !IsWithin(entry.Path) || recorded.Contains((entry.Path, entry.Kind)))
                 continue;
             Add(OperationKind.Remove, entry.Path, "file without a record", entry);
             Copies.Add((entry.Path, entry.Kind));
+            unrecorded.Add($"{entry.Path}");
         }
+        Note("It also deletes files that are in no snapshot", unrecorded);
     }
 
     // A damaged catalog or an interrupted run leaves versions that only the trash knows.

@@ -73,8 +73,6 @@ internal sealed record RetentionPlan(
     public static KeepRules RulesToRecord(HoldfastConfig config, JobConfig job, string store)
     {
         var (_, rules) = RulesOf(config, job, store);
-        if (HasOwnSnapshots(config, store) ? job.KindInfo.RemovesSource : Retention.IsArchive(config, store))
-            return new KeepRules();
         if (!Retention.Governs(config, store) && config.FindStore(store) is { } configured)
             rules = rules with { For = HoldfastConfig.TrashOf(job, configured).Keep };
         return rules with { Deleted = job.KindInfo.KeepsVersions ? job.Keep.Deleted : null };
@@ -92,7 +90,9 @@ internal sealed record RetentionPlan(
         JobConfig[] jobs = job.Part is null && !HasOwnSnapshots(config, store) ? [job, .. others] : [job];
         var backups = jobs.Where(one => one.KindInfo.KeepsVersions).Select(one => config.KeepOf(one, store));
         var rules = backups.DefaultIfEmpty(new KeepRules()).Aggregate((all, one) => all.Union(one));
-        return (jobs, rules with { MayThin = jobs.All(one => config.KeepOf(one, store).MayThin) });
+        // A version does not tell whose it is, so deleted files stay forever only if all jobs say so.
+        var deleted = jobs.Select(one => one.KindInfo.KeepsVersions ? one.Keep.Deleted : TimeSpan.Zero).Max();
+        return (jobs, rules with { Deleted = deleted, MayThin = jobs.All(one => config.KeepOf(one, store).MayThin) });
     }
 
     /// <summary>The versions of some paths with the reasons why they expire or stay.</summary>
@@ -106,7 +106,9 @@ internal sealed record RetentionPlan(
         {
             if (file.Count > 0 && file[0].Version.Path != next?.Version.Path)
             {
-                var exists = Rules.Last is not null && await FindAsync(file[0].Version.Path, cancellation) is not null;
+                var exists =
+                    (Rules.Last is not null || file[^1].Version.WasDeleted)
+                    && await FindAsync(file[0].Version.Path, cancellation) is not null;
                 foreach (
                     var one in Planner.Plan(
                         Planner.NeedsCosts(file) ? await MeasureAsync(file, cancellation) : file,

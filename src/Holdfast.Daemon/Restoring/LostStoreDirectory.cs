@@ -35,9 +35,10 @@ internal sealed class LostStoreDirectory : IAsyncDisposable
                 throw new StoreException(name, TreePath.Root, StoreFault.Unavailable, $"{configured} does not exist, and may be on a file system that is not mounted. If the directory is lost, create it and repeat the restore: mkdir -p {ShellWord.Of(resolved.Path)}");
         }
         if (isPlaceholder) Directory.Delete(resolved.Path);
+        var saved = await SavedTree.OpenAsync(state, name, await RecordedTree.CopiesAsync(state, name, cancellation), null, cancellation);
+        new OuterDirectories(await RecordedNames.ReadAsync(state, saved, cancellation)).Create(resolved.Path, keepsNumbers: false);
         // Closed to others until it has its own mode again.
-        var outer = Directory.CreateDirectory(Path.GetDirectoryName(resolved.Path)!).FullName;
-        PrivateTree.Make(outer, Path.GetFileName(resolved.Path));
+        PrivateTree.Make(Path.GetDirectoryName(resolved.Path)!, Path.GetFileName(resolved.Path));
         await state.Stores.ForgetAsync(name, cancellation);
         return new LostStoreDirectory(resolved.Path, state, known);
     }

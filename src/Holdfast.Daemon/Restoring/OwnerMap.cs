@@ -43,7 +43,7 @@ internal sealed class OwnerMap
     /// <summary>Compares the recorded names with those of the target; null if all numbers stay.</summary>
     /// <exception cref="RestoreException">The accounts of this machine cannot be looked up.</exception>
     public static async ValueTask<OwnerMap?> OpenAsync(
-        IStateDb state,
+        RecordedNames recorded,
         SavedTree tree,
         RestoreRequest request,
         IStore to,
@@ -52,7 +52,6 @@ internal sealed class OwnerMap
     {
         if (request.NumericOwners || !to.Facts.Fidelity.Mode || to.GetCapability<IAccountStore>() is not { } accounts)
             return null;
-        var recorded = await RecordedNames.ReadAsync(state, tree, cancellation);
         var here = recorded
             .All.Select(one => (Key: one, Id: Ask(() => accounts.IdOf(one.Name, one.Account.IsGroup))))
             .Where(one => one.Id != one.Key.Account.Id)
@@ -138,20 +137,9 @@ internal sealed class OwnerMap
                 .Select(same => same.Aggregate((left, right) => left with { Allowed = left.Allowed & right.Allowed }))
         );
 
-    // The location of a list has those of its stores, in the same order.
-    private string Absolute(TreePath path) =>
-        SourceList.Is(_recorded.Location)
-        && SourceList
-            .StoresOf(_recorded.Source)
-            .Zip(SourceList.StoresOf(_recorded.Location))
-            .FirstOrDefault(one => one.First == TreePath.Show(path.Top))
-            is (_, { } location)
-            ? $"{location.TrimEnd('/')}/{SourceList.Within(path)}"
-            : $"{_recorded.Location.TrimEnd('/')}/{path}";
-
     private bool KeepsNumbers(TreePath path)
     {
-        var absolute = Absolute(path);
+        var absolute = _recorded.Absolute(path);
         return _systems.Contains(TreePath.Root)
             || path.AndAbove().Any(_systems.Contains)
             || ContainerDirectories.Any(directory => absolute.Contains(directory, StringComparison.Ordinal));
@@ -172,7 +160,7 @@ internal sealed class OwnerMap
         {
             if (!path.Name.SequenceEqual("passwd"u8))
                 continue;
-            if (Absolute(path) == $"/{PasswordFile}")
+            if (_recorded.Absolute(path) == $"/{PasswordFile}")
             {
                 if (await IsRestoredAsync(path, request, to, cancellation))
                     return true;

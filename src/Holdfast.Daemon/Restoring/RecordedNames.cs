@@ -20,10 +20,13 @@ internal sealed class RecordedNames
     private RecordedNames(IStateDb state) => _state = state;
 
     /// <summary>The path of the source on its machine.</summary>
-    public string Location { get; private set; } = "";
+    public string Location => Top?.Location ?? "";
 
     /// <summary>The name of that source.</summary>
     public string Source { get; private set; } = "";
+
+    /// <summary>Its location, names and the directories above it; null if they are not recorded.</summary>
+    public AccountNames? Top { get; private set; }
 
     /// <summary>The names of all times.</summary>
     public IEnumerable<NamedAccount> All =>
@@ -44,13 +47,26 @@ internal sealed class RecordedNames
                 if (top.Row.Extra?.Names is not { } names)
                     continue;
                 if (recorded.Location.Length == 0 || top.Since <= (part.Found?.Snapshot.Number ?? long.MaxValue))
-                    (recorded.Location, recorded.Source) = (names.Location, part.Copy.Source);
+                    (recorded.Top, recorded.Source) = (names, part.Copy.Source);
                 foreach (var (account, name) in names.Names)
                     recorded.Add(part.Copy.Pair, top.Since, new NamedAccount(account, name));
             }
         }
         return recorded;
     }
+
+    /// <summary>The directory of the source that has a path. The location of a list has those of its stores.</summary>
+    public string LocationOf(TreePath path) =>
+        SourceList
+            .StoresOf(Source)
+            .Zip(SourceList.StoresOf(Location))
+            .FirstOrDefault(one => one.First == TreePath.Show(path.Top))
+            .Second
+        ?? Location;
+
+    /// <summary>Where a path was on the machine of the source.</summary>
+    public string Absolute(TreePath path) =>
+        $"{LocationOf(path).TrimEnd('/')}/{(SourceList.Is(Location) ? SourceList.Within(path) : path)}";
 
     /// <summary>The names of those accounts of a state that have one.</summary>
     public async ValueTask<List<NamedAccount>> FindAsync(

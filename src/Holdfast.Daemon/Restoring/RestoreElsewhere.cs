@@ -92,13 +92,20 @@ internal sealed class RestoreElsewhere(IStateDb state, IStateDb record, Func<str
         var newer = await AbsentSnapshots.CheckAsync(
             Disks ?? state, state, from.Facts, request, mayBeOlder: !request.IsExact, cancellation);
         var saved = await SnapshotStore.OpenAsync(from, state, request, request.TakesChanged ? changed.Enqueue : null, cancellation);
-        var owners = await OwnerMap.OpenAsync(state, saved.Tree, request, to, cancellation);
+        var recorded = await RecordedNames.ReadAsync(state, saved.Tree, cancellation);
+        var owners = await OwnerMap.OpenAsync(recorded, saved.Tree, request, to, cancellation);
         var inner = request is { IsWhole: true, Top.IsRoot: false, KeepsPath: false }
             ? await saved.StatAsync(request.Top, cancellation) : null;
         if (inner is { IsDirectory: false })
             throw new RestoreException($"{request.Store}:{request.Path} is no directory; name it without '/.'");
+        // A source that is still in its place is protected as it was.
+        var isNewTree = !request.KeepsPath || request.IsNewPlace || await IsEmptyAsync(to, cancellation);
+        var givesTop = getsAbove && request.IsWhole && !(request.Top.IsRoot && SourceList.Is(recorded.Location));
         var past = new RestoredView(saved, request)
         {
+            Outer = isNewTree && to.GetCapability<IAccountStore>() is not null && to.Facts.Fidelity.Mode
+                ? OuterDirectories.For(recorded, to, givesTop ? null : await TopAsync(to, cancellation)) : null,
+            OuterDepth = givesTop ? 0 : 1,
             Owners = owners,
             IncludesTop = request.IsWhole,
             Target = getsAbove ? null : await TopAsync(to, cancellation),
@@ -202,7 +209,7 @@ internal sealed class RestoreElsewhere(IStateDb state, IStateDb record, Func<str
     private static Scope Around(TreePath top) => top.IsRoot ? Scope.All : Scope.Of(
     [
         new ScopeItem(top, true),
-        .. top.Parent.AndAbove().Concat([TreePath.Root, DatabaseFiles.Beside(top, DatabaseFiles.Log), DatabaseFiles.Beside(top, DatabaseFiles.Journal)])
+        .. top.Parent.AndAbove().Concat([TreePath.Root, .. DatabaseFiles.PartsOf(top)])
             .Select(path => new ScopeItem(path, false)),
     ]);
 

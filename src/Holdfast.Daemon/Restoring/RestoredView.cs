@@ -65,6 +65,12 @@ internal sealed class RestoredView(SnapshotStore past, RestoreRequest request)
     /// <summary>Whether the top is closed to those whom the directories above it kept out.</summary>
     public bool LimitsTop { get; init; }
 
+    /// <summary>The directories above the source, if they no longer protect what is restored.</summary>
+    public OuterDirectories? Outer { get; init; }
+
+    /// <summary>The depth of the entries that are closed in their stead.</summary>
+    public int OuterDepth { get; init; }
+
     /// <summary>Whether entries were listed with less access for that reason.</summary>
     public bool HasLimited { get; private set; }
 
@@ -252,7 +258,7 @@ internal sealed class RestoredView(SnapshotStore past, RestoreRequest request)
         if (entry.Path == request.Top)
         {
             var top = await WithOwnersAsync(entry, cancellation) with { Path = TreePath.Root };
-            return LimitsTop ? await ProtectAsync(top, top, cancellation) : top;
+            return await ProtectAsync(top, entry.Path, LimitsTop ? top : null, cancellation);
         }
         var path = Outside(entry.Path);
         var isChosen =
@@ -275,7 +281,7 @@ internal sealed class RestoredView(SnapshotStore past, RestoreRequest request)
         }
         entry = await WithOwnersAsync(entry, cancellation);
         var shown = entry.Path == path ? entry : entry with { Path = path };
-        return Target is { } target && path.Depth == 1 ? await ProtectAsync(shown, target, cancellation) : shown;
+        return path.Depth == 1 ? await ProtectAsync(shown, entry.Path, Target, cancellation) : shown;
     }
 
     // Names outside of the source were never saved, so a whole tree has all that can come back.
@@ -295,14 +301,23 @@ internal sealed class RestoredView(SnapshotStore past, RestoreRequest request)
             ? await Owners.ApplyAsync(entry, saved, cancellation)
             : entry;
 
-    private async ValueTask<Entry> ProtectAsync(Entry entry, Entry target, CancellationToken cancellation)
+    private async ValueTask<Entry> ProtectAsync(
+        Entry entry,
+        TreePath inside,
+        Entry? target,
+        CancellationToken cancellation
+    )
     {
-        _protecting ??= await AboveAsync(cancellation)
-            .Where(directory => AccessLimit.IsMoreOpen(target, directory))
-            .ToListAsync(cancellation);
-        if (_protecting.Count == 0)
+        List<Entry> protecting = entry.Path.Depth == OuterDepth ? [.. Outer?.Protecting(inside) ?? []] : [];
+        if (target is not null)
+            protecting.AddRange(
+                _protecting ??= await AboveAsync(cancellation)
+                    .Where(directory => AccessLimit.IsMoreOpen(target, directory))
+                    .ToListAsync(cancellation)
+            );
+        if (protecting.Count == 0)
             return entry;
-        var limited = _protecting.Aggregate(await ReadXattrsAsync(entry, cancellation), AccessLimit.Below);
+        var limited = protecting.Aggregate(await ReadXattrsAsync(entry, cancellation), AccessLimit.Below);
         if (limited.Mode == entry.Mode)
             return entry;
         HasLimited = true;

@@ -245,8 +245,11 @@ internal sealed class SnapshotStore : IAsyncDisposable
 
     private async ValueTask<Item?> CombineAsync(SavedEntry? saved, Entry? file, CancellationToken cancellation)
     {
+        // No store has copies of these, so a recorded file in whose place one stands is missing.
+        if (file is { Kind: EntryKind.Special })
+            file = null;
         if (saved is null)
-            return file is null or { Kind: EntryKind.Special } ? null : new Item(Unrecorded(file), null, IsOther: true);
+            return file is null ? null : new Item(Unrecorded(file), null, IsOther: true);
         if (file is not null && IsOther(file, saved.Row))
             return new Item(
                 saved.Row.WithUncopied(saved.Row.KnowsOwner ? file with { Links = 1 } : Unrecorded(file)),
@@ -285,9 +288,10 @@ internal sealed class SnapshotStore : IAsyncDisposable
             : item;
     }
 
-    private static bool IsOther(Entry file, BaselineEntry row) =>
+    // Where only the recorded content is accepted, it comes with its record although the copy has another time.
+    private bool IsOther(Entry file, BaselineEntry row) =>
         file.IsFile
-            ? !SavedContent.LooksLike(file, row)
+            ? !SavedContent.LooksLike(file, row) && (_request.TakesChanged || row.Hash is null || row.Size != file.Size)
             : file.Kind != row.Kind || !file.Target.Span.SequenceEqual(row.Target.Span);
 
     // Retention may have removed a file that the source had lost, after the catalog was last written.

@@ -18,7 +18,7 @@ internal sealed class StaleLogs(IStore store)
     /// <param name="cancellation">Gives up.</param>
     public async ValueTask<string?> RefuseAsync(TreePath path, Func<TreePath, ValueTask<bool>> comesToo, Func<ValueTask<IContentReader?>> open, CancellationToken cancellation)
     {
-        foreach (var beside in new[] { DatabaseFiles.Beside(path, DatabaseFiles.Log), DatabaseFiles.Beside(path, DatabaseFiles.Journal) })
+        foreach (var beside in DatabaseFiles.PartsOf(path))
         {
             if (await store.StatAsync(beside, cancellation) is not { IsFile: true, Size: > 0 } || await comesToo(beside)) continue;
             if (await IsDatabaseAsync(open, cancellation)) return $"{beside} belongs to the previous database and would damage the restored one; stop the application and move it away";

@@ -1,3 +1,5 @@
+using Holdfast.Engine.Model;
+
 namespace Holdfast.Engine.Abstractions;
 
 /// <summary>A store whose owners and groups are accounts with names.</summary>
@@ -10,4 +12,8 @@ public interface IAccountStore
     /// <summary>The number of a user or group; null if there is none of that name.</summary>
     /// <exception cref="IOException">The system could not be asked.</exception>
     int? IdOf(string name, bool isGroup);
+
+    /// <summary>The directories above a path of this machine, as far as they can be examined.</summary>
+    /// <remarks>The mode of one with an access control list gives nobody more than the list.</remarks>
+    IEnumerable<(string Path, FilePermissions Access)> DirectoriesAbove(string path);
 }

@@ -12,6 +12,10 @@ public readonly record struct AccountId(bool IsGroup, int Id);
 /// <param name="Names">The names. Numbers without one are left out.</param>
 public sealed record AccountNames(string Location, ImmutableDictionary<AccountId, string> Names)
 {
+    /// <summary>The directories above the source, by their paths, unless they are root's and open to all.</summary>
+    public ImmutableDictionary<string, FilePermissions> Above { get; init; } =
+        ImmutableDictionary<string, FilePermissions>.Empty;
+
     /// <summary>The owner and group of an entry, and the accounts in its access control lists.</summary>
     public static IEnumerable<AccountId> In(int uid, int gid, Xattrs? attributes)
     {
@@ -34,7 +38,9 @@ public sealed record AccountNames(string Location, ImmutableDictionary<AccountId
         other is not null
         && Location == other.Location
         && Names.Count == other.Names.Count
-        && Names.All(other.Names.Contains);
+        && Names.All(other.Names.Contains)
+        && Above.Count == other.Above.Count
+        && Above.All(other.Above.Contains);
 
     /// <inheritdoc/>
     public override int GetHashCode() => Names.Count;

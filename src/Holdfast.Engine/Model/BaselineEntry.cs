@@ -155,8 +155,8 @@ public sealed record BaselineEntry
         return attributes?.AccessList is { } list ? entry with { Mode = Acl.ModeWith(entry.Mode, list) } : WithSafeMode(entry);
     }
 
-    /// <summary>Whether the owner and mode of the source are real ones. Only file systems have status times; others invent owners.</summary>
-    public bool KnowsOwner => Source.Ctime != 0;
+    /// <summary>Whether the owner and mode of the source are real ones. Buckets and drives invent them.</summary>
+    public bool KnowsOwner => Source.Ctime != 0 || (Uncopied & UncopiedAttributes.OwnerListed) != 0;
 
     /// <summary>
     /// The destination's entry with what the source had and the copy did not get: set-id bits, attributes, and owner and mode where the destination cannot keep them. A
@@ -196,6 +196,10 @@ public sealed record BaselineEntry
     {
         return Size == found.Size && Destination.Mtime == found.Mtime && (Destination.Inode == found.Inode || Destination.Inode == 0 || found.Inode == 0);
     }
+
+    /// <summary>Whether a file that was replaced should have the recorded hash. What others or a killed run put there is a version too.</summary>
+    /// <remarks>Another size with the recorded time is no edit: it is the copy, damaged.</remarks>
+    public bool Describes(Entry? was) => was is null || IsCopy(was) || (was.Mtime == Destination.Mtime && was.Size != Size);
 
     /// <summary>Whether a copy has lost its end. An edit would have set its time, and left some content.</summary>
     public bool IsCutShort(Entry copy)

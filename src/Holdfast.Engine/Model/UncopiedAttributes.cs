@@ -28,6 +28,9 @@ public enum UncopiedAttributes
     /// </summary>
     Unverified = 16,
 
+    /// <summary>In records without a status time: the owner and mode are those of the source.</summary>
+    OwnerListed = 32,
+
     /// <summary>What describes a record, not its entry.</summary>
-    OfRecord = AclChecked | ExtraChecked | Unverified,
+    OfRecord = AclChecked | ExtraChecked | Unverified | OwnerListed,
 }

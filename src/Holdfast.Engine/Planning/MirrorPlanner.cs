@@ -131,7 +131,7 @@ public sealed class MirrorPlanner(MirrorRules rules, Fidelity common) : IPlanner
     private void PlanMakingWay(Change change, IPlanSink sink)
     {
         // The copy of what is excluded now is not listed, and would keep its directory from being removed.
-        if (rules is { IsBackup: true, IsArchive: false } && change is { IsExcluded: true, Baseline: { } row })
+        if (rules.IsBackup && change is { IsExcluded: true, Baseline: { } row })
             change = change with { Destination = row.AsSeen(row.Destination), DestinationState = SideState.Same };
         if (change.SourceState == SideState.Unknown || change.DestinationState == SideState.Unknown) _kinds.BlockReplacement();
         else if (change.Destination is not null && _kinds.Replacing is { IsBlocked: false } && MayTake(change)) MakeWay(change, sink);
@@ -257,7 +257,7 @@ public sealed class MirrorPlanner(MirrorRules rules, Fidelity common) : IPlanner
         if (change.Destination is null)
         {
             // The copy of an excluded file is still there, although it is not listed.
-            if (rules is { IsBackup: true, IsArchive: false } && change is { IsExcluded: true, Baseline.IsDamaged: false })
+            if (rules.IsBackup && change is { IsExcluded: true, Baseline.IsDamaged: false })
                 PlanGone(change, sink);
             else if (change.Baseline is not null) sink.Add(Step(OperationKind.Forget, change, "gone from both sides, or excluded"));
             return;

@@ -57,7 +57,10 @@ public sealed class RetentionPlanner(KeepRules rules, SteadyTime now, TimeZoneIn
     public IReadOnlyList<Verdict> Plan(IReadOnlyList<Verdict> versions, bool exists)
     {
         ArgumentNullException.ThrowIfNull(versions);
-        var keeps = Keeps([.. versions.Select(one => one.Version.Span)], exists);
+        var keeps = Keeps([.. versions.Select(one => one.Version.Span)], exists).ToArray();
+        // A deleted file gets here early if its name, or that of its directory, is needed for another kind of entry.
+        if (!exists && versions is [.., { Version: { WasDeleted: true, Span: var last } }])
+            keeps[^1] |= rules.Deleted is not { } time || last.Until > View(last).Now - (long)time.TotalSeconds;
         var thinnable = versions.Where((one, i) => keeps[i] && MayThin(one)).ToArray();
         var spaced = VersionSpacing.Thin([.. thinnable.Select(StateOf)], now.Seconds);
         var thinned = thinnable.Where((_, i) => !spaced[i]).Select(one => one.Version.Place).ToHashSet();

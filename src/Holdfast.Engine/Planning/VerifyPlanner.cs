@@ -94,7 +94,9 @@ public sealed class VerifyPlanner(int slices, int slice, IReadOnlySet<TreePath> 
         // Directories change when archived files leave them.
         var isExpected = change.SourceState == SideState.Removed ? IsKept(change, change.Baseline) : rules.IsArchive && change.IsDirectory;
         var source = isExpected || change.Source is { IsGenerated: true } ? null : Words(change.SourceState);
-        var destination = Words(change.DestinationState);
+        // The copy of a deleted hard link has the metadata of the names that remain.
+        var isShared = change is { DestinationState: SideState.Metadata, Baseline.GoneAt: > 0, Destination.Links: > 1 };
+        var destination = isShared ? null : Words(change.DestinationState);
         if (source is null && destination is null) return null;
         // People go on working after a run: only what happened to the copy is a reason for a warning.
         var severity = change.DestinationState is SideState.Removed or SideState.Content ? Severity.Error : destination is null ? Severity.Info : Severity.Warning;

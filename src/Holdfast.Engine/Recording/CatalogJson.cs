@@ -111,7 +111,7 @@ internal static class CatalogJson
     {
         var operation = outcome.Operation;
         var was = outcome.Before ?? operation.Destination;
-        if (was is { IsFile: true } && operation.Baseline is { } recorded) was = was with { Headers = recorded.Headers };
+        if (was is { IsFile: true } && operation.Baseline is { } recorded && recorded.Describes(was)) was = was with { Headers = recorded.Headers };
         // The record of the source is not written, so the entry says that it had an ACL, and has the limited mode.
         if (was is { Xattrs: not { ContainsAcl: true } } && operation.Baseline is { HasAcl: true } source)
             was = source.WithSafeMode(was) with { Xattrs = Xattrs.None with { HasAcl = true } };
@@ -130,7 +130,7 @@ internal static class CatalogJson
         }
         if (operation.Baseline is { } row)
         {
-            if (row.Hash is { } hash) WriteHash(writer, JsonNames.WasHash, hash);
+            if (row.Hash is { } hash && (outcome.TrashPath is null || row.Describes(was))) WriteHash(writer, JsonNames.WasHash, hash);
             if (row.PlacedAt != 0) writer.WriteNumber(JsonNames.PlacedUnix, row.PlacedAt);
             if (row.GoneAt != 0) writer.WriteNumber(JsonNames.GoneUnix, row.GoneAt);
         }

@@ -49,6 +49,8 @@ public static class ExtraJson
             writer.WriteString("location"u8, names.Location);
             WriteNames(writer, "users"u8, names.Names.Where(one => !one.Key.IsGroup));
             WriteNames(writer, "groups"u8, names.Names.Where(one => one.Key.IsGroup));
+            if (!names.Above.IsEmpty)
+                WriteAbove(writer, names.Above);
             writer.WriteEndObject();
         }
         if (extra.Selection is { } selection)
@@ -150,15 +152,54 @@ public static class ExtraJson
         writer.WriteEndObject();
     }
 
+    private static void WriteAbove(Utf8JsonWriter writer, ImmutableDictionary<string, FilePermissions> above)
+    {
+        writer.WriteStartObject("above"u8);
+        foreach (var (path, access) in above.OrderBy(one => one.Key, StringComparer.Ordinal))
+        {
+            writer.WriteStartObject(path);
+            WriteMode(writer, JsonNames.Mode, access.Mode);
+            writer.WriteNumber(JsonNames.Uid, access.Owner);
+            writer.WriteNumber(JsonNames.Gid, access.Group);
+            writer.WriteEndObject();
+        }
+        writer.WriteEndObject();
+    }
+
+    private static ImmutableDictionary<string, FilePermissions> ReadAbove(ref Utf8JsonReader reader)
+    {
+        var above = ImmutableDictionary.CreateBuilder<string, FilePermissions>();
+        ReadStart(ref reader);
+        while (ReadProperty(ref reader))
+        {
+            var (path, access) = (reader.GetString()!, new FilePermissions(0, 0, 0));
+            ReadStart(ref reader);
+            while (ReadProperty(ref reader))
+                access =
+                    reader.ValueTextEquals("mode"u8) ? access with { Mode = ReadMode(ref reader) }
+                    : reader.ValueTextEquals("uid"u8) ? access with { Owner = ReadInt32(ref reader) }
+                    : reader.ValueTextEquals("gid"u8) ? access with { Group = ReadInt32(ref reader) }
+                    : throw Unknown(ref reader);
+            above[path] = access;
+        }
+        return above.ToImmutable();
+    }
+
     private static AccountNames ReadNames(ref Utf8JsonReader reader)
     {
         var (location, names) = ("", ImmutableDictionary.CreateBuilder<AccountId, string>());
+        var above = ImmutableDictionary<string, FilePermissions>.Empty;
         ReadStart(ref reader);
         while (ReadProperty(ref reader))
         {
             if (reader.ValueTextEquals("location"u8))
             {
                 location = ReadString(ref reader);
+                continue;
+            }
+            if (reader.ValueTextEquals("above"u8))
+            {
+                above = ReadAbove(ref reader);
                 continue;
             }
             var isGroup = reader.ValueTextEquals("groups"u8);
@@ -172,6 +213,6 @@ public static class ExtraJson
                 names[new AccountId(isGroup, id)] = ReadString(ref reader);
             }
         }
-        return new AccountNames(location, names.ToImmutable());
+        return new AccountNames(location, names.ToImmutable()) { Above = above };
     }
 }

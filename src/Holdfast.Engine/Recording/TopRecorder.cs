@@ -5,8 +5,8 @@ using Holdfast.Engine.Model;
 namespace Holdfast.Engine.Recording;
 
 /// <summary>
-/// Records what holds for a whole source: the names of its users and groups, and what the job selects of it. These are
-/// part of the row of its top directory, so that each snapshot has those of its time.
+/// Records what holds for a whole source: the names of its users and groups, the directories above it, and what the job
+/// selects of it. These are part of the row of its top directory, so that each snapshot has those of its time.
 /// </summary>
 public sealed class TopRecorder
 {
@@ -19,13 +19,15 @@ public sealed class TopRecorder
     private readonly HashSet<AccountId> _seen = [];
     private readonly HashSet<AccountId> _asked = [];
     private readonly bool _isFull;
+    private readonly bool _listsOwners;
+    private ImmutableDictionary<string, FilePermissions>? _above;
     private bool _hasEarlierRows;
     private bool _hasLooked;
 
     private TopRecorder(IBaselines baselines, SyncPair pair, IStore source, Selection selection, bool isFull)
     {
         (_baselines, _pair, _location, _isFull) = (baselines, pair, source.Facts.Location, isFull);
-        _accounts = source.GetCapability<IAccountStore>();
+        (_accounts, _listsOwners) = (source.GetCapability<IAccountStore>(), source.Facts.ListsOwners);
         _selection = selection.Equals(Selection.All) ? null : selection;
         _hasEarlierRows = pair.Entries > 0;
     }
@@ -54,6 +56,14 @@ public sealed class TopRecorder
         CancellationToken cancellation
     )
     {
+        for (var i = 0; _listsOwners && i < changes.Count; i++)
+        {
+            if (changes[i].Entry is { KnowsOwner: false, Source.Mtime: not 0 } row)
+                changes[i] = changes[i] with
+                {
+                    Entry = row with { Uncopied = row.Uncopied | UncopiedAttributes.OwnerListed },
+                };
+        }
         foreach (var row in changes.Select(change => change.Entry).OfType<BaselineEntry>().Concat(announced))
             See(row);
         var at = changes.FindLastIndex(change => change is { Path.IsRoot: true, Entry: not null, IsGoneOnly: false });
@@ -72,12 +82,16 @@ public sealed class TopRecorder
                 See(row);
         }
 
+        _above ??= ReadAbove();
         var names = _accounts is null
             ? null
             : new AccountNames(
                 _location,
                 LookUp(_accounts, known?.Names ?? ImmutableDictionary<AccountId, string>.Empty)
-            );
+            )
+            {
+                Above = _above,
+            };
         if (names is null && _selection is null && top.Extra is null)
             return;
         var named = top with
@@ -88,6 +102,20 @@ public sealed class TopRecorder
             changes[at] = changes[at] with { Entry = named };
         else if (!named.Extra.Equals(top.Extra))
             changes.Add(new BaselineChange(TreePath.Root, true, named));
+    }
+
+    // A directory of root that is open to all is what a restore creates anyway.
+    private ImmutableDictionary<string, FilePermissions> ReadAbove()
+    {
+        var above = SourceList
+            .StoresOf(_location)
+            .Where(location => location.StartsWith('/'))
+            .SelectMany(location => _accounts?.DirectoriesAbove(location) ?? [])
+            .Where(one => one.Access is not { Owner: 0, Group: 0, Mode: Modes.O755 })
+            .DistinctBy(one => one.Path)
+            .ToImmutableDictionary(one => one.Path, one => one.Access);
+        _seen.UnionWith(above.Values.SelectMany(access => AccountNames.In(access.Owner, access.Group, null)));
+        return above;
     }
 
     private void See(BaselineEntry row)

@@ -27,9 +27,12 @@ internal sealed class ChangeInspector(RunRequest request, Fidelity common, TimeP
 
     /// <summary>Whether the source of a record must be examined for attributes although it has not changed.</summary>
     public bool IsUnchecked(BaselineEntry row) =>
-        !row.IsExtraChecked && _attributes is not null && !request.IsReadOnly
-        && (_readsAclsEarly || !row.KnowsOwner || !row.XattrDigest.IsEmpty || row.HasPrivileges
+        (!row.IsExtraChecked || MayHaveOtherAcl(row)) && _attributes is not null && !request.IsReadOnly
+        && (_readsAclsEarly || row.Source.Ctime == 0 || !row.XattrDigest.IsEmpty || row.HasPrivileges
             || (row.Uncopied & ~UncopiedAttributes.OfRecord) != 0);
+
+    /// <summary>Whether a listing cannot tell that the access control list of a record is unchanged.</summary>
+    public static bool MayHaveOtherAcl(BaselineEntry row) => row is { HasAcl: true, Source.Ctime: 0, GoneAt: 0 };
 
     /// <summary>Whether the source of a change was changed after the run began.</summary>
     public bool IsOfLaterMoment(Change change) =>
@@ -165,6 +168,9 @@ internal sealed class ChangeInspector(RunRequest request, Fidelity common, TimeP
             change = change with { Baseline = row with { Uncopied = row.Uncopied | UncopiedAttributes.AccessList } };
             if (change.IsDirectory) change = change with { SourceState = SideState.Suspect };
         }
+        if (change is { SourceState: SideState.Same, Baseline: { IsExtraChecked: true } known } && MayHaveOtherAcl(known)
+            && source.Xattrs?.IsSame(known.Extra?.Xattrs ?? Xattrs.None) == false)
+            change = change with { SourceState = SideState.Metadata };
         return change with { Source = source };
     }
 

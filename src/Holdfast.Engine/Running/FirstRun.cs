@@ -44,7 +44,8 @@ internal sealed class FirstRun(IStateDb state, RunRequest request, SyncPair pair
             await DismissRestoredAsync(cancellation);
         var lacking = _lacking.Count - (_lacking.Count > 0 ? await CountRenamedAsync(plan, cancellation) : 0);
         var (source, backup) = (request.Source!.Facts.Name, request.Destination.Facts.Name);
-        var restore = $"holdfast restore {source}:. --from {backup} --at last --update";
+        var path = SourceList.Is(source) ? $"'{source}:.'" : $"{source}:.";
+        var restore = $"holdfast restore {path} --from {backup} --at last --update";
         var older = _older.Count + _withOlderMetadata.Count + _undeleted.Count;
         return new FirstRunFacts(restore, Math.Min(lacking + unexamined, vanished), older, hasOlderDirectories);
     }

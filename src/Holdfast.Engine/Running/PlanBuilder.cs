@@ -245,6 +245,9 @@ internal sealed class PlanBuilder : IPlanSink
             var isOpen = seen.Destination is not null && MetadataDiff.IsOpenToOtherGroup(seen, _common);
             if (!seen.IsDirectory && !_request.IncludesSettled && !isOpen && _common.HasCopy(seen.Source.Kind)) return;
         }
+        // Its access control list was read again, and is the same.
+        if (seen is { SourceState: SideState.Same, DestinationState: SideState.Same, IsDirectory: false, Baseline: { IsExtraChecked: true } same }
+            && ChangeInspector.MayHaveOtherAcl(same) && !_request.IncludesSettled) return;
         // Only the status time shows changed attributes and links, so it is not recorded before they are.
         if (!hasAcl && seen is { IsSourceRead: true, SourceState: not SideState.Content, Source: { } source, Baseline: { } row }
             && source.Links == row.Links && source.Xattrs?.IsSame(row.Extra?.Xattrs ?? Xattrs.None) != false)

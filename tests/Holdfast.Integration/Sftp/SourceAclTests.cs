@@ -38,10 +38,19 @@ public sealed class SourceAclTests : IDisposable
     }
 
     [Fact]
-    public async Task A_copy_has_the_lists_of_its_original_also_after_a_change_of_the_mask()
+    public async Task A_copy_has_the_lists_of_its_original_also_after_they_change()
     {
         const string Lists = $"getfacl -cn 'pay roll' {File} plain";
-        foreach (var change in new[] { ":", $"chmod 640 {File}", $"setfacl -b {File}" })
+        foreach (
+            var change in new[]
+            {
+                ":",
+                $"chmod 640 {File}",
+                $"setfacl -m u:1003:r {File}",
+                "setfacl -x d:u:1001 'pay roll'",
+                $"setfacl -b {File}",
+            }
+        )
         {
             Shell(_server.Root, change);
 
@@ -63,6 +72,23 @@ public sealed class SourceAclTests : IDisposable
         await MirrorAsync(profile);
 
         Assert.Equal($"{modes}\n", Shell($"{_directory.Path}/copy", $"echo $(stat -c %a 'pay roll' {File} plain)"));
+    }
+
+    [Fact]
+    public async Task Directories_get_their_owners_like_files_and_the_record_has_them()
+    {
+        Assert.SkipUnless(Posix.IsRoot, "needs root, to set owners");
+        Shell(_server.Root, "chown 2005:2006 'pay roll' plain");
+
+        await MirrorAsync("");
+
+        Assert.Equal("2005:2006\n2005:2006\n", Shell($"{_directory.Path}/copy", "stat -c %u:%g 'pay roll' plain"));
+        await using var state = SqliteStateDb.Open($"{_directory.Path}/state");
+        var pair = Assert.Single(await state.Versions.CopiesAsync("copy", Cancellation)).Pair;
+        Assert.All(
+            await state.Baselines.ReadAsync(pair, Scope.All, Cancellation).ToListAsync(Cancellation),
+            row => Assert.True(row.KnowsOwner)
+        );
     }
 
     private static string Shell(string directory, string commands)

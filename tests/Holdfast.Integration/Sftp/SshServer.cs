@@ -117,6 +117,8 @@ public sealed class SshServer : IAsyncDisposable
             KbdInteractiveAuthentication no
             PermitRootLogin prohibit-password
             MaxStartups 100
+            # The default exchange takes a tenth of a second of processor time for each connection.
+            KexAlgorithms curve25519-sha256
             SetEnv HOME={_directory.Make("home")}
             Subsystem sftp internal-sftp
             """);

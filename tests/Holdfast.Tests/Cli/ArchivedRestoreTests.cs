@@ -119,6 +119,41 @@ public sealed class ArchivedRestoreTests : IDisposable
         Assert.Contains("year/march", await _stage.RunAsync(ExitCode.Failed, "restore", "files:year"), StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task Archived_files_never_expire_although_their_names_are_used_again()
+    {
+        WriteOld("result", "first");
+        WriteOld("run/below", "below");
+        await _stage.RunAsync(ExitCode.Done, "run", "old");
+        Directory.Delete(_stage.Place("data/run"));
+        WriteOld("result", "second");
+        WriteOld("run", "a file");
+
+        for (var week = 0; week < 8; week++)
+        {
+            await _stage.RunAsync(ExitCode.Done, "run", "old");
+            _stage.Time.Advance(TimeSpan.FromDays(6));
+        }
+
+        Assert.Empty(_stage.Tree("data"));
+        await _stage.RunAsync(ExitCode.Done, "restore", "one:.", "--at", "1", "--to", "./back");
+        Assert.Equal(["result=first", "run/below=below"], _stage.Tree("back"));
+    }
+
+    [Fact]
+    public async Task An_archived_file_stays_in_the_archive_when_its_name_is_excluded()
+    {
+        WriteOld("train.log", "archived");
+        await _stage.RunAsync(ExitCode.Done, "run", "old");
+        _stage.Write("holdfast.yaml", _stage.Read("holdfast.yaml").Replace("30d", "30d, exclude: [\"*.log\"]", StringComparison.Ordinal));
+        WriteOld("result", "later");
+        await _stage.RunAsync(ExitCode.Done, "run", "old");
+
+        await _stage.RunAsync(ExitCode.Done, "restore", "--backup", "one", "--to", "./back");
+
+        Assert.Equal(["result=later", "train.log=archived"], _stage.Tree("back"));
+    }
+
     private void WriteOld(string path, string content)
     {
         _stage.Write($"data/{path}", content);

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using System.Text.Json;
+using Holdfast.Engine.Model;
 using Holdfast.TestKit;
 
 namespace Holdfast.Tests.Cli;
@@ -181,6 +182,26 @@ public sealed class BackupCommandTests : IDisposable
 
         Assert.Equal((2, text), (exitCode, Read(Config)));
         Assert.Contains(reason, error, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(true, "is now closed to other users")]
+    [InlineData(false, "Other users can read the backup")]
+    public async Task A_destination_that_is_open_to_users_whom_the_home_keeps_out_is_closed_or_named(
+        bool isEmpty,
+        string note
+    )
+    {
+        var disk = _top.Make("mnt/disk");
+        if (!isEmpty)
+            Write("mnt/disk/theirs", "");
+        foreach (var directory in new[] { _top.Path, At("mnt"), disk })
+            File.SetUnixFileMode(directory, (UnixFileMode)Modes.O755);
+        File.SetUnixFileMode(At("home"), (UnixFileMode)Modes.O700);
+
+        Assert.Contains(note, await SucceedAsync("backup", "photos", disk), StringComparison.Ordinal);
+
+        Assert.Equal(isEmpty ? Modes.O700 : Modes.O755, (int)File.GetUnixFileMode(disk));
     }
 
     private static string[] Suggested(string text, string label) =>

@@ -53,6 +53,28 @@ public sealed class DeletedFilesTests : IDisposable
         Assert.Equal(["notes/a=a", $"{excluded}=old"], _stage.Tree("back"));
     }
 
+    [Theory]
+    [InlineData("keep: { days: 1 }", true)]
+    [InlineData("keep: { days: 1, deleted: 10d }", true)]
+    [InlineData("keep: { days: 1, deleted: 2d }", false)]
+    public async Task Deleted_files_stay_as_long_as_others_when_a_file_takes_the_name_of_their_directory(
+        string rules,
+        bool stay
+    )
+    {
+        _stage.Configure(rules);
+        _stage.Write("data/notes/a", "precious");
+        await _stage.DayAsync();
+        Directory.Delete(_stage.Place("data/notes"), recursive: true);
+        _stage.Write("data/notes", "a file");
+
+        for (var day = 0; day < 5; day++)
+            await _stage.DayAsync();
+
+        await _stage.RunAsync(stay ? ExitCode.Done : null, "restore", "one:notes/a", "--at", "1", "--to", "./back");
+        Assert.Equal(stay ? ["a=precious"] : [], _stage.Tree("back"));
+    }
+
     [Fact]
     public async Task A_backup_that_cannot_save_a_file_for_a_conflict_does_not_succeed()
     {

@@ -37,4 +37,21 @@ public sealed class EncryptedBackupTests : IDisposable
         Assert.Contains("is encrypted with key", withoutKey, StringComparison.Ordinal);
         Assert.Empty(_stage.Tree("c"));
     }
+
+    [Fact]
+    public async Task A_copy_of_an_impossible_size_fails_its_restore_and_is_replaced_by_the_next_run()
+    {
+        await _stage.RunAsync(ExitCode.Done, "key", "create", _stage.Place("key"));
+        _stage.Configure("", "encrypt: { key: \"file:key\" }");
+        _stage.Write("data/file", "content");
+        await _stage.DayAsync();
+        foreach (var store in new[] { "one", "two" })
+            File.WriteAllText(Assert.Single(Directory.GetFiles(_stage.Place(store))), "junk");
+
+        await _stage.RunAsync(ExitCode.Failed, "restore", "one:file", "--to", "./none");
+        await _stage.DayAsync();
+
+        await _stage.RunAsync(ExitCode.Done, "restore", "one:file", "--to", "./back");
+        Assert.Equal(["file=content"], _stage.Tree("back"));
+    }
 }

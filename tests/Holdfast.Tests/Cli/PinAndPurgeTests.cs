@@ -294,6 +294,24 @@ public sealed class PinAndPurgeTests : IDisposable
         await _stage.RunAsync(ExitCode.Usage, "purge", "one:unknown");
     }
 
+    [Fact]
+    public async Task A_purge_names_and_deletes_files_that_a_killed_run_left_without_a_record()
+    {
+        _stage.Write("data/d/old", "old");
+        _stage.Write("data/public", "for all");
+        await _stage.DayAsync();
+        _stage.Write("one/d/unrecorded", "secret");
+
+        Assert.Contains(
+            "files that are in no snapshot: d/unrecorded",
+            await _stage.RunAsync(ExitCode.Refused, "purge", "one:d"),
+            StringComparison.Ordinal
+        );
+        await _stage.RunAsync(ExitCode.Done, "approve", Assert.Single(await PlanAsync("one:d")));
+
+        Assert.Equal(["public=for all"], _stage.Tree("one"));
+    }
+
     private async Task<string[]> PlanAsync(string path) =>
         [
             .. BackupFixture

@@ -42,7 +42,7 @@ internal sealed partial class EncryptedStore : IReadbackStore, IVersionStore
 
     private async ValueTask<IContentReader> OpenAsync(TreePath path, IContentReader content)
     {
-        if (_entries.Open(content.Entry, path).IsFile && !EntryCipher.IsEmptied(content.Entry))
+        if (_entries.Open(content.Entry, path).IsFile && !EntryCipher.IsMalformed(content.Entry))
             return new DecryptingReader(Name, content, _keys, there => _entries.Open(there, path));
         await content.DisposeAsync();
         throw Fail(

@@ -78,9 +78,9 @@ internal sealed partial class EncryptedStore : IStagingStore
         if (
             request.Replaces is { IsFile: true, Size: 0 } empty
             && await Do(empty.Path, () => Inner.StatAsync(replaces!.Path, cancellation)) is { } there
-            && EntryCipher.IsEmptied(there)
+            && EntryCipher.IsMalformed(there)
         )
-            replaces = replaces! with { Size = 0 };
+            replaces = replaces! with { Size = there.Size };
         return new()
         {
             Wanted = _entries.Close(request.Wanted),

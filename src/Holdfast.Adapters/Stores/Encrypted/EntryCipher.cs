@@ -24,9 +24,8 @@ internal sealed class EntryCipher(PathCipher paths)
     public Entry Open(Entry there, TreePath path)
     {
         var opened = there with { Path = path, Allocated = -1, Headers = "", Xattrs = null };
-        // An empty file is a copy that lost its content. It cannot be read, but replacing it destroys nothing.
-        if (IsEmptied(there)) return opened;
-        if (there.IsFile) return !there.IsSizeUnknown && EncryptionFormat.PlainSize(there.Size) is { } size ? opened with { Size = size } : Strange(opened);
+        // A file of an impossible size counts as a copy that has lost its content: it cannot be read, but can be replaced.
+        if (there.IsFile) return there.IsSizeUnknown ? Strange(opened) : opened with { Size = EncryptionFormat.PlainSize(there.Size) ?? 0 };
         if (there.Kind == EntryKind.Symlink) return paths.OpenTarget(there.Target) is { } target ? opened with { Target = target } : Strange(opened);
         return opened;
     }
@@ -38,8 +37,8 @@ internal sealed class EntryCipher(PathCipher paths)
         return paths.Open(there.Path.Parent) is { } above ? Strange(there with { Path = above.Child([.. there.Path.Name, .. " (not encrypted with this key)"u8]) }) : null;
     }
 
-    /// <summary>Whether an encrypted entry lacks even its header.</summary>
-    public static bool IsEmptied(Entry there) => there is { IsFile: true, Size: 0, IsSizeUnknown: false };
+    /// <summary>Whether a file has a size that no encrypted content has.</summary>
+    public static bool IsMalformed(Entry there) => there is { IsFile: true, IsSizeUnknown: false } && EncryptionFormat.PlainSize(there.Size) is null;
 
     private static Entry Strange(Entry entry) => entry with { Kind = EntryKind.Special, IsSizeUnknown = false, Target = default, Unlisted = null };
 }

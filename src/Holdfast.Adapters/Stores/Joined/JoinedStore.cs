@@ -44,7 +44,10 @@ internal sealed class JoinedStore
             Headers = kept.Any(one => one.Headers),
         };
         var fileSystems = string.Join(' ', _opened.Select(store => store.Facts.FileSystemId).Distinct());
-        Facts = new StoreFacts(name, "list", StoreFacts.UnmarkedPrefix + name, fileSystems, fidelity, false, location);
+        Facts = new StoreFacts(name, "list", StoreFacts.UnmarkedPrefix + name, fileSystems, fidelity, false, location)
+        {
+            ListsOwners = _opened.Any(store => store.Facts.ListsOwners),
+        };
     }
 
     public StoreFacts Facts { get; }

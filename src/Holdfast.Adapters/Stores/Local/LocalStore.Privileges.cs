@@ -8,6 +8,10 @@ namespace Holdfast.Adapters.Stores.Local;
 public sealed partial class LocalStore : IPrivilegeStore, IAccountStore
 {
     /// <inheritdoc/>
+    public IEnumerable<(string Path, FilePermissions Access)> DirectoriesAbove(string path) =>
+        PermissionReader.Above(path);
+
+    /// <inheritdoc/>
     public void AllowSpecialFiles() => _tree.ChangesSpecialFiles = true;
 
     /// <inheritdoc/>

@@ -233,16 +233,20 @@ internal sealed partial class SftpStore
             );
         var marker = await SftpMarker.ReadAsync(name, session, places, options.ClientEncryption, cancellation);
         var location = $"sftp://{options.Server}{TreePath.Show(places.Root)}";
+        var own = options.Writable || options.IsSource ? null : session.LStatAsync(places.Own, cancellation).AsTask();
         var room = await session.RoomAsync(places.Root, cancellation);
         var id = $"sftp-{options.Server}-{room?.Id ?? 0:x}";
-        var account = options.Writable ? (await DetectAsync(session, places, options, cancellation)).Owner : null;
+        var account =
+            options.Writable ? (await DetectAsync(session, places, options, cancellation)).Owner
+            : own is null ? null
+            : (await own)?.Owner;
         if (await IgnoresCaseAsync(session, places, options.Writable || marker is not null, cancellation))
             places.Variants = new SftpCaseVariants();
         var isSuperuser = account is { Uid: 0 };
         var metadata = session.Metadata;
         var fidelity = new Fidelity
         {
-            Owner = isSuperuser && metadata.KeepsModes,
+            Owner = options is { IsSource: true, Writable: false } || (isSuperuser && metadata.KeepsModes),
             Groups =
                 !options.Writable || isSuperuser ? null
                 : metadata.NewGroup is { } group ? new HashSet<int> { (int)group }
@@ -259,7 +263,7 @@ internal sealed partial class SftpStore
             ReportsSpace = room is not null,
         };
         store.Identify("sftp", id, TreePath.Show(places.Root), location, fidelity, marker);
-        store.Facts = store.Facts with { MayRot = true };
+        store.Facts = store.Facts with { MayRot = true, ListsOwners = true };
         return store;
     }
 

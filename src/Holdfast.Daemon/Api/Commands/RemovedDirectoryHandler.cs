@@ -35,84 +35,85 @@ internal static class RemovedDirectoryHandler
         return standing is null && at is null ? await FindCopyAsync(services, store, top, cancellation) : null;
     }
 
-    /// <summary>Restores it, and shows what was done.</summary>
+    /// <summary>Restores it, to its place or to that of <c>--to</c>, and shows what was done.</summary>
     public static async Task<ExitCode> RunAsync(CommandCall call, RestoreRequest request, RemovedDirectory removed, CancellationToken cancellation)
     {
-        await using var records = removed.IsCopied ? await ReadRecordsAsync(call, removed, cancellation) : null;
-        var code = await IsKeptAsync(call, request, removed, records, cancellation)
-            ? await RestoreHandler.FromTrashAsync(call, request with { Kept = Inside(removed.Kept, removed, request) }, cancellation)
-            : await FromBackupsAsync(call, request, removed, records, cancellation);
-        if (records?.Damage is not { } damage) return code;
-        await call.Sink.ErrorAsync($"{damage}, so the restored files could not all be checked", cancellation);
-        return RunHandler.Worse(code, ExitCode.Failed);
-    }
-
-    // What is damaged or missing in one backup comes from the next.
-    private static async Task<ExitCode> FromBackupsAsync(
-        CommandCall call, RestoreRequest request, RemovedDirectory removed, RemovedRecords? records, CancellationToken cancellation)
-    {
-        IReadOnlyList<string?> backups = removed.IsCopied ? [.. removed.Stores] : [null];
-        for (var i = 0; ; i++)
+        var (holder, records) = removed.IsCopied ? await ReadRecordsAsync(call, removed, cancellation) : default;
+        await using (records)
         {
-            var next = i + 1 < backups.Count ? backups[i + 1] : null;
-            try
+            if (call.Option("to") is null && await IsKeptAsync(call, request, removed, records, cancellation))
             {
-                var result = await CopyAsync(call, request, removed, backups[i], records, cancellation);
-                if (next is null || result.Failed.Count == 0) return RestoreElsewhereHandler.Exit(result);
-                await call.Sink.OutputAsync($"Trying the copy in {next}", cancellation);
-            }
-            catch (StoreException e) when (next is not null && e.Store == backups[i])
-            {
-                await call.Sink.OutputAsync($"{e.Message}. Trying the copy in {next}", cancellation);
+                var code = await RestoreHandler.FromTrashAsync(call, request with { Kept = Inside(removed.Kept, removed, request) }, cancellation);
+                foreach (var damage in records?.Findings ?? []) await call.Sink.ErrorAsync(damage.Message, cancellation);
+                return records is { Findings.Count: > 0 } ? RunHandler.Worse(code, ExitCode.Failed) : code;
             }
         }
+        if (!removed.IsCopied && call.Option("to") is not null)
+            throw new RestoreException($"the backup of {removed.Directory} is not complete yet; omit --to to take it out of the trash");
+        var exit = removed.IsCopied ? await FromBackupsAsync(call, request, removed, holder, cancellation) : await FromTrashAsync(call, request, removed, cancellation);
+        if (exit == ExitCode.Done && request.Path == removed.Directory && call.Option("to") is null && !call.Has("dry-run"))
+            await ForgetAsync(call.Services, request.Store!, removed, cancellation);
+        return exit;
     }
 
-    // Without a backup, it is copied from the trash.
-    private static async Task<ElsewhereResult> CopyAsync(
-        CommandCall call, RestoreRequest request, RemovedDirectory removed, string? backup, RemovedRecords? records,
-        CancellationToken cancellation)
+    // The store with intact records comes first. What is damaged or missing there comes from the next.
+    private static Task<ExitCode> FromBackupsAsync(
+        CommandCall call, RestoreRequest request, RemovedDirectory removed, string? holder, CancellationToken cancellation)
+    {
+        var place = call.Option("to");
+        var copy = request with
+        {
+            Path = Inside(removed.Copy, removed, request),
+            Top = place is null ? removed.Copy.Parent : request.IsWhole ? Inside(removed.Copy, removed, request) : TreePath.Root,
+            KeepsPath = place is null,
+            Snapshot = null,
+            WantsLatest = false,
+        };
+        return RestoreFromCopies.RunAsync(
+            call.Services, message => call.Sink.OutputAsync(message, cancellation).AsTask(), copy,
+            [.. removed.Stores.OrderBy(name => name != holder).Select(name => new FoundCopy(name, null))], isChosen: false,
+            wanted => RestoreElsewhereHandler.RunAsync(call, wanted, place ?? request.Store!, cancellation),
+            (_, _) => Task.FromResult<IReadOnlyList<string>>([]), cancellation);
+    }
+
+    // Without a backup, and with something new in its place, it is copied from the trash.
+    private static async Task<ExitCode> FromTrashAsync(CommandCall call, RestoreRequest request, RemovedDirectory removed, CancellationToken cancellation)
     {
         var (services, name) = (call.Services, request.Store!);
-        var isWhole = request.Path == removed.Directory;
         var result = await RestoreElsewhereHandler.ReportAsync(call, begun => services.Gate.ReserveAsync([name], async token =>
         {
             var before = await StoresBefore.ReadAsync(services.State.Stores, token);
             await using var to = await services.Restorer.OpenAsync(name, writable: true, token);
-            await using var from = backup is null ? null : await services.Restorer.OpenAsync(backup, writable: false, token, request.Retrieval);
-            var holder = from ?? to.GetCapability<IVersionStore>()?.ReadTrash() ?? throw RestoreElsewhere.Nothing(request);
-            IStore source = View(holder, from is null ? removed.Kept : removed.Copy, removed, request);
-            source = records?.Check(source, request.Path) ?? source;
+            var source = View(to.GetCapability<IVersionStore>()?.ReadTrash() ?? throw RestoreElsewhere.Nothing(request), removed, request);
             if (await source.StatAsync(request.Path, token) is null) throw RestoreElsewhere.Nothing(request);
             var restore = new RestoreElsewhere(services.State, services.State, services.Ids.Next, services.Time);
             var ended = await restore.CopyAsync(request with { KeepsPath = true }, source, to, before, Scope.Of([new ScopeItem(request.Path, true)]), call.Has("dry-run"), begun, token);
             if (ended.Run.State == RunState.Planned) return ended;
-            if (isWhole && ended is { Run.State: RunState.Succeeded, Left.Count: 0 }) await ForgetAsync(to, removed, token);
             RunLog.Write(services.Log, ended.Run);
             services.Events.Publish(RunEvents.Restored(ended.Run));
             return ended;
         }, cancellation));
-        return await RestoreElsewhereHandler.ShowAsync(call, services.State, result, cancellation);
+        return RestoreElsewhereHandler.Exit(await RestoreElsewhereHandler.ShowAsync(call, services.State, result, cancellation));
     }
 
     // All backups have the same records. Damaged ones are used only if no store has intact ones.
-    private static async Task<RemovedRecords?> ReadRecordsAsync(
+    private static async Task<(string? Store, RemovedRecords? Records)> ReadRecordsAsync(
         CommandCall call, RemovedDirectory removed, CancellationToken cancellation)
     {
-        RemovedRecords? found = null;
+        (string? Store, RemovedRecords? Records) found = default;
         foreach (var name in removed.Stores.Where(name => call.Services.Config.FindStore(name) is not null))
         {
             try
             {
                 await using var store = await call.Services.Restorer.OpenAsync(name, writable: false, cancellation);
                 if (await RemovedRecords.ReadAsync(store, removed.Copy, call.Services.Time, cancellation) is not { } read) continue;
-                if (found is not null) await found.DisposeAsync();
-                found = read;
-                if (found.Damage is null) break;
+                if (found.Records is not null) await found.Records.DisposeAsync();
+                found = (name, read);
+                if (read.Findings.Count == 0) break;
             }
             catch (StoreException e) { await call.Sink.OutputAsync(e.Message, cancellation); }
         }
-        if (found is null) await call.Sink.OutputAsync($"No hashes of {removed.Directory} were found, so its files are not checked", cancellation);
+        if (found.Records is null) await call.Sink.OutputAsync($"No hashes of {removed.Directory} were found, so its files are not checked", cancellation);
         return found;
     }
 
@@ -121,29 +122,32 @@ internal static class RemovedDirectoryHandler
     {
         await using var opened = await call.Services.Restorer.OpenAsync(request.Store!, writable: false, cancellation);
         if (opened.GetCapability<IVersionStore>()?.ReadTrash() is not { } trash) return false;
-        var kept = View(trash, removed.Kept, removed, request);
+        var kept = View(trash, removed, request);
         if (await opened.StatAsync(request.Path, cancellation) is not null || await kept.StatAsync(request.Path, cancellation) is null) return false;
         if (records is null || await records.IsIntactAsync(kept, request.Path, cancellation)) return true;
         await call.Sink.OutputAsync($"{request.Path} was damaged or changed in the trash, and is restored from its backup", cancellation);
         return false;
     }
 
-    // The wanted part of a copy of the directory, under the path that it had.
-    private static RelocatedStore View(IStore store, TreePath copy, RemovedDirectory removed, RestoreRequest request) =>
-        new(store, Inside(copy, removed, request), request.Path, new Entry { Path = removed.Directory, Kind = EntryKind.Directory, Mode = Modes.O755 });
+    // The wanted part of the directory in the trash, under the path that it had.
+    private static RelocatedStore View(IStore trash, RemovedDirectory removed, RestoreRequest request) =>
+        new(trash, Inside(removed.Kept, removed, request), request.Path, new Entry { Path = removed.Directory, Kind = EntryKind.Directory, Mode = Modes.O755 });
 
     private static TreePath Inside(TreePath copy, RemovedDirectory removed, RestoreRequest request) =>
         TreePath.FromBytes([.. copy.Bytes, .. request.Path.Bytes[removed.Directory.Bytes.Length..]]);
 
     // Everything is back: nobody has to be told any more where its copy is.
-    private static async Task ForgetAsync(IStore store, RemovedDirectory removed, CancellationToken cancellation)
+    private static async Task ForgetAsync(Services services, string name, RemovedDirectory removed, CancellationToken cancellation)
     {
+        // A copy that was found without a record has no run.
+        if (removed.Run.Length == 0) return;
+        await using var store = await services.Restorer.OpenAsync(name, writable: true, cancellation);
         await using var held = await StoreLocking.TryLockAsync(store, cancellation);
         if (held is not null) await RemovedDirectories.DeleteAsync(store, removed, cancellation);
     }
 
     /// <summary>Looks for the newest copy in the stores of orphans jobs: the store's own records may be lost together with its disk.</summary>
-    private static async Task<RemovedDirectory?> FindCopyAsync(Services services, string store, TreePath directory, CancellationToken cancellation)
+    public static async Task<RemovedDirectory?> FindCopyAsync(Services services, string store, TreePath directory, CancellationToken cancellation)
     {
         foreach (var name in services.Config.Jobs.Where(job => job.KindInfo.Effect == JobEffect.RemovesDirectories && job.Store == store).SelectMany(job => job.To).Distinct(StringComparer.Ordinal))
         {

@@ -123,12 +123,13 @@ internal static class RestoreElsewhereHandler
         await using var to = await call.Services.Stores.OpenTargetAsync(place, cancellation);
         // A read-only state cannot import the store's catalog: for an unknown store, and after an older state was restored, this temporary state does.
         // With --backup the catalog was just read, although a run may have added to it since.
-        var isKnown = call.Has("backup")
+        await using var removed = await RemovedRecords.OfPathAsync(from, request.Path, call.Services.Time, cancellation);
+        var isKnown = removed is not null || call.Has("backup")
             || ((await new RestorePlanner(call.Services.State).PairsAsync(null, from.Facts, cancellation)).Count > 0
                 && !await StoreRecords.HasNewsAsync(call.Services.State, call.Services.Time, from, cancellation));
-        var damage = isKnown ? [] : await StoreRecords.ReadAsync(record, call.Services.Time, from, request.At, cancellation);
+        var damage = isKnown ? removed?.Findings ?? [] : await StoreRecords.ReadAsync(record, call.Services.Time, from, request.At, cancellation);
         await ShowAsync(call, damage, cancellation);
-        var restore = new RestoreElsewhere(isKnown ? call.Services.State : record, record, call.Services.Ids.Next, call.Services.Time)
+        var restore = new RestoreElsewhere(removed?.State ?? (isKnown ? call.Services.State : record), record, call.Services.Ids.Next, call.Services.Time)
         {
             Disks = call.Services.State,
             IsOfBackup = call.Has("backup"),

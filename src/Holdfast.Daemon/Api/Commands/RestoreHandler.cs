@@ -35,12 +35,22 @@ internal static class RestoreHandler
             if (call.Option("to") is null) return await RestoreToOriginHandler.RunAsync(call, request, [new FoundCopy(from, request.At)], cancellation);
             request = request with { Store = from };
         }
+        if (request.Store is { } holder && from is null && await FindRemovedAsync(call, holder, request, cancellation) is { } removed) return await RemovedDirectoryHandler.RunAsync(call, request, removed, cancellation);
         if (call.Option("to") is { } place) return await RestoreToOriginHandler.ElsewhereAsync(call, request, place, cancellation);
-        if (request.Store is { } holder && await RemovedDirectoryHandler.FindAsync(services, holder, request.Path, request.At, cancellation) is { } removed) return await RemovedDirectoryHandler.RunAsync(call, request, removed, cancellation);
         if (request.Store is { } origin && await RestoreToOriginHandler.FindAsync(call, request, origin, cancellation) is { Count: > 0 } copies) return await RestoreToOriginHandler.RunAsync(call, request, copies, cancellation);
         if (request.IsExact) throw new UsageException("restore: --exact requires the path of a source, or --to");
         if (request.Updates) throw new UsageException("restore: --update requires the path of a source, or --to");
         return await FromTrashAsync(call, request, cancellation);
+    }
+
+    // A restore to another place also works without the store, and reports itself that it is not there.
+    private static async Task<RemovedDirectory?> FindRemovedAsync(CommandCall call, string store, RestoreRequest request, CancellationToken cancellation)
+    {
+        try { return await RemovedDirectoryHandler.FindAsync(call.Services, store, request.Path, request.At, cancellation); }
+        catch (StoreException) when (call.Option("to") is not null)
+        {
+            return request is { At: null, Path.IsRoot: false } ? await RemovedDirectoryHandler.FindCopyAsync(call.Services, store, TreePath.FromBytes(request.Path.Top.ToArray()), cancellation) : null;
+        }
     }
 
     // One of several sources by its own name, or DIRECTORY/.

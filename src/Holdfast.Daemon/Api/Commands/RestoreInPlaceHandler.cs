@@ -89,6 +89,8 @@ internal static class RestoreInPlaceHandler
                         .EnumerateFileSystemEntries(place)
                         .All(entry => Path.GetFileName(entry) == "lost+found");
                 await call.Sink.OutputAsync($"{name}: {place}", cancellation);
+                if (!call.Has("dry-run"))
+                    new OuterDirectories(recorded).Create(place, request.NumericOwners);
                 if (
                     await RestoreToOriginHandler.ElsewhereAsync(
                         call,

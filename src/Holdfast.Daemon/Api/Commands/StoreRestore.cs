@@ -33,8 +33,9 @@ internal static class StoreRestore
             // The records of an earlier state of the bucket are in its catalog of that time.
             using var scratch = request.IsServerVersion ? ScratchDirectory.Make() : null;
             await using var records = scratch is null ? null : SqliteStateDb.Open(scratch.Path);
-            var known = records ?? services.State;
-            var damage = await StoreRecords.ReadAsync(known, services.Time, from, request.At, token);
+            await using var removed = await RemovedRecords.OfPathAsync(from, request.Path, services.Time, token);
+            var known = removed?.State ?? records ?? services.State;
+            var damage = removed is not null ? removed.Findings : await StoreRecords.ReadAsync(known, services.Time, from, request.At, token);
             if (damaged is not null) await damaged(damage);
             var result = await new RestoreElsewhere(known, services.State, services.Ids.Next, services.Time).RunAsync(request, from, to, before, isDry, begun, token);
             if (result.Run.State != RunState.Planned)

@@ -205,7 +205,7 @@ internal sealed class SourceRemoval(JobRun archiving, Func<TreePath, bool>? sele
         CancellationToken cancellation
     )
     {
-        var opened = new List<IStore>();
+        var (opened, isLocked) = (new List<IStore>(), false);
         try
         {
             var before = await StoresBefore.ReadAsync(_state.Stores, cancellation);
@@ -223,6 +223,7 @@ internal sealed class SourceRemoval(JobRun archiving, Func<TreePath, bool>? sele
             if (held is null)
                 return null;
             await _state.Stores.SaveAsync(KnownStore.Of(source.Facts, _time.GetUtcNow()), cancellation);
+            isLocked = true;
             return await work(source, copies);
 
             async ValueTask<IStore> OpenAsync(string name, bool writable)
@@ -232,6 +233,12 @@ internal sealed class SourceRemoval(JobRun archiving, Func<TreePath, bool>? sele
                 StorePresence.Check(before, store.Facts);
                 return store;
             }
+        }
+        catch (StoreException e) when (e.Fault == StoreFault.Full && !isLocked)
+        {
+            throw new JobException(
+                $"{_job.From} has no room for the lock that removing needs, so nothing was removed; free 100 KB once, and run the job again"
+            );
         }
         finally
         {

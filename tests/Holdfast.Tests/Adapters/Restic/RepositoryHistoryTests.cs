@@ -15,6 +15,28 @@ public sealed class RepositoryHistoryTests : IDisposable
 
     public void Dispose() => _repository.Dispose();
 
+    [Fact]
+    public async Task Deleted_files_stay_when_their_names_are_used_for_other_kinds_of_entries()
+    {
+        _repository.Configure("keep: { days: 1 }");
+        Stage.Write("data/kept", "kept");
+        Stage.Write("data/notes/a", "in the directory");
+        await Stage.DayAsync();
+        Directory.Delete(Stage.Place("data/notes"), recursive: true);
+        Stage.Write("data/notes", "the file");
+        for (var day = 0; day < 7; day++)
+        {
+            if (day == 3)
+                File.Delete(Stage.Place("data/notes"));
+            Stage.Write("data/kept", $"day {day}");
+            await Stage.DayAsync();
+        }
+
+        await Stage.RunAsync(ExitCode.Done, "restore", "one:.", "--to", "./all");
+
+        Assert.Equal(["kept=day 6", "notes/a=in the directory", "notes~=the file"], Stage.Tree("all"));
+    }
+
     [Theory]
     [InlineData(false)]
     [InlineData(true)]

@@ -327,6 +327,30 @@ public sealed class OrphansJobTests
         Assert.Equal(home, bench.Snapshot(Path.Combine(bench.Users, Ada)));
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_removed_directory_gets_its_recorded_metadata_in_any_place_whatever_its_copy_has(bool isElsewhere)
+    {
+        using var bench = new OrphanFixture();
+        bench.MakeHome(Ada);
+        Adapters.Files.AclText.Set(Path.Combine(bench.Users, Ada, "notes.txt"), "u:1001:rw");
+        var home = bench.Snapshot(Path.Combine(bench.Users, Ada));
+        var list = Adapters.Files.AclText.Of(Path.Combine(bench.Users, Ada, "notes.txt"));
+        await bench.DaysAsync(Grace);
+        // As a server leaves it, and without the store's own record of the removal.
+        Tools.Run("setfacl", "-b", Path.Combine(Assert.Single(bench.Copies(Ada)), "notes.txt"));
+        Directory.Delete(Path.Combine(bench.Users, ".holdfast/trash"), recursive: true);
+        Directory.Delete(Path.Combine(bench.Users, ".holdfast/removed"), recursive: true);
+        var place = isElsewhere ? $"{bench.Users}-back" : bench.Users;
+
+        var (code, text) = await bench.CommandAsync(CommandNames.Restore, [$"users:{Ada}"], isElsewhere ? [("to", place)] : []);
+
+        Assert.True(code == 0, text);
+        Assert.Equal(home, bench.Snapshot(Path.Combine(place, Ada)));
+        Assert.Equal(list, Adapters.Files.AclText.Of(Path.Combine(place, Ada, "notes.txt")));
+    }
+
     [Fact]
     public async Task A_user_who_returns_later_is_told_how_to_get_the_directory_back_and_keeps_what_is_new()
     {

@@ -36,6 +36,8 @@ public sealed class UserListTests : IDisposable
     [Theory]
     [InlineData("ada\n\"björn\"\n", ":2: '\"björn\"' is not one user id")]
     [InlineData("ada,björn\n", ":1: 'ada,björn' is not one user id")]
+    [InlineData("ada\nbob # leads the group\n", ":2:")]
+    [InlineData("dan:x:1001:1001::/home/dan:/bin/sh\n", ":1:")]
     [InlineData("ada;Ada Lovelace\n", ":1:")]
     [InlineData("ada\tAda Lovelace\n", ":1:")]
     [InlineData("\n# nobody yet\n", "names no user")]

@@ -67,7 +67,7 @@ public sealed class RestorerTests : IAsyncDisposable
     [InlineData("-journal", "what is in the journal", false, false)]
     [InlineData("-journal", "what is in the journal", true, false)]
     [InlineData("-wal", "", false, true)]
-    [InlineData("-shm", "shared", false, true)]
+    [InlineData("-shm", "shared", false, false)]
     public async Task A_database_is_not_restored_beside_the_log_of_another_state_of_it(string suffix, string log, bool force, bool comes)
     {
         await _lab.WriteAsync(_lab.Source, "app.db", Database + "first");

@@ -112,7 +112,8 @@ public sealed class EncryptedContentTests
         _disk.EditInPlace(InsidePath("mine/f"), "too short"u8);
         var listed = await store.ListAsync(ListRequest.Everything, Cancellation).ToListAsync(Cancellation);
         Assert.Equal(["./", "mine/", "mine/f", "note (not encrypted with this key)", "theirs (not encrypted with this key)"], listed.Select(entry => entry.ToString()));
-        Assert.All(listed.Skip(2), entry => Assert.Equal(EntryKind.Special, entry.Kind));
+        Assert.Equal((EntryKind.File, 0), (listed[2].Kind, listed[2].Size));
+        Assert.All(listed.Skip(3), entry => Assert.Equal(EntryKind.Special, entry.Kind));
         Assert.Contains("nothing that is encrypted has its size", (await Assert.ThrowsAsync<StoreException>(async () => await store.OpenReadAsync(File("mine/f", 0), Cancellation))).Message, StringComparison.Ordinal);
     }
 

@@ -1,0 +1,62 @@
+using Holdfast.Adapters.Files;
+using Holdfast.Engine.Abstractions;
+using Holdfast.Engine.Model;
+
+namespace Holdfast.Daemon.Restoring;
+
+/// <summary>The directories above a source. They are not saved, but decide who can reach what is.</summary>
+internal sealed class OuterDirectories(RecordedNames recorded)
+{
+    /// <summary>The directories that have to be passed to reach the place of the restore.</summary>
+    public IReadOnlyList<Entry> AboveTarget { get; init; } = [];
+
+    /// <summary>The same for a restore to a store.</summary>
+    /// <param name="recorded">What is recorded of the source.</param>
+    /// <param name="to">The store.</param>
+    /// <param name="top">Its top directory, if that keeps its mode.</param>
+    public static OuterDirectories For(RecordedNames recorded, IStore to, Entry? top)
+    {
+        var above = to.GetCapability<IAccountStore>()?.DirectoriesAbove(to.Facts.Location) ?? [];
+        return new(recorded)
+        {
+            AboveTarget = [.. above.Select(one => AsEntry(one.Access)), .. top is null ? [] : new[] { top }],
+        };
+    }
+
+    /// <summary>Those above the source of a path that kept out somebody who can reach the place of the restore.</summary>
+    public IEnumerable<Entry> Protecting(TreePath path) =>
+        from one in recorded.Top?.Above ?? []
+        where recorded.LocationOf(path).StartsWith($"{one.Key.TrimEnd('/')}/", StringComparison.Ordinal)
+        let directory = AsEntry(one.Value)
+        where AboveTarget.All(other => AccessLimit.IsMoreOpen(other, directory))
+        select directory;
+
+    /// <summary>Creates the missing directories above a source, with the owners and modes that they had.</summary>
+    /// <exception cref="IOException">One cannot be created.</exception>
+    public void Create(string source, bool keepsNumbers)
+    {
+        if (Path.GetDirectoryName(source) is not { } directory || Directory.Exists(directory))
+            return;
+        Create(directory, keepsNumbers);
+        var access = recorded.Top?.Above.GetValueOrDefault(directory) ?? new FilePermissions(0, 0, Modes.O755);
+        var (uid, gid) = Environment.IsPrivilegedProcess
+            ? (Here(false, access.Owner), Here(true, access.Group))
+            : (-1, -1);
+        Ownership.MakeDirectory(directory, uid, gid, access.Mode | Modes.O700);
+
+        int Here(bool isGroup, int id) =>
+            keepsNumbers || recorded.Top?.Names.GetValueOrDefault(new AccountId(isGroup, id)) is not { } name
+                ? id
+                : (isGroup ? new SystemAccounts().GroupId(name) : new SystemAccounts().UserId(name)) ?? id;
+    }
+
+    private static Entry AsEntry(FilePermissions access) =>
+        new()
+        {
+            Path = TreePath.Root,
+            Kind = EntryKind.Directory,
+            Mode = access.Mode,
+            Uid = access.Owner,
+            Gid = access.Group,
+        };
+}
