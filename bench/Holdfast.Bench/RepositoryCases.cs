@@ -115,6 +115,19 @@ internal sealed class RepositoryCases(BenchFixture lab, string source, MinioServ
             () => Shell.Measure($"{lab.Holdfast} verify --read {_flags}"),
             () => Shell.Measure($"{Restic} check --read-data")
         );
+        // Like restic, this does not read the source.
+        if (server is null)
+            Pairs.Run(
+                "the backup alone",
+                0.8,
+                "restic",
+                pairs,
+                () =>
+                    Shell.Measure(
+                        $"{lab.Holdfast} verify --read --backup {_top}/ours --password-file {lab.Options.Work}/password"
+                    ),
+                () => Shell.Measure($"{Restic} check --read-data")
+            );
 
         Cost Counted(int side, Func<Cost> work)
         {

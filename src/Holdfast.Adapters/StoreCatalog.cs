@@ -48,13 +48,26 @@ public static class StoreCatalog
             $"store '{settings.Name}': unknown kind '{settings.Kind}', expected one of {string.Join(", ", Kinds.Select(known => known.Name))}", nameof(settings));
         if (settings.Repository is not null) return await RepositoryStore.OpenAsync(kind, settings, time, cancellation);
         var store = await EncryptionOpener.OpenAsync(kind, settings, time, cancellation);
-        if (settings.WholeEvery is not null || store.Facts.HasChanges)
+        if (settings.WholeEvery is not null || store.Facts.HasChanges || await HasUnmarkedChainsAsync(store, settings, cancellation))
         {
             var lists = new BlockLists(settings.Calls, settings.BlockLists, settings.Note);
             var options = new IncrementalOptions { WholeEvery = settings.WholeEvery, SpillDirectory = settings.TemporaryDirectory };
             store = new IncrementalStore(store, lists, time, options with { MinSize = settings.MinDeltaSize ?? options.MinSize }, settings.Note);
         }
         return settings.Compresses || store.Facts.HasCompressed ? new CompressedStore(store, settings.Compresses, settings.TemporaryDirectory) : store;
+    }
+
+    // Sources have no markers of their own, and are not asked.
+    private static async ValueTask<bool> HasUnmarkedChainsAsync(IStore store, StoreSettings settings, CancellationToken cancellation)
+    {
+        try { return !settings.IsSource && await ChainFiles.AreUnmarkedAsync(store, cancellation); }
+        // Records that may not be read are reported by whoever needs them.
+        catch (StoreException e) when (e.Fault == StoreFault.Denied) { return false; }
+        catch
+        {
+            await store.DisposeAsync();
+            throw;
+        }
     }
 
     /// <summary>Creates an empty, private store in memory.</summary>

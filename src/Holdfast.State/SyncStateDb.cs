@@ -58,8 +58,8 @@ public sealed class SyncStateDb(string stateDirectory)
 
     private const string JobFiles = "job_files";
 
-    private const string Put =
-        "INSERT INTO job_files (job, file_path, file_name, file_size, modified_time, sync_status, destinations, last_synced, last_error, updated_at) "
+    private const string PutValues =
+        "(job, file_path, file_name, file_size, modified_time, sync_status, destinations, last_synced, last_error, updated_at) "
         + "VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, CASE WHEN ?6 = 'synced' THEN ?9 END, ?8, ?9) ON CONFLICT (job, file_path) DO UPDATE SET "
         + "file_size = excluded.file_size, modified_time = coalesce(excluded.modified_time, modified_time), sync_status = excluded.sync_status, destinations = excluded.destinations, "
         + "last_synced = coalesce(excluded.last_synced, last_synced), last_error = excluded.last_error, updated_at = excluded.updated_at";
@@ -105,16 +105,21 @@ public sealed class SyncStateDb(string stateDirectory)
             {
                 Register(connection, job);
                 var isShared = Count(connection.Prepare($"SELECT count(*) FROM job_sources WHERE {SameSource}").Bind(1, job)) > 1;
-                foreach (var file in files)
+                // The files of a source that one job copies are those of that job.
+                foreach (var table in isShared ? [JobFiles] : new[] { JobFiles, "files" })
                 {
-                    connection.Prepare(Put).Bind(1, job).Bind(2, file.Path).Bind(3, file.Path[(file.Path.LastIndexOf('/') + 1)..]).Bind(4, file.Size)
-                        .Bind(5, file.Modified is { } modified ? Text(modified) : null).Bind(6, file.Status).Bind(7, string.Join(',', file.Destinations)).Bind(8, file.Error).Bind(9, Text(now)).Run();
-                    Combine(connection, job, file.Path, mayChangeJob: isShared);
+                    var put = connection.Prepare($"INSERT INTO {table} {PutValues}").Bind(1, job).Bind(9, Text(now));
+                    foreach (var file in files)
+                    {
+                        put.Bind(2, file.Path).Bind(3, file.Path[(file.Path.LastIndexOf('/') + 1)..]).Bind(4, file.Size)
+                            .Bind(5, file.Modified is { } modified ? Text(modified) : null).Bind(6, file.Status).Bind(7, string.Join(',', file.Destinations)).Bind(8, file.Error).Run();
+                    }
                 }
+                foreach (var file in isShared ? files : []) Combine(connection, job, file.Path);
                 foreach (var path in gone)
                 {
                     connection.Prepare("DELETE FROM job_files WHERE job = ?1 AND file_path = ?2").Bind(1, job).Bind(2, path).Run();
-                    Combine(connection, job, path, mayChangeJob: true);
+                    Combine(connection, job, path);
                 }
                 return true;
             },
@@ -136,9 +141,10 @@ public sealed class SyncStateDb(string stateDirectory)
         ChangeAsync(
             connection =>
             {
+                var log = connection.Prepare(Log);
                 foreach (var line in lines)
                 {
-                    connection.Prepare(Log).Bind(1, Text(line.Time)).Bind(2, job).Bind(3, line.Path).Bind(4, line.Destination).Bind(5, line.Action)
+                    log.Bind(1, Text(line.Time)).Bind(2, job).Bind(3, line.Path).Bind(4, line.Destination).Bind(5, line.Action)
                         .Bind(6, line.Status).Bind(7, line.Bytes).Bind(8, line.Message).Bind(9, line.Run).Run();
                 }
                 return true;
@@ -237,7 +243,7 @@ public sealed class SyncStateDb(string stateDirectory)
     }
 
     /// <summary>A moment as it stands there.</summary>
-    internal static string Text(DateTimeOffset moment) => moment.UtcDateTime.ToString("yyyy-MM-dd HH:mm:ss", CultureInfo.InvariantCulture);
+    internal static string Text(DateTimeOffset moment) => moment.ToString("u", CultureInfo.InvariantCulture)[..^1];
 
     private static long Count(Statement statement)
     {
@@ -258,9 +264,9 @@ public sealed class SyncStateDb(string stateDirectory)
     }
 
     // The row of a file has the name of the first job that copies it.
-    private static void Combine(Connection connection, string job, string path, bool mayChangeJob)
+    private static void Combine(Connection connection, string job, string path)
     {
-        if (mayChangeJob) connection.Prepare($"DELETE FROM files WHERE {SameSource} AND file_path = ?2").Bind(1, job).Bind(2, path).Run();
+        connection.Prepare($"DELETE FROM files WHERE {SameSource} AND file_path = ?2").Bind(1, job).Bind(2, path).Run();
         connection.Prepare($"{Combined} AND file_path = ?2 GROUP BY file_path").Bind(1, job).Bind(2, path).Run();
     }
 

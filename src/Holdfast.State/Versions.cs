@@ -12,10 +12,10 @@ internal sealed class Versions(Gate writer, Gate reader) : IVersions
     private const int RunColumn = 19;
 
     /// <summary>What <see cref="Read(Connection, Statement)"/> wants of an operation <c>o</c> and its run <c>r</c>.</summary>
-    public const string Columns = OperationRows.Select + ", r.id, r.started, o.rowid, r.steady_unix ";
+    public const string Columns = OperationRows.Select + ", r.id, r.started, o.rowid, r.steady_unix, r.kind = 'archive' ";
 
     /// <summary>The column after <see cref="Columns"/>.</summary>
-    public const int NextColumn = RunColumn + 4;
+    public const int NextColumn = RunColumn + 5;
 
     /// <summary>Versions, for <see cref="Read(Connection, Statement)"/>. The index holds what some trash keeps and nothing else.</summary>
     public const string Select = Columns + "FROM operations o INDEXED BY operations_kept JOIN runs r ON r.number = o.run WHERE o.trash IS NOT NULL AND ";
@@ -172,6 +172,7 @@ internal sealed class Versions(Gate writer, Gate reader) : IVersions
         {
             Hash = known?.Describes(was) == true ? known.Hash : null,
             Headers = known?.Describes(was) == true ? known.Headers : "",
+            WasArchived = row.Int64(RunColumn + 4) != 0,
             WasDamaged = known is { IsDamaged: true },
             WasDeleted = known is { GoneAt: > 0 } || outcome.Operation.Kind is OperationKind.Remove,
         };

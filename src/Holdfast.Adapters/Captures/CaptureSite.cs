@@ -236,7 +236,10 @@ public sealed class CaptureSite : IDisposable
     {
         if (Calls.GetEuid() != 0 || FindReader(file, directory) is not { } reader) return;
         SystemCallException.Check(Calls.FChownAt(staging, [], reader.User, reader.Group, At.EmptyPath), "fchownat", TreePath.Root);
-        UserSwitch.Become(reader.User, reader.Group);
+        int[] member = new SystemAccounts().UserName(reader.User) is { } name ? UserSwitch.GroupsOf(name, reader.Group) : [];
+        // A user of a container has no account here, but has made a file where only the directory's group can.
+        var isOfGroup = (directory.Mode & (WritableByGroup | WritableByAll)) == WritableByGroup && directory.Gid != 0;
+        UserSwitch.Become(reader.User, reader.Group, isOfGroup ? [.. member, (int)directory.Gid] : member);
     }
 
     // A database of root's is read as those who could plant what is read with it: the owner of its directory, or nobody in the directory's group. Null for root.

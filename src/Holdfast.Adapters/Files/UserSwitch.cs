@@ -6,19 +6,31 @@ namespace Holdfast.Adapters.Files;
 /// <summary>Makes this whole process another user's, for good. The C library does it for all threads at once; the bare calls would do it for one.</summary>
 internal static unsafe partial class UserSwitch
 {
-    /// <summary>Gives up all rights but those of a user and a group.</summary>
+    private const int MaxGroups = 65_000;
+
+    /// <summary>Gives up all rights but those of a user and some groups.</summary>
     /// <exception cref="SystemCallException">We may not.</exception>
-    public static void Become(int user, int group)
+    public static void Become(int user, int group, params ReadOnlySpan<int> further)
     {
-        Check(SetGroups(0, null), "setgroups");
+        fixed (int* groups = further) Check(SetGroups((nuint)further.Length, (uint*)groups), "setgroups");
         Check(SetGroup((uint)group, (uint)group, (uint)group), "setresgid");
         Check(SetUser((uint)user, (uint)user, (uint)user), "setresuid");
+    }
+
+    /// <summary>The groups of which an account is a member.</summary>
+    public static int[] GroupsOf(string name, int group)
+    {
+        var (groups, count) = (new int[MaxGroups], MaxGroups);
+        fixed (int* list = groups) return GetGroupList(name, group, list, &count) < 0 ? [] : groups[..count];
     }
 
     private static void Check(int result, string call)
     {
         if (result != 0) throw new SystemCallException(call, TreePath.Root, Marshal.GetLastSystemError());
     }
+
+    [LibraryImport("libc", EntryPoint = "getgrouplist", StringMarshalling = StringMarshalling.Utf8)]
+    private static partial int GetGroupList(string name, int group, int* groups, int* count);
 
     [LibraryImport("libc", EntryPoint = "setgroups")]
     private static partial int SetGroups(nuint count, uint* groups);

@@ -109,8 +109,16 @@ internal sealed class SnapshotWriter(
             TreePath.Root,
             cancellation
         );
-        if (changed.Items is not { } items)
+        if (changed.Items is null)
             return false;
+        // A directory that was removed before its last entry has stayed in the tree until now.
+        changed = Scope.Of([
+            .. changed.Items,
+            .. changed
+                .Items.SelectMany(item => item.Path.Parent.AndAbove())
+                .Distinct()
+                .Select(path => new ScopeItem(path, false)),
+        ]);
         var rows = new Dictionary<TreePath, BaselineEntry>();
         await foreach (var row in state.Baselines.ReadAsync(pair, changed, cancellation).Where(row => row.GoneAt == 0))
             rows[row.Path] = row;
@@ -118,7 +126,7 @@ internal sealed class SnapshotWriter(
         {
             top.Subtree = (await SnapshotTop.FindAsync(reader, parent, cancellation)).Node.Subtree;
             var editor = new TreeEditor(reader, writer, top);
-            foreach (var path in items.Select(item => item.Path).Where(path => !path.IsRoot))
+            foreach (var path in changed.Items!.Select(item => item.Path).Where(path => !path.IsRoot))
             {
                 if (rows.TryGetValue(path, out var row) && await NodeOfAsync(row, cancellation) is { } node)
                     await editor.SetAsync(path, node, cancellation);

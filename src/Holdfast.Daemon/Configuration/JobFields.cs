@@ -46,6 +46,7 @@ internal static class JobFields
     [
         OfKeep.Value("last", Number, "Number of older versions to keep of each file, besides the current one.", (keep, last) => keep with { Last = last }) with { DefaultInWords = "not applied" },
         OfKeep.Value("days", Number, "Keep every version that was replaced within this many days.", (keep, days) => keep with { For = TimeSpan.FromDays(days) }) with { DefaultInWords = "30, without any other rule" },
+        OfKeep.Value("hourly", Number, "Keep the last version of each hour, for this many hours.", (keep, hours) => keep with { Hourly = hours }) with { DefaultInWords = "not applied" },
         OfKeep.Value("daily", Number, "Keep the last version of each day, for this many days.", (keep, days) => keep with { Daily = days }) with { DefaultInWords = "not applied" },
         OfKeep.Value("weekly", Number, "Keep the last version of each week, for this many weeks.", (keep, weeks) => keep with { Weekly = weeks }) with { DefaultInWords = "not applied" },
         OfKeep.Value("monthly", Number, "Keep the last version of each month, for this many months.", (keep, months) => keep with { Monthly = months }) with { DefaultInWords = "not applied" },

@@ -10,8 +10,8 @@ namespace Holdfast.Daemon.Jobs;
 
 /// <summary>
 /// The only place that deletes versions, trash and the copies of deleted files. It checks what holds them whatever the
-/// rules say: pins, open questions, unconfirmed catalogs, inherited rules, and the parts of other nodes. Deleting needs
-/// the store's lock.
+/// rules say: pins, archives, open questions, unconfirmed catalogs, inherited rules, and the parts of other nodes.
+/// Deleting needs the store's lock.
 /// </summary>
 internal sealed class Deleter(IStateDb state, IStore store, JobConfig job)
 {
@@ -128,6 +128,7 @@ internal sealed class Deleter(IStateDb state, IStore store, JobConfig job)
                 var span = one.Version.Span;
                 var held =
                     pinned.Contains(one.Version) ? RetentionReason.Pinned
+                    : one.Version is { WasArchived: true, WasDamaged: false } ? RetentionReason.Archived
                     : job.AwaitsMerging?.Invoke(one.Version) == true ? RetentionReason.Unmerged
                     : span.From <= _heldUntil ? RetentionReason.Question
                     : IsUnconfirmed ? RetentionReason.Unconfirmed

@@ -34,7 +34,7 @@ internal sealed class Housekeeping(HoldfastConfig config, IStateDb state, FileSi
         if (records is not null && config.Jobs.Any(job => job.KindInfo.KeepsVersions))
         {
             await records.PruneAsync(now - config.LogKeep, cancellation);
-            foreach (var job in config.Jobs.Where(job => job.KindInfo.KeepsVersions)) await records.RefreshAsync(job, cancellation);
+            foreach (var job in config.Jobs.Where(job => SyncRecords.Covers(config, job))) await records.RefreshAsync(job, cancellation);
         }
     }, cancellation);
 

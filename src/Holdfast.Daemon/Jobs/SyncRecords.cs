@@ -1,3 +1,4 @@
+using System.Text.Json;
 using Holdfast.Daemon.Configuration;
 using Holdfast.Daemon.Jobs.Logging;
 using Holdfast.Engine.Abstractions;
@@ -10,7 +11,7 @@ namespace Holdfast.Daemon.Jobs;
 /// <summary>Updates <c>sync_state.db</c> after backups. It is for people only: backups continue if it is locked, damaged or deleted.</summary>
 public sealed class SyncRecords
 {
-    private const int Chunk = 1000;
+    private const int Chunk = 10_000;
     private readonly SyncStateDb _file;
     private readonly IStateDb _state;
     private readonly ILog _log;
@@ -18,27 +19,20 @@ public sealed class SyncRecords
 
     internal SyncRecords(SyncStateDb file, IStateDb state, ILog log, TimeProvider time) => (_file, _state, _log, _time) = (file, state, log, time);
 
-    /// <summary>Writes the results of runs of a job, and the status of the files they changed.</summary>
+    /// <summary>Whether the file has a job. One that writes only to repositories would take twice as long for it.</summary>
+    public static bool Covers(HoldfastConfig config, JobConfig job) =>
+        job.KindInfo.KeepsVersions && job.To.Any(name => config.FindStore(name)?.Repository is null);
+
+    /// <summary>Writes the result of a run of a job, and the status of the files that it changed.</summary>
     /// <param name="job">The backup.</param>
-    /// <param name="runs">Ids of the runs to all its destinations.</param>
+    /// <param name="id">Id of the run.</param>
     /// <param name="cancellation">Gives up.</param>
-    public Task AfterAsync(JobConfig job, IReadOnlyCollection<string> runs, CancellationToken cancellation) => GuardedAsync(async () =>
+    public Task AfterAsync(JobConfig job, string id, CancellationToken cancellation) => GuardedAsync(async () =>
     {
         await SetSourceAsync(job, cancellation);
         var isNew = !await _file.KnowsAsync(job.Name, cancellation);
-        var (touched, failed) = (new SortedSet<TreePath>(CanonicalPaths.Instance), new Dictionary<TreePath, Outcome>());
-        foreach (var id in runs)
-        {
-            if (await _state.Runs.FindAsync(id, cancellation) is not { } run) continue;
-            await LogAsync(job, run, touched, failed, cancellation);
-        }
-        if (isNew)
-        {
-            await AllAsync(job, cancellation);
-            // The copied files are written by now.
-            touched.RemoveWhere(name => !failed.ContainsKey(name));
-        }
-        foreach (var names in touched.Chunk(Chunk)) await PutAsync(job, names, failed, cancellation);
+        if (isNew) await AllAsync(job, cancellation);
+        if (await _state.Runs.FindAsync(id, cancellation) is { } run) await LogAsync(job, run, hasCopied: isNew, cancellation);
         await WriteStatusAsync(job, cancellation);
     });
 
@@ -65,17 +59,19 @@ public sealed class SyncRecords
     private Task SetSourceAsync(JobConfig job, CancellationToken cancellation) =>
         job.From is { } source ? _file.SetSourcesAsync(new Dictionary<string, string>(StringComparer.Ordinal) { [job.Name] = source }, cancellation) : Task.CompletedTask;
 
-    private async Task LogAsync(JobConfig job, RunRecord run, SortedSet<TreePath> touched, Dictionary<TreePath, Outcome> failed, CancellationToken cancellation)
+    // Also writes the status of the files that the run touched; if that of all copied ones is written, only of the others.
+    private async Task LogAsync(JobConfig job, RunRecord run, bool hasCopied, CancellationToken cancellation)
     {
-        var lines = new List<SyncLogLine>();
+        var (lines, touched, failed) = (new List<SyncLogLine>(), new HashSet<TreePath>(), new Dictionary<TreePath, Outcome>());
         await foreach (var outcome in _state.Runs.OutcomesAsync(run.Id, cancellation))
         {
             var operation = outcome.Operation;
             if (operation.IsOfDirectory || outcome.Kind == OutcomeKind.Planned) continue;
-            touched.Add(operation.Path);
+            if (touched.Count >= Chunk) await PutAsync(job, touched, failed, cancellation);
+            if (!hasCopied || outcome.Kind == OutcomeKind.Failed || failed.ContainsKey(operation.Path)) touched.Add(operation.Path);
             if (outcome.Kind == OutcomeKind.Failed) failed[operation.Path] = outcome;
             else if (outcome.Kind == OutcomeKind.Done) failed.Remove(operation.Path);
-            if (operation.Kind == OperationKind.Move && operation.From is { } from) touched.Add(from);
+            if (!hasCopied && operation.Kind == OperationKind.Move && operation.From is { } from) touched.Add(from);
             if (!operation.Touches) continue;
             var (result, bytes) = outcome.Kind == OutcomeKind.Done ? ("success", operation.Bytes) : (Word(outcome.Kind), 0);
             lines.Add(new SyncLogLine(run.Ended ?? run.Started, operation.Path.ToString(), run.Destination, Word(operation.Kind), result, bytes, outcome.Message, run.Id));
@@ -83,6 +79,7 @@ public sealed class SyncRecords
             await _file.AddAsync(job.Name, lines, cancellation);
             lines.Clear();
         }
+        if (touched.Count > 0) await PutAsync(job, touched, failed, cancellation);
         // Successful runs with nothing to do are not logged.
         if (lines.Count > 0 || run.State != RunState.Succeeded)
         {
@@ -92,7 +89,7 @@ public sealed class SyncRecords
         if (lines.Count > 0) await _file.AddAsync(job.Name, lines, cancellation);
     }
 
-    private async Task PutAsync(JobConfig job, IReadOnlyList<TreePath> names, Dictionary<TreePath, Outcome> failed, CancellationToken cancellation)
+    private async Task PutAsync(JobConfig job, HashSet<TreePath> names, Dictionary<TreePath, Outcome> failed, CancellationToken cancellation)
     {
         var rows = new Dictionary<TreePath, List<(string Store, BaselineEntry Row)>>();
         foreach (var (pair, store) in await PairsAsync(job, cancellation))
@@ -111,6 +108,7 @@ public sealed class SyncRecords
             else gone.Add(name.ToString());
         }
         await _file.PutAsync(job.Name, files, gone, _time.GetUtcNow(), cancellation);
+        names.Clear();
     }
 
     // The records of all destinations have the same order, so they are merged without loading any of them completely.
@@ -190,13 +188,5 @@ public sealed class SyncRecords
 
     private static string SyncTime(DateTimeOffset moment) => moment.UtcDateTime.ToString("yyyy-MM-dd HH:mm:ss", System.Globalization.CultureInfo.InvariantCulture);
 
-    private static string Word<T>(T value) where T : struct, Enum =>
-        string.Concat(value.ToString().Select((c, i) => char.IsAsciiLetterUpper(c) ? (i == 0 ? "" : "_") + char.ToLowerInvariant(c) : c.ToString()));
-
-    private sealed class CanonicalPaths : IComparer<TreePath>
-    {
-        public static CanonicalPaths Instance { get; } = new();
-
-        public int Compare(TreePath x, TreePath y) => x.Bytes.SequenceCompareTo(y.Bytes);
-    }
+    private static string Word<T>(T value) where T : struct, Enum => JsonNamingPolicy.SnakeCaseLower.ConvertName(value.ToString());
 }

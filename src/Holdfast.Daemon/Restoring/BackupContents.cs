@@ -82,6 +82,7 @@ internal sealed class BackupContents(IStateDb state, StoreFacts store)
         var kept = Fields(
             ("last", keep?.Last),
             ("days", keep is { MayThin: false, For: { } time } ? (long)Math.Ceiling(time.TotalDays) : null),
+            ("hourly", keep?.Hourly),
             ("daily", keep?.Daily),
             ("weekly", keep?.Weekly),
             ("monthly", keep?.Monthly),

@@ -16,9 +16,17 @@ internal readonly record struct FoundCopy(string Store, DateTimeOffset? At)
     /// <summary>Name of a store that is known to have a newer state of the path; null if there is none.</summary>
     public string? Newer { get; init; }
 
+    /// <summary>The part of the path that it has. Copies of the same part stand in for each other; null if it has nothing, or that is unknown.</summary>
+    public CopyPart? Part { get; init; }
+
     /// <summary>See <see cref="RestoreRequest.AbsentDisks"/>; null for none.</summary>
     public IReadOnlyList<KnownDisk>? AbsentDisks { get; init; }
 }
+
+/// <summary>What a copy has of a source.</summary>
+/// <param name="Selection">What its job saves; null for an archive, whose files the source no longer has.</param>
+/// <param name="Archived">Stands for the files of an archive. One that was added to its job later lacks the earlier ones.</param>
+internal sealed record CopyPart(Selection? Selection, int Archived);
 
 /// <summary>Finds the copies that jobs made of a path.</summary>
 internal sealed class CopyFinder(HoldfastConfig config, IStateDb state)
@@ -54,7 +62,10 @@ internal sealed class CopyFinder(HoldfastConfig config, IStateDb state)
                     continue;
                 }
                 var content = await ContentAsync(records, pair, path, at, cancellation) ?? (at is null ? null : (0, 0));
-                if (content is { } copied) standing.Add(new Copy(destination, at is { } time ? await RunAtAsync(records, pair, time, cancellation) : await LastCompleteAsync(records, pair, destination, path, cancellation), copied));
+                if (content is { } copied) standing.Add(new Copy(destination, at is { } time ? await RunAtAsync(records, pair, time, cancellation) : await LastCompleteAsync(records, pair, destination, path, cancellation), copied)
+                {
+                    Part = copied == (0, 0) ? null : job.KindInfo.RemovesSource ? new CopyPart(null, copied.All) : new CopyPart(new Selection(job.Filters, JobRules.Limits(job)), 0),
+                });
                 else if (await UntilAsync(records, pair.DestinationUuid, path, cancellation) is { } until) trashed.Add((destination, until));
                 else if (await IsInOtherSeriesAsync(records, pair, store, path, cancellation)) unknown.Add(destination);
                 else if ((await StoreDisks.WithPathAsync(state, AbsentDisks, path, cancellation))
@@ -63,7 +74,7 @@ internal sealed class CopyFinder(HoldfastConfig config, IStateDb state)
         }
         return
         [
-            .. Sorted(standing).Select(copy => new FoundCopy(copy.Store, at) { Newer = NewerThan(copy, standing) })
+            .. Sorted(standing).Select(copy => new FoundCopy(copy.Store, at) { Newer = NewerThan(copy, standing), Part = copy.Part })
                 .Concat(trashed.OrderByDescending(copy => copy.Until).Select(copy => new FoundCopy(copy.Store, DateTimeOffset.FromUnixTimeSeconds(copy.Until - 1))))
                 // A store whose records were lost has a catalog of its own.
                 .Concat(unknown.Select(name => new FoundCopy(name, at))).DistinctBy(copy => copy.Store)
@@ -98,12 +109,15 @@ internal sealed class CopyFinder(HoldfastConfig config, IStateDb state)
 
     private IEnumerable<Copy> Sorted(IReadOnlyList<Copy> copies)
     {
-        var newest = copies.MaxBy(copy => copy.Run?.Started);
-        return copies.OrderBy(copy => !IsAsNew(copy, newest!)).ThenBy(copy => config.FindStore(copy.Store)?.Path is null).ThenByDescending(copy => copy.Run?.Started);
+        // What an archive has of a name is older than what the source had when it was last saved.
+        var isSaved = copies.Any(copy => copy is { Part.Selection: not null, Content.Present: not 0 });
+        bool IsLast(Copy copy) => isSaved && copy.Part is { Selection: null };
+        var newest = copies.Where(copy => !IsLast(copy)).MaxBy(copy => copy.Run?.Started);
+        return copies.OrderBy(IsLast).ThenBy(copy => !IsAsNew(copy, newest!)).ThenBy(copy => config.FindStore(copy.Store)?.Path is null).ThenByDescending(copy => copy.Run?.Started);
     }
 
     private static string? NewerThan(Copy copy, IEnumerable<Copy> copies) =>
-        copies.FirstOrDefault(other => other.Content.Present != copy.Content.Present && other.Run?.Started > copy.Run?.Started)?.Store;
+        copies.FirstOrDefault(other => (other.Part == copy.Part || other.Part is null || copy.Part is null) && other.Content.Present != copy.Content.Present && other.Run?.Started > copy.Run?.Started)?.Store;
 
     // A job copies to one destination after the other: the first of them is not older than the last.
     private static bool IsAsNew(Copy copy, Copy newest) =>
@@ -162,5 +176,8 @@ internal sealed class CopyFinder(HoldfastConfig config, IStateDb state)
         return newest;
     }
 
-    private sealed record Copy(string Store, RunRecord? Run, (int All, int Present) Content);
+    private sealed record Copy(string Store, RunRecord? Run, (int All, int Present) Content)
+    {
+        public CopyPart? Part { get; init; }
+    }
 }

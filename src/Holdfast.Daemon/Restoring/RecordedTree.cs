@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using Holdfast.Daemon.Configuration;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
 
@@ -42,7 +43,8 @@ internal sealed class RecordedTree(IStateDb state, string store, Moment at, Retu
         return
         [
             .. ofStores.OrderByDescending(IsNamed).ThenByDescending(part => part.Copy.Latest)
-                .DistinctBy(part => part.Copy.Pair.Job),
+                // An archive that was added to its job later lacks the earlier files.
+                .DistinctBy(part => (part.Copy.Pair.Job, JobKinds.Find(part.Copy.Kind) is { RemovesSource: true } ? part.Copy.Pair.Entries : 0)),
         ];
 
         bool IsNamed(SavedPart part) => part.Copy.Pair.DestinationUuid == at.Snapshot?.StoreUuid;

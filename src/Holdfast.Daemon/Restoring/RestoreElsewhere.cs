@@ -105,6 +105,7 @@ internal sealed class RestoreElsewhere(IStateDb state, IStateDb record, Func<str
         {
             Outer = isNewTree && to.GetCapability<IAccountStore>() is not null && to.Facts.Fidelity.Mode
                 ? OuterDirectories.For(recorded, to, givesTop ? null : await TopAsync(to, cancellation)) : null,
+            Present = request is { IsAddition: true, Covered.Count: 0 } ? to : null,
             OuterDepth = givesTop ? 0 : 1,
             Owners = owners,
             IncludesTop = request.IsWhole,
@@ -112,7 +113,7 @@ internal sealed class RestoreElsewhere(IStateDb state, IStateDb record, Func<str
             LimitsTop = getsAbove && inner is not null
                 && (request.IsNewPlace || (await TopAsync(to, cancellation)).Mode != inner.Mode),
         };
-        if (!await HasAnyAsync(past, cancellation) && !(request is { Path.IsRoot: true, At: not null, Only: null })
+        if (!request.IsAddition && !await HasAnyAsync(past, cancellation) && !(request is { Path.IsRoot: true, At: not null, Only: null })
             && !(request is { IsWhole: true, Top.IsRoot: false, Only: null } && await saved.Tree.FindAsync(request.Top, cancellation) is not null))
             throw newer is null ? Nothing(request)
                 : new RestoreException($"{request.Store}:{request.Path}: not found; {newer.Message}; {newer.Advice}");
@@ -272,7 +273,9 @@ internal sealed class RestoreElsewhere(IStateDb state, IStateDb record, Func<str
         if (extra?.Older is not null) request = request with { Force = true };
         if (request.Force) to.GetCapability<IPrivilegeStore>()?.AllowSpecialFiles();
         var metadata = new RestoredMetadata(state, past, to, request);
-        var (refused, databases) = await PrepareAsync(past, to, scope, planOnly, cancellation);
+        var (refused, databases, empty) = await PrepareAsync(past, to, scope, planOnly, cancellation);
+        // An exact restore moves the logs of a database that is gone to the trash.
+        foreach (var path in request.IsExact ? refused.Keys.Except(databases).ToList() : []) refused.Remove(path);
         var standing = request.Force || past is not RestoredView ? []
             : await StandingNames.FindAsync(past, to, new ListRequest(scope, request.Filters), cancellation);
         var asked = new RunRequest
@@ -282,7 +285,7 @@ internal sealed class RestoreElsewhere(IStateDb state, IStateDb record, Func<str
             Destination = to,
             Before = before,
             Planner = new CopyBackPlanner(new MirrorPlanner(
-                new MirrorRules { IsCopy = !request.IsExact && extra?.Older is null, CreatesSpecialFiles = true, Extraneous = ExtraneousRule.Delete, Conflict = request.Force ? ConflictRule.Overwrite : ConflictRule.Keep, Check = check }, common), refused, request, takesTop, await UnfinishedAsync(to, earlier, cancellation), common, metadata, planned) { Extra = extra, Databases = databases, Standing = standing },
+                new MirrorRules { IsCopy = !request.IsExact && extra?.Older is null, CreatesSpecialFiles = true, Extraneous = ExtraneousRule.Delete, Conflict = request.Force ? ConflictRule.Overwrite : ConflictRule.Keep, Check = check }, common), refused, request, takesTop, await UnfinishedAsync(to, earlier, cancellation), common, metadata, planned) { Extra = extra, Databases = databases, Empty = empty, Standing = standing },
             // Whoever brings something back over what stands there has said so.
             Guards = new GuardRules { MaxOverwrite = MassLimit.None, MaxDelete = MassLimit.None, AllowsEmptySource = true },
             Scope = scope,
@@ -336,12 +339,13 @@ internal sealed class RestoreElsewhere(IStateDb state, IStateDb record, Func<str
     private async ValueTask<IReadOnlyCollection<TreePath>> CreatedAsync(string run, CancellationToken cancellation) =>
         await record.Runs.OutcomesAsync(run, cancellation).Where(outcome => outcome is { Kind: OutcomeKind.Done, Operation.Kind: OperationKind.MakeDirectory }).Select(outcome => outcome.Operation.Path).ToListAsync(cancellation);
 
-    // Finds the files that logs keep from being restored, and the databases that are there with logs.
+    // Finds the files that logs keep from being restored, the databases that are there with logs, and the directories without files.
     // Removes placeholders, so that real directories are created in their place.
-    private static async ValueTask<(Dictionary<TreePath, string> Refused, HashSet<TreePath> Databases)> PrepareAsync(
+    private static async ValueTask<(Dictionary<TreePath, string> Refused, HashSet<TreePath> Databases, HashSet<TreePath> Empty)> PrepareAsync(
         IStore past, IStore to, Scope scope, bool planOnly, CancellationToken cancellation)
     {
         var (stale, refused, databases) = (new StaleLogs(to), new Dictionary<TreePath, string>(), new HashSet<TreePath>());
+        var empty = new HashSet<TreePath>();
         var local = planOnly ? null : to.GetCapability<IPrivilegeStore>();
         // The place it goes to is mostly empty; what is brought back may be a long list of a server.
         await foreach (var there in to.ListAsync(new ListRequest(scope, FilterSet.Empty), cancellation))
@@ -349,6 +353,8 @@ internal sealed class RestoreElsewhere(IStateDb state, IStateDb record, Func<str
             if (!there.Path.IsRoot && local?.IsPlaceholder(there) == true
                 && await past.StatAsync(there.Path, cancellation) is not null)
                 await to.DeleteAsync(there, cancellation);
+            if (there.IsDirectory) empty.Add(there.Path);
+            else for (var above = there.Path.Parent; !above.IsRoot && empty.Remove(above);) above = above.Parent;
             // A store that lists a database and its log as one file does not know the size of that file.
             var database = there.IsSizeUnknown ? there.Path : DatabaseFiles.OwnerOf(there.Path);
             if (!there.IsFile || database is not { } path) continue;
@@ -357,7 +363,7 @@ internal sealed class RestoreElsewhere(IStateDb state, IStateDb record, Func<str
             var why = await stale.RefuseAsync(path, async other => await past.StatAsync(other, cancellation) is not null, async () => await past.OpenReadAsync(entry, cancellation), cancellation);
             if (why is not null) refused[path] = why;
         }
-        return (refused, databases);
+        return (refused, databases, empty);
     }
 
     /// <summary>Says that there is nothing to read.</summary>
@@ -414,6 +420,8 @@ internal sealed class RestoreElsewhere(IStateDb state, IStateDb record, Func<str
         private OlderFiles? Older => Extra?.Older;
 
         public required HashSet<TreePath> Databases { get; init; }
+
+        public required HashSet<TreePath> Empty { get; init; }
 
         public required HashSet<TreePath> Standing { get; init; }
 
@@ -492,7 +500,16 @@ internal sealed class RestoreElsewhere(IStateDb state, IStateDb record, Func<str
             if (!request.KeepsPath && !change.Path.IsRoot && change.Destination!.Mode == NewMode) return false;
             // One that is as it was saved stays so when files are added, as by a second try after a full disk.
             if (IsAsSaved(change.Source!, change.Destination!)) return false;
-            if (request.Force) return (change.Path.IsRoot && !request.KeepsPath) || Older?.Takes(change) == false;
+            if (request.IsAddition) return true;
+            // One that a new system has made would show what is restored into it to those whom the original kept out.
+            var exposes = !change.Path.IsRoot && common.Mode && AccessLimit.IsMoreOpen(change.Destination!, change.Source!);
+            if (exposes && Empty.Contains(change.Path)) return false;
+            if (request.Force)
+            {
+                var stays = (change.Path.IsRoot && !request.KeepsPath) || Older?.Takes(change) == false;
+                if (stays && exposes) Wrap(sink).ReportMetadata(change.Source!, change.Destination!);
+                return stays;
+            }
             if (!change.Path.IsRoot || request.KeepsPath) Wrap(sink).ReportMetadata(change.Source!, change.Destination!);
             return true;
         }

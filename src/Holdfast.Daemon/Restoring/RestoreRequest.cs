@@ -88,6 +88,12 @@ public sealed record RestoreRequest
     /// <summary>What the jobs that copy to the store save now; none if they are not known.</summary>
     public IReadOnlyList<Selection> Selections { get; init; } = [];
 
+    /// <summary>Whether the copy of another job was restored before, and this one only adds what that lacks.</summary>
+    internal bool IsAddition { get; init; }
+
+    /// <summary>What those jobs save. Without any, the files that are there are left out.</summary>
+    internal IReadOnlyList<Selection> Covered { get; init; } = [];
+
     /// <summary>Leaves out what the store has besides the copies.</summary>
     public FilterSet Filters { get; init; } = FilterSet.Empty;
 

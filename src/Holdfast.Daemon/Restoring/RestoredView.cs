@@ -68,6 +68,9 @@ internal sealed class RestoredView(SnapshotStore past, RestoreRequest request)
     /// <summary>The directories above the source, if they no longer protect what is restored.</summary>
     public OuterDirectories? Outer { get; init; }
 
+    /// <summary>The target, if names that it has are left out.</summary>
+    public IStore? Present { get; init; }
+
     /// <summary>The depth of the entries that are closed in their stead.</summary>
     public int OuterDepth { get; init; }
 
@@ -271,6 +274,8 @@ internal sealed class RestoredView(SnapshotStore past, RestoreRequest request)
             || !listing.Filters.DecideFromRoot(path, entry.IsDirectory).Included
         )
             return null;
+        if (request.IsAddition && !entry.IsDirectory && await IsCoveredAsync(entry, path, cancellation))
+            return null;
         if (listing.IsForTotals)
             return entry.Path == path ? entry : entry with { Path = path };
         if (!entry.IsDirectory)
@@ -283,6 +288,11 @@ internal sealed class RestoredView(SnapshotStore past, RestoreRequest request)
         var shown = entry.Path == path ? entry : entry with { Path = path };
         return path.Depth == 1 ? await ProtectAsync(shown, entry.Path, Target, cancellation) : shown;
     }
+
+    private async ValueTask<bool> IsCoveredAsync(Entry entry, TreePath path, CancellationToken cancellation) =>
+        Present is not null
+            ? await Present.StatAsync(path, cancellation) is not null
+            : request.Covered.Any(job => job.Includes(entry.Path, entry, request.At ?? DateTimeOffset.MaxValue));
 
     // Names outside of the source were never saved, so a whole tree has all that can come back.
     private void CountLink(Entry entry, TreePath path)

@@ -12,6 +12,9 @@ public sealed record KeepRules
     /// <summary>Every version that was replaced less long ago than this; null for no such rule.</summary>
     public TimeSpan? For { get; init; }
 
+    /// <summary>Of each of the last so many hours, this one not counted, what stood at its end; null for no such rule.</summary>
+    public int? Hourly { get; init; }
+
     /// <summary>Of each of the last so many days, this one not counted, what stood at its end; null for no such rule.</summary>
     public int? Daily { get; init; }
 
@@ -31,7 +34,7 @@ public sealed record KeepRules
     public bool MayThin { get; init; }
 
     /// <summary>Whether any rule speaks about versions.</summary>
-    public bool HasRules => Last is not null || For is not null || Daily is not null || Weekly is not null || Monthly is not null || Yearly is not null;
+    public bool HasRules => Last is not null || For is not null || Hourly is not null || Daily is not null || Weekly is not null || Monthly is not null || Yearly is not null;
 
     /// <summary>Whether these rules certainly keep all that other rules keep.</summary>
     public bool Covers(KeepRules other)
@@ -40,10 +43,10 @@ public sealed record KeepRules
         if (!HasRules || !other.HasRules) return !HasRules;
         return (other.MayThin || !MayThin) && (other.Last is null || Last >= other.Last)
             && (other.For is null || For >= other.For)
-            && Has(Daily, other.Daily, 1) && Has(Weekly, other.Weekly, 7)
+            && Has(Hourly, other.Hourly, 1 / 24.0) && Has(Daily, other.Daily, 1) && Has(Weekly, other.Weekly, 7)
             && Has(Monthly, other.Monthly, 31) && Has(Yearly, other.Yearly, 366);
 
-        bool Has(int? own, int? wanted, long days) => wanted is null || own >= wanted || For?.TotalDays >= wanted * days;
+        bool Has(int? own, int? wanted, double days) => wanted is null || own >= wanted || For?.TotalDays >= wanted * days;
     }
 
     /// <summary>Rules that keep each version which these or other rules keep.</summary>
@@ -51,6 +54,7 @@ public sealed record KeepRules
     {
         Last = new[] { Last, other.Last }.Max(),
         For = new[] { For, other.For }.Max(),
+        Hourly = new[] { Hourly, other.Hourly }.Max(),
         Daily = new[] { Daily, other.Daily }.Max(),
         Weekly = new[] { Weekly, other.Weekly }.Max(),
         Monthly = new[] { Monthly, other.Monthly }.Max(),

@@ -18,6 +18,9 @@ public sealed record TrashedVersion(string Run, long Seq, TreePath Path, TreePat
     /// <summary>Whether it is a damaged copy that was replaced, and no version of its file.</summary>
     public bool WasDamaged { get; init; }
 
+    /// <summary>Whether an archive job saved it, so that its source no longer has it.</summary>
+    public bool WasArchived { get; init; }
+
     /// <summary>Whether it was deleted, not replaced. It is then the last version.</summary>
     public bool WasDeleted { get; init; }
 }

@@ -218,7 +218,7 @@ public sealed class MirrorPlanner(MirrorRules rules, Fidelity common) : IPlanner
         else if (sameLink || (sameTime && rules.Check == CheckRule.Quick && !change.IsDestinationRead && !mayBeRecorded)) PlanMetadata(change, sink);
         else if (sameSize) Touching(replaces ? OperationKind.Replace : OperationKind.Adopt, change, "same size on both sides; contents are compared", sink, compare: true);
         else if (replaces) Touching(OperationKind.Replace, change, saves ? "new in the source; the existing file is kept as a version" : "changed in the destination; conflict: overwrite", sink);
-        else PlannerFindings.Conflict(change, sink);
+        else PlannerFindings.Conflict(change, rules is { IsBackup: true, IsArchive: false }, sink);
     }
 
     private void PlanMetadata(Change change, IPlanSink sink)

@@ -5,10 +5,10 @@ namespace Holdfast.Engine.Planning;
 /// <summary>Messages for entries that planners skip.</summary>
 internal static class PlannerFindings
 {
-    public static void Conflict(Change change, IPlanSink sink) => sink.Report(new Finding(
+    public static void Conflict(Change change, bool isBackup, IPlanSink sink) => sink.Report(new Finding(
         Finding.Conflict, Severity.Warning, change.Path,
         change.Baseline is null ? "skipped: a different file already exists" : "skipped: the copy was changed since this job wrote it",
-        "keep it, or set 'conflict: overwrite' to replace it (moved to trash)"));
+        $"{(isBackup ? "the file has no intact copy here; remove" : "keep")} it, or set 'conflict: overwrite' to replace it (moved to trash)") { IsUnsaved = isBackup });
 
     public static void KindConflict(Change change, IPlanSink sink) => sink.Report(new Finding(
         Finding.Conflict, Severity.Warning, change.Path,

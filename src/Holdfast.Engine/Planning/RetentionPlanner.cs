@@ -3,8 +3,8 @@ using Holdfast.Engine.Model;
 namespace Holdfast.Engine.Planning;
 
 /// <summary>
-/// Decides what expires in a store, and why. A calendar rule keeps what was in place when each day, week, month or year
-/// ended, so that a restore to such a moment gives exactly what was there.
+/// Decides what expires in a store, and why. A calendar rule keeps what was in place when each hour, day, week, month or
+/// year ended, so that a restore to such a moment gives exactly what was there.
 /// </summary>
 /// <param name="rules">What is kept.</param>
 /// <param name="now">The present moment.</param>
@@ -13,6 +13,7 @@ public sealed class RetentionPlanner(KeepRules rules, SteadyTime now, TimeZoneIn
 {
     private const int Hour = 3600;
     private const long LargeSize = 1 << 20;
+    private const int MaxWritingPause = 15 * 60;
     private const int MaxBursts = 30;
     private static readonly KeepRules WholeDays = new() { Daily = 30 };
     private readonly Dictionary<long, (long Now, long[] Ends, long[] Whole)> _views = [];
@@ -58,6 +59,10 @@ public sealed class RetentionPlanner(KeepRules rules, SteadyTime now, TimeZoneIn
     {
         ArgumentNullException.ThrowIfNull(versions);
         var keeps = Keeps([.. versions.Select(one => one.Version.Span)], exists).ToArray();
+        // Copies of a file that was still being written must not push its complete versions out.
+        var lasting = Enumerable.Range(0, versions.Count).Where(i => !MayBePartial(versions, i));
+        foreach (var i in lasting.TakeLast(exists ? rules.Last ?? 0 : 0))
+            keeps[i] = true;
         // A deleted file gets here early if its name, or that of its directory, is needed for another kind of entry.
         if (!exists && versions is [.., { Version: { WasDeleted: true, Span: var last } }])
             keeps[^1] |= rules.Deleted is not { } time || last.Until > View(last).Now - (long)time.TotalSeconds;
@@ -160,9 +165,26 @@ public sealed class RetentionPlanner(KeepRules rules, SteadyTime now, TimeZoneIn
                 !rules.HasRules
                 || (stands && keeps.Length - i <= rules.Last)
                 || (rules.For is { } time && version.Until > seconds - (long)time.TotalSeconds)
-                || Array.Exists(ends, end => from <= end && end < version.Until);
+                || Array.Exists(ends, end => from <= end && end < version.Until)
+                || (version.From > version.Until && MayEndItsDay(version));
         }
         return keeps;
+    }
+
+    // It was replaced within minutes, by a larger one.
+    private static bool MayBePartial(IReadOnlyList<Verdict> versions, int i) =>
+        versions[i].Version is { Span: { From: > 0 } span, Was.Size: var size }
+        && span.Until - span.From < MaxWritingPause
+        && i + 1 < versions.Count
+        && versions[i + 1].Version.Was?.Size > size;
+
+    // One of the two clocks was wrong. If it was the later one, the version may have stood for the rest of its day.
+    private bool MayEndItsDay(VersionSpan version)
+    {
+        var day = new VersionSpan(version.From, version.From + (24 * Hour)) { Steady = version.Steady + (24 * Hour) };
+        var (seconds, ends, _) = View(day);
+        return ends.Length > 0
+            && (seconds < day.Until || Array.Exists(ends, end => day.From <= end && end < day.Until));
     }
 
     private bool MayThin(Verdict one) =>
@@ -208,12 +230,12 @@ public sealed class RetentionPlanner(KeepRules rules, SteadyTime now, TimeZoneIn
 
     private long[] Ends(KeepRules keep, long seconds)
     {
-        var today = DateOnly.FromDateTime(
-            TimeZoneInfo.ConvertTime(DateTimeOffset.FromUnixTimeSeconds(seconds), zone).DateTime
-        );
+        var local = TimeZoneInfo.ConvertTime(DateTimeOffset.FromUnixTimeSeconds(seconds), zone).DateTime;
+        var (today, thisHour) = (DateOnly.FromDateTime(local), seconds - (local.Minute * 60) - local.Second);
         var sinceMonday = ((int)today.DayOfWeek + 6) % 7;
         return
         [
+            .. Enumerable.Range(0, keep.Hourly ?? 0).Select(n => thisHour - ((long)n * Hour) - 1),
             .. Enumerable
                 .Range(0, keep.Daily ?? 0)
                 .Select(n => today.AddDays(-n))

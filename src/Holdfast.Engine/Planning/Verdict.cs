@@ -41,6 +41,9 @@ public enum RetentionReason
     /// <summary>Stays: it may be a database with rows that are not merged yet.</summary>
     Unmerged,
 
+    /// <summary>Stays: it was archived, whatever jobs write to the store now.</summary>
+    Archived,
+
     /// <summary>Stays: a pinned snapshot needs it.</summary>
     Pinned,
 }

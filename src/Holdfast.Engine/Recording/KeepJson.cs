@@ -17,6 +17,7 @@ public static class KeepJson
         writer.WriteStartObject();
         Number("last", rules.Last);
         Number("for_seconds", (long?)rules.For?.TotalSeconds);
+        Number("hourly", rules.Hourly);
         Number("daily", rules.Daily);
         Number("weekly", rules.Weekly);
         Number("monthly", rules.Monthly);
@@ -47,6 +48,7 @@ public static class KeepJson
             {
                 "last" => rules with { Last = ReadCount(ref reader) },
                 "for_seconds" => rules with { For = ReadTime(ref reader) },
+                "hourly" => rules with { Hourly = ReadCount(ref reader) },
                 "daily" => rules with { Daily = ReadCount(ref reader) },
                 "weekly" => rules with { Weekly = ReadCount(ref reader) },
                 "monthly" => rules with { Monthly = ReadCount(ref reader) },

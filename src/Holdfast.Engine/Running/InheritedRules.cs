@@ -49,6 +49,7 @@ internal static class InheritedRules
         [
             ("last", rules.Last, ""),
             ("days", rules.For?.TotalDays, ""),
+            ("hourly", rules.Hourly, ""),
             ("daily", rules.Daily, ""),
             ("weekly", rules.Weekly, ""),
             ("monthly", rules.Monthly, ""),

@@ -77,7 +77,7 @@ public sealed class SourceAclTests : IDisposable
     [Fact]
     public async Task Directories_get_their_owners_like_files_and_the_record_has_them()
     {
-        Assert.SkipUnless(Posix.IsRoot, "needs root, to set owners");
+        Assert.SkipUnless(Environment.IsPrivilegedProcess, "needs root, to set owners");
         Shell(_server.Root, "chown 2005:2006 'pay roll' plain");
 
         await MirrorAsync("");

@@ -119,24 +119,32 @@ public sealed class ArchivedRestoreTests : IDisposable
         Assert.Contains("year/march", await _stage.RunAsync(ExitCode.Failed, "restore", "files:year"), StringComparison.Ordinal);
     }
 
-    [Fact]
-    public async Task Archived_files_never_expire_although_their_names_are_used_again()
+    [Theory]
+    [InlineData("kind: archive, from: files, to: one, min-age: 30d")]
+    [InlineData("kind: backup, from: other, to: one, keep: { days: 1 }")]
+    [InlineData("kind: mirror, from: other, to: one")]
+    public async Task Archived_files_never_expire_although_their_names_are_used_again(string laterJob)
     {
         WriteOld("result", "first");
         WriteOld("run/below", "below");
-        await _stage.RunAsync(ExitCode.Done, "run", "old");
+        var first = BackupFixture.Rows(await _stage.RunAsync(ExitCode.Done, "run", "old", "--json"))[0].GetProperty("id").GetString()!;
         Directory.Delete(_stage.Place("data/run"));
         WriteOld("result", "second");
         WriteOld("run", "a file");
+        await _stage.RunAsync(ExitCode.Done, "run", "old");
+        _stage.Time.Advance(TimeSpan.FromHours(1));
+        _stage.Write("two/theirs", "of another source");
+        var config = _stage.Read("holdfast.yaml").Replace("jobs:", $"  other: {{ kind: local, path: {_stage.Place("two")} }}\njobs:", StringComparison.Ordinal);
+        _stage.Write("holdfast.yaml", config.Replace("old: { kind: archive, from: files, to: one, min-age: 30d }", $"later: {{ {laterJob} }}", StringComparison.Ordinal));
 
         for (var week = 0; week < 8; week++)
         {
-            await _stage.RunAsync(ExitCode.Done, "run", "old");
+            await _stage.RunAsync(ExitCode.Done, "run", "later");
             _stage.Time.Advance(TimeSpan.FromDays(6));
         }
 
         Assert.Empty(_stage.Tree("data"));
-        await _stage.RunAsync(ExitCode.Done, "restore", "one:.", "--at", "1", "--to", "./back");
+        await _stage.RunAsync(ExitCode.Done, "restore", "one:.", "--at", first, "--to", "./back");
         Assert.Equal(["result=first", "run/below=below"], _stage.Tree("back"));
     }
 

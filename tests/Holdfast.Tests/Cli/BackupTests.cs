@@ -208,6 +208,34 @@ public sealed class BackupTests : IDisposable
     }
 
     [Fact]
+    public async Task An_exact_restore_brings_back_a_database_of_which_only_the_log_is_left()
+    {
+        _stage.Write("data/app.db", "SQLite format 3\0kept");
+        await _stage.DayAsync();
+        _stage.Write("back/app.db-wal", "left over");
+
+        await _stage.RunAsync(ExitCode.Done, "restore", "one:.", "--at", "last", "--to", "./back", "--exact");
+
+        Assert.Equal(["app.db=SQLite format 3\0kept"], _stage.Tree("back"));
+    }
+
+    [Fact]
+    public async Task A_version_that_was_in_no_record_is_not_taken_for_a_damaged_one_after_the_state_was_lost()
+    {
+        _stage.Write("data/file", "first");
+        await _stage.DayAsync();
+        _stage.Write("one/file", "of a killed run");
+        _stage.Write("data/file", "third");
+        await _stage.DayAsync();
+        Directory.Delete(_stage.Place("state"), recursive: true);
+
+        await _stage.DayAsync();
+        await _stage.RunAsync(null, "verify", "--read");
+
+        Assert.Contains("of a killed run", Directory.GetFiles(_stage.Place("one/.holdfast/trash"), "file", SearchOption.AllDirectories).Select(File.ReadAllText));
+    }
+
+    [Fact]
     public async Task What_was_lost_comes_back_to_where_it_came_from()
     {
         _stage.Write("data/d/f.txt", "precious");

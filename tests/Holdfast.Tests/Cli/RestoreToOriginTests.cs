@@ -137,7 +137,8 @@ public sealed class RestoreToOriginTests : IDisposable
         await AssertVersionsAsync("first", "second one", "first");
 
         // It is somebody's change in the destination now: the next run leaves and reports it.
-        await _stage.DayAsync();
+        await _stage.RunAsync(ExitCode.Failed, "run", "backup");
+        _stage.Time.Advance(TimeSpan.FromDays(1));
         Assert.Equal("first", _stage.Read("one/f"));
         Assert.Contains("one:f", await _stage.RunAsync(null, "findings"), StringComparison.Ordinal);
         _stage.Write("data/f", "the third one");

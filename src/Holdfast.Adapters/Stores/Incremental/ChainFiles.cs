@@ -1,4 +1,5 @@
 using Holdfast.Engine.Abstractions;
+using Holdfast.Engine.Model;
 
 namespace Holdfast.Adapters.Stores.Incremental;
 
@@ -10,6 +11,14 @@ internal sealed class ChainFiles(IStore store, ISystemFileStore files)
 
     // Marks chains whose whole file was replaced or removed. Listing files skips them: only earlier versions need them.
     private const string Ended = ".ended";
+
+    /// <summary>Whether a store can have chains. One that has lost its marker does not tell.</summary>
+    public static bool MayBeIn(IStore store) => store.Facts.HasChanges || !StoreFacts.IsMarker(store.Facts.Uuid);
+
+    /// <summary>Whether a server has chains although it has lost the marker that says so.</summary>
+    public static async ValueTask<bool> AreUnmarkedAsync(IStore store, CancellationToken cancellation) =>
+        !StoreFacts.IsMarker(store.Facts.Uuid) && store.GetCapability<IRemoteStore>() is not null
+        && store.GetCapability<ISystemFileStore>() is { } own && await own.ListSystemFilesAsync(Records, cancellation) is not [];
 
     /// <summary>Ids of all chains.</summary>
     /// <returns>Chains of existing files, and chains that hold only earlier versions.</returns>

@@ -62,7 +62,7 @@ internal sealed class ChainIndex(IStore inner, Func<string> newId, TimeProvider 
         {
             if (_isRead && (!isNew || IsLocked)) return;
             var found = new ConcurrentBag<FileChain>();
-            if (inner.Facts.HasChanges) await ForEachAsync((await Files.ListAsync(cancellation)).Current, false, found.Add, cancellation);
+            if (ChainFiles.MayBeIn(inner)) await ForEachAsync((await Files.ListAsync(cancellation)).Current, false, found.Add, cancellation);
             var latest = found.GroupBy(chain => chain.Path).Select(same => same.MaxBy(chain => chain.WholeSince)!).ToArray();
             _current = new ConcurrentDictionary<TreePath, FileChain>(latest.Select(chain => KeyValuePair.Create(chain.Path, chain)));
             foreach (var chain in latest) if (chain.IsRewriting || chain.MovingTo is not null || chain.EndingRun is not null) await SettleAsync(chain, cancellation);
@@ -80,7 +80,7 @@ internal sealed class ChainIndex(IStore inner, Func<string> newId, TimeProvider 
         if (_ended is null)
         {
             var ended = new ConcurrentDictionary<string, FileChain>(StringComparer.Ordinal);
-            if (inner.Facts.HasChanges) await ForEachAsync((await Files.ListAsync(cancellation)).Ended, true, chain => ended[chain.Id] = chain, cancellation);
+            if (ChainFiles.MayBeIn(inner)) await ForEachAsync((await Files.ListAsync(cancellation)).Ended, true, chain => ended[chain.Id] = chain, cancellation);
             _ended = new Dictionary<string, FileChain>(ended, StringComparer.Ordinal);
         }
         lock (_ended) return [.. _current.Values, .. _ended.Values];

@@ -33,7 +33,13 @@ internal static class SmallFiles
             if (await session.LStatAsync(place, cancellation) is null) throw;
             return false;
         }
-        await FillAsync(session, handle, content, cancellation);
+        try { await FillAsync(session, handle, content, cancellation); }
+        // An empty lock on a full disk would keep the next runs out.
+        catch (SftpStatusException) when (session.IsAlive)
+        {
+            await session.RemoveAsync(place, cancellation);
+            throw;
+        }
         return true;
     }
 

@@ -4,7 +4,7 @@
 # Input: for each database a line with the path in hexadecimal digits, the seconds this may take, the seconds it may wait for whoever
 # reads, and the bytes by which the log may grow. Output: records of one letter, a length of 8 bytes and data:
 #   M  bytes of the copy    .  it goes on    E  a fault and its cause    D  all was sent    R  ready for the next line, also after an empty one
-import errno, fcntl, os, shutil, sqlite3, stat, struct, sys, tempfile, threading, time
+import errno, fcntl, os, pwd, shutil, sqlite3, stat, struct, sys, tempfile, threading, time
 
 BLOCK, SMALL, HELD, BRIEFLY = 1 << 20, 32 << 20, 10, 0.25
 JOURNAL_MAGIC = bytes.fromhex("d9d505f920a163d7")
@@ -408,6 +408,17 @@ def fill(source, copy, held):
         return False
 
 
+def groups_of(file):
+    directory = os.stat(os.path.dirname(path) or b".")
+    # A user of a container has no account here, but has made a file where only the directory's group can.
+    groups = [directory.st_gid] if directory.st_mode & 0o022 == 0o020 and directory.st_gid else []
+    try:
+        account = pwd.getpwuid(file.st_uid)
+    except KeyError:
+        return groups
+    return groups + os.getgrouplist(account.pw_name, account.pw_gid)
+
+
 def run():
     try:
         file = os.open(path, os.O_RDONLY | os.O_NOFOLLOW | os.O_NONBLOCK)
@@ -417,7 +428,7 @@ def run():
     if not stat.S_ISREG(found.st_mode):
         fail("Refused", "it is no regular file")
     if os.geteuid() == 0 and found.st_uid != 0:
-        os.setgroups([])
+        os.setgroups(groups_of(found))
         os.setgid(found.st_gid)
         os.setuid(found.st_uid)
     head = os.pread(file, 100, 0)

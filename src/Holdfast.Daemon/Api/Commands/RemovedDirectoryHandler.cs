@@ -1,3 +1,4 @@
+using System.Globalization;
 using Holdfast.Contracts;
 using Holdfast.Daemon.Configuration;
 using Holdfast.Daemon.Jobs;
@@ -31,8 +32,18 @@ internal static class RemovedDirectoryHandler
         var top = TreePath.FromBytes(path.Top.ToArray());
         var standing = await opened.StatAsync(top, cancellation);
         var records = (await RemovedDirectories.ListAsync(opened, cancellation)).Where(one => one.Directory == top && (at is null || one.Removed > at)).ToList();
+        if (records.Count > 0 && standing is null && at is null && await IsSavedSinceAsync(services, store, top, records[^1].Copy, cancellation)) return null;
         if (records.Count > 0) return records.Exists(one => one.Is(standing)) ? null : at is null ? records[^1] : records[0];
         return standing is null && at is null ? await FindCopyAsync(services, store, top, cancellation) : null;
+    }
+
+    // The user has come back, and a job has saved the directory since.
+    private static async Task<bool> IsSavedSinceAsync(Services services, string store, TreePath directory, TreePath copy, CancellationToken cancellation)
+    {
+        if (!DateTime.TryParseExact(TreePath.Show(copy.Top), "'orphaned_'yyyyMMdd_HHmmss", CultureInfo.InvariantCulture, DateTimeStyles.None, out var local)) return false;
+        var removed = new DateTimeOffset(local, services.Config.TimeZone.GetUtcOffset(local)).ToUnixTimeSeconds();
+        var saved = await SavedTree.OpenAsync(services.State, store, await RecordedTree.CopiesAsync(services.State, store, cancellation), null, cancellation);
+        return await saved.ReadAsync(Scope.Of([new ScopeItem(directory, true)]), cancellation).AnyAsync(one => !one.Row.IsDirectory && one.Row.PlacedAt > removed, cancellation);
     }
 
     /// <summary>Restores it, to its place or to that of <c>--to</c>, and shows what was done.</summary>
@@ -154,7 +165,7 @@ internal static class RemovedDirectoryHandler
             try
             {
                 if (await FindCopyInAsync(services, name, directory, cancellation) is { } copy)
-                    return new RemovedDirectory { Directory = directory, Inode = 0, Born = 0, Run = "", Removed = default, Kept = copy, Copy = copy, Stores = [name], IsCopied = true };
+                    return await IsSavedSinceAsync(services, store, directory, copy, cancellation) ? null : new RemovedDirectory { Directory = directory, Inode = 0, Born = 0, Run = "", Removed = default, Kept = copy, Copy = copy, Stores = [name], IsCopied = true };
             }
             catch (StoreException)
             {

@@ -26,6 +26,25 @@ internal static class RestoreFromCopies
     public static async Task<ExitCode> RunAsync(Services services, Func<string, Task> report, RestoreRequest request, IReadOnlyList<FoundCopy> copies, bool isChosen,
         Func<RestoreRequest, Task<ElsewhereResult>> restore, Func<IReadOnlyCollection<TreePath>, IReadOnlyCollection<string>, Task<IReadOnlyList<string>>> describe, CancellationToken cancellation)
     {
+        var exit = await RestorePartAsync(services, report, request, copies, isChosen, restore, describe, cancellation);
+        if (isChosen || copies is not [{ Part: { } first }, ..]) return exit;
+        // Jobs with other rules have other files. Archived ones were in the source at no moment that a backup has saved.
+        List<Selection> covered = first.Selection is null ? [] : [first.Selection];
+        foreach (var same in copies.Where(copy => copy.Part is not null && copy.Part != first).GroupBy(copy => copy.Part!))
+        {
+            var selection = same.Key.Selection;
+            if (selection is null ? request.At is not null && covered.Count > 0 : covered.Contains(Selection.All)) continue;
+            await report($"Adding what only the copy in {same.First().Store} has");
+            var addition = request with { IsAddition = true, Covered = selection is null ? [] : [.. covered], IsExact = false, IsNewPlace = false };
+            exit = RunHandler.Worse(exit, await RestorePartAsync(services, report, addition, [.. same], isChosen: false, restore, describe, cancellation));
+            if (selection is not null) covered.Add(selection);
+        }
+        return exit;
+    }
+
+    private static async Task<ExitCode> RestorePartAsync(Services services, Func<string, Task> report, RestoreRequest request, IReadOnlyList<FoundCopy> copies, bool isChosen,
+        Func<RestoreRequest, Task<ElsewhereResult>> restore, Func<IReadOnlyCollection<TreePath>, IReadOnlyCollection<string>, Task<IReadOnlyList<string>>> describe, CancellationToken cancellation)
+    {
         var (versions, unusable) = await FindVersionsAsync(services, copies, cancellation);
         copies = WithVersions(copies, versions, isChosen);
         var (missing, exit) = (request.Only, ExitCode.Done);

@@ -241,7 +241,14 @@ internal sealed record Services
         var store = await restorer.OpenAsync(request.Store!, writable: false, cancellation, request.Retrieval);
         if (request.At is null) store = NestedDeltas.AddTo(store, Config, Stores);
         if (request.At is not null || request.OmitsArchived || Config.Jobs.FirstOrDefault(job => job.KindInfo.RemovesSource && job.From == request.Store) is not { } archiving) return store;
-        try { return new ArchivedFiles(store, await OpenArchiveAsync(archiving.To, request, cancellation)); }
+        try
+        {
+            // A store that was added to the job later lacks the earlier files.
+            var pairs = await State.Baselines.PairsAsync(archiving.Name, cancellation);
+            foreach (var same in archiving.To.GroupBy(name => pairs.LastOrDefault(one => one.Store == name).Pair?.Entries).OrderByDescending(same => same.Key).Where((same, i) => i == 0 || same.Key is not null))
+                store = new ArchivedFiles(store, await OpenArchiveAsync([.. same], request, cancellation));
+            return store;
+        }
         catch
         {
             await store.DisposeAsync();
@@ -277,7 +284,7 @@ internal sealed record Services
         }
     }
 
-    // Each of the stores has all archived files.
+    // The stores have the same files.
     private async ValueTask<IStore> OpenArchiveAsync(IReadOnlyList<string> stores, RestoreRequest request, CancellationToken cancellation)
     {
         for (var i = 0; ; i++)

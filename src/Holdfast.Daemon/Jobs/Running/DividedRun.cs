@@ -161,7 +161,7 @@ internal sealed class DividedRun(RunServices services, RunOrder order)
                 await RunLifecycle.AmendAsync(services.State.Runs, made);
             }
             if (services.Options.Records is { } records && job.KindInfo.KeepsVersions)
-                await records.AfterAsync(job, [made.Id], cancellation);
+                await records.AfterAsync(job, made.Id, cancellation);
             return made;
         }
         finally

@@ -47,9 +47,11 @@ internal sealed class JobRun(RunServices services, RunOrder order)
         if (order.Job.SourceSnapshot == SourceSnapshotRule.Required)
             order = order with { Scope = Scope.All };
         var run = await (services.Options.Turns?.RunAsync(order.Destination, NowAsync, cancellation) ?? NowAsync());
-        var hasSaved = order is { Job: { KindInfo.KeepsVersions: true, Parts: 1 }, IsPlanOnly: false, Approved: null };
+        var hasSaved =
+            order is { Job.Parts: 1, IsPlanOnly: false, Approved: null }
+            && SyncRecords.Covers(services.Config, order.Job);
         if (services.Options.Records is { } records && hasSaved && run.State != RunState.Waiting)
-            await records.AfterAsync(order.Job, [run.Id], cancellation);
+            await records.AfterAsync(order.Job, run.Id, cancellation);
         return run;
 
         async Task<RunRecord> NowAsync()

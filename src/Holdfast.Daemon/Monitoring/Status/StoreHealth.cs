@@ -74,7 +74,7 @@ internal sealed record StoreHealth(StoreConfig Store, StoreException? Error, Abs
             name,
             severity,
             message,
-            "free some space, or reduce the trash (trash: keep, max)"
+            "free some space, or keep less: a backup by its keep rules, other jobs by trash: keep, max"
         )
         {
             Summary = $"Store {name} has {message}",

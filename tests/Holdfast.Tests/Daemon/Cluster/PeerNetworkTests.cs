@@ -11,6 +11,7 @@ using Holdfast.TestKit;
 namespace Holdfast.Tests.Daemon.Cluster;
 
 /// <summary>Nodes that join, report and read each other's trees.</summary>
+[Trait("lane", "slow")]
 public sealed class PeerNetworkTests
 {
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
@@ -98,7 +99,6 @@ public sealed class PeerNetworkTests
     }
 
     [Fact]
-    [Trait("lane", "slow")]
     public async Task A_suspended_node_is_cut_off_and_connects_again_when_it_may()
     {
         await using var cluster = await TestCluster.StartAsync(Cancellation);
@@ -113,7 +113,6 @@ public sealed class PeerNetworkTests
     }
 
     [Fact]
-    [Trait("lane", "slow")]
     public async Task Holders_go_on_reading_while_no_coordinator_answers()
     {
         await using var cluster = await TestCluster.StartAsync(Cancellation);

@@ -6,6 +6,7 @@ using Holdfast.TestKit;
 
 namespace Holdfast.Tests.Daemon.Configuration;
 
+[Trait("lane", "slow")]
 public sealed class AnyTextTests
 {
     // Pieces that lead a parser astray sooner than letters do.

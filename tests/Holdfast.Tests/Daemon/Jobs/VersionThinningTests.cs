@@ -15,6 +15,7 @@ namespace Holdfast.Tests.Daemon.Jobs;
 
 /// <summary>Versions of files that change while the daemon copies them.</summary>
 [Trait("row", "D2")]
+[Trait("lane", "slow")]
 public sealed class VersionThinningTests : IAsyncDisposable
 {
     private const int Size = 100_000;
@@ -56,7 +57,6 @@ public sealed class VersionThinningTests : IAsyncDisposable
 
     [Theory]
     [MemberData(nameof(Kinds))]
-    [Trait("lane", "slow")]
     public async Task A_file_that_changes_each_second_has_versions_at_a_distance_and_the_one_before_the_last_change(JobKind kind)
     {
         Configure(job => job with { Kind = kind });

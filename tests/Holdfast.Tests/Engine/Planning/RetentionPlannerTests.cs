@@ -40,6 +40,41 @@ public sealed class RetentionPlannerTests
         Assert.Equal([false], planner.Keeps(versions, stands: false));
     }
 
+    [Theory]
+    [InlineData("UTC", "a B c D")]
+    [InlineData("Asia/Kolkata", "a b C D")]
+    public void An_hourly_rule_keeps_what_stood_when_the_last_hours_of_the_zone_ended(string zone, string expected)
+    {
+        VersionSpan[] versions = [Span("2026-11-21 08:50", "2026-11-21 09:50"), Span("2026-11-21 09:50", "2026-11-21 10:10"), Span("2026-11-21 10:10", "2026-11-21 10:40"), Span("2026-11-21 10:40", "2026-11-21 11:35")];
+        var now = At(DateTimeOffset.FromUnixTimeSeconds(Seconds("2026-11-21 11:45")));
+        var keeps = new RetentionPlanner(new KeepRules { Hourly = 2 }, now, TimeZoneInfo.FindSystemTimeZoneById(zone)).Keeps(versions, stands: true);
+        Assert.Equal(expected, string.Join(' ', keeps.Select((keep, i) => ((char)((keep ? 'A' : 'a') + i)).ToString())));
+    }
+
+    [Fact]
+    public void Copies_of_a_dump_that_is_being_written_do_not_use_up_the_last_versions()
+    {
+        (string From, string Until, int Size)[] states = [("09:00", "10:00", 900), ("10:00", "11:00", 900), ("11:00", "11:01", 100), ("11:01", "11:02", 200), ("11:02", "11:03", 300), ("11:03", "11:04", 400)];
+        var versions = states.Select((one, i) => new Verdict(new TrashedVersion("run", i, TreePath.From("dump"), TreePath.From($"{i}/dump"), new Entry { Path = TreePath.From("dump"), Kind = EntryKind.File, Size = one.Size }, Span($"2026-11-21 {one.From}", $"2026-11-21 {one.Until}")), RetentionReason.None));
+
+        var verdicts = new RetentionPlanner(new KeepRules { Last = 2 }, At(Now), TimeZoneInfo.Utc).Plan([.. versions], exists: true);
+
+        Assert.Equal([false, true, false, false, true, true], verdicts.Select(one => !one.IsExpired));
+    }
+
+    [Theory]
+    [InlineData(0, true)]
+    [InlineData(3, true)]
+    [InlineData(9, false)]
+    public void A_version_that_was_replaced_while_the_clock_was_behind_counts_for_its_own_day(int daysLater, bool isKept)
+    {
+        var placed = Seconds("2026-11-20 10:00");
+        var version = new VersionSpan(placed, Seconds("2026-10-20 10:00")) { Steady = placed };
+        var now = At(DateTimeOffset.FromUnixTimeSeconds(placed).AddDays(daysLater));
+
+        Assert.Equal([isKept], new RetentionPlanner(new KeepRules { Daily = 7 }, now, TimeZoneInfo.Utc).Keeps([Span("2026-11-19 10:00", "2026-11-20 10:00"), version], stands: true).Skip(1));
+    }
+
     [Fact]
     public void Days_are_those_of_the_zone()
     {

@@ -9,6 +9,7 @@ namespace Holdfast.Tests.Adapters.Stores.GoogleDrive;
 
 /// <summary>Documents are taken whole before the first byte is handed on: small ones in memory, large ones in a file of which nothing is ever left.</summary>
 [Trait("row", "D11")]
+[Trait("lane", "slow")]
 public sealed class DriveExportTests : IDisposable
 {
     private readonly TempDirectory _place = TempDirectory.InMemory();

@@ -66,6 +66,7 @@ public sealed class IncrementalS3Tests : IncrementalContract
 [Abilities(
     (StoreAbilities.S3 & ~SealedContract.Lost & ~Lost) | Ability.EncryptedStore | Ability.IncrementalStore,
     LongestName = 143)]
+[Trait("lane", "slow")]
 public sealed class IncrementalEncryptedTests : IncrementalContract
 {
     private readonly S3Fixture _fixture = new();
@@ -77,6 +78,7 @@ public sealed class IncrementalEncryptedTests : IncrementalContract
 [Abilities(
     (StoreAbilities.Sftp & ~Lost) | Ability.IncrementalStore | Ability.Owner,
     MtimeGrain = AbilitiesAttribute.Second)]
+[Trait("lane", "slow")]
 public sealed class IncrementalSftpTests : IncrementalContract
 {
     private readonly SftpFixture _fixture = new();
@@ -98,11 +100,14 @@ public abstract class IncrementalRcloneTests(bool isBucket) : IncrementalContrac
     }
 }
 
+[Trait("lane", "slow")]
 public sealed class IncrementalRcloneDirectoryTests() : IncrementalRcloneTests(isBucket: false);
 
+[Trait("lane", "slow")]
 public sealed class IncrementalRcloneObjectTests() : IncrementalRcloneTests(isBucket: true);
 
 [Abilities((StoreAbilities.Drive & ~Lost) | Ability.IncrementalStore)]
+[Trait("lane", "slow")]
 public sealed class IncrementalDriveTests : IncrementalContract
 {
     private readonly DriveFixture _fixture = new();

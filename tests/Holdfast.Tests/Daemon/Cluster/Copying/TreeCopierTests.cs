@@ -12,6 +12,7 @@ namespace Holdfast.Tests.Daemon.Cluster.Copying;
 
 /// <summary>How one copy is kept current.</summary>
 [Trait("row", "C1")]
+[Trait("lane", "slow")]
 public sealed class TreeCopierTests : CopyFixture
 {
     [Fact]

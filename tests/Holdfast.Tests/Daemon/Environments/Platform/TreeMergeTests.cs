@@ -12,6 +12,7 @@ using Holdfast.TestKit.Files;
 namespace Holdfast.Tests.Daemon.Environments.Platform;
 
 [Trait("row", "L16")]
+[Trait("lane", "slow")]
 public sealed class TreeMergeTests : IDisposable
 {
     private static readonly DateTime Written = new(2025, 6, 10, 23, 35, 0, DateTimeKind.Utc);

@@ -17,6 +17,7 @@ namespace Holdfast.Tests.Daemon.Jobs.Running;
 
 /// <summary>Two machines do one job in turn. Each has a state of its own; all they share is the destination.</summary>
 [Trait("row", "C1")]
+[Trait("lane", "slow")]
 public sealed class DividedRunTests : IAsyncDisposable
 {
     private const int Parts = 3;

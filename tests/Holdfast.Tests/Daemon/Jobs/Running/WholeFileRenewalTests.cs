@@ -14,6 +14,7 @@ namespace Holdfast.Tests.Daemon.Jobs.Running;
 
 /// <summary>A file whose changes are stored beside it on a server is there as a whole again when the job says so.</summary>
 [Trait("row", "C5")]
+[Trait("lane", "slow")]
 public sealed class WholeFileRenewalTests : IAsyncDisposable
 {
     private const int Size = 2_000_000;

@@ -1,0 +1,118 @@
+using Holdfast.Contracts;
+using Holdfast.Engine.Model;
+
+namespace Holdfast.Tests.Cli;
+
+/// <summary>A source comes back whole although no single copy has all of it.</summary>
+[Trait("row", "L13")]
+public sealed class SeveralJobsRestoreTests : IDisposable
+{
+    // Files are created by the real clock: long ago, for an archive.
+    private readonly BackupFixture _stage = new("", DateTimeOffset.UtcNow.AddDays(32));
+
+    public void Dispose() => _stage.Dispose();
+
+    [Fact]
+    public async Task Jobs_with_other_rules_each_add_their_part()
+    {
+        Configure(
+            "nightly: { kind: backup, from: data, to: one, exclude: [/dumps/] }",
+            "hourly: { kind: backup, from: data, to: two, filters: ['+ /dumps/***', '- *'] }"
+        );
+        _stage.Write("data/d/live", "live");
+        _stage.Write("data/dumps/sql", "dump");
+        await RunAsync("nightly", "hourly");
+        Directory.Delete(_stage.Place("data/d"), recursive: true);
+        Directory.Delete(_stage.Place("data/dumps"), recursive: true);
+
+        await _stage.RunAsync(ExitCode.Done, "restore", "data:.", "--at", "last");
+
+        Assert.Equal(["d/live=live", "dumps/sql=dump"], _stage.Tree("data"));
+    }
+
+    [Theory]
+    [InlineData(true, "d/result=second")]
+    [InlineData(false, "d/other=archived", "d/result=second")]
+    public async Task A_backup_comes_before_an_archive_that_ran_later(bool isOfMoment, params string[] expected)
+    {
+        Configure(
+            "backup: { kind: backup, from: data, to: one }",
+            "old: { kind: archive, from: data, to: two, min-age: 30d, max-delete: none }"
+        );
+        WriteOld("data/d/result", "first");
+        WriteOld("data/d/other", "archived");
+        await RunAsync("old");
+        _stage.Write("data/d/result", "second");
+        WriteOld("data/later", "makes a snapshot");
+        await RunAsync("backup", "old");
+        Directory.Delete(_stage.Place("data/d"), recursive: true);
+
+        await _stage.RunAsync(ExitCode.Done, ["restore", "data:d", .. isOfMoment ? new[] { "--at", "last" } : []]);
+
+        Assert.Equal(expected, _stage.Tree("data"));
+    }
+
+    [Theory]
+    [InlineData("data")]
+    [InlineData("back", "--to", "./back")]
+    [InlineData("back", "--to", "./back", "--at", "last")]
+    public async Task An_archive_that_was_added_later_does_not_hide_the_earlier_files(
+        string place,
+        params string[] options
+    )
+    {
+        Configure("old: { kind: archive, from: data, to: one, min-age: 30d }");
+        WriteOld("data/d/early", "1");
+        await RunAsync("old");
+        Configure("old: { kind: archive, from: data, to: [two, one], min-age: 30d }");
+        WriteOld("data/d/late", "2");
+        await RunAsync("old");
+
+        await _stage.RunAsync(ExitCode.Done, ["restore", "data:d", .. options]);
+
+        Assert.Equal(["d/early=1", "d/late=2"], _stage.Tree(place));
+        Assert.Contains(
+            "early",
+            await _stage.RunAsync(ExitCode.Done, "ls", "data:d", "--deleted"),
+            StringComparison.Ordinal
+        );
+    }
+
+    [Theory]
+    [InlineData("--update")]
+    [InlineData("--at", "last")]
+    public async Task An_empty_directory_of_a_new_system_is_closed_as_the_original_was(params string[] options)
+    {
+        _stage.Write("data/ann/mail", "private");
+        File.SetUnixFileMode(_stage.Place("data/ann"), (UnixFileMode)Modes.O700);
+        await RunAsync("backup");
+        File.Delete(_stage.Place("data/ann/mail"));
+        File.SetUnixFileMode(_stage.Place("data/ann"), (UnixFileMode)Modes.O755);
+
+        await _stage.RunAsync(ExitCode.Done, ["restore", "data:.", .. options]);
+
+        Assert.Equal(["ann/mail=private"], _stage.Tree("data"));
+        Assert.Equal(Modes.O700, (int)File.GetUnixFileMode(_stage.Place("data/ann")));
+    }
+
+    private void Configure(params string[] jobs) =>
+        _stage.Write(
+            "holdfast.yaml",
+            $"{_stage.Read("holdfast.yaml").Split("jobs:")[0]}jobs:\n  {string.Join("\n  ", jobs)}\n"
+        );
+
+    private void WriteOld(string path, string content)
+    {
+        _stage.Write(path, content);
+        File.SetLastWriteTimeUtc(_stage.Place(path), _stage.Time.GetUtcNow().UtcDateTime.AddDays(-31));
+    }
+
+    private async Task RunAsync(params string[] jobs)
+    {
+        foreach (var job in jobs)
+        {
+            await _stage.RunAsync(ExitCode.Done, "run", job);
+            _stage.Time.Advance(TimeSpan.FromMinutes(5));
+        }
+    }
+}
