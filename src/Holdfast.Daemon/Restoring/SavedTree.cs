@@ -119,7 +119,8 @@ internal sealed class SavedTree(IStateDb state, IReadOnlyList<SavedPart> parts)
     /// <summary>The latest snapshots of the jobs whose present files are read.</summary>
     public async ValueTask<List<Snapshot>> FindLatestAsync(CancellationToken cancellation) =>
         await parts
-            .Where(part => part.Found is null)
+            // The runs that copy a removed directory look at nothing else, so their snapshots never count as complete.
+            .Where(part => part.Found is null && JobKinds.Find(part.Copy.Kind)?.Effect != JobEffect.RemovesDirectories)
             .ToAsyncEnumerable()
             .Select(async (part, token) => (await Moment.Latest.FindAsync(state, part.Copy.Pair, token))?.Snapshot)
             .OfType<Snapshot>()

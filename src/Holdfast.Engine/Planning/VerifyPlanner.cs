@@ -24,7 +24,7 @@ public sealed class VerifyPlanner(int slices, int slice, IReadOnlySet<TreePath> 
         ArgumentNullException.ThrowIfNull(change);
         ArgumentNullException.ThrowIfNull(sink);
         // A backup keeps the copy of an excluded file. It is not listed, but can be read.
-        if (change is { IsExcluded: true, Baseline: { GoneAt: > 0 } kept })
+        if (change is { IsExcluded: true, Baseline: { } kept } && (kept.GoneAt > 0 || rules.IsBackup))
             change = change with { Destination = kept.AsSeen(kept.Destination), DestinationState = SideState.Same };
         _hasSourceFiles |= change.Source is { IsFile: true } || change.SourceState == SideState.Unknown;
         _lostFiles |= change is { SourceState: SideState.Removed, Baseline: { Kind: EntryKind.File } row } && !IsKept(change, row);

@@ -75,14 +75,15 @@ internal sealed class Sequence(SequenceFixture bench, IReadOnlyList<JobRules> jo
         // Every job fails as long as the source has files in the place of a disk that is away.
         isBlocked |= source.Items.Any(item => item.Value.Sort != Sort.Directory
             && bench.Away.Any(disk => item.Key == disk || Tree.IsBelow(item.Key, disk)));
-        // A backup also fails as long as it misses that disk.
+        // A backup also fails as long as it misses that disk. An approval tells only of what it has carried out.
         var missesDisk = job.KeepsVersions && bench.Away.Any();
-        if (run.State != (reportsLoss || missesDisk ? RunState.Partial : RunState.Succeeded) && !(isBlocked && run.State == RunState.Partial))
+        isBlocked |= missesDisk;
+        if (run.State != (reportsLoss || (missesDisk && run.PlanDigest is null) ? RunState.Partial : RunState.Succeeded) && !(isBlocked && run.State == RunState.Partial))
             wrong.Add($"state: the run ended as {run.State}: {run.Message} [{Describe(notDone)}]");
         wrong.AddRange(_models[job].Check(source, bench.Away, before, after, Contents(bench.Trash(job)), bench.Theirs));
 
         var (again, still) = await bench.RunAsync(job, cancellation);
-        var hasSettled = again.State == (missesDisk ? RunState.Partial : RunState.Succeeded) || (isBlocked && again.State == RunState.Partial);
+        var hasSettled = again.State == RunState.Partial ? isBlocked : again.State == RunState.Succeeded && !missesDisk;
         if (!hasSettled || again.Tally is not { Touching: 0, Adopts: 0, Checks: 0, BytesDone: 0 }) wrong.Add($"settles: the next run ended as {again.State} {again.Message} [{Describe(still)}] with {again.Tally}");
         if (!Snapshot.Of(bench.Destination(job)).Items.SequenceEqual(after.Items)) wrong.Add("settles: the next run changed the destination");
         if (!Snapshot.Of(bench.Source).Items.SequenceEqual(source.Items)) wrong.Add("source: a run changed the source");

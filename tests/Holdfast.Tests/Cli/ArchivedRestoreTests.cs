@@ -157,6 +157,7 @@ public sealed class ArchivedRestoreTests : IDisposable
         WriteOld("result", "later");
         await _stage.RunAsync(ExitCode.Done, "run", "old");
 
+        await _stage.RunAsync(ExitCode.Done, "verify", "old", "--read");
         await _stage.RunAsync(ExitCode.Done, "restore", "--backup", "one", "--to", "./back");
 
         Assert.Equal(["result=later", "train.log=archived"], _stage.Tree("back"));

@@ -36,10 +36,11 @@ internal sealed class OrphanFixture : IDisposable
     private readonly HoldfastConfig _config;
     private int _questions;
 
-    public OrphanFixture(string words = "auto-clean: on")
+    public OrphanFixture(string words = "auto-clean: on", string otherJob = "")
     {
         _place.Make("users/zoe_at_example_com");
         _place.Make("attic");
+        _place.Make("disk");
         _config = ConfigLoader.Load(new ConfigSources
         {
             File = "/etc/holdfast/holdfast.yaml",
@@ -47,9 +48,11 @@ internal sealed class OrphanFixture : IDisposable
                 stores:
                   users: { kind: local, path: {{Users}}, watch: false }
                   attic: { kind: local, path: {{Attic}}, watch: false }
+                  disk: { kind: local, path: {{_place.Path}}/disk, watch: false }
                 environments: { docker: { kind: docker }, portal: { kind: ai-lab } }
                 jobs:
                   orphans: { kind: orphans, store: users, alive: [docker, portal], directory-names: ai-lab, protect: [default], to: attic, {{words}} }
+                  {{otherJob}}
                 """,
             StateDirectory = State,
             Paths = new SystemPathResolver(),

@@ -348,7 +348,26 @@ public sealed class OrphansJobTests
 
         Assert.True(code == 0, text);
         Assert.Equal(home, bench.Snapshot(Path.Combine(place, Ada)));
+        Assert.DoesNotContain("incomplete", text, StringComparison.Ordinal);
         Assert.Equal(list, Adapters.Files.AclText.Of(Path.Combine(place, Ada, "notes.txt")));
+    }
+
+    [Fact]
+    public async Task A_directory_that_was_saved_again_after_its_removal_comes_from_that_backup()
+    {
+        using var bench = new OrphanFixture(otherJob: "backup: { kind: backup, from: users, to: disk }");
+        bench.MakeHome(Ada);
+        await bench.DaysAsync(Grace);
+        bench.Time.Advance(TimeSpan.FromDays(1));
+        var thesis = Path.Combine(Directory.CreateDirectory(Path.Combine(bench.Users, Ada)).FullName, "thesis");
+        await File.WriteAllTextAsync(thesis, "later work", CancellationToken.None);
+        Assert.Equal(0, (await bench.CommandAsync(CommandNames.Run, ["backup"])).Code);
+        Directory.Delete(Path.Combine(bench.Users, Ada), recursive: true);
+
+        var (code, text) = await bench.CommandAsync(CommandNames.Restore, [$"users:{Ada}"]);
+
+        Assert.True(code == 0, text);
+        Assert.Equal([thesis], Directory.GetFileSystemEntries(Path.Combine(bench.Users, Ada)));
     }
 
     [Fact]
