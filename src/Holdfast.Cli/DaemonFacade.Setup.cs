@@ -102,8 +102,15 @@ internal sealed partial class DaemonFacade
         var isEmpty = Directory
             .EnumerateFileSystemEntries(path)
             .All(one => Path.GetFileName(one) is "lost+found" or ".holdfast");
-        if (isEmpty && PermissionReader.Above(Path.Combine(path, "_")).First().Access.Owner == Ownership.CurrentUser)
-            File.SetUnixFileMode(path, Directory700);
+        try
+        {
+            if (isEmpty)
+                File.SetUnixFileMode(path, Directory700);
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            // It is another user's, or its file system has no modes. The note says that it stays open.
+        }
         return IsOpen()
             ? $"Other users can read the backup, although {closed.Path} keeps them out of the originals. Use --encrypt, or run: chmod 700 {Quote(path)}"
             : $"{path} is now closed to other users, as {closed.Path} is.";

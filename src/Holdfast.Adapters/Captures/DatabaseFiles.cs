@@ -83,8 +83,15 @@ public static class DatabaseFiles
     /// <summary>Whether a name is that of shared memory. Closing such a file would release this process's locks on it.</summary>
     public static bool IsShared(TreePath path) => path.Name.EndsWith(Shared);
 
-    /// <summary>The names of all that can belong to a database. Shared memory is there even while its log is empty.</summary>
-    public static TreePath[] PartsOf(TreePath database) => [Beside(database, Log), Beside(database, Journal), Beside(database, Shared)];
+    /// <summary>
+    /// The logs that a database can have, each with a file whose content shows that it is in use.
+    /// The log of an open database can be empty: then its shared memory shows it.
+    /// </summary>
+    public static (TreePath Log, TreePath Sign)[] LogsOf(TreePath database)
+    {
+        var (log, journal) = (Beside(database, Log), Beside(database, Journal));
+        return [(log, log), (journal, journal), (log, Beside(database, Shared))];
+    }
 
     /// <summary>The name of what belongs to a database.</summary>
     public static TreePath Beside(TreePath database, ReadOnlySpan<byte> suffix) => TreePath.Trusted([.. database.Bytes, .. suffix]);

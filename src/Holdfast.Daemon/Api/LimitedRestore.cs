@@ -205,7 +205,12 @@ internal sealed class LimitedRestore(Services services, RestoreRequest request, 
             return null;
         if (there is not null && !request.Force)
             return "another version is there, and replacing was not asked for";
-        if (wanted.IsFile && DatabaseFiles.PartsOf(path).Any(part => tree.Find(part) is { Size: > 0 }))
+        if (
+            wanted.IsFile
+            && DatabaseFiles
+                .LogsOf(path)
+                .Any(each => tree.Find(each.Sign) is { Size: > 0 } && tree.Find(each.Log) is not null)
+        )
             return "it is a database in use or with a log, which would damage it; download it instead";
         tree.CheckWritable(path);
         if (wanted.IsDirectory && !asked.DryRun)

@@ -210,7 +210,7 @@ internal sealed class RestoreElsewhere(IStateDb state, IStateDb record, Func<str
     private static Scope Around(TreePath top) => top.IsRoot ? Scope.All : Scope.Of(
     [
         new ScopeItem(top, true),
-        .. top.Parent.AndAbove().Concat([TreePath.Root, .. DatabaseFiles.PartsOf(top)])
+        .. top.Parent.AndAbove().Concat([TreePath.Root, .. DatabaseFiles.LogsOf(top).Select(each => each.Sign)])
             .Select(path => new ScopeItem(path, false)),
     ]);
 

@@ -18,9 +18,10 @@ internal sealed class StaleLogs(IStore store)
     /// <param name="cancellation">Gives up.</param>
     public async ValueTask<string?> RefuseAsync(TreePath path, Func<TreePath, ValueTask<bool>> comesToo, Func<ValueTask<IContentReader?>> open, CancellationToken cancellation)
     {
-        foreach (var beside in DatabaseFiles.PartsOf(path))
+        foreach (var (beside, sign) in DatabaseFiles.LogsOf(path))
         {
-            if (await store.StatAsync(beside, cancellation) is not { IsFile: true, Size: > 0 } || await comesToo(beside)) continue;
+            if (await store.StatAsync(sign, cancellation) is not { IsFile: true, Size: > 0 }) continue;
+            if (await store.StatAsync(beside, cancellation) is not { IsFile: true } || await comesToo(beside)) continue;
             if (await IsDatabaseAsync(open, cancellation)) return $"{beside} belongs to the previous database and would damage the restored one; stop the application and move it away";
         }
         return null;

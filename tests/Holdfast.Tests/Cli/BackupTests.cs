@@ -200,9 +200,10 @@ public sealed class BackupTests : IDisposable
         Assert.Contains("app.db-wal belongs to the previous database", told, StringComparison.Ordinal);
         Assert.Equal(["app.db=SQLite format 3\0in use", "app.db-wal=of the one in use", "notes=kept", "notes-wal=no log"], _stage.Tree("back"));
         File.Move(_stage.Place("back", "app.db-wal"), _stage.Place("back", "app.db-shm"));
+        File.WriteAllBytes(_stage.Place("back", "app.db-wal"), []);
         told = await _stage.RunAsync(ExitCode.Failed, "restore", "one:.", "--to", "./back", "--force");
-        Assert.Contains("app.db-shm belongs to the previous database", told, StringComparison.Ordinal);
-        File.Delete(_stage.Place("back", "app.db-shm"));
+        Assert.Contains("app.db-wal belongs to the previous database", told, StringComparison.Ordinal);
+        File.Delete(_stage.Place("back", "app.db-wal"));
         await _stage.RunAsync(ExitCode.Done, "restore", "one:.", "--to", "./back", "--force");
         Assert.Contains("app.db=SQLite format 3\0kept", _stage.Tree("back"));
     }

@@ -27,7 +27,7 @@ internal static class RestoreFromCopies
         Func<RestoreRequest, Task<ElsewhereResult>> restore, Func<IReadOnlyCollection<TreePath>, IReadOnlyCollection<string>, Task<IReadOnlyList<string>>> describe, CancellationToken cancellation)
     {
         var exit = await RestorePartAsync(services, report, request, copies, isChosen, restore, describe, cancellation);
-        if (isChosen || copies is not [{ Part: { } first }, ..]) return exit;
+        if (isChosen || copies.FirstOrDefault(copy => copy.Part is not null).Part is not { } first) return exit;
         // Jobs with other rules have other files. Archived ones were in the source at no moment that a backup has saved.
         List<Selection> covered = first.Selection is null ? [] : [first.Selection];
         foreach (var same in copies.Where(copy => copy.Part is not null && copy.Part != first).GroupBy(copy => copy.Part!))

@@ -67,7 +67,7 @@ public sealed class RestorerTests : IAsyncDisposable
     [InlineData("-journal", "what is in the journal", false, false)]
     [InlineData("-journal", "what is in the journal", true, false)]
     [InlineData("-wal", "", false, true)]
-    [InlineData("-shm", "shared", false, false)]
+    [InlineData("-shm", "shared", false, true)]
     public async Task A_database_is_not_restored_beside_the_log_of_another_state_of_it(string suffix, string log, bool force, bool comes)
     {
         await _lab.WriteAsync(_lab.Source, "app.db", Database + "first");
@@ -85,6 +85,23 @@ public sealed class RestorerTests : IAsyncDisposable
         Assert.Equal("first", await _lab.ReadAsync(_lab.Destination, "notes"));
         Assert.Equal((comes ? RunState.Succeeded : RunState.Partial, comes ? 0 : 1), (restore.State, (int)restore.Tally.Skipped));
         Assert.Equal(log, await _lab.ReadAsync(_lab.Destination, "app.db" + suffix));
+    }
+
+    [Fact]
+    [Trait("row", "C13")]
+    public async Task A_database_that_is_open_is_not_replaced_while_its_log_is_empty()
+    {
+        await _lab.WriteAsync(_lab.Source, "app.db", Database + "first");
+        await _lab.MirrorAsync();
+        await _lab.WriteAsync(_lab.Source, "app.db", Database + "second one");
+        var run = await _lab.MirrorAsync();
+        await _lab.WriteAsync(_lab.Destination, "app.db-wal", "");
+        await _lab.WriteAsync(_lab.Destination, "app.db-shm", "shared");
+
+        var (restore, _) = await UndoAsync(run, true);
+
+        Assert.Equal(RunState.Partial, restore.State);
+        Assert.Equal(Database + "second one", await _lab.ReadAsync(_lab.Destination, "app.db"));
     }
 
     [Fact]
