@@ -61,7 +61,7 @@ public static class StoreCatalog
     private static async ValueTask<bool> HasUnmarkedChainsAsync(IStore store, StoreSettings settings, CancellationToken cancellation)
     {
         try { return !settings.IsSource && await ChainFiles.AreUnmarkedAsync(store, cancellation); }
-        // Records that may not be read are reported by whoever needs them.
+        // An account without access to .holdfast can still read plain files.
         catch (StoreException e) when (e.Fault == StoreFault.Denied) { return false; }
         catch
         {

@@ -219,7 +219,7 @@ internal sealed class PurgePlan(IStateDb state, IStore store, TreePath path)
         // Outside of a backup, files without a record are those of its users.
         if (Only is not null || !(HasLostRecords || _isBackup))
             return;
-        // Nothing tells whether a killed run or somebody else put them there, so the plan names them.
+        // They can come from a killed run or from another program, so the plan lists them.
         var (recorded, unrecorded) = (Copies.ToHashSet(), new List<string>());
         await foreach (var entry in store.ListAsync(new ListRequest(_scope, FilterSet.Empty), cancellation))
         {

@@ -19,7 +19,7 @@ public sealed class SyncRecords
 
     internal SyncRecords(SyncStateDb file, IStateDb state, ILog log, TimeProvider time) => (_file, _state, _log, _time) = (file, state, log, time);
 
-    /// <summary>Whether the file has a job. One that writes only to repositories would take twice as long for it.</summary>
+    /// <summary>Whether a job is recorded. Jobs that write only to repositories are not: it would double their time.</summary>
     public static bool Covers(HoldfastConfig config, JobConfig job) =>
         job.KindInfo.KeepsVersions && job.To.Any(name => config.FindStore(name)?.Repository is null);
 

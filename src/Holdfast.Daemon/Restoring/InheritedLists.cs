@@ -10,12 +10,12 @@ namespace Holdfast.Daemon.Restoring;
 /// </summary>
 internal static class InheritedLists
 {
-    private const int MaxExamined = 1000;
+    private const int MaxListed = 1000;
 
     /// <param name="outcomes">What the restore did.</param>
     /// <param name="target">The store that it wrote to, opened as a source.</param>
     /// <param name="cancellation">Cancels the call.</param>
-    /// <returns>A warning for each of the topmost entries that have such a list.</returns>
+    /// <returns>Warnings about the topmost entries that have such a list.</returns>
     public static async Task<List<Finding>> FindAsync(
         IAsyncEnumerable<Outcome> outcomes,
         IStore target,
@@ -33,7 +33,9 @@ internal static class InheritedLists
             .Select(one => one.Operation.Path)
             .ToHashSetAsync(null, cancellation);
         var found = new List<Finding>();
-        foreach (var path in created.Where(path => !created.Contains(path.Parent)).Take(MaxExamined))
+        var topmost = created.Where(path => !created.Contains(path.Parent)).ToList();
+        // Entries of a directory inherit the same list, so a large restore is checked once for each directory.
+        foreach (var path in topmost.Take(MaxListed).Concat(topmost.Skip(MaxListed).DistinctBy(path => path.Parent)))
         {
             if (
                 await target.StatAsync(path, cancellation) is { } entry

@@ -23,7 +23,7 @@ internal sealed class OuterDirectories(RecordedNames recorded)
         };
     }
 
-    /// <summary>Those above the source of a path that kept out somebody who can reach the place of the restore.</summary>
+    /// <summary>The directories above the source of a path that are more restrictive than those above the target.</summary>
     public IEnumerable<Entry> Protecting(TreePath path) =>
         from one in recorded.Top?.Above ?? []
         where recorded.LocationOf(path).StartsWith($"{one.Key.TrimEnd('/')}/", StringComparison.Ordinal)

@@ -14,6 +14,6 @@ public interface IAccountStore
     int? IdOf(string name, bool isGroup);
 
     /// <summary>The directories above a path of this machine, as far as they can be examined.</summary>
-    /// <remarks>The mode of one with an access control list gives nobody more than the list.</remarks>
+    /// <remarks>If a directory has an ACL, its mode is reduced to grant no more access than the ACL.</remarks>
     IEnumerable<(string Path, FilePermissions Access)> DirectoriesAbove(string path);
 }
