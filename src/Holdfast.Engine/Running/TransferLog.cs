@@ -197,5 +197,5 @@ internal sealed class TransferLog(IStateDb state, RunRequest request, TimeProvid
 
     // The metadata of a renamed file may still have to be set.
     private static bool IsWhole(Outcome outcome) =>
-        outcome.Operation is not { Kind: OperationKind.Move, Metadata: not null } || OutcomeRecovery.IsSet(outcome.Written!, outcome.Operation);
+        outcome.Operation is not { Kind: OperationKind.Move or OperationKind.Create, Metadata: not null } || OutcomeRecovery.IsSet(outcome.Written!, outcome.Operation);
 }

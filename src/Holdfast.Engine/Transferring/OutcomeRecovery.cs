@@ -19,7 +19,7 @@ public sealed class OutcomeRecovery(IStore destination, string run)
     {
         OperationKind.Remove or OperationKind.RemoveDirectory => await RemovedAsync(operation, cancellation),
         OperationKind.MakeDirectory => await FoundAsync(operation, found => found.IsDirectory, cancellation),
-        OperationKind.Move => await FoundAsync(operation, found => found.Inode == operation.Destination!.Inode && found.Kind == operation.Destination.Kind, cancellation),
+        OperationKind.Move => await MovedAsync(operation, cancellation),
         OperationKind.Link => await LinkedAsync(operation, cancellation),
         OperationKind.SetMetadata => await FoundAsync(operation, found => found.Inode == operation.Destination!.Inode && IsSet(found, operation), cancellation),
         OperationKind.Replace => await ReplacedAsync(operation, cancellation),
@@ -35,6 +35,15 @@ public sealed class OutcomeRecovery(IStore destination, string run)
         var was = operation.Destination!;
         if (await destination.StatAsync(operation.Path, cancellation) is { } found && MayBeSame(found, was)) return null;
         return await TrashAsync(operation, cancellation) is { } place ? new Outcome(operation, OutcomeKind.Done, TrashPath: place) { Before = was } : null;
+    }
+
+    // A bucket renames by a copy and a deletion. After only the first, both names are this job's.
+    private async ValueTask<Outcome?> MovedAsync(Operation operation, CancellationToken cancellation)
+    {
+        var was = operation.Destination!;
+        var outcome = await FoundAsync(operation, found => found.Inode == was.Inode && found.Kind == was.Kind, cancellation);
+        if (outcome is null || await destination.StatAsync(operation.From!.Value, cancellation) is not { } left) return outcome;
+        return MayBeSame(left, was) ? outcome with { Operation = operation with { Kind = OperationKind.Create } } : outcome;
     }
 
     // Servers cannot announce their files. What has the name now is unknown, but the old file is a version.

@@ -2,6 +2,7 @@ using Holdfast.Adapters.Files;
 using Holdfast.Adapters.Files.Portable;
 using Holdfast.Adapters.Stores.Local;
 using Holdfast.Engine.Model;
+using Holdfast.Engine.Recording;
 using Holdfast.Engine.Transferring;
 using Holdfast.TestKit;
 
@@ -41,6 +42,39 @@ public sealed class OutcomeRecoveryTests : IDisposable
         Make(path, !wasDirectory);
 
         Assert.Equal(place, (await recovery.FindAsync(removal, Cancellation))?.TrashPath);
+    }
+
+    [Theory]
+    [InlineData(false, "b")]
+    [InlineData(true, "a", "b")]
+    public async Task A_rename_by_copying_leaves_both_names_recorded_until_the_old_one_is_deleted(
+        bool isOldLeft,
+        params string[] recorded
+    )
+    {
+        var (from, to) = (Path.Combine(_directory.Path, "a"), Path.Combine(_directory.Path, "b"));
+        Make(from, isDirectory: false);
+        await using var store = Open();
+        var was = (await store.StatAsync(TreePath.From("a"), Cancellation))!;
+        var rename = new Operation
+        {
+            Kind = OperationKind.Move,
+            Path = TreePath.From("b"),
+            From = was.Path,
+            Source = was with { Path = TreePath.From("b") },
+            Destination = was,
+            Reason = "renamed",
+        };
+        File.Copy(from, to);
+        if (!isOldLeft)
+            File.Delete(from);
+
+        var outcome = await new OutcomeRecovery(store, "run").FindAsync(rename, Cancellation);
+
+        var names = new SortedSet<string>(["a"], StringComparer.Ordinal);
+        foreach (var change in BaselineUpdates.Of(outcome!, 0, 0))
+            _ = change.Entry is null ? names.Remove($"{change.Path}") : names.Add($"{change.Path}");
+        Assert.Equal(recorded, names);
     }
 
     private static void Make(string path, bool isDirectory)
