@@ -167,15 +167,17 @@ internal sealed class Runs(Gate writer, Gate reader) : IRuns, IDisposable
             },
             cancellation);
 
-    public ValueTask<long> RemovedSinceAsync(string job, string destination, DateTimeOffset since, CancellationToken cancellation) =>
+    public ValueTask<long> RemovedSinceAsync(RunRecord run, SyncPair? pair, DateTimeOffset since, CancellationToken cancellation) =>
         reader.RunAsync(
             connection =>
             {
                 // A backup keeps what was deleted, and counts that as skipped.
-                return connection.Prepare(
+                var removed = connection.Prepare(
                     "SELECT max(0, coalesce(sum(removes + iif(kind = 'backup', skipped, 0) - creates), 0)) "
                     + "FROM runs INDEXED BY runs_started WHERE started >= ?3 AND job = ?1 AND destination = ?2 "
-                    + "AND was_full = 0 AND state IN ('succeeded', 'partial') AND approved_digest IS NULL").Bind(1, job).Bind(2, destination).Bind(3, since).First();
+                    + "AND was_full = 0 AND state IN ('succeeded', 'partial') AND approved_digest IS NULL").Bind(1, run.Job).Bind(2, run.Destination).Bind(3, since).First();
+                // A name that comes back replaces its kept copy, so no run counts it as created.
+                return Math.Min(removed, (pair is null ? null : SnapshotRows.LostSince(connection, pair.Id, since)) ?? removed);
             },
             cancellation);
 

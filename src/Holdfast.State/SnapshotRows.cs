@@ -53,6 +53,21 @@ internal static class SnapshotRows
         insert.Bind(17, Bit(hasEnded)).Bind(18, ClockSlack).Run();
     }
 
+    /// <summary>How many files the latest snapshot has fewer than the largest one since a moment; null without any.</summary>
+    public static long? LostSince(Connection connection, long leg, DateTimeOffset since)
+    {
+        var lost = connection
+            .Prepare(
+                "SELECT coalesce(max(files) - (SELECT files FROM snapshots WHERE leg = ?1 ORDER BY number DESC LIMIT 1), -1) "
+                    + "FROM snapshots WHERE leg = ?1 AND time_ns >= "
+                    + "coalesce((SELECT max(time_ns) FROM snapshots WHERE leg = ?1 AND time_ns <= ?2), 0)"
+            )
+            .Bind(1, leg)
+            .Bind(2, (since - DateTimeOffset.UnixEpoch).Ticks * 100)
+            .First();
+        return lost < 0 ? null : lost;
+    }
+
     /// <summary>Deletes all snapshots and ended states of a leg.</summary>
     public static void Clear(Connection connection, long leg)
     {

@@ -279,7 +279,8 @@ public interface IRuns
     ValueTask<bool> HasOperationAsync(string run, TreePath path, CancellationToken cancellation);
 
     /// <summary>Number of files that runs of single files have deleted since a moment, minus those they created and approved deletions.</summary>
-    ValueTask<long> RemovedSinceAsync(string job, string destination, DateTimeOffset since, CancellationToken cancellation);
+    /// <remarks>At most as many as the latest snapshot of the pair has fewer than the largest one since then.</remarks>
+    ValueTask<long> RemovedSinceAsync(RunRecord run, SyncPair? pair, DateTimeOffset since, CancellationToken cancellation);
 
     /// <summary>Deletes the operations of a run that have no outcome.</summary>
     ValueTask DropPlanAsync(string run, CancellationToken cancellation);

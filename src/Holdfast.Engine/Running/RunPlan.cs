@@ -160,7 +160,7 @@ internal sealed class RunPlan(IStateDb state, RunRequest request, SyncPair? pair
             IsEmptied = counts.SourceFiles == 0 && (counts.SourceDirectories == 0 || request.Claim is not null) && await IsEmptiedAsync(cancellation),
             MayBeEmpty = request.MayBeEmpty && counts.SourceFiles == 0 && vanished.Files == 0 && pending is { Removes: 0, Replaces: 0 },
             RemovedFiles = removed.Files,
-            RemovedBefore = lost.Files > 0 && !request.Scope.IsAll ? await state.Runs.RemovedSinceAsync(request.Run.Job, request.Run.Destination, request.Run.Started - Together, cancellation) : 0,
+            RemovedBefore = lost.Files > 0 && !request.Scope.IsAll ? await state.Runs.RemovedSinceAsync(request.Run, pair, request.Run.Started - Together, cancellation) : 0,
             RemovedBytes = removed.Bytes,
             VanishedFiles = vanished.Files,
             VanishedBytes = vanished.Bytes,

@@ -64,7 +64,7 @@ internal sealed class FailingState(IStateDb inner, int from) : IStateDb, IRuns
 
     public ValueTask<bool> HasOperationAsync(string run, TreePath path, CancellationToken cancellation) => inner.Runs.HasOperationAsync(run, path, cancellation);
 
-    public ValueTask<long> RemovedSinceAsync(string job, string destination, DateTimeOffset since, CancellationToken cancellation) => inner.Runs.RemovedSinceAsync(job, destination, since, cancellation);
+    public ValueTask<long> RemovedSinceAsync(RunRecord run, SyncPair? pair, DateTimeOffset since, CancellationToken cancellation) => inner.Runs.RemovedSinceAsync(run, pair, since, cancellation);
 
     public ValueTask DropPlanAsync(string run, CancellationToken cancellation) => Write(() => inner.Runs.DropPlanAsync(run, cancellation));
 

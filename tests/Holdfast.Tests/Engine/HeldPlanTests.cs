@@ -184,6 +184,33 @@ public sealed class HeldPlanTests
     }
 
     [Fact]
+    [Trait("row", "N2")]
+    public async Task Names_that_go_and_come_back_do_not_add_up_to_a_mass_deletion()
+    {
+        await using var lab = new EngineFixture();
+        await lab.BuildAsync(lab.Source, "f0 = first\nf1 = first\nkeep = k");
+        await lab.RunAsync();
+        var scope = Scope.Of([new ScopeItem(TreePath.From("f0"), false), new ScopeItem(TreePath.From("f1"), false)]).WithParents();
+
+        for (var round = 0; round < 4; round++)
+        {
+            await DeleteAsync(lab, "f0");
+            await DeleteAsync(lab, "f1");
+            await SaveAsync();
+            await lab.BuildAsync(lab.Source, $"f0 = round {round}\nf1 = round {round}");
+            await SaveAsync();
+        }
+
+        async Task SaveAsync()
+        {
+            lab.Time.Advance(TimeSpan.FromSeconds(10));
+            var request = lab.Request(new MirrorRules { IsBackup = true }, new GuardRules { MaxDelete = new MassLimit(null, 4) });
+            request = request with { Run = request.Run with { Kind = "backup", WasFull = false }, Scope = scope, KeepsVersions = true, ExpiresDeleted = true };
+            Assert.Equal(RunState.Succeeded, (await lab.Engine.RunAsync(request, Cancellation)).State);
+        }
+    }
+
+    [Fact]
     public async Task New_files_make_a_doubtful_deletion_no_smaller()
     {
         await using var lab = new EngineFixture();
