@@ -40,6 +40,11 @@ internal readonly record struct FoundCopy(string Store, DateTimeOffset? At)
         }
     }
 
+    /// <summary>The archives with files of the path that a restore of a moment leaves out: one of each job.</summary>
+    public static IEnumerable<string> LeftOut(RestoreRequest request, IReadOnlyList<FoundCopy> copies) =>
+        request.At is null || copies.FirstOrDefault(copy => copy.Part is not null).Part?.Selection is null ? []
+            : copies.Where(copy => copy.Part is { Selection: null }).DistinctBy(copy => copy.Part).Select(copy => copy.Store);
+
     /// <summary>A request for this copy.</summary>
     public RestoreRequest Serve(RestoreRequest request) =>
         request with { Store = Store, At = At, AbsentDisks = AbsentDisks ?? [], Superseded = Superseded, IsServerVersion = IsServerVersion };
@@ -88,6 +93,7 @@ internal sealed class CopyFinder(HoldfastConfig config, IStateDb state)
                 var content = await ContentAsync(records, pair, path, at, cancellation) ?? (at is null ? null : (0, 0));
                 if (content is { } copied) standing.Add(new Copy(destination, at is { } time ? await RunAtAsync(records, pair, time, cancellation) : await LastCompleteAsync(records, pair, destination, path, cancellation), copied)
                 {
+                    IsArchive = job.KindInfo.RemovesSource,
                     Superseded = superseded.Count == 0 ? null : superseded,
                     Part = copied == (0, 0) ? null : job.KindInfo.RemovesSource ? new CopyPart(null, copied.All) : new CopyPart(new Selection(job.Filters, JobRules.Limits(job)), 0),
                 });
@@ -163,7 +169,7 @@ internal sealed class CopyFinder(HoldfastConfig config, IStateDb state)
     }
 
     private static string? NewerThan(Copy copy, IEnumerable<Copy> copies) =>
-        copies.FirstOrDefault(other => (other.Part == copy.Part || other.Part is null || copy.Part is null) && other.Content.Present != copy.Content.Present && other.Run?.Started > copy.Run?.Started)?.Store;
+        copies.FirstOrDefault(other => (other.Part == copy.Part || (other.IsArchive == copy.IsArchive && (other.Part is null || copy.Part is null))) && other.Content.Present != copy.Content.Present && other.Run?.Started > copy.Run?.Started)?.Store;
 
     // A job copies to one destination after the other: the first of them is not older than the last.
     private static bool IsAsNew(Copy copy, Copy newest) =>
@@ -225,6 +231,8 @@ internal sealed class CopyFinder(HoldfastConfig config, IStateDb state)
     private sealed record Copy(string Store, RunRecord? Run, (int All, int Present) Content)
     {
         public CopyPart? Part { get; init; }
+
+        public bool IsArchive { get; init; }
 
         public HashSet<TreePath>? Superseded { get; init; }
     }

@@ -72,6 +72,34 @@ public sealed class SeveralJobsRestoreTests : IDisposable
         Assert.Equal(["d/live=live", "d/result=the final one"], _stage.Tree("data"));
     }
 
+    [Theory]
+    [InlineData("data:.", "data:. --from two")]
+    [InlineData("data:d/old", null)]
+    public async Task Archived_files_are_restored_with_the_last_snapshot_or_named(string path, string? advice)
+    {
+        Configure(
+            "backup: { kind: backup, from: data, to: one }",
+            "old: { kind: archive, from: data, to: two, min-age: 30d, max-delete: none }"
+        );
+        WriteOld("data/d/old", "archived");
+        await RunAsync("backup", "old");
+        _stage.Write("data/live", "live");
+        await RunAsync("backup");
+
+        var said = await _stage.RunAsync(ExitCode.Done, "restore", path, "--at", "last");
+        if (advice is not null)
+        {
+            Assert.Contains(
+                $"stay in two; to add them, run: holdfast restore {advice}",
+                said,
+                StringComparison.Ordinal
+            );
+            await _stage.RunAsync(ExitCode.Done, ["restore", .. advice.Split(' ')]);
+        }
+
+        Assert.Equal(["d/old=archived", "live=live"], _stage.Tree("data"));
+    }
+
     [Fact]
     public async Task An_archive_refuses_an_exact_restore()
     {

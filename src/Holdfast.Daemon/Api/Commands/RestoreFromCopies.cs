@@ -42,6 +42,11 @@ internal sealed class RestoreFromCopies(
             await report($"Adding what only the copy in {same[0].Store} has");
             exit = RunHandler.Worse(exit, await RestorePartAsync(addition, same, isChosen: false, cancellation));
         }
+        foreach (var archive in isChosen ? [] : FoundCopy.LeftOut(request, copies))
+        {
+            var remedy = CommandFor is null ? "" : $"; to add them, run: {CommandFor(archive, request.Path)}";
+            await report($"Archived files are in no snapshot of the source, and stay in {archive}{remedy}");
+        }
         return exit;
     }
 
