@@ -14,7 +14,7 @@ internal sealed class BackupOptions
     private readonly Option<string?> _location = new("--backup")
     {
         Description =
-            "Read this backup without configuration and state: a directory, s3://BUCKET/PREFIX?region=R&endpoint=URL or sftp://USER@HOST/PATH.",
+            "Read this backup without configuration and state: a directory, s3://BUCKET/PREFIX?region=R&endpoint=URL, sftp://USER@HOST/PATH or rclone://REMOTE/PATH.",
         HelpName = "LOCATION",
     };
 

@@ -4,8 +4,8 @@ using Holdfast.Daemon.Configuration.Loading;
 namespace Holdfast.Daemon.Restoring;
 
 /// <summary>
-/// A store as somebody without a configuration names it: a directory, <c>sftp://USER@HOST:PORT/PATH</c> or
-/// <c>s3://BUCKET/PREFIX</c>. The parameters of a URL are further fields of the store.
+/// A store as somebody without a configuration names it: a directory, <c>sftp://USER@HOST:PORT/PATH</c>,
+/// <c>s3://BUCKET/PREFIX</c> or <c>rclone://REMOTE/PATH</c>. The parameters of a URL are further fields of the store.
 /// </summary>
 internal static class StoreLocation
 {
@@ -81,6 +81,7 @@ internal static class StoreLocation
             "s3" => $"s3://{Value("bucket")}/{Folder("prefix")}?{string.Join('&', query)}".TrimEnd('?'),
             "sftp" when Folder("path").StartsWith('/') =>
                 $"sftp://{$"{Value("user")}@".TrimStart('@')}{Value("host")}{port}{Folder("path")}",
+            "rclone" when Folder("remote").Split("%3A", 2) is [var remote, var folder] => $"rclone://{remote}/{folder}",
             _ => null,
         };
     }
@@ -105,7 +106,15 @@ internal static class StoreLocation
                 ("port", url.Port > 0 ? $"{url.Port}" : ""),
             ],
             "s3" => [("kind", "s3"), ("bucket", url.Host), ("prefix", path.Trim('/'))],
-            _ => throw new JobException($"'{url.Scheme}://' is not supported; expected a directory, sftp:// or s3://"),
+            // Names of remotes are case-sensitive, unlike those of hosts.
+            "rclone" when url.Host.Length > 0 =>
+            [
+                ("kind", "rclone"),
+                ("remote", $"{location.Split('/', '?')[2]}:{path[1..]}"),
+            ],
+            _ => throw new JobException(
+                $"'{url.Scheme}://' is not supported; expected a directory, sftp://, s3:// or rclone://"
+            ),
         };
         var parameters = url
             .Query.TrimStart('?')

@@ -84,6 +84,20 @@ public sealed class RcloneJobTests : IDisposable
     }
 
     [Fact]
+    [Trait("row", "L13")]
+    public async Task A_backup_on_a_remote_is_restored_by_its_location()
+    {
+        await ConfigureAsync("backup: { kind: backup, from: lab, to: [box] }");
+        _lab.Write("d/one.txt", "saved");
+        (await _lab.RunAsync("run")).Ended(0);
+        File.Delete(_lab.ConfigFile);
+
+        (await _lab.RunAsync("restore", "--backup", $"rclone://box?rclone-config={_place.ConfigFile}", "--to", _lab.Copy("back"))).Ended(0);
+
+        Assert.Equal("saved", await File.ReadAllTextAsync(_lab.Copy("back/d/one.txt"), Cancellation));
+    }
+
+    [Fact]
     public async Task What_a_remote_can_do_is_found_out()
     {
         await ConfigureAsync("mirror: { kind: mirror, from: lab, to: [vault] }");

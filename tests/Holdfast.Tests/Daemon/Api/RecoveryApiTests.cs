@@ -104,6 +104,8 @@ public sealed class RecoveryApiTests
     [Theory]
     [InlineData("s3://copies/a%20b/c?region=r1&endpoint=http://nas:9000")]
     [InlineData("sftp://ada@nas:2222/srv/my%23backup")]
+    [InlineData("rclone://My_Box/a%20b/c")]
+    [InlineData("rclone://nas//srv/backup")]
     [InlineData("/mnt/disk")]
     public void The_location_on_a_sheet_stands_for_the_same_settings(string location)
     {
