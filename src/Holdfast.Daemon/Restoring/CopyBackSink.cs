@@ -75,12 +75,9 @@ internal sealed class CopyBackSink(
         var isComparable = copy.Kind != EntryKind.Symlink && !(copy.LacksAcl && there.Xattrs is { HasAcl: true });
         if (common.KeepsAcls() && copy.Xattrs is { HasAcl: true } wanted && there.Xattrs?.HasSameAcl(wanted) == false)
             kept.Add("other access than the access control list of the copy gives");
-        if (
-            common.Mode
-            && isComparable
-            && Comparable(common.LimitForGroup(copy.ForStore(common.KeepsAcls()), there)) != Comparable(there)
-        )
-            kept.Add($"mode {Convert.ToString(there.Mode, 8)} instead of {Convert.ToString(copy.Mode, 8)}");
+        var limited = common.LimitForGroup(copy.ForStore(common.KeepsAcls()), there);
+        if (common.Mode && isComparable && Comparable(limited) != Comparable(there))
+            kept.Add($"mode {Convert.ToString(there.Mode, 8)} instead of {Convert.ToString(limited.Mode, 8)}");
         if (kept.Count > 0)
             Report(
                 new Finding(Finding.Conflict, Severity.Warning, there.Path, $"it keeps {string.Join(" and ", kept)}")

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
 
 namespace Holdfast.Daemon.Restoring;
@@ -10,6 +11,20 @@ internal static class RemovedCopies
     public const string Prefix = "orphaned_";
 
     private const string Format = $"'{Prefix}'yyyyMMdd_HHmmss";
+
+    private static readonly FilterSet Tops = new([
+        FilterRule.Parse("- /*/*/*", ""),
+        FilterRule.Parse($"+ /{Prefix}*/***", ""),
+        FilterRule.Parse("- *", ""),
+    ]);
+
+    /// <summary>The copies in a store, the oldest first.</summary>
+    public static ValueTask<List<TreePath>> ListAsync(IStore store, CancellationToken cancellation) =>
+        store
+            .ListAsync(new ListRequest(Scope.All, Tops), cancellation)
+            .Where(entry => entry.IsDirectory && Contains(entry.Path))
+            .Select(entry => entry.Path)
+            .ToListAsync(cancellation);
 
     /// <summary>The directory of a local time.</summary>
     public static TreePath DirectoryOf(DateTimeOffset time) =>

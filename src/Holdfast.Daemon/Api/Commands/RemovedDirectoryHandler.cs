@@ -16,8 +16,6 @@ namespace Holdfast.Daemon.Api.Commands;
 /// </summary>
 internal static class RemovedDirectoryHandler
 {
-    private static readonly FilterSet Copies = new([FilterRule.Parse("- /*/*", ""), FilterRule.Parse($"+ /{RemovedCopies.Prefix}*", ""), FilterRule.Parse("- *", "")]);
-
     /// <summary>The removed directory that a path belongs to; null when there is none, or it is back.</summary>
     /// <param name="services">What is configured.</param>
     /// <param name="store">Name of the store.</param>
@@ -176,12 +174,6 @@ internal static class RemovedDirectoryHandler
     private static async Task<TreePath?> FindCopyInAsync(Services services, string name, TreePath directory, CancellationToken cancellation)
     {
         await using var backup = await services.Restorer.OpenAsync(name, writable: false, cancellation);
-        var copies = new List<TreePath>();
-        await foreach (var entry in backup.ListAsync(new ListRequest(Scope.All, Copies), cancellation))
-            if (entry is { IsDirectory: true, Path.Depth: 1 }) copies.Add(entry.Path.Child(directory.Bytes));
-        // Their names begin with the time.
-        copies.Sort((x, y) => y.Bytes.SequenceCompareTo(x.Bytes));
-        foreach (var copy in copies) if (await backup.StatAsync(copy, cancellation) is { IsDirectory: true }) return copy;
-        return null;
+        return (await RemovedCopies.ListAsync(backup, cancellation)).FindAll(copy => copy.Name.SequenceEqual(directory.Bytes)) is [.., var newest] ? newest : (TreePath?)null;
     }
 }

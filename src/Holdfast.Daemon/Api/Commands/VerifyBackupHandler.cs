@@ -2,6 +2,7 @@ using Holdfast.Contracts;
 using Holdfast.Contracts.Commands;
 using Holdfast.Daemon.Jobs.Running;
 using Holdfast.Daemon.Restoring;
+using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
 using Holdfast.Formatting;
 
@@ -12,16 +13,63 @@ internal static class VerifyBackupHandler
 {
     public static async Task<ExitCode> RunAsync(CommandCall call, CancellationToken cancellation)
     {
-        var state = call.Services.State;
         await using var store = await call.Services.Restorer.OpenAsync(
             StoreLocation.Backup,
             writable: false,
             cancellation
         );
+        var removed = await RemovedAsync(call, store, cancellation);
+        if (
+            removed is { } exit
+            && await call.Services.State.Versions.CopiesToAsync(store.Facts.Uuid, cancellation) is []
+        )
+            return exit;
+        return RunHandler.Worse(
+            removed ?? ExitCode.Done,
+            await CheckAsync(call, call.Services.State, store, "", cancellation)
+        );
+    }
+
+    /// <summary>Verifies the copies of removed directories, each against its own catalog.</summary>
+    /// <returns>Null if the store has none with a catalog.</returns>
+    public static async Task<ExitCode?> RemovedAsync(CommandCall call, IStore store, CancellationToken cancellation)
+    {
+        ExitCode? worst = null;
+        foreach (var copy in await RemovedCopies.ListAsync(store, cancellation))
+        {
+            var name = $"{store.Facts.Name}:{copy}: ";
+            await using var records = await RemovedRecords.ReadAsync(store, copy, call.Services.Time, cancellation);
+            if (records is null)
+                await call.Sink.OutputAsync($"{name}it has no catalog of its own", cancellation);
+            else if (records.Findings.Count > 0)
+            {
+                await call.Sink.ErrorAsync($"{name}its catalog is damaged, so it cannot be verified", cancellation);
+                worst = ExitCode.Failed;
+            }
+            else
+                worst = RunHandler.Worse(
+                    worst ?? ExitCode.Done,
+                    await CheckAsync(call, records.State, store, name, cancellation)
+                );
+        }
+        return worst;
+    }
+
+    private static async Task<ExitCode> CheckAsync(
+        CommandCall call,
+        IStateDb state,
+        IStore store,
+        string heading,
+        CancellationToken cancellation
+    )
+    {
         var copies = await state.Versions.CopiesToAsync(store.Facts.Uuid, cancellation);
         if (copies.Count == 0)
         {
-            await call.Sink.ErrorAsync("This backup has no intact catalog, so it cannot be verified", cancellation);
+            await call.Sink.ErrorAsync(
+                $"{heading}This backup has no intact catalog, so it cannot be verified",
+                cancellation
+            );
             return ExitCode.Failed;
         }
         var check = new BackupCheck(state, store, call.Has("read"));
@@ -38,15 +86,14 @@ internal static class VerifyBackupHandler
                 await call.RowAsync(FindingRows.Of(copy.Pair.Job, finding), RowJson.Default.FindingRow, cancellation);
         }
         var versions = HumanFormat.Of(check.Checked, "file version");
-        await call.Sink.OutputAsync(
+        var summary =
             check.Damaged > 0 ? $"{HumanFormat.Count(check.Damaged)} of {versions} cannot be restored"
-                : damaged.Count > 0 ? $"{HumanFormat.Of(damaged.Count, "file")} of the repository damaged or missing"
-                : call.Has("read") && check.Unhashed > 0
-                    ? $"Read {versions} of all kept snapshots; {HumanFormat.Count(check.Unhashed)} of them have no recorded hash, and may be damaged unseen"
-                : call.Has("read") ? $"Read {versions} of all kept snapshots: each has its recorded hash"
-                : $"Found {versions} of all kept snapshots; --read also compares their contents",
-            cancellation
-        );
+            : damaged.Count > 0 ? $"{HumanFormat.Of(damaged.Count, "file")} of the repository damaged or missing"
+            : call.Has("read") && check.Unhashed > 0
+                ? $"Read {versions} of all kept snapshots; {HumanFormat.Count(check.Unhashed)} of them have no recorded hash, and may be damaged unseen"
+            : call.Has("read") ? $"Read {versions} of all kept snapshots: each has its recorded hash"
+            : $"Found {versions} of all kept snapshots; --read also compares their contents";
+        await call.Sink.OutputAsync(heading + summary, cancellation);
         return check.Damaged + damaged.Count > 0 ? ExitCode.Failed : ExitCode.Done;
     }
 }

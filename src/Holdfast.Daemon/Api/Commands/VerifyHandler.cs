@@ -29,7 +29,7 @@ internal static class VerifyHandler
                 :
                 [
                     .. config
-                        .Jobs.Where(job => job.WritesDestinations)
+                        .Jobs.Where(job => job.WritesDestinations || CopiesRemoved(job))
                         .Select(job => job.Name)
                         .Union(copies.Select(copy => copy.Job)),
                 ];
@@ -39,6 +39,12 @@ internal static class VerifyHandler
         var worst = ExitCode.Done;
         foreach (var (name, job) in jobs)
         {
+            if (job is not null && CopiesRemoved(job))
+            {
+                foreach (var store in job.To)
+                    worst = RunHandler.Worse(worst, await RemovedAsync(call, store, cancellation));
+                continue;
+            }
             var isCheck = job?.Kind == JobKind.Verify;
             var percent =
                 call.Has("read") ? Everything
@@ -63,15 +69,35 @@ internal static class VerifyHandler
         return worst;
     }
 
+    private static bool CopiesRemoved(JobConfig job) =>
+        job is { KindInfo.Effect: JobEffect.RemovesDirectories, To.Count: > 0 };
+
+    private static async Task<ExitCode> RemovedAsync(CommandCall call, string name, CancellationToken cancellation)
+    {
+        try
+        {
+            await using var store = await call.Services.Restorer.OpenAsync(name, writable: false, cancellation);
+            if (await VerifyBackupHandler.RemovedAsync(call, store, cancellation) is { } exit)
+                return exit;
+            await call.Sink.OutputAsync($"{name}: no copy of a removed directory was verified", cancellation);
+            return ExitCode.Done;
+        }
+        catch (StoreException e)
+        {
+            await call.Sink.ErrorAsync(e.Message, cancellation);
+            return ExitCode.Failed;
+        }
+    }
+
     private static JobConfig? Find(CommandCall call, string name, IReadOnlyList<NestedCopy> copies)
     {
         if (call.Services.Config.FindJob(name) is null && copies.Any(copy => copy.Job == name))
             return null;
         var job = call.Services.Runner.Find(name);
-        return job.WritesDestinations || job.Kind is JobKind.Verify or JobKind.Replicate
+        return job.WritesDestinations || CopiesRemoved(job) || job.Kind is JobKind.Verify or JobKind.Replicate
             ? job
             : throw new UsageException(
-                $"verify: job '{name}' makes no copies; name a mirror, copy, backup, archive, replicate or verify job"
+                $"verify: job '{name}' makes no copies; name a mirror, copy, backup, archive, orphans, replicate or verify job"
             );
     }
 

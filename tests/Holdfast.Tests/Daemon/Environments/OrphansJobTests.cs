@@ -382,6 +382,27 @@ public sealed class OrphansJobTests
         Assert.Equal(home, bench.Snapshot(machine.Place($"back/{Ada}")));
     }
 
+    [Theory]
+    [InlineData(false, 0)]
+    [InlineData(true, 1)]
+    public async Task The_copy_of_a_removed_directory_is_verified_with_and_without_the_configuration(bool isDamaged, int code)
+    {
+        using var bench = new OrphanFixture();
+        using var machine = new Cli.BackupFixture("");
+        bench.MakeHome(Ada);
+        await bench.DaysAsync(Grace);
+        var file = new FileInfo(Path.Combine(Assert.Single(bench.Copies(Ada)), "notes.txt"));
+        var time = file.LastWriteTimeUtc;
+        if (isDamaged) File.WriteAllBytes(file.FullName, new byte[file.Length]);
+        file.LastWriteTimeUtc = time;
+
+        var configured = await bench.CommandAsync("verify", [], ("read", "true"));
+        var alone = await machine.TryAsync("verify", "--backup", bench.Attic, "--read");
+
+        Assert.Equal((code, code), (configured.Code, (int)alone.Code));
+        Assert.All([configured.Text, alone.Told], text => Assert.Contains(isDamaged ? "notes.txt" : "each has its recorded hash", text, StringComparison.Ordinal));
+    }
+
     [Fact]
     public async Task A_directory_that_was_saved_again_after_its_removal_comes_from_that_backup()
     {
