@@ -29,7 +29,8 @@ internal static class BlankDatabase
         if (!DatabaseFiles.Magic.SequenceEqual(earlier))
             return;
         var cause =
-            $"it {(file.Size == 0 ? "is empty" : "begins with zeros")}; if that is intended, delete it or write to it";
+            $"it {(file.Size == 0 ? "is empty" : "begins with zeros, which its application may repair from a log")}; "
+            + "if that is intended, delete it or write to it";
         throw CaptureErrors.Translate(new CaptureException(CaptureFault.Damaged, cause), store, file.Path);
     }
 }

@@ -20,7 +20,7 @@ internal static class CaptureErrors
         };
         var message = failure.Fault == CaptureFault.Damaged
             ? $"damaged database was not copied, and earlier copies stay; 'holdfast versions' lists them: {failure.Message}"
-            : $"database in use, could not be copied consistently: {failure.Message}";
+            : $"database {(failure.Fault == CaptureFault.Refused ? "" : "in use, ")}could not be copied consistently: {failure.Message}";
         return new StoreException(store, path, fault, message, failure);
     }
 }

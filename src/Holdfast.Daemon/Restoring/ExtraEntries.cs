@@ -56,8 +56,8 @@ internal sealed class ExtraEntries(
     public IReadOnlyList<IReadOnlyList<Selection>> WithRuleFiles { get; init; } = [];
 
     /// <summary>
-    /// Before an exact restore, removes the immutable and append-only flags that the snapshot does not have. Nothing
-    /// could move or correct such entries, or those in them.
+    /// Before an exact restore, removes the immutable and append-only flags that the snapshot does not have, and
+    /// those of files with other content. Nothing could move or correct such entries, or those in them.
     /// </summary>
     public async Task UnprotectAsync(IStore past, IStore to, Scope scope, bool planOnly, CancellationToken cancellation)
     {
@@ -68,7 +68,11 @@ internal sealed class ExtraEntries(
             // Directories are asked about too, because all that is in one that stays does so as well.
             if (!(there.IsDirectory || there.IsImmutable) || !IsExtra(there) || !there.IsImmutable)
                 continue;
-            if (await past.StatAsync(there.Path, cancellation) is { } saved && MayHaveBeenProtected(saved))
+            if (
+                await past.StatAsync(there.Path, cancellation) is { } saved
+                && MayHaveBeenProtected(saved)
+                && !(there.IsFile && (there.Size, there.Mtime) != (saved.Size, saved.Mtime))
+            )
                 continue;
             try
             {
@@ -78,7 +82,7 @@ internal sealed class ExtraEntries(
             }
             catch (StoreException e) when (e.Fault != StoreFault.Unavailable)
             {
-                var message = $"it keeps the flag +i or +a, which the snapshot does not have: {e.Cause}";
+                var message = $"it differs from the snapshot, but keeps its flag +i or +a: {e.Cause}";
                 _findings.Add(
                     new Finding(RestoreElsewhere.Attributes, Severity.Warning, there.Path, message, "run: chattr -ia")
                 );
@@ -133,7 +137,7 @@ internal sealed class ExtraEntries(
                 SnapshotFindings.Note,
                 Severity.Info,
                 top,
-                $"the flag +i or +a, which the snapshot does not have, is removed from {HumanFormat.Of(_unprotected.Count, "file")}"
+                $"the flag +i or +a is removed from {HumanFormat.Of(_unprotected.Count, "file")} that the snapshot does not have in this state"
             );
         if (_files > 0)
             yield return new Finding(

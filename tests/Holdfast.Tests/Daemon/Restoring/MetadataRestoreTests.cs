@@ -230,12 +230,12 @@ public sealed class MetadataRestoreTests
     {
         Assert.SkipUnless(Posix.IsRoot, "only root sets these flags");
         await using var lab = new MetadataFixture();
-        lab.Shell("data", "echo 1 > edited; echo 2 > fixed; chattr +i fixed");
+        lab.Shell("data", "echo 1 > edited; echo 2 | tee fixed log; chattr +i fixed; chattr +a log");
         var at = (await lab.BackUpAsync()).Started;
         await lab.RestoreAsync("back");
         lab.Shell(
             "back",
-            "mkdir d; echo 3 | tee edited d/shell planted; chattr +i edited d/shell d; chattr +a planted"
+            "mkdir d; echo 3 | tee edited d/shell planted; chattr +i edited d/shell d; chattr +a planted; echo 3 >> log"
         );
 
         Assert.Empty(
