@@ -48,6 +48,13 @@ internal sealed class BaselineWriter(Connection connection, long leg, StateTrack
         if (_updated) FoldMany();
     }
 
+    /// <summary>Writes the rows that earlier builds have recorded as back only beside the baseline into it.</summary>
+    public static void FoldReturned(Connection connection, long leg)
+    {
+        var keys = connection.Prepare("SELECT key FROM baseline_updates u CROSS JOIN baseline b USING (leg, key) WHERE leg = ?1 AND b.gone_unix > 0");
+        foreach (var key in keys.Bind(1, leg).All(row => row.Bytes(0).ToArray())) FoldRow(connection, leg, key);
+    }
+
     /// <summary>Counts the rows of a baseline without newer versions anew.</summary>
     public static void Recount(Connection connection, long leg) => connection.Prepare(
         "UPDATE legs SET (entries, files, bytes) = (SELECT count(*), coalesce(sum(kind <> 2 AND gone_unix = 0), 0), "
@@ -113,7 +120,10 @@ internal sealed class BaselineWriter(Connection connection, long leg, StateTrack
             _added++;
             return;
         }
-        since = states?.Take(before ?? StateRows.Current(connection, leg, key), entry) ?? since;
+        before ??= StateRows.Current(connection, leg, key);
+        since = states?.Take(before, entry) ?? since;
+        // Whether a row is gone is read from the baseline alone.
+        isIndexed |= before is { Row.GoneAt: > 0 };
         BaselineRows.Bind(isIndexed ? _update : _updateLater, leg, key, entry, since).Run();
         _updated |= !isIndexed;
     }

@@ -21,6 +21,7 @@ internal static class GoneRows
     /// <summary>Gives each the last state that is left of its path. Deletes those without one, or whose name is taken.</summary>
     public static void FollowStates(Connection connection, long leg, CancellationToken cancellation)
     {
+        BaselineWriter.FoldReturned(connection, leg);
         var changes = new List<BaselineChange>();
         var outdated = connection.Prepare(WithoutState).Bind(1, leg).All(row => (row.Bytes(0).ToArray(), row.Int64(1)));
         foreach (var (key, goneAt) in outdated)

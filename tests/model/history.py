@@ -54,6 +54,8 @@ class History:
         if self.files:
             os.makedirs(self.files)
         self.tree = Tree(os.fsencode(self.source), self.chance, has_set_ids=not options.untrusted)
+        if seed % 4 == 3:
+            self.tree.add_ballast()
         store, self.restic = options.store.replace("NAME", name), None
         if options.restic:
             self.restic = Restic(options.restic[0], options.restic[1].replace("NAME", name), directory, self.log, seed)

@@ -13,6 +13,8 @@ MEBIBYTE = 1 << 20
 ANCHOR = b"anchor"
 # Has further names of symbolic links and special files. Other changes do not pick anything in it.
 TWINS = b"twins"
+BALLAST = b"ballast"
+UNCHANGED = (ANCHOR, TWINS, BALLAST)
 
 
 def walk(top):
@@ -74,6 +76,13 @@ class Tree:
             pass
         self.kinds = sorted(name for name in dir(self) if name.startswith("do_"))
 
+    def add_ballast(self):
+        """Adds files that never change. The state records a few changes among many files in another way."""
+        os.mkdir(os.path.join(self.top, BALLAST))
+        for number in range(100):
+            with open(os.path.join(self.top, BALLAST, b"%d" % number), "xb"):
+                pass
+
     def change(self):
         """Makes one change, and says which."""
         while True:
@@ -98,7 +107,7 @@ class Tree:
         return f", twin {name} of {os.path.relpath(old, self.top)}"
 
     def paths(self, *tests):
-        paths = [os.path.join(self.top, path) for path in walk(self.top) if path.split(b"/")[0] not in (ANCHOR, TWINS)]
+        paths = [os.path.join(self.top, path) for path in walk(self.top) if path.split(b"/")[0] not in UNCHANGED]
         return [path for path in paths if not tests or any(test(os.lstat(path).st_mode) for test in tests)]
 
     def pick(self, *tests):

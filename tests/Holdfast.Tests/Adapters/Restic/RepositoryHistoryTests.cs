@@ -16,6 +16,26 @@ public sealed class RepositoryHistoryTests : IDisposable
     public void Dispose() => _repository.Dispose();
 
     [Fact]
+    public async Task A_name_that_changes_its_kind_twice_among_many_files_is_restored_without_the_state()
+    {
+        using var lab = new RepositoryFixture();
+        for (var i = 0; i < 50; i++)
+            lab.Stage.Write($"data/many/{i}", "same");
+        foreach (var (file, directory) in new[] { ("p", "q"), ("q", "p"), ("p", "q") })
+        {
+            Tools.Run("rm", "-rf", lab.Place("data/p"), lab.Place("data/q"));
+            lab.Stage.Write($"data/{file}", "file");
+            lab.Stage.Write($"data/{directory}/in", "inside");
+            await lab.Stage.DayAsync();
+        }
+        lab.LoseState();
+
+        await lab.RunAsync("restore", "one:.", "--at", "last", "--to", "./back");
+
+        Assert.Equal(lab.Stage.Tree("data"), lab.Stage.Tree("back"));
+    }
+
+    [Fact]
     public async Task Deleted_files_stay_when_their_names_are_used_for_other_kinds_of_entries()
     {
         _repository.Configure("keep: { days: 1 }");
