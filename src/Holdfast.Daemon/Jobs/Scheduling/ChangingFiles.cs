@@ -118,12 +118,15 @@ internal sealed class ChangingFiles(
     public Scope TakeDue(DateTimeOffset now) => Take([.. _waiting.Where(file => DueOf(file.Key, file.Value) <= now).Select(file => file.Key)], now);
 
     /// <summary>Takes the files that are due, and small ones: they may belong to the other changes of a run.</summary>
-    public Scope TakeForRun(DateTimeOffset now) =>
-        Take(
-            [.. _waiting.Where(file => (file.Value.Size < SmallSize && !IsLimited(file.Key, file.Value))
-                    || DueOf(file.Key, file.Value) <= now)
-                .Select(file => file.Key)],
-            now);
+    /// <remarks>Files that wait for the interval go together, so that rotated ones are of one moment.</remarks>
+    public Scope TakeForRun(DateTimeOffset now)
+    {
+        var isOver = _waiting.Any(file => IsLimited(file.Key, file.Value) && DueOf(file.Key, file.Value) <= now);
+        return Take([.. _waiting.Where(file => DueOf(file.Key, file.Value) <= now || GoesAlong(file.Key, file.Value)).Select(file => file.Key)], now);
+
+        bool GoesAlong(TreePath path, Change file) =>
+            IsLimited(path, file) ? isOver && _copied[path].At + distance(_copied[path].Size) <= now : file.Size < SmallSize;
+    }
 
     /// <summary>Takes all waiting files.</summary>
     public Scope TakeAll(DateTimeOffset now) => Take([.. _waiting.Keys], now);

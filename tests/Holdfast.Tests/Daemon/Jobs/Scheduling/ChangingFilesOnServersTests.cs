@@ -29,6 +29,22 @@ public sealed class ChangingFilesOnServersTests
     }
 
     [Fact]
+    public void Files_that_wait_for_the_interval_go_together()
+    {
+        foreach (var (name, first) in new[] { ("dump.0", 0), ("dump.1", 60) })
+            Assert.Equal(
+                [true, true, false],
+                new[] { Change(name, first), Change(name, first + 10), Change(name, first + 20) }
+            );
+
+        Assert.Empty(_files.TakeForRun(Start.AddSeconds(300)).Items!);
+        Assert.Equal(
+            ["dump.0", "dump.1"],
+            _files.TakeForRun(Start.AddSeconds(310)).Items!.Select(item => $"{item.Path}")
+        );
+    }
+
+    [Fact]
     public void A_new_file_is_prompt_and_its_run_does_not_take_the_log_along()
     {
         Assert.Equal([true, true, false], new[] { Change("log", 0), Change("log", 10), Change("log", 20) });
