@@ -123,9 +123,39 @@ internal sealed class PurgePlan(IStateDb state, IStore store, TreePath path)
         Note("It is also removed under its earlier names", earlier.Select(name => $"{name.Path}"));
         AddPins([.. own, .. earlier.SelectMany(name => name.States)]);
         Note("The same content stays under other names", await FindOtherNamesAsync(earlier, cancellation));
+        Note(
+            "It seems to have been renamed and changed at once, and its earlier contents stay until you purge",
+            (await FindChangedNamesAsync(own, cancellation))
+                .Except(earlier.Select(name => name.Path))
+                .Select(name => $"{name}")
+        );
         Note("It may stay in the trash of runs without complete records, which cannot be listed", unsearched);
         if (_operations.Exists(operation => operation.Baseline is { GoneAt: 0 }))
             _notes.Add("The source had it at the last run: delete or exclude it there, or it is saved again");
+    }
+
+    // No run records such a rename. The same inode ends under one name where it begins under the other.
+    private async Task<List<TreePath>> FindChangedNamesAsync(
+        List<(long Pair, SavedState State)> own,
+        CancellationToken cancellation
+    )
+    {
+        var names = new List<TreePath>();
+        var firsts = own.Where(one => one.State.Row is { Kind: EntryKind.File, Source.Inode: not 0 })
+            .GroupBy(one => (one.Pair, one.State.Row.Source.Inode, one.State.Row.Btime))
+            .Select(states => states.MinBy(one => one.State.Since));
+        foreach (var begun in firsts.GroupBy(one => (one.Pair, one.State.Since)).Where(one => one.Key.Since > 1))
+        {
+            var (pair, since) = (_snapshots.Keys.First(one => one.Id == begun.Key.Pair), begun.Key.Since);
+            var files = begun.Select(one => (one.State.Row.Source.Inode, one.State.Row.Btime)).ToHashSet();
+            var changes = await state.Snapshots.FindChangesAsync(pair, since - 1, since, TreePath.Root, cancellation);
+            await foreach (var (row, _, until) in state.Snapshots.ReadAsync(pair, since - 1, changes, cancellation))
+            {
+                if (until == since && !IsWithin(row.Path) && files.Contains((row.Source.Inode, row.Btime)))
+                    names.Add(row.Path);
+            }
+        }
+        return names;
     }
 
     private async Task AddOtherDisksAsync(IReadOnlyList<EarlierName> earlier, CancellationToken cancellation)

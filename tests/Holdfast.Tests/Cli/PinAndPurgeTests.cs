@@ -14,6 +14,22 @@ public sealed class PinAndPurgeTests : IDisposable
     public void Dispose() => _stage.Dispose();
 
     [Fact]
+    public async Task A_purge_names_the_earlier_name_of_a_file_that_was_renamed_and_changed_at_once()
+    {
+        _stage.Write("data/old", "secret");
+        _stage.Write("data/other", "content");
+        await _stage.DayAsync();
+        File.Move(_stage.Place("data/old"), _stage.Place("data/new"));
+        File.AppendAllText(_stage.Place("data/new"), " and more");
+        File.Delete(_stage.Place("data/other"));
+        await _stage.DayAsync();
+
+        var plan = await _stage.RunAsync(ExitCode.Refused, "purge", "one:new");
+
+        Assert.Contains("stay until you purge: old.", plan, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_purge_leaves_no_value_of_an_extended_attribute_in_the_state()
     {
         _stage.Write("data/key", "content");
