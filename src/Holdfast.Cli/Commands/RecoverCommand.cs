@@ -31,7 +31,9 @@ internal static class RecoverCommand
             var screen = globals.Screen(parse);
             var wish = new RecoverOptions(parse.GetRequiredValue(from), Passphrase(globals.Context, parse.GetValue(passphrase), screen))
             {
-                Store = parse.GetValue(store), Machine = parse.GetValue(machine), ConfigFile = parse.GetValue(globals.Config), StateDirectory = parse.GetValue(globals.State), IsDry = parse.GetValue(dryRun),
+                Store = parse.GetValue(store), Machine = parse.GetValue(machine), IsDry = parse.GetValue(dryRun),
+                ConfigFile = parse.GetValue(globals.Config) ?? globals.Context.Variable("HOLDFAST_CONFIG"),
+                StateDirectory = parse.GetValue(globals.State) ?? globals.Context.Variable("HOLDFAST_STATE"),
                 At = parse.GetValue(at) is { } text
                     ? DateTimeOffset.Parse(PastTime.Parse("--at", text, globals.Context.Time), CultureInfo.InvariantCulture)
                     : null,

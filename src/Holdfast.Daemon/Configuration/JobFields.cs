@@ -23,7 +23,7 @@ internal static class JobFields
     private static readonly string[] Saving = Where(kind => kind.Kind is JobKind.Copy or JobKind.Backup or JobKind.Replicate);
     private static readonly string[] Dividing = Where(kind => kind.MayHaveParts);
     private static readonly string[] Mirroring = Where(kind => kind.Kind == JobKind.Mirror);
-    private static readonly string[] Shrinking = Where(kind => kind.Kind is JobKind.Mirror or JobKind.Distribute || kind.RemovesSource);
+    private static readonly string[] Shrinking = Where(kind => kind.Kind is JobKind.Mirror or JobKind.Backup or JobKind.Distribute || kind.RemovesSource);
 
     private static readonly ChoiceShape Kinds = new([.. JobKinds.All.Select(kind => kind.Name)])
     {
