@@ -230,6 +230,7 @@ internal sealed class RestoreElsewhere(IStateDb state, IStateDb record, Func<str
                 ),
                 .. await SnapshotFindings.OfUnfinishedRunAsync(saved.Tree, request, from, state, time, cancellation),
                 .. saved.Leftovers.Findings(),
+                .. SnapshotFindings.OfMounts(recorded, request),
                 .. SnapshotFindings.OfLinks(
                     result.Run.Tally.Creates + result.Run.Tally.Replaces > 0 ? past.PartlyListed : []
                 ),

@@ -111,6 +111,18 @@ internal static class SnapshotFindings
             || await StoreRecords.HasNewsAsync(state, time, store, cancellation)
         );
 
+    /// <summary>Names the mount points in what is restored whose file systems were not saved.</summary>
+    public static IEnumerable<Finding> OfMounts(RecordedNames recorded, RestoreRequest request) =>
+        from mount in request.Only is null ? recorded.Top?.Skipped ?? [] : []
+        where request.Path.IsRoot || $"{mount}/".StartsWith($"{request.Path}/", StringComparison.Ordinal)
+        select new Finding(
+            Note,
+            Severity.Info,
+            request.Path,
+            $"{mount} was another file system, and its contents are not in this backup",
+            "'mounts: include' saves it"
+        );
+
     /// <summary>Names the files that had hard links outside of what is restored.</summary>
     public static IEnumerable<Finding> OfLinks(IReadOnlyList<TreePath> linked)
     {

@@ -16,6 +16,10 @@ public sealed record AccountNames(string Location, ImmutableDictionary<AccountId
     public ImmutableDictionary<string, FilePermissions> Above { get; init; } =
         ImmutableDictionary<string, FilePermissions>.Empty;
 
+    /// <summary>The mount points that were skipped, without those of file systems such as <c>/proc</c>.</summary>
+    public ImmutableSortedSet<string> Skipped { get; init; } =
+        ImmutableSortedSet.Create<string>(StringComparer.Ordinal);
+
     /// <summary>The owner and group of an entry, and the accounts in its access control lists.</summary>
     public static IEnumerable<AccountId> In(int uid, int gid, Xattrs? attributes)
     {
@@ -40,7 +44,8 @@ public sealed record AccountNames(string Location, ImmutableDictionary<AccountId
         && Names.Count == other.Names.Count
         && Names.All(other.Names.Contains)
         && Above.Count == other.Above.Count
-        && Above.All(other.Above.Contains);
+        && Above.All(other.Above.Contains)
+        && Skipped.SetEquals(other.Skipped);
 
     /// <inheritdoc/>
     public override int GetHashCode() => Names.Count;

@@ -30,6 +30,9 @@ public sealed record Finding(string Code, Severity Severity, TreePath Path, stri
     /// <summary>The code of directories that could not be listed. What changed in them is not known.</summary>
     public const string Unlisted = "unlisted";
 
+    /// <summary>The code of mount points whose file systems are left out.</summary>
+    public const string MountSkipped = "mount-skipped";
+
     /// <summary>The code of directories whose files a run cannot copy, although no rule excludes them.</summary>
     public const string NotCopied = "not-copied";
 
@@ -52,7 +55,7 @@ public sealed record Finding(string Code, Severity Severity, TreePath Path, stri
         or "directory-unused" or "quota-exceeded";
 
     /// <summary>Whether it reports what the configuration leaves out. Acknowledged once, it stays so when it comes back unchanged, as a disk does at each start.</summary>
-    public bool IsOfConfiguration => Code is "mount-skipped" or "max-size" or "min-size" or "max-age";
+    public bool IsOfConfiguration => Code is MountSkipped or "max-size" or "min-size" or "max-age";
 
     /// <summary>Whether it is about a file that has no room in the destination. Only who reports it knows; it is not kept.</summary>
     public bool LacksRoom { get; init; }

@@ -47,7 +47,7 @@ internal static class PlannerFindings
 
     // File systems such as /proc have no stored data that anybody could miss.
     private static Finding MountSkipped(Entry directory, string reason) => new(
-        "mount-skipped", directory.IsVirtual ? Severity.Info : Severity.Warning, directory.Path,
+        Finding.MountSkipped, directory.IsVirtual ? Severity.Info : Severity.Warning, directory.Path,
         $"skipped with everything below it: {reason}", "set 'mounts: include' to include it, or acknowledge this");
 
     public static void Acl(Entry entry, string code, IPlanSink sink) => sink.Report(new Finding(

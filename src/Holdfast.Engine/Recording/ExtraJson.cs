@@ -51,6 +51,13 @@ public static class ExtraJson
             WriteNames(writer, "groups"u8, names.Names.Where(one => one.Key.IsGroup));
             if (!names.Above.IsEmpty)
                 WriteAbove(writer, names.Above);
+            if (!names.Skipped.IsEmpty)
+            {
+                writer.WriteStartArray("skipped"u8);
+                foreach (var mount in names.Skipped)
+                    writer.WriteStringValue(mount);
+                writer.WriteEndArray();
+            }
             writer.WriteEndObject();
         }
         if (extra.Selection is { } selection)
@@ -189,6 +196,7 @@ public static class ExtraJson
     {
         var (location, names) = ("", ImmutableDictionary.CreateBuilder<AccountId, string>());
         var above = ImmutableDictionary<string, FilePermissions>.Empty;
+        var skipped = ImmutableSortedSet.CreateBuilder<string>(StringComparer.Ordinal);
         ReadStart(ref reader);
         while (ReadProperty(ref reader))
         {
@@ -202,6 +210,16 @@ public static class ExtraJson
                 above = ReadAbove(ref reader);
                 continue;
             }
+            if (reader.ValueTextEquals("skipped"u8))
+            {
+                if (!reader.Read() || reader.TokenType != JsonTokenType.StartArray)
+                    throw Unknown(ref reader);
+                while (reader.Read() && reader.TokenType != JsonTokenType.EndArray)
+                    skipped.Add(
+                        reader.TokenType == JsonTokenType.String ? reader.GetString()! : throw Unknown(ref reader)
+                    );
+                continue;
+            }
             var isGroup = reader.ValueTextEquals("groups"u8);
             if (!isGroup && !reader.ValueTextEquals("users"u8))
                 throw Unknown(ref reader);
@@ -213,6 +231,6 @@ public static class ExtraJson
                 names[new AccountId(isGroup, id)] = ReadString(ref reader);
             }
         }
-        return new AccountNames(location, names.ToImmutable()) { Above = above };
+        return new AccountNames(location, names.ToImmutable()) { Above = above, Skipped = skipped.ToImmutable() };
     }
 }

@@ -84,6 +84,9 @@ public sealed class RunRecorder(IStateDb state, RunRecord run, SyncPair? pair, b
     /// <summary>Called with what was recorded and announced; optional.</summary>
     public Func<IReadOnlyList<Outcome>, IReadOnlyList<BaselineChange>, Announcement, CancellationToken, ValueTask>? Recorded { get; init; }
 
+    /// <summary>The git repositories that were saved while they were in use.</summary>
+    public BusyGitDirectories Git { get; } = new();
+
     /// <summary>Records what holds for the whole source; optional.</summary>
     public TopRecorder? Top { get; init; }
 
@@ -144,6 +147,7 @@ public sealed class RunRecorder(IStateDb state, RunRecord run, SyncPair? pair, b
 
     private void Count(Outcome outcome)
     {
+        Git.See(outcome, run.Started);
         SawChanges |= outcome.HasVanished
             || FileTimes.HasChanged(outcome.SourceRead, FrozenAt ?? run.Started, time.GetUtcNow());
         if (outcome.HasVanished)

@@ -92,6 +92,8 @@ public sealed class TopRecorder
             {
                 Above = _above,
             };
+        if (names is not null && known is not null)
+            names = names with { Skipped = known.Skipped };
         if (names is null && _selection is null && top.Extra is null)
             return;
         var named = top with
@@ -102,6 +104,23 @@ public sealed class TopRecorder
             changes[at] = changes[at] with { Entry = named };
         else if (!named.Extra.Equals(top.Extra))
             changes.Add(new BaselineChange(TreePath.Root, true, named));
+    }
+
+    /// <summary>The change that records which mounts a run has skipped; null if they are recorded.</summary>
+    /// <remarks>Only a full run knows that one is no longer skipped.</remarks>
+    public async ValueTask<BaselineChange?> WithSkippedAsync(
+        IReadOnlyList<string> mounts,
+        CancellationToken cancellation
+    )
+    {
+        if (!_isFull && mounts.Count == 0)
+            return null;
+        var top = await _baselines.ReadAsync(_pair, Top, cancellation).FirstOrDefaultAsync(cancellation);
+        if (top is not { Path.IsRoot: true, Extra.Names: { } names })
+            return null;
+        var skipped = (_isFull ? names.Skipped.Clear() : names.Skipped).Union(mounts);
+        var row = top with { Extra = top.Extra with { Names = names with { Skipped = skipped } } };
+        return skipped.SetEquals(names.Skipped) ? null : new BaselineChange(TreePath.Root, true, row);
     }
 
     // A directory of root that is open to all is what a restore creates anyway.

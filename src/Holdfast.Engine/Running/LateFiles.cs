@@ -48,6 +48,21 @@ internal sealed class LateFiles(IStateDb state, RunRequest request, SyncPair? pa
         catch (StoreException) { return []; }
     }
 
+    /// <summary>Returns the operations that copy the objects which some git repositories have got since the scan.</summary>
+    public async ValueTask<IReadOnlyList<Operation>> FindGitObjectsAsync(BusyGitDirectories git, CancellationToken cancellation)
+    {
+        if (pair is null || request is not { KeepsVersions: true, EmptiesSource: false, Claim: null, Source: { } source }) return [];
+        var found = new List<ScopeItem>();
+        try
+        {
+            foreach (var objects in git.Objects)
+                if (await source.StatAsync(objects.Parent.Child("HEAD"u8), cancellation) is { IsFile: true }) found.Add(new ScopeItem(objects, true));
+            return found.Count == 0 ? [] : await PlanAsync(request with { Scope = Scope.Of(found) }, entry => entry.Path.Name.StartsWith("tmp_"u8), cancellation);
+        }
+        // The next run finds them again, and reports what is wrong.
+        catch (StoreException) { return []; }
+    }
+
     private async ValueTask<IReadOnlyList<Operation>> PlanAsync(
         RunRequest changes, Predicate<Entry>? isPlanned, CancellationToken cancellation)
     {

@@ -103,7 +103,7 @@ internal sealed class PlanBuilder : IPlanSink
     public void Report(Finding finding)
     {
         // Such as the disk of a destination, or of another source of the job.
-        if (finding.Code == "mount-skipped" && _request.Filters.Rules.Any(rule => rule.LeftOut == finding.Path)) return;
+        if (finding.Code == Finding.MountSkipped && _request.Filters.Rules.Any(rule => rule.LeftOut == finding.Path)) return;
         var reported = _reported[finding.Code] = _reported.GetValueOrDefault(finding.Code) + 1;
         if (reported <= KeptFindings) _findings.Add(finding with { Store = _request.Destination.Facts.Name });
     }

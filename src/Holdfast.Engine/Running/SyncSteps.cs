@@ -162,6 +162,8 @@ internal sealed class SyncSteps(
         {
             var transfer = new Transfer(job with { FindNew = _late is null ? null : _late.FindAsync });
             await log.ApplyAsync(transfer, RecentFiles.LastAsync(pending, time, cancellation), cancellation);
+            if (_late is not null && await _late.FindGitObjectsAsync(Recorder.Git, cancellation) is [_, ..] objects)
+                await log.ApplyAsync(new Transfer(job), objects.ToAsyncEnumerable(), cancellation);
             if (stale is null)
                 return;
             var isIncomplete = held is { Count: > 0 } || Recorder.Tally.Failed + Recorder.Tally.Changed > 0;
@@ -199,6 +201,8 @@ internal sealed class SyncSteps(
                     destination.FileSystemId,
                     cancellation
                 );
+            if (plan is not null)
+                await RecordSkippedMountsAsync(plan.Findings, cancellation);
             await EndSnapshotAsync(run, plan, held, findings, cancellation);
             if (request.Joined is { } joined && plan is not null && run.Blocked == 0 && held is null or { Count: 0 })
                 await RecordCompleteSourcesAsync(joined, run, findings, cancellation);
@@ -252,6 +256,17 @@ internal sealed class SyncSteps(
         pair is not null && request is { KeepsVersions: true, HasCatalog: true, IsReadOnly: false }
             ? await new SavedQuestions(state, request.Destination, pair).WriteAsync(run, cancellation)
             : run;
+
+    // A restore on another machine has no findings to tell why such a directory is empty.
+    private async Task RecordSkippedMountsAsync(IEnumerable<Finding> findings, CancellationToken cancellation)
+    {
+        var skipped = findings.Where(one => one is { Code: Finding.MountSkipped, Severity: Severity.Warning });
+        if (
+            Recorder.Top is { } top
+            && await top.WithSkippedAsync([.. skipped.Select(one => $"{one.Path}")], cancellation) is { } change
+        )
+            await state.Runs.CommitAsync(_run.Id, pair, [], [change], cancellation);
+    }
 
     // No listing of a repository shows what it lacks. Rows that were lost or read from it take a full run.
     private async Task TrustRowsAsync(IRepository repository, SyncPair own, CancellationToken cancellation)
@@ -328,7 +343,7 @@ internal sealed class SyncSteps(
             return;
         var lacking = findings
             .Where(one => one.Severity > Severity.Info || one.Code == "changed" || FileLimits.IsCode(one.Code))
-            .Where(one => one.Code != "mount-skipped")
+            .Where(one => one.Code != Finding.MountSkipped)
             .Select(one => one.Path)
             .Concat(unsaved.Select(name => name.Item.Path))
             .Select(path => TreePath.Show(path.Top))

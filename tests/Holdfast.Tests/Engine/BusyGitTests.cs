@@ -1,0 +1,38 @@
+using Holdfast.Engine.Model;
+
+namespace Holdfast.Tests.Engine;
+
+/// <summary>A backup that saves a reference of git also saves the objects that it names.</summary>
+[Trait("row", "L13")]
+public sealed class BusyGitTests
+{
+    [Theory]
+    [InlineData("site/.git", "refs/heads/main", true)]
+    [InlineData("bare", "refs/heads/main", true)]
+    [InlineData("site/.git", "index", true)]
+    [InlineData("site/.git", "description", false)]
+    public async Task Objects_that_are_newer_than_the_scan_are_saved_with_a_reference(
+        string git,
+        string file,
+        bool isSaved
+    )
+    {
+        await using var lab = new EngineFixture(local: true);
+        await lab.BuildAsync(lab.Source, $"{git}/HEAD = h\n{git}/{file} = one\n{git}/objects/aa/one = 1");
+        await SaveAsync(Scope.All);
+        Directory.CreateDirectory($"{lab.Root}/source/{git}/objects/bb");
+        File.WriteAllText($"{lab.Root}/source/{git}/objects/bb/two", "2");
+        File.WriteAllText($"{lab.Root}/source/{git}/{file}", "the second");
+
+        await SaveAsync(Scope.Of([new ScopeItem(TreePath.From($"{git}/{file}"), false)]).WithParents());
+
+        Assert.Equal(isSaved, File.Exists($"{lab.Root}/destination/{git}/objects/bb/two"));
+
+        async Task SaveAsync(Scope scope)
+        {
+            var request = lab.Request(new MirrorRules { IsBackup = true }) with { Scope = scope, KeepsVersions = true };
+            var run = await lab.Engine.RunAsync(request, TestContext.Current.CancellationToken);
+            Assert.Equal(RunState.Succeeded, run.State);
+        }
+    }
+}
