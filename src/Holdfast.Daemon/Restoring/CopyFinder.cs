@@ -29,6 +29,9 @@ internal readonly record struct FoundCopy(string Store, DateTimeOffset? At)
     public static IEnumerable<(RestoreRequest Request, IReadOnlyList<FoundCopy> Copies)> Additions(RestoreRequest request, IReadOnlyList<FoundCopy> copies)
     {
         if (copies.FirstOrDefault(copy => copy.Part is not null).Part is not { } first) yield break;
+        // What it leaves out as superseded comes from the other backups, each of which leaves out its own.
+        foreach (var other in copies.Where(copy => copy.Part is { Selection: not null } && copies[0].Superseded?.Any(path => copy.Superseded?.Contains(path) != true) == true))
+            yield return (request with { IsAddition = true, Covered = [], IsExact = false, IsNewPlace = false }, [other]);
         // Jobs with other rules have other files. Archived ones were in the source at no moment that a backup has saved.
         List<Selection> covered = first.Selection is null ? [] : [first.Selection];
         foreach (var same in copies.Where(copy => copy.Part is not null && copy.Part != first).GroupBy(copy => copy.Part!))
@@ -42,8 +45,11 @@ internal readonly record struct FoundCopy(string Store, DateTimeOffset? At)
 
     /// <summary>The archives with files of the path that a restore of a moment leaves out: one of each job.</summary>
     public static IEnumerable<string> LeftOut(RestoreRequest request, IReadOnlyList<FoundCopy> copies) =>
-        request.At is null || copies.FirstOrDefault(copy => copy.Part is not null).Part?.Selection is null ? []
-            : copies.Where(copy => copy.Part is { Selection: null }).DistinctBy(copy => copy.Part).Select(copy => copy.Store);
+        request.At is null || copies.FirstOrDefault(copy => copy.Part is not null).Part?.Selection is null ? [] : Archives(copies);
+
+    /// <summary>The archives among some copies, without those that have the same files as an earlier one.</summary>
+    public static IEnumerable<string> Archives(IReadOnlyList<FoundCopy> copies) =>
+        copies.Where(copy => copy.Part is { Selection: null }).DistinctBy(copy => copy.Part).Select(copy => copy.Store);
 
     /// <summary>A request for this copy.</summary>
     public RestoreRequest Serve(RestoreRequest request) =>
@@ -88,13 +94,10 @@ internal sealed class CopyFinder(HoldfastConfig config, IStateDb state)
                     unknown.Add(destination);
                     continue;
                 }
-                var superseded = at is null && !job.KindInfo.RemovesSource ? await SupersededAsync(store, records, pair, path, cancellation) : [];
-                if (superseded.Contains(path)) continue;
                 var content = await ContentAsync(records, pair, path, at, cancellation) ?? (at is null ? null : (0, 0));
-                if (content is { } copied) standing.Add(new Copy(destination, at is { } time ? await RunAtAsync(records, pair, time, cancellation) : await LastCompleteAsync(records, pair, destination, path, cancellation), copied)
+                if (content is { } copied) standing.Add(new Copy(destination, records, pair, at is { } time ? await RunAtAsync(records, pair, time, cancellation) : await LastCompleteAsync(records, pair, destination, path, cancellation), copied)
                 {
                     IsArchive = job.KindInfo.RemovesSource,
-                    Superseded = superseded.Count == 0 ? null : superseded,
                     Part = copied == (0, 0) ? null : job.KindInfo.RemovesSource ? new CopyPart(null, copied.All) : new CopyPart(new Selection(job.Filters, JobRules.Limits(job)), 0),
                 });
                 else if (await UntilAsync(records, pair.DestinationUuid, path, cancellation) is { } until) trashed.Add((destination, until));
@@ -103,9 +106,12 @@ internal sealed class CopyFinder(HoldfastConfig config, IStateDb state)
                     .Any(disk => disk.Store.Name == destination)) unknown.Add(destination);
             }
         }
+        for (var i = 0; at is null && i < standing.Count; i++)
+            standing[i] = standing[i] with { Superseded = await SupersededAsync(standing[i], standing, path, cancellation) };
+        // A copy of a single file that is superseded comes last, and gives nothing.
         return
         [
-            .. Sorted(standing).Select(copy => new FoundCopy(copy.Store, at) { Newer = NewerThan(copy, standing), Part = copy.Part, Superseded = copy.Superseded })
+            .. Sorted(standing).OrderBy(copy => copy.Superseded?.Contains(path) == true).Select(copy => new FoundCopy(copy.Store, at) { Newer = NewerThan(copy, standing.Where(other => other.Superseded?.Contains(path) != true)), Part = copy.Part, Superseded = copy.Superseded })
                 .Concat(trashed.OrderByDescending(copy => copy.Until).Select(copy => new FoundCopy(copy.Store, DateTimeOffset.FromUnixTimeSeconds(copy.Until - 1))))
                 // A store whose records were lost has a catalog of its own.
                 .Concat(unknown.Select(name => new FoundCopy(name, at))).DistinctBy(copy => copy.Store)
@@ -122,23 +128,31 @@ internal sealed class CopyFinder(HoldfastConfig config, IStateDb state)
 
     private IStateDb RecordsOf(string destination) => Catalogs?.Stores.Contains(destination) == true ? Catalogs.State : state;
 
-    // The files that were changed after a job last saved them, and then archived.
-    private async Task<HashSet<TreePath>> SupersededAsync(string store, IStateDb records, SyncPair pair, TreePath path, CancellationToken cancellation)
+    /// <summary>The files of the archives of a store whose names were used again, saved by another job, and deleted.</summary>
+    public async Task<IReadOnlySet<TreePath>?> FindSupersededArchivedAsync(string store, TreePath path, CancellationToken cancellation) =>
+        !Copying(store).Any(job => job.KindInfo.RemovesSource) ? null : (await FindAsync(store, path, null, cancellation)).Where(copy => copy.Part is { Selection: null }).SelectMany(copy => copy.Superseded ?? new HashSet<TreePath>())
+            .ToHashSet() is { Count: > 0 } found ? found : null;
+
+    // The source no longer tells which copy of a deleted or archived file is current, so the later state counts.
+    private static async Task<HashSet<TreePath>?> SupersededAsync(Copy copy, IEnumerable<Copy> all, TreePath path, CancellationToken cancellation)
     {
         var (found, scope) = (new HashSet<TreePath>(), Scope.Of([new ScopeItem(path, true)]));
-        foreach (var (job, destination) in Copying(store).Where(job => job.KindInfo.RemovesSource).SelectMany(job => job.To, (job, to) => (job.Name, to)))
+        foreach (var other in all.Where(other => other.Content.All != copy.Content.All))
         {
-            if (await FindPairAsync(RecordsOf(destination), job, destination, cancellation) is not { } archive) continue;
             var rows = SortedStreams.JoinAsync(
-                records.Baselines.ReadAsync(pair, scope, cancellation), RecordsOf(destination).Baselines.ReadAsync(archive, scope, cancellation),
+                copy.Records.Baselines.ReadAsync(copy.Pair, scope, cancellation), other.Records.Baselines.ReadAsync(other.Pair, scope, cancellation),
                 (left, right) => CanonicalOrder.Compare(left.Path.Bytes, left.IsDirectory, right.Path.Bytes, right.IsDirectory), cancellation);
-            await foreach (var (saved, archived) in rows)
+            await foreach (var (own, theirs) in rows)
             {
-                if (saved is { Kind: EntryKind.File } && archived is { Hash: { } hash } && archived.Source.Ctime > saved.Source.Ctime && !hash.Equals(saved.Hash))
-                    found.Add(saved.Path);
+                if (own is { Kind: EntryKind.File } && theirs is { Kind: EntryKind.File } && (other.IsArchive || theirs.GoneAt > 0) && IsLater(theirs, own))
+                    found.Add(own.Path);
             }
         }
-        return found;
+        return found.Count == 0 ? null : found;
+
+        static bool IsLater(BaselineEntry row, BaselineEntry than) =>
+            (row.Source.Ctime, row.PlacedAt).CompareTo((than.Source.Ctime, than.PlacedAt)) > 0
+            && (row.Hash is { } hash && than.Hash is { } earlier ? !hash.Equals(earlier) : (row.Size, row.Source.Mtime) != (than.Size, than.Source.Mtime));
     }
 
     // Until its first run, the records of a renamed job have its earlier name.
@@ -228,7 +242,7 @@ internal sealed class CopyFinder(HoldfastConfig config, IStateDb state)
         return newest;
     }
 
-    private sealed record Copy(string Store, RunRecord? Run, (int All, int Present) Content)
+    private sealed record Copy(string Store, IStateDb Records, SyncPair Pair, RunRecord? Run, (int All, int Present) Content)
     {
         public CopyPart? Part { get; init; }
 

@@ -52,6 +52,12 @@ internal sealed class OwnerMap
     {
         if (request.NumericOwners || !to.Facts.Fidelity.Mode || to.GetCapability<IAccountStore>() is not { } accounts)
             return null;
+        if (
+            recorded.Top is not null
+            && RemovedCopies.Of(request.Path) is { } copy
+            && await tree.FindAsync(copy, cancellation) is { } home
+        )
+            recorded = Ask(() => recorded.NameAfter(home, accounts));
         var here = recorded
             .All.Select(one => (Key: one, Id: Ask(() => accounts.IdOf(one.Name, one.Account.IsGroup))))
             .Where(one => one.Id != one.Key.Account.Id)

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Holdfast.Daemon.Configuration;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
 
@@ -53,6 +54,22 @@ internal sealed class RecordedNames
             }
         }
         return recorded;
+    }
+
+    /// <summary>Names the owner of a removed home after it, if the account had been deleted before.</summary>
+    /// <remarks>The number may be somebody else's by now. One that is nobody's, as in a container, stays unnamed.</remarks>
+    public RecordedNames NameAfter(SavedEntry home, IAccountStore accounts)
+    {
+        var (pair, name) = (home.Part.Copy.Pair, TreePath.Show(home.Row.Path.Name));
+        foreach (var account in AccountNames.In(home.Row.Source.Uid, home.Row.Source.Gid, null))
+        {
+            var isInUse =
+                accounts.NameOf(account.Id, account.IsGroup) is not null
+                || accounts.IdOf(name, account.IsGroup) is not null;
+            if (isInUse && !_names.ContainsKey((pair.Id, account)))
+                Add(pair, 0, new NamedAccount(account, name));
+        }
+        return this;
     }
 
     /// <summary>The directory of the source that has a path. The location of a list has those of its stores.</summary>
@@ -114,6 +131,9 @@ internal sealed class RecordedNames
             var placed = DateTimeOffset.FromUnixTimeSeconds(row.PlacedAt);
             return (await _state.Snapshots.FindAsync(pair, placed, cancellation))?.Snapshot.Number ?? 0;
         }
+        // Later snapshots of an archive have it too, but the source does not.
+        if (JobKinds.Find(saved.Part.Copy.Kind) is { RemovesSource: true })
+            return own.Since;
         var before =
             saved.Part.Found?.Snapshot.Number is { } wanted && own.Spans(wanted) ? wanted + 1
             : own.Until > 0 ? own.Until

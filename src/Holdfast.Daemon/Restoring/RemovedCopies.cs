@@ -33,6 +33,10 @@ internal static class RemovedCopies
     /// <summary>Whether a path is the copy of a removed directory, or lies in one.</summary>
     public static bool Contains(TreePath path) => path.Depth >= 2 && TimeOf(path) is not null;
 
+    /// <summary>The copy that a path is, or lies in; null for none.</summary>
+    public static TreePath? Of(TreePath path) =>
+        Contains(path) ? path.AndAbove().First(above => above.Depth == 2) : (TreePath?)null;
+
     /// <summary>The local time of the directory that a path is in; null if it is in none of them.</summary>
     public static DateTime? TimeOf(TreePath path) =>
         DateTime.TryParseExact(

@@ -103,10 +103,17 @@ internal sealed class RemovedRecords : IAsyncDisposable
         TreePath path,
         TimeProvider time,
         CancellationToken cancellation
-    ) =>
-        RemovedCopies.Contains(path)
-            ? await ReadAsync(store, path.AndAbove().First(above => above.Depth == 2), time, cancellation)
-            : null;
+    ) => RemovedCopies.Of(path) is { } copy ? await ReadAsync(store, copy, time, cancellation) : null;
+
+    /// <summary>Whether the numbers of its owners stand for the same accounts as when it was removed.</summary>
+    public async Task<bool> HasSameOwnersAsync(RestoreRequest request, IStore to, CancellationToken cancellation)
+    {
+        var copies = _pair is null ? [] : await _state.Versions.CopiesToAsync(_pair.DestinationUuid, cancellation);
+        var tree = await SavedTree.OpenAsync(_state, "", copies, null, cancellation);
+        var names = await RecordedNames.ReadAsync(_state, tree, cancellation);
+        request = request with { Path = SourceList.Join(_above, request.Path), Top = _above, KeepsPath = true };
+        return await OwnerMap.OpenAsync(names, tree, request, to, cancellation) is null;
+    }
 
     /// <summary>Whether the trash has everything at and below a path, without damage.</summary>
     /// <param name="trash">The directory in the trash, under the path that it had.</param>

@@ -94,7 +94,7 @@ public sealed record RestoreRequest
     /// <summary>What those jobs save. Without any, the files that are there are left out.</summary>
     internal IReadOnlyList<Selection> Covered { get; init; } = [];
 
-    /// <summary>Files that are left out, because an archive has a later state of them; null for none.</summary>
+    /// <summary>Files that are left out, because another copy has a later state of them; null for none.</summary>
     internal IReadOnlySet<TreePath>? Superseded { get; init; }
 
     /// <summary>Whether an earlier version of the file <see cref="Path"/> gives no more access than the present one, and no directory is opened.</summary>

@@ -100,6 +100,49 @@ public sealed class SeveralJobsRestoreTests : IDisposable
         Assert.Equal(["d/old=archived", "live=live"], _stage.Tree("data"));
     }
 
+    [Theory]
+    [InlineData("one", "data:d/thesis")]
+    [InlineData("two", "data:d/thesis")]
+    [InlineData("one", "data:d")]
+    [InlineData("two", "data:d")]
+    public async Task A_deleted_file_comes_from_the_destination_that_saw_its_last_change(string absent, string path)
+    {
+        _stage.Write("data/d/thesis", "draft");
+        _stage.Write("data/d/live", "live");
+        await RunAsync("backup");
+        Directory.Move(_stage.Place(absent), _stage.Place("away"));
+        _stage.Write("data/d/thesis", "the final one");
+        await _stage.RunAsync(null, "run", "backup");
+        File.Delete(_stage.Place("data/d/thesis"));
+        Directory.Move(_stage.Place("away"), _stage.Place(absent));
+        _stage.Time.Advance(TimeSpan.FromMinutes(5));
+        await RunAsync("backup");
+
+        await _stage.RunAsync(ExitCode.Done, "restore", path);
+
+        Assert.Equal(["d/live=live", "d/thesis=the final one"], _stage.Tree("data"));
+    }
+
+    [Fact]
+    public async Task An_archived_file_gives_way_to_a_later_one_of_its_name_that_was_lost()
+    {
+        Configure(
+            "backup: { kind: backup, from: data, to: one }",
+            "old: { kind: archive, from: data, to: two, min-age: 30d, max-delete: none }"
+        );
+        WriteOld("data/d/result", "first");
+        await RunAsync("old");
+        _stage.Write("data/d/result", "the second");
+        _stage.Write("data/live", "live");
+        await RunAsync("backup");
+        Directory.Delete(_stage.Place("data/d"), recursive: true);
+        await RunAsync("backup");
+
+        await _stage.RunAsync(ExitCode.Done, "restore", "data:.", "--to", "./back");
+
+        Assert.Equal(["d/result=the second", "live=live"], _stage.Tree("back"));
+    }
+
     [Fact]
     public async Task An_archive_refuses_an_exact_restore()
     {

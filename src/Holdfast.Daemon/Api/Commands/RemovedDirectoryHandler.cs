@@ -46,6 +46,18 @@ internal static class RemovedDirectoryHandler
     /// <summary>Restores it, to its place or to that of <c>--to</c>, and shows what was done.</summary>
     public static async Task<ExitCode> RunAsync(CommandCall call, RestoreRequest request, RemovedDirectory removed, CancellationToken cancellation)
     {
+        var exit = await RestoreAsync(call, request, removed, cancellation);
+        var copies = await new CopyFinder(call.Services.Config, call.Services.State).FindAsync(request.Store!, request.Path, null, cancellation);
+        foreach (var archive in FoundCopy.Archives(copies))
+        {
+            var command = call.Option("to") is { } place ? IntactVersions.ToPlace(place, archive, request.Path, false) : IntactVersions.ToOrigin(request.Store!, archive, request.Path, false);
+            await call.Sink.OutputAsync($"Files that were archived before stay in {archive}; to add them, run: {command}", cancellation);
+        }
+        return exit;
+    }
+
+    private static async Task<ExitCode> RestoreAsync(CommandCall call, RestoreRequest request, RemovedDirectory removed, CancellationToken cancellation)
+    {
         var (holder, records) = removed.IsCopied ? await ReadRecordsAsync(call, removed, cancellation) : default;
         await using (records)
         {
@@ -131,6 +143,8 @@ internal static class RemovedDirectoryHandler
         if (opened.GetCapability<IVersionStore>()?.ReadTrash() is not { } trash) return false;
         var kept = View(trash, removed, request);
         if (await opened.StatAsync(request.Path, cancellation) is not null || await kept.StatAsync(request.Path, cancellation) is null) return false;
+        // Only a copy can get other owners.
+        if (records is not null && !await records.HasSameOwnersAsync(request, opened, cancellation)) return false;
         if (records is null || await records.IsIntactAsync(kept, request.Path, cancellation)) return true;
         await call.Sink.OutputAsync($"{request.Path} was damaged or changed in the trash, and is restored from its backup", cancellation);
         return false;

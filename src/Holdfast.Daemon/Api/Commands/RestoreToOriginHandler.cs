@@ -1,4 +1,5 @@
 using Holdfast.Contracts;
+using Holdfast.Daemon.Configuration;
 using Holdfast.Daemon.Restoring;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
@@ -74,12 +75,12 @@ internal static class RestoreToOriginHandler
     private static async Task<bool> HasLostFilesAsync(CommandCall call, string name, TreePath path, CancellationToken cancellation)
     {
         var (services, scope) = (call.Services, Scope.Of([new ScopeItem(path, true)]));
-        if (services.Config.Jobs.Any(job => job.KindInfo.RemovesSource && job.From == name)) return false;
-        await using var store = await services.Restorer.OpenAsync(name, writable: false, cancellation);
+        if (await new CopyFinder(services.Config, services.State).FindSupersededArchivedAsync(name, path, cancellation) is not null) return true;
+        await using var store = await services.OpenCopyAsync(new RestoreRequest { Store = name, Path = path }, cancellation);
         var files = store.ListAsync(new ListRequest(scope, FilterSet.Empty), cancellation).Where(entry => !entry.IsDirectory);
         if (!await files.AnyAsync(cancellation)) return true;
         var tree = await SavedTree.OpenAsync(services.State, name, await RecordedTree.CopiesAsync(services.State, name, cancellation), Moment.Latest, cancellation);
-        var saved = tree.ReadAsync(scope, cancellation).Where(one => !one.Row.IsDirectory);
+        var saved = tree.ReadAsync(scope, cancellation).Where(one => !one.Row.IsDirectory && JobKinds.Find(one.Part.Copy.Kind) is not { RemovesSource: true });
         return await SortedStreams.JoinAsync(saved, files, (one, file) => one.Row.Path.Bytes.SequenceCompareTo(file.Path.Bytes), cancellation).AnyAsync(pair => pair.Right is null, cancellation);
     }
 

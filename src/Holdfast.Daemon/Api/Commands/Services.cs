@@ -243,6 +243,7 @@ internal sealed record Services
         if (request.At is not null || request.OmitsArchived || Config.Jobs.FirstOrDefault(job => job.KindInfo.RemovesSource && job.From == request.Store) is not { } archiving) return store;
         try
         {
+            request = request with { Superseded = await new CopyFinder(Config, State).FindSupersededArchivedAsync(request.Store!, request.Path, cancellation) };
             // A store that was added to the job later lacks the earlier files.
             var pairs = await State.Baselines.PairsAsync(archiving.Name, cancellation);
             foreach (var same in archiving.To.GroupBy(name => pairs.LastOrDefault(one => one.Store == name).Pair?.Entries).OrderByDescending(same => same.Key).Where((same, i) => i == 0 || same.Key is not null))

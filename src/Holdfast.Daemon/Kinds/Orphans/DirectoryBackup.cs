@@ -6,6 +6,7 @@ using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Guarding;
 using Holdfast.Engine.Model;
 using Holdfast.Engine.Planning;
+using Holdfast.Engine.Recording;
 using Holdfast.Engine.Running;
 using Holdfast.State;
 
@@ -57,23 +58,35 @@ internal sealed class DirectoryBackup(HoldfastConfig config, IStateDb state, Sto
         // The records of the copy are needed until it is complete. After a crash the next attempt finds them here.
         using var place = ScratchDirectory.Make(TemporaryDirectory.Of(config), $"orphans-{removed.Run}-{removed.Inode}-{destination}");
         await using var records = SqliteStateDb.Open(place.Place("state"));
-        // The directory that holds the copy keeps out those whom the directory of all users kept out.
+        // A restore of the copy keeps out those whom the directory of all users kept out.
         var top = (await TopAsync(store, cancellation)).ForStore(keepsAcls: false);
         var above = AccessLimit.Below(top, await TopAsync(users, cancellation)) with { Xattrs = null };
         var source = new RelocatedStore(trash, removed.Kept, removed.Copy, above);
         for (var i = 0; i < MaxRuns; i++)
         {
-            var run = await new SyncEngine(records, time).RunAsync(Request(job, source, store, removed, await StoresBefore.ReadAsync(records.Stores, cancellation), progress), cancellation);
+            var run = await new SyncEngine(records, time).RunAsync(Request(job, source, store, removed, top, await StoresBefore.ReadAsync(records.Stores, cancellation), progress), cancellation);
             await state.Stores.SaveAsync(KnownStore.Of(store.Facts, time.GetUtcNow()), cancellation);
             var findings = (await records.Findings.OpenAsync(job.Name, MaxFindings, cancellation)).Select(open => open.Finding);
             if (findings.FirstOrDefault(finding => finding.Severity > Severity.Info && Incomplete.Contains(finding.Code)) is { } missing) return $"{missing.Path}: {missing.Message}";
             if (run.State == RunState.Cancelled) throw new OperationCanceledException(cancellation);
             if (run.State is not (RunState.Succeeded or RunState.Partial)) return run.Message ?? "the copy failed";
             if (run is not { State: RunState.Succeeded, Tally.Touching: 0 }) continue;
+            await RecordAsync(records, run, users, store, above with { Path = removed.Copy.Parent }, cancellation);
             await RemovedRecords.WriteAsync(records, run, store, removed.Copy, time, cancellation);
             return null;
         }
         return "files in it keep changing";
+    }
+
+    // The directory around the copy is closed in the store, but not for a restore. The top has the names of the owners.
+    private static async Task RecordAsync(SqliteStateDb records, RunRecord run, IStore users, IStore store, Entry directory, CancellationToken cancellation)
+    {
+        var pair = await records.Baselines.OpenPairAsync(run.Job, store.Facts.Uuid, cancellation);
+        var row = await records.Baselines.ReadAsync(pair, Scope.Of([new ScopeItem(directory.Path, false)]), cancellation).FirstAsync(cancellation);
+        row = row with { Source = row.Source with { Mode = directory.Mode }, Uncopied = row.Uncopied | UncopiedAttributes.OwnerListed };
+        List<BaselineChange> changes = [new(TreePath.Root, true, row with { Path = TreePath.Root }), new(row.Path, true, row)];
+        await TopRecorder.For(records.Baselines, pair, users, Selection.All, isFull: true)!.AddAsync(changes, [], cancellation);
+        await records.Runs.CommitAsync(run.Id, pair, [], changes, cancellation);
     }
 
     private static async ValueTask<Entry> TopAsync(IStore store, CancellationToken cancellation)
@@ -84,7 +97,7 @@ internal sealed class DirectoryBackup(HoldfastConfig config, IStateDb state, Sto
             ? await metadata.ReadXattrsAsync(top, cancellation) : top;
     }
 
-    private RunRequest Request(JobConfig job, RelocatedStore source, IStore destination, RemovedDirectory removed, StoresBefore before, RunProgress progress) => new()
+    private RunRequest Request(JobConfig job, RelocatedStore source, IStore destination, RemovedDirectory removed, Entry top, StoresBefore before, RunProgress progress) => new()
     {
         Run = new RunRecord { Id = nextId(), Job = job.Name, Kind = job.KindInfo.RecordedName, Source = source.Facts.Name, Destination = destination.Facts.Name, Started = time.GetUtcNow(), WasFull = false },
         Source = source,
@@ -92,7 +105,12 @@ internal sealed class DirectoryBackup(HoldfastConfig config, IStateDb state, Sto
         Before = before,
         // The place is this job's own: whatever an interrupted attempt left there is compared by content.
         Planner = new MirrorPlanner(
-            new MirrorRules { IsCopy = true, Conflict = ConflictRule.Overwrite, Check = CheckRule.Strict, Verify = VerifyRule.Readback, Acl = AclRule.Overwrite },
+            new MirrorRules
+            {
+                IsCopy = true, Conflict = ConflictRule.Overwrite, Check = CheckRule.Strict, Verify = VerifyRule.Readback, Acl = AclRule.Overwrite,
+                // The next new account may get the number of the former owner.
+                Protecting = new[] { top with { Mode = Modes.O700, Xattrs = null } }.ToLookup(_ => removed.Copy.Parent),
+            },
             Fidelity.Common(source.Facts.Fidelity, destination.Facts.Fidelity)),
         Scope = Scope.Of([new ScopeItem(removed.Copy, true)]).WithParents(),
         Guards = new GuardRules { MaxDelete = MassLimit.None, MaxOverwrite = MassLimit.None },

@@ -392,6 +392,7 @@ public sealed class OrphansJobTests
         bench.MakeHome(Ada);
         await bench.DaysAsync(Grace);
         var file = new FileInfo(Path.Combine(Assert.Single(bench.Copies(Ada)), "notes.txt"));
+        Assert.Equal(Modes.O700, (int)file.Directory!.Parent!.UnixFileMode);
         var time = file.LastWriteTimeUtc;
         if (isDamaged) File.WriteAllBytes(file.FullName, new byte[file.Length]);
         file.LastWriteTimeUtc = time;

@@ -35,6 +35,9 @@ internal sealed class MetadataFixture : IAsyncDisposable
 
     public SqliteStateDb State { get; private set; }
 
+    /// <summary>The kind of job that runs are recorded with.</summary>
+    public string Kind { get; init; } = "backup";
+
     /// <summary>The names of users and groups on the machine that runs next.</summary>
     public Dictionary<int, string> Accounts { get; } = [];
 
@@ -72,7 +75,7 @@ internal sealed class MetadataFixture : IAsyncDisposable
             {
                 Id = NextId(),
                 Job = "job",
-                Kind = "backup",
+                Kind = Kind,
                 Source = "data",
                 Destination = "backup",
                 Started = _time.GetUtcNow(),

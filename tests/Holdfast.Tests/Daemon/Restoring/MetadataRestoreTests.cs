@@ -225,6 +225,47 @@ public sealed class MetadataRestoreTests
         Assert.Equal("2 2 2 2", lab.Shell("back", "echo $(stat -c %h *)"));
     }
 
+    [Theory]
+    [InlineData("archive", "48003")]
+    [InlineData("backup", "48002")]
+    public async Task An_archived_file_keeps_the_name_that_its_owner_had_then(string kind, string owner)
+    {
+        Assert.SkipUnless(Posix.IsRoot, "only root sets owners");
+        await using var lab = new MetadataFixture { Kind = kind };
+        lab.Shell("data", "echo 1 > thesis; chown 48002 thesis");
+        lab.Accounts[48002] = "dan";
+        await lab.BackUpAsync();
+        (lab.Accounts[48002], lab.Accounts[48003]) = ("eve", "dan");
+        lab.Shell("data", "echo 2 > later; chown 48002 later");
+        await lab.BackUpAsync();
+
+        Assert.Empty(await lab.RestoreAsync("back"));
+
+        Assert.Equal($"48002 {owner}", lab.Shell("back", "echo $(stat -c %u later thesis)"));
+    }
+
+    [Theory]
+    [InlineData("cy", "48003")]
+    [InlineData("somebody", "48002", "owner:orphaned_20260101_000000/cy")]
+    public async Task A_removed_home_does_not_go_to_the_next_account_with_its_number(
+        string name,
+        string owner,
+        params string[] warnings
+    )
+    {
+        Assert.SkipUnless(Posix.IsRoot, "only root sets owners");
+        const string Home = "orphaned_20260101_000000/cy";
+        await using var lab = new MetadataFixture();
+        lab.Shell("data", $"mkdir -p {Home}; echo 1 > {Home}/id; chown -R 48002 {Home}");
+        lab.Accounts[0] = "root";
+        await lab.BackUpAsync();
+        (lab.Accounts[48002], lab.Accounts[48003]) = ("eve", name);
+
+        Assert.Equal(warnings, await lab.RestoreAsync("back", new RestoreRequest { Path = TreePath.From(Home) }));
+
+        Assert.Equal(owner, lab.Shell("back", "stat -c %u cy/id"));
+    }
+
     [Fact]
     public async Task An_exact_restore_removes_the_flags_that_the_snapshot_does_not_have()
     {
