@@ -435,7 +435,9 @@ internal sealed class SyncSteps(
                 ?? TransferJob.DefaultBatch,
             IsPinned = isPinned,
             HashesAdopted =
-                request is { KeepsVersions: true, Source: { } source } && source.GetCapability<IRemoteStore>() is null,
+                (request.KeepsVersions || log.HasRecovered)
+                && request.Source is { } source
+                && source.GetCapability<IRemoteStore>() is null,
             IsReadOnly = request.IsReadOnly,
             HasOthers = request.Claim is not null,
             PartsOf = state.Baselines.PartsAsync,

@@ -25,6 +25,9 @@ internal sealed class TransferLog(IStateDb state, RunRequest request, TimeProvid
     /// <summary>Whether the run is changing its destination, and the next one would notice if it were interrupted.</summary>
     public bool IsOpen => _isOpen;
 
+    /// <summary>Whether an earlier run was interrupted, and may have left copies that are not recorded.</summary>
+    public bool HasRecovered { get; private set; }
+
     /// <summary>Problems with the destination's catalog.</summary>
     public IReadOnlyList<Finding> Findings => _findings;
 
@@ -65,7 +68,7 @@ internal sealed class TransferLog(IStateDb state, RunRequest request, TimeProvid
             && await new LostRun(state, request, last, time).RecordAsync(pair, cancellation);
         if (!wasLost) await Writer.ForgetLostAsync(cancellation);
         if (cut.Count == 0 && !wasLost) return pair;
-        request.Progress.Phase = "recover";
+        (request.Progress.Phase, HasRecovered) = ("recover", true);
         foreach (var one in cut)
         {
             // Checks and plans do not lock the destination, so the run that has the lock may still be at work.

@@ -51,7 +51,15 @@ public sealed class OutcomeRecovery(IStore destination, string run)
     {
         if (_unbegun++ >= MaxUnbegun || await TrashAsync(operation, cancellation) is not { } place) return null;
         _unbegun = 0;
-        return new Outcome(operation, OutcomeKind.Done, TrashPath: place) { Before = operation.Destination };
+        var outcome = new Outcome(operation, OutcomeKind.Done, TrashPath: place) { Before = operation.Destination };
+        // With the size and time of the old content, no later run would see that it is another one.
+        if (operation is not { Source.IsFile: true, Baseline: { Hash: { } old } row }
+            || await destination.StatAsync(operation.Path, cancellation) is not { IsFile: true } found
+            || found.Size != row.Size || found.Size != operation.Source.Size
+            || !destination.Facts.Fidelity.SameMtime(found.Mtime, row.Destination.Mtime))
+            return outcome;
+        var hash = await new Readback(destination).HashAsync(found, old.Kind);
+        return hash is null || old.Equals(hash) ? outcome : outcome with { Written = found, Hash = hash, IsDue = true };
     }
 
     private async ValueTask<Outcome?> LinkedAsync(Operation operation, CancellationToken cancellation)

@@ -77,6 +77,45 @@ public sealed class OutcomeRecoveryTests : IDisposable
         Assert.Equal(recorded, names);
     }
 
+    [Theory]
+    [InlineData("content", false)]
+    [InlineData("another", true)]
+    public async Task A_replacement_with_the_same_size_and_time_is_recognized_by_its_hash(string now, bool isWritten)
+    {
+        var path = Path.Combine(_directory.Path, "a");
+        Make(path, isDirectory: false);
+        var time = DateTime.UnixEpoch.AddYears(50);
+        File.SetLastWriteTimeUtc(path, time);
+        await using var store = Open();
+        var was = (await store.StatAsync(TreePath.From("a"), Cancellation))!;
+        var row = new BaselineEntry
+        {
+            Path = was.Path,
+            Kind = EntryKind.File,
+            Size = was.Size,
+            Hash = await new Readback(store).HashAsync(was, HashKind.Sha256),
+            Source = Stamp.Of(was),
+            Destination = Stamp.Of(was),
+        };
+        var replacement = new Operation
+        {
+            Kind = OperationKind.Replace,
+            Path = was.Path,
+            Source = was,
+            Destination = was,
+            Baseline = row,
+            Reason = "changed",
+        };
+        var place = await store.DiscardAsync(was, "run", Cancellation);
+        File.WriteAllText(path, now);
+        File.SetLastWriteTimeUtc(path, time);
+
+        var outcome = (await new OutcomeRecovery(store, "run").FindAsync(replacement, Cancellation))!;
+
+        Assert.Equal(place, outcome.TrashPath);
+        Assert.Equal(isWritten, BaselineUpdates.Of(outcome, 0, 0).Any(change => !row.Hash!.Equals(change.Entry!.Hash)));
+    }
+
     private static void Make(string path, bool isDirectory)
     {
         if (isDirectory)
