@@ -48,7 +48,7 @@ internal sealed class BaselineWriter(Connection connection, long leg, StateTrack
         if (_updated) FoldMany();
     }
 
-    /// <summary>Writes the rows that earlier builds have recorded as back only beside the baseline into it.</summary>
+    /// <summary>Writes the newer versions of rows into the baseline where it still marks them as gone.</summary>
     public static void FoldReturned(Connection connection, long leg)
     {
         var keys = connection.Prepare("SELECT key FROM baseline_updates u CROSS JOIN baseline b USING (leg, key) WHERE leg = ?1 AND b.gone_unix > 0");

@@ -56,8 +56,8 @@ internal sealed class RecordedNames
         return recorded;
     }
 
-    /// <summary>Names the owner of a removed home after it, if the account had been deleted before.</summary>
-    /// <remarks>The number may be somebody else's by now. One that is nobody's, as in a container, stays unnamed.</remarks>
+    /// <summary>Uses the name of a removed home as that of its owner, if the account was already deleted.</summary>
+    /// <remarks>Another account may have that id now. An id without an account, as in a container, gets no name.</remarks>
     public RecordedNames NameAfter(SavedEntry home, IAccountStore accounts)
     {
         var (pair, name) = (home.Part.Copy.Pair, TreePath.Show(home.Row.Path.Name));

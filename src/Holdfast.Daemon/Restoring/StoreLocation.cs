@@ -4,7 +4,7 @@ using Holdfast.Daemon.Configuration.Loading;
 namespace Holdfast.Daemon.Restoring;
 
 /// <summary>
-/// A store as somebody without a configuration names it: a directory, <c>sftp://USER@HOST:PORT/PATH</c>,
+/// The location of a store, for use without a configuration: a directory, <c>sftp://USER@HOST:PORT/PATH</c>,
 /// <c>s3://BUCKET/PREFIX</c> or <c>rclone://REMOTE/PATH</c>. The parameters of a URL are further fields of the store.
 /// </summary>
 internal static class StoreLocation
