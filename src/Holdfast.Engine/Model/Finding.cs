@@ -33,6 +33,9 @@ public sealed record Finding(string Code, Severity Severity, TreePath Path, stri
     /// <summary>The code of mount points whose file systems are left out.</summary>
     public const string MountSkipped = "mount-skipped";
 
+    /// <summary>Code of findings about what no job saves, such as a destination inside its source.</summary>
+    public const string LeftOut = "left-out";
+
     /// <summary>The code of directories whose files a run cannot copy, although no rule excludes them.</summary>
     public const string NotCopied = "not-copied";
 

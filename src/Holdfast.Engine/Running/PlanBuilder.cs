@@ -42,6 +42,7 @@ internal sealed class PlanBuilder : IPlanSink
     private readonly List<TreePath> _missedNames = [];
     private readonly List<BaselineChange> _unchanged = [];
     private readonly List<BaselineChange> _checked = [];
+    private readonly HashSet<TreePath> _busyDirectories = [];
     private readonly Dictionary<string, int> _reported = new(StringComparer.Ordinal);
     private readonly ConcurrentDictionary<TreePath, Finding> _warnings = new();
     private HashSet<TreePath> _acknowledgedLosses = [];
@@ -83,6 +84,9 @@ internal sealed class PlanBuilder : IPlanSink
 
     /// <summary>Whether an entry of the source was listed, or found missing, that changed after the run began.</summary>
     public bool SawChanges { get; private set; }
+
+    /// <summary>Whether an entry has left a directory that changed after the run began: it may be where the scan had been before.</summary>
+    public bool MayMissMoved { get; private set; }
 
     /// <summary>What the planner reported.</summary>
     public IReadOnlyList<Finding> Findings => _findings;
@@ -141,6 +145,7 @@ internal sealed class PlanBuilder : IPlanSink
             if (step.Change is { } found)
             {
                 _unsaved.Take(found);
+                NoteMoves(found);
                 var change = _pair is { Entries: > 0 } && _keepsHardLinks ? await _linkedNames.CompareAsync(_pair, found, _fileSystems, cancellation) : found;
                 if (await inspections.AddAsync(change, cancellation) is { } inspection) Decide(change, inspection);
             }
@@ -164,6 +169,13 @@ internal sealed class PlanBuilder : IPlanSink
         yield return await TakeChunkAsync(cancellation);
     }
 
+    // Without status times, the clock of a server that is ahead would make each recent deletion look like one.
+    private void NoteMoves(Change change)
+    {
+        if (change.Source is { IsDirectory: true, Ctime: not 0 } && _inspector.IsOfLaterMoment(change)) _busyDirectories.Add(change.Path);
+        MayMissMoved |= change is { SourceState: SideState.Removed, Baseline.GoneAt: 0 } && _busyDirectories.Contains(change.Path.Parent);
+    }
+
     private void ReportSources()
     {
         foreach (var failure in _request.Joined?.Failures ?? [])
@@ -176,7 +188,7 @@ internal sealed class PlanBuilder : IPlanSink
         }
         foreach (var rule in _request is { PlanOnly: true } ? _request.Filters.Rules : [])
         {
-            if (rule.LeftOut is { } path) Report(new Finding("left-out", Severity.Info, path, $"its content is left out: {rule.Origin}"));
+            if (rule.LeftOut is { } path) Report(new Finding(Finding.LeftOut, Severity.Info, path, $"its content is left out: {rule.Origin}"));
         }
     }
 

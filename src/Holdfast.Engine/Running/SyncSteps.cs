@@ -60,10 +60,7 @@ internal sealed class SyncSteps(
         _late = new LateFiles(state, request, pair, log, time) { Streamed = _streamed };
         request.Progress.Phase = plan.Streams ? "transfer" : "scan";
         if (!plan.Streams)
-        {
-            await plan.BuildAsync(cancellation);
-            return plan;
-        }
+            return await BuildAsync(plan, cancellation);
 
         await using var total = SourceTotal.Start(request, time, cancellation);
         var job = TransferOf(isPinned: false) with { FillsDirectories = true, FindNew = _late.FindAsync };
@@ -256,6 +253,18 @@ internal sealed class SyncSteps(
         pair is not null && request is { KeepsVersions: true, HasCatalog: true, IsReadOnly: false }
             ? await new SavedQuestions(state, request.Destination, pair).WriteAsync(run, cancellation)
             : run;
+
+    // What is moved behind a scan is missing under both names. A watcher reports that, but only later scans see it.
+    private async Task<RunPlan> BuildAsync(RunPlan plan, CancellationToken cancellation)
+    {
+        await plan.BuildAsync(cancellation);
+        if (!plan.MayMissMoved || !request.Scope.IsAll)
+            return plan;
+        await state.Runs.DropPlanAsync(_run.Id, cancellation);
+        var second = new RunPlan(state, request, pair, time);
+        await second.BuildAsync(cancellation);
+        return second;
+    }
 
     // A restore on another machine has no findings to tell why such a directory is empty.
     private async Task RecordSkippedMountsAsync(IEnumerable<Finding> findings, CancellationToken cancellation)

@@ -1,4 +1,6 @@
+using System.Runtime.CompilerServices;
 using Holdfast.Adapters.Stores.Memory;
+using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
 using Holdfast.TestKit.Stores;
 
@@ -39,5 +41,69 @@ public sealed class ChangingSourceTests
             lab.Time.Advance(TimeSpan.FromSeconds(1));
             ((MemoryStore)lab.Source).Disk.EditInPlace(TreePath.From("b"), "3"u8);
         }
+    }
+
+    [Fact]
+    public async Task A_directory_that_is_moved_behind_a_scan_is_saved_under_its_new_name()
+    {
+        await using var lab = new EngineFixture();
+        await lab.BuildAsync(lab.Source, "a/\nz/\nz/moved/\nz/moved/file = 1");
+        await lab.RunAsync();
+        lab.Time.Advance(TimeSpan.FromSeconds(10));
+        var source = new ChangingDuringScan(lab.Source, "z", Move);
+
+        var run = await lab.Engine.RunAsync(lab.Request() with { Source = source }, Cancellation);
+
+        var pair = await lab.State.Baselines.FindPairAsync(run.Job, lab.Destination.Facts.Uuid, Cancellation);
+        var saved = await lab.State.Snapshots.ReadAsync(pair!, 2, Scope.All, Cancellation).ToListAsync(Cancellation);
+        Assert.Equal(["a/moved/file"], saved.Where(one => !one.Row.IsDirectory).Select(one => $"{one.Row.Path}"));
+        Assert.Equal(2, source.Scans);
+
+        void Move()
+        {
+            lab.Time.Advance(TimeSpan.FromSeconds(1));
+            var disk = ((MemoryStore)lab.Source).Disk;
+            var moved = disk.Detach(disk.Find(TreePath.From("z"))!, TreePath.From("z/moved"));
+            disk.Attach(disk.Find(TreePath.From("a"))!, TreePath.From("a/moved"), moved);
+        }
+    }
+
+    [Fact]
+    public async Task What_was_deleted_before_a_run_needs_no_second_scan()
+    {
+        await using var lab = new EngineFixture();
+        await lab.BuildAsync(lab.Source, "a = 1\nz/\nz/deleted = 1");
+        await lab.RunAsync();
+        await lab.Source.DeleteAsync(
+            (await lab.Source.StatAsync(TreePath.From("z/deleted"), Cancellation))!,
+            Cancellation
+        );
+        lab.Time.Advance(TimeSpan.FromSeconds(10));
+        var source = new ChangingDuringScan(lab.Source, "z", () => lab.Time.Advance(TimeSpan.FromSeconds(1)));
+
+        await lab.Engine.RunAsync(lab.Request() with { Source = source }, Cancellation);
+
+        Assert.Equal(1, source.Scans);
+    }
+
+    /// <summary>Changes when its first scan reaches a name.</summary>
+    private sealed class ChangingDuringScan(IStore inner, string name, Action change) : StoreWrapper(inner, false)
+    {
+        public int Scans { get; private set; }
+
+        public override async IAsyncEnumerable<Entry> ListAsync(
+            ListRequest request,
+            [EnumeratorCancellation] CancellationToken cancellation
+        )
+        {
+            await foreach (var entry in Inner.ListAsync(request, cancellation).TakeWhile(IsBefore))
+                yield return entry;
+            if (++Scans == 1)
+                change();
+            await foreach (var entry in Inner.ListAsync(request, cancellation).SkipWhile(IsBefore))
+                yield return entry;
+        }
+
+        private bool IsBefore(Entry entry) => entry.Path != TreePath.From(name);
     }
 }
