@@ -60,7 +60,11 @@ internal sealed class DirectoryLister(WalkSettings settings)
         var error = 0;
         for (var name = _reader.TryNext(out error); !name.IsEmpty; name = _reader.TryNext(out error))
         {
-            if (path.IsRoot && name.SequenceEqual(TreeNames.Own)) continue;
+            if (path.IsRoot && name.SequenceEqual(TreeNames.Own))
+            {
+                if (settings.OwnInode == 0) ReportReserved(path.Child(name));
+                continue;
+            }
             if (packs && settings.KeepsUnpacked!(name))
             {
                 packs = false;
@@ -113,13 +117,23 @@ internal sealed class DirectoryLister(WalkSettings settings)
         // Other subvolumes and file systems have the same numbers.
         var hasOwnNumber = entry.Inode == settings.OwnInode && (device == _root.Device || device == _root.Frozen?.Device);
         var isOwn = settings.OwnInode != 0 && (hasOwnNumber || entry.Path.Bytes.SequenceEqual(TreeNames.Own));
-        if (entry.IsDirectory && (isOwn || (name.SequenceEqual(TreeNames.Own) && _root.IsOfInnerStore(entry.Path)))) return null;
+        if (entry.IsDirectory && isOwn) return null;
+        if (entry.IsDirectory && name.SequenceEqual(TreeNames.Own) && _root.IsOfInnerStore(entry.Path))
+        {
+            ReportReserved(entry.Path);
+            return null;
+        }
         if (_filters.Rules.Count > 0 && !_filters.Decide(entry.Path, entry.IsDirectory).Included) return null;
         if (entry.IsDirectory && settings.LeavesOut.Count > 0 && _root.IsStore(entry.Path, settings.LeavesOut)) return null;
         if (entry.Kind is EntryKind.File or EntryKind.Directory && settings.WantsXattrs?.Invoke(entry) == true && _xattrs.HasNone(directory, name))
             entry = EntryStat.WithXattrs(entry, Xattrs.None);
         if (!entry.IsDirectory && entry.Links > 1) settings.Census?.Count(entry.Inode, above.Inode, name);
         return _root.Skips(entry) ? _root.Skipped(entry, device) : entry;
+    }
+
+    private void ReportReserved(TreePath path)
+    {
+        if (settings.SawReserved is { } saw && _filters.Decide(path, true).Included) saw(path);
     }
 
     private bool PassesFilters(TreePath directory, ReadOnlySpan<byte> name) => _filters.Rules.Count == 0 || _filters.Decide(directory.Child(name), false).Included;

@@ -26,6 +26,9 @@ internal sealed record WalkSettings
     /// <summary>Object number of the store's own directory, which stays out wherever it lies; 0 for none.</summary>
     public ulong OwnInode { get; init; }
 
+    /// <summary>Told of each <c>.holdfast</c> that stays out and is not the store's own; null when nobody asks.</summary>
+    public Action<TreePath>? SawReserved { get; init; }
+
     /// <summary>See <see cref="Engine.Abstractions.ListRequest.LeavesOut"/>.</summary>
     public IReadOnlySet<string> LeavesOut { get; init; } = new HashSet<string>();
 

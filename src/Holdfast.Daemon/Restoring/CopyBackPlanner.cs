@@ -144,8 +144,12 @@ internal sealed class CopyBackPlanner(
         if (request.IsAddition || (request.KeepsAccess && AccessLimit.IsMoreOpen(change.Source!, change.Destination!)))
             return true;
         // One that a new system has made would show what is restored into it to those whom the original kept out.
-        var exposes = !change.Path.IsRoot && common.Mode && AccessLimit.IsMoreOpen(change.Destination!, change.Source!);
-        if (exposes && Empty.Contains(change.Path))
+        var exposes =
+            (request.KeepsPath || !change.Path.IsRoot)
+            && common.Mode
+            && AccessLimit.IsMoreOpen(change.Destination!, change.Source!);
+        var isNew = change.Destination!.Btime > FileTimes.LastChange(change.Source!);
+        if (exposes && (isNew || (!change.Path.IsRoot && Empty.Contains(change.Path))))
             return false;
         if (request.Force)
         {

@@ -58,7 +58,7 @@ public sealed record VerifySummary
         var read = run.Tally.Checks > 0 ? $", {HumanFormat.Count(run.Tally.Done)} read now"
             : hash.Verified == 0 ? ", none verified yet"
             : $", {HumanFormat.Count(hash.Verified)} verified between {Date(hash.OldestVerified)} and {Date(hash.NewestVerified)}";
-        var metadata = hash.Metadata.Span.SequenceEqual(other.Metadata.Span) ? "" : "; owners, modes or times differ";
+        var metadata = hash.Metadata.Span.SequenceEqual(other.Metadata.Span) ? "" : "; some copies have other owners, modes or times than their originals, which are recorded";
         return $"{source} and {destination} agree: {content}, {HumanFormat.Of(hash.Entries, "entry", "entries")}{read}{metadata}";
     }
 

@@ -221,6 +221,37 @@ public sealed class SeveralJobsRestoreTests : IDisposable
         Assert.Equal(Modes.O700, (int)File.GetUnixFileMode(_stage.Place("data/ann")));
     }
 
+    [Theory]
+    [InlineData("data")]
+    [InlineData("data/ann")]
+    public async Task A_home_that_was_created_again_is_closed_as_the_original_was(string home)
+    {
+        _stage.Write($"{home}/mail", "private");
+        File.SetUnixFileMode(_stage.Place(home), (UnixFileMode)Modes.O700);
+        await RunAsync("backup");
+        Directory.Delete(_stage.Place(home), recursive: true);
+        _stage.Write($"{home}/.profile", "new");
+        File.SetUnixFileMode(_stage.Place(home), (UnixFileMode)Modes.O755);
+
+        await _stage.RunAsync(ExitCode.Done, "restore", "data:.", "--at", "last");
+
+        Assert.Equal([".profile=new", "mail=private"], _stage.Tree(home));
+        Assert.Equal(Modes.O700, (int)File.GetUnixFileMode(_stage.Place(home)));
+    }
+
+    [Fact]
+    public async Task A_run_says_that_it_leaves_out_the_versions_of_a_backup_in_its_source()
+    {
+        _stage.Write("data/old/file", "current");
+        _stage.Write("data/old/.holdfast/marker", """{"uuid":"other"}""");
+
+        var first = await _stage.RunAsync(ExitCode.Done, "run", "backup");
+        var second = await _stage.RunAsync(ExitCode.Done, "run", "backup");
+
+        Assert.Contains("old/.holdfast: not saved: the catalog, versions and trash", first, StringComparison.Ordinal);
+        Assert.DoesNotContain(".holdfast", second, StringComparison.Ordinal);
+    }
+
     private void Configure(params string[] jobs) =>
         _stage.Write(
             "holdfast.yaml",

@@ -38,6 +38,7 @@ public sealed partial class LocalStore
             OwnInode = _tree.Own.Inode,
             WantsXattrs = request.WantsXattrs,
             LeavesOut = request.LeavesOut,
+            SawReserved = _options.IsSource && request.Warn is { } warn ? path => warn(Reserved(path)) : null,
             // Files of a database are listed together with it.
             KeepsUnpacked = Packs(request) ? DatabaseFiles.CanBePart : null,
             SpillFrom = _options.SpillFrom,
@@ -63,6 +64,10 @@ public sealed partial class LocalStore
             if (request.IsBasisOfChanges) _tree.IsBeingListed = false;
         }
     }
+
+    private static Finding Reserved(TreePath path) => path.Parent.IsRoot
+        ? new(Finding.LeftOut, Severity.Warning, path, "not saved: this name is reserved at the top of a store", "rename it")
+        : new(Finding.LeftOut, Severity.Info, path, "not saved: the catalog, versions and trash of another store", "that store's current files are saved");
 
     /// <inheritdoc/>
     public ValueTask<Entry?> StatAsync(TreePath path, CancellationToken cancellation) =>
