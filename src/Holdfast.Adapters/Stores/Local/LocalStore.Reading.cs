@@ -66,7 +66,7 @@ public sealed partial class LocalStore
     }
 
     private static Finding Reserved(TreePath path) => path.Parent.IsRoot
-        ? new(Finding.LeftOut, Severity.Warning, path, "not saved: this name is reserved at the top of a store", "rename it")
+        ? new(Finding.LeftOut, Severity.Warning, path, "not saved: this name is reserved at the top of a store", "rename it, unless another user runs Holdfast on this directory")
         : new(Finding.LeftOut, Severity.Info, path, "not saved: the catalog, versions and trash of another store", "that store's current files are saved");
 
     /// <inheritdoc/>
