@@ -11,7 +11,8 @@ internal static partial class PipeCapacity
     private const int Wide = 512 << 10;
 
     /// <summary>Gives a pipe more room, where the system has it to give; else all is as it was.</summary>
-    public static void Widen(SafeHandle pipe) => _ = Control(pipe, SetSize, Wide);
+    /// <returns>Whether it has more room now.</returns>
+    public static bool Widen(SafeHandle pipe) => Control(pipe, SetSize, Wide) >= 0;
 
     [LibraryImport("libc", EntryPoint = "fcntl")]
     private static partial int Control(SafeHandle descriptor, int command, int value);

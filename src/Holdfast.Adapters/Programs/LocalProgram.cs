@@ -19,6 +19,7 @@ internal sealed class LocalProgram : StreamingProgram
 
     private readonly Process _process = new();
     private readonly CancellationTokenSource _ended = new();
+    private readonly OutputPipe _output;
     private readonly Task _errors;
 
     public LocalProgram(StreamingCall call)
@@ -42,8 +43,8 @@ internal sealed class LocalProgram : StreamingProgram
         {
             throw new ProgramException($"the program cannot be started: {e.Message}");
         }
-        if (_process.StandardOutput.BaseStream is PipeStream pipe)
-            PipeCapacity.Widen(pipe.SafePipeHandle);
+        var pipe = (PipeStream)_process.StandardOutput.BaseStream;
+        _output = new OutputPipe(pipe.SafePipeHandle, new RestartingCalls(LinuxSystemCalls.Instance));
         _errors = ReadErrorsAsync(_process.StandardError.BaseStream, _ended.Token);
     }
 
@@ -64,7 +65,7 @@ internal sealed class LocalProgram : StreamingProgram
     }
 
     protected override Task<int> ReadOutputAsync(Memory<byte> buffer, CancellationToken cancellation) =>
-        _process.StandardOutput.BaseStream.ReadAsync(buffer, cancellation).AsTask();
+        _output.ReadAsync(buffer, cancellation);
 
     protected override async Task<int> WaitAsync(CancellationToken cancellation)
     {

@@ -12,6 +12,7 @@ internal sealed class Stager(LocalTree tree, Publisher publisher)
     private const int MaxNameBytes = 255;
     private const int SmallBuffer = 128 << 10;
     private const int BigBuffer = 1 << 20;
+    private const int WriteBehind = 16 << 20;
     private readonly MetadataSetter _setter = new(tree.Calls, tree.Fidelity);
 
     // Owner and mode that new files get from this file system and the umask.
@@ -126,7 +127,7 @@ internal sealed class Stager(LocalTree tree, Publisher publisher)
                 : ReusedBlocks.TryMake(tree, file, replaces, content.Entry.Size, buffer.Length);
             // Reused blocks are in their places only at the end.
             if (blocks is not null) download = null;
-            var endsInHole = false;
+            var (endsInHole, started) = (false, 0L);
             for (var block = await content.ReadAsync(buffer, cancellation); !block.IsEnd; block = await content.ReadAsync(buffer, cancellation))
             {
                 if (block.Length > 0)
@@ -149,6 +150,12 @@ internal sealed class Stager(LocalTree tree, Publisher publisher)
                 }
                 endsInHole = block.Length == 0 || findsHoles;
                 offset += block.Length + block.Hole;
+                if (blocks is null && !isShared && offset - started >= WriteBehind)
+                {
+                    // This starts the write-back, so that the disk works now and not only at the flush.
+                    _ = tree.Calls.FAdvise(file.Number, started, offset - started, FileAdvice.DontNeed);
+                    started = offset;
+                }
                 if (offset < content.Entry.Size) download?.Advance(file, offset);
                 cancellation.ThrowIfCancellationRequested();
             }
