@@ -21,14 +21,12 @@ internal sealed partial class EncryptedStore : IStagingStore
     public async ValueTask<IStagedWrite> StageAsync(WriteRequest request, CancellationToken cancellation)
     {
         await PrepareAsync(request.Wanted.Path, cancellation);
-        await using var content = Encrypt(request);
+        using var journal = OpenJournal(request);
+        await using var content = journal is null ? Encrypt(request) : Encrypt(request, journal);
         var closed = await CloseAsync(request, content, cancellation);
-        return new EncryptedStage(
-            this,
-            request,
-            await Do(request.Wanted.Path, () => Inside<IStagingStore>().StageAsync(closed, cancellation)),
-            content?.Hash
-        );
+        var staged = await Do(request.Wanted.Path, () => Inside<IStagingStore>().StageAsync(closed, cancellation));
+        journal?.Delete();
+        return new EncryptedStage(this, request, staged, content?.Hash);
     }
 
     // The limit of the inner store is one for encrypted sizes.
@@ -39,12 +37,12 @@ internal sealed partial class EncryptedStore : IStagingStore
             ? new EncryptingReader(request.Content, request.Wanted, _keys[0], _options.RandomBytes)
             : null;
 
-    // Only buckets keep what an interrupted run has sent.
+    // Only buckets and SFTP servers keep what an interrupted run has sent.
     private UploadJournal? OpenJournal(WriteRequest request) =>
         request.Content?.Entry is { IsGenerated: false } source
         && source.Size > _options.ResumedAbove
         && _options.Journals is not null
-        && Inner.Facts.Kind == "s3"
+        && Inner.Facts.Kind is "s3" or "sftp"
             ? UploadJournal.TryOpen(_options, Inner.Facts, request.Wanted.Path, source, _keys[0])
             : null;
 

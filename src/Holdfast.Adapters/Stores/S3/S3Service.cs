@@ -28,6 +28,7 @@ internal sealed class S3Service : IDisposable
     private readonly SemaphoreSlim _inFlight;
     private readonly SemaphoreSlim _rangeBuffers;
     private readonly TransferWindow _parts;
+    private readonly TransferTurns _turns = new();
     private readonly PastObjects? _past;
     private long _received;
     private bool? _knowsTags;
@@ -324,6 +325,7 @@ internal sealed class S3Service : IDisposable
         Unfinished.Dispose();
         _inFlight.Dispose();
         _rangeBuffers.Dispose();
+        _turns.Dispose();
     }
 
     /// <summary>Sends a request, and translates its errors.</summary>
@@ -563,11 +565,11 @@ internal sealed class S3Service : IDisposable
     public async Task<SentPart> PutPartAsync(string key, TreePath path, string upload, int number, ArraySegment<byte> content, byte[] sha256, CancellationToken cancellation)
     {
         using var slot = await _parts.EnterAsync(content.Count, cancellation);
-        return await CallAsync("write a part of", path, content.Count, async (_, token) =>
+        return await CallAsync("write a part of", path, content.Count, (attempt, token) => _turns.RunAsync(attempt, async () =>
         {
             using var response = await CheckedAsync(() => OfPart(key, upload, number).WithBody(content, sha256), token);
             return new SentPart(number, S3Responses.ETag(response), _sendsSha256 ? Convert.ToBase64String(sha256) : null);
-        }, cancellation);
+        }, token), cancellation);
     }
 
     /// <summary>The parts of an upload by number; null when the server does not know the upload.</summary>

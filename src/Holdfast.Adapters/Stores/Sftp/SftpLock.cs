@@ -39,7 +39,8 @@ internal sealed class SftpLock(SftpService service, SftpPaths places, SftpStoreO
 
     /// <inheritdoc/>
     public Task<bool> RenewAsync(CancellationToken cancellation) =>
-        service.CallAsync("renew the lock", Shown, 0, async (session, _, token) => await RenewAsync(session, token), cancellation);
+        // On a connection with an upload, each of its requests would wait for the data before it.
+        service.TransferAsync("renew the lock", Shown, 0, async (session, _, token) => await RenewAsync(session, token), cancellation);
 
     /// <inheritdoc/>
     public Task ReleaseAsync() => service.CallAsync("unlock", Shown, async (session, _, token) => await GiveBackAsync(session, token), CancellationToken.None);

@@ -8,6 +8,9 @@ namespace Holdfast.Adapters.Stores.Sftp;
 /// <content>Uploads files: to a temporary name first (<see cref="SftpUpload"/>, small ones <see cref="SftpUploadQueue"/>), then to the final name.</content>
 internal sealed partial class SftpStore
 {
+    // Null until the store is locked.
+    private SftpCheckpoints? _checkpoints;
+
     public async ValueTask<Written> WriteAsync(WriteRequest request, CancellationToken cancellation)
     {
         Check(request.Wanted);
@@ -62,15 +65,18 @@ internal sealed partial class SftpStore
     {
         var wanted = request.Wanted;
         var temporary = NewTemporary();
+        using var upload = wanted.IsFile ? await CreateUploadAsync(request, temporary, mayWait, cancellation) : null;
         try
         {
-            var (sent, hash) =
-                wanted.Kind == EntryKind.File
-                    ? await SendAsync(request, temporary, mayWait, cancellation)
-                    : (new SftpWriteResult(await LinkAsync(wanted, temporary, cancellation), null), null);
+            (SftpWriteResult sent, ContentHash? hash) = upload is not null
+                ? await upload.RunAsync(_checkpoints, cancellation)
+                : (new SftpWriteResult(await LinkAsync(wanted, temporary, cancellation), null), (ContentHash?)null);
+            if (upload is { HasCheckpoint: true })
+                await AbandonAsync(SftpCheckpoints.PlaceOf(temporary), wanted.Path);
             return new SftpStage(this, request, temporary, Task.FromResult(sent), hash);
         }
-        catch (Exception e) when (e is not StoreException { Fault: StoreFault.Unavailable })
+        catch (Exception e)
+            when (e is not StoreException { Fault: StoreFault.Unavailable } && upload?.CanResumeAfter(e) != true)
         {
             await AbandonAsync(temporary, wanted.Path);
             if (e is StoreException { Fault: StoreFault.Other } && await IsFullAsync(request.Content?.Entry.Size ?? 0))
@@ -105,7 +111,7 @@ internal sealed partial class SftpStore
         );
     }
 
-    private async ValueTask<(SftpWriteResult Sent, ContentHash? Hash)> SendAsync(
+    private async ValueTask<SftpUpload> CreateUploadAsync(
         WriteRequest request,
         byte[] temporary,
         bool mayWait,
@@ -114,16 +120,7 @@ internal sealed partial class SftpStore
     {
         if (request.Content is { Entry.IsSparse: true } sparse && !await TakesHolesAsync(cancellation))
             request = request with { Content = new FilledReader(sparse) };
-        using var upload = new SftpUpload(
-            _service,
-            temporary,
-            request,
-            Facts.Fidelity.Owner,
-            Options,
-            mayWait,
-            _bandwidth
-        );
-        return await upload.RunAsync(cancellation);
+        return new SftpUpload(_service, temporary, request, Facts.Fidelity.Owner, Options, mayWait, _bandwidth);
     }
 
     // Servers that pass files on to object storage take their bytes only in order.

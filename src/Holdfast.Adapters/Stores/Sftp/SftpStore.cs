@@ -193,7 +193,7 @@ internal sealed partial class SftpStore
             async (session, _, token) =>
             {
                 // Files an interrupted run left: no other run writes while we hold the lock.
-                await SftpTrash.RemoveContentAsync(session, _places.Temporary, token);
+                await (_checkpoints ??= new(_service, _places, Options.Time)).CleanAsync(session, token);
                 if (!Facts.MarkerIsNew)
                     return;
                 if (await SftpMarker.ReadAsync(Name, session, _places, Options.ClientEncryption, token) is { } there)

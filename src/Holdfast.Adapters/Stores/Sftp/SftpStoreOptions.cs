@@ -83,6 +83,9 @@ public sealed record SftpStoreOptions : NetworkStoreOptions
     /// <summary>Bytes of a file that are sent before the first of them is acknowledged.</summary>
     internal int Ahead { get; init; } = 2 << 20;
 
+    /// <summary>The size from which a later run can resume an upload.</summary>
+    internal long ResumedFrom { get; init; } = 5 << 20;
+
     /// <summary>Bytes of a large file after which it is synced while it grows: at most as much is sent again after a lost connection.</summary>
     internal long SyncEvery { get; init; } = 32 << 20;
 

@@ -65,9 +65,13 @@ internal sealed class SftpTrash(SftpPaths places)
     }
 
     /// <summary>Deletes everything in a directory. Links are deleted, not followed.</summary>
-    public static async ValueTask RemoveContentAsync(SftpSession session, byte[] directory, CancellationToken cancellation)
+    public static async ValueTask RemoveContentAsync(SftpSession session, byte[] directory, CancellationToken cancellation) =>
+        await RemoveAsync(session, directory, await ListAsync(session, directory, cancellation), cancellation);
+
+    /// <summary>Deletes some entries of a directory, with all below them.</summary>
+    public static async ValueTask RemoveAsync(SftpSession session, byte[] directory, IEnumerable<SftpEntry> entries, CancellationToken cancellation)
     {
-        foreach (var name in await ListAsync(session, directory, cancellation))
+        foreach (var name in entries)
         {
             cancellation.ThrowIfCancellationRequested();
             var below = SftpPaths.Below(directory, name.Name);

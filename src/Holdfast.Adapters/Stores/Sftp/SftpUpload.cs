@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.IO.Hashing;
 using Holdfast.Adapters.Networking;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
@@ -22,6 +23,11 @@ internal sealed class SftpUpload(SftpService service, byte[] place, WriteRequest
     // Syncing larger files together saves no time.
     private const long LargestThatWaits = 1 << 20;
     private const uint Private = Modes.O600;
+    private const uint HeadLength = 4096;
+    private const uint SkippedPiece = 256 << 10;
+
+    // On a slow connection no more than this is queued before other requests, or is sent again after an interruption.
+    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(5);
     private readonly Queue<Piece> _sent = new();
     private readonly SftpUnconfirmedPieces _unsettled = new(service, request.Wanted.Path, bandwidth, options.Time);
     private readonly TreePath _path = request.Wanted.Path;
@@ -30,24 +36,66 @@ internal sealed class SftpUpload(SftpService service, byte[] place, WriteRequest
     private long _acknowledged;
     private long _dataEnd;
     private bool _isRead = request.Content is null;
+    private int _window = short.MaxValue;
+    private long _syncedAt = options.Time.GetTimestamp();
+    private long _checkpointAt = options.Time.GetTimestamp();
+    private XxHash128? _prefix;
+    private SftpCheckpoint _start;
+    private Task? _checkpoint;
+
+    /// <summary>Whether a checkpoint may be beside the file.</summary>
+    public bool HasCheckpoint => _checkpoint is not null;
+
+    /// <summary>Whether a later run can use the file after an error.</summary>
+    public bool CanResumeAfter(Exception error) => HasCheckpoint && (error is OperationCanceledException || IsDisconnection(error));
 
     /// <summary>Uploads the content and sets the metadata.</summary>
     /// <returns>The temporary file, and the hash of the content.</returns>
-    public async ValueTask<(SftpWriteResult Sent, ContentHash Hash)> RunAsync(CancellationToken cancellation)
+    public async ValueTask<(SftpWriteResult Sent, ContentHash Hash)> RunAsync(SftpCheckpoints? checkpoints, CancellationToken cancellation)
     {
         if (request.Content is not { } content)
             return (await service.TransferAsync("write", _path, 0, (session, number, token) => SendAsync(session, null, number.MayHaveBeenDone, token, cancellation), cancellation),
                 ContentHash.Empty);
         using var hasher = new ContentHasher(ContentHasher.KindFor(content.Entry));
-        var made = await service.TransferAsync("write", _path, content.Entry.Size,
-            (session, number, token) => SendAsync(session, hasher, number.MayHaveBeenDone, token, cancellation), cancellation);
-        return (made, hasher.Finish());
+        if (checkpoints is not null && content.Entry is { IsSizeUnknown: false, IsGenerated: false, IsSparse: false } && content.Entry.Size >= options.ResumedFrom)
+            await ResumeAsync(checkpoints, hasher, cancellation);
+        while (true)
+        {
+            var before = _acknowledged;
+            try
+            {
+                var made = await service.TransferAsync("write", _path, content.Entry.Size,
+                    (session, number, token) => SendAsync(session, hasher, before > 0 || number.MayHaveBeenDone, token, cancellation), cancellation);
+                await (_checkpoint ?? Task.CompletedTask);
+                return (made, hasher.Finish());
+            }
+            catch (StoreException e) when (IsDisconnection(e) && _acknowledged > before) { /* attempts that got further do not count */ }
+        }
     }
 
     /// <inheritdoc/>
-    public void Dispose()
+    public void Dispose() => DropSent();
+
+    private void DropSent()
     {
         while (_sent.TryDequeue(out var piece)) piece.Dispose();
+    }
+
+    private bool IsDisconnection(Exception error) =>
+        error is StoreException { Fault: StoreFault.Transient, InnerException: SftpConnectionException or TimeoutException } lost && lost.Store == service.Store;
+
+    /// <summary>Passes over the start of the content, as far as an earlier run has sent it.</summary>
+    private async Task ResumeAsync(SftpCheckpoints checkpoints, ContentHasher hasher, CancellationToken cancellation)
+    {
+        _prefix = new XxHash128();
+        if (await ReadAsync(HeadLength, hasher, cancellation) is not { } head) return;
+        _start = SftpCheckpoint.Of(request.Wanted, request.Content!.Entry.Size, head.Bytes);
+        if (await checkpoints.TakeAsync(_start, place, _path, cancellation) is not { } kept) return;
+        (_acknowledged, _checkpoint) = (kept.Length, Task.CompletedTask);
+        for (DropSent(); _offset < kept.Length && !_isRead; DropSent())
+            await ReadAsync((uint)Math.Min(SkippedPiece, kept.Length - _offset), hasher, cancellation);
+        if (_offset != kept.Length || _prefix.GetCurrentHashAsUInt128() != kept.Prefix)
+            throw service.Lost(_path, "it has changed since its upload was interrupted");
     }
 
     private async Task<SftpWriteResult> SendAsync(SftpSession session, ContentHasher? hasher, bool isAgain, CancellationToken tryToken, CancellationToken cancellation)
@@ -66,7 +114,8 @@ internal sealed class SftpUpload(SftpService service, byte[] place, WriteRequest
             {
                 // Reading must not run on the thread that receives responses. The source is read only once, so only the caller cancels it.
                 await Task.Yield();
-                while (!_isRead && _sent.Count < Math.Max(2, options.Ahead / (int)session.WritePiece))
+                _window = Math.Max(2, Math.Min(_window, options.Ahead / (int)session.WritePiece));
+                while (!_isRead && _sent.Count < _window)
                 {
                     if (await ReadAsync(session.WritePiece, hasher!, cancellation) is { } piece) Post(session, handle, piece);
                 }
@@ -116,6 +165,12 @@ internal sealed class SftpUpload(SftpService service, byte[] place, WriteRequest
         if (first.Sync is not null) (await first.Sync.WaitAsync(cancellation)).Expect(PacketKind.Status).Dispose();
         using var piece = _sent.Dequeue();
         _acknowledged = piece.Offset + piece.Length;
+        _window = options.Time.GetElapsedTime(piece.PostedAt) > Interval ? _window - 1 : _window + 1;
+        if (piece.Sync is not null && _prefix is not null && _checkpoint?.IsCompleted != false && options.Time.GetElapsedTime(_checkpointAt) >= Interval / 2)
+        {
+            _checkpointAt = options.Time.GetTimestamp();
+            _checkpoint = SftpCheckpoints.WriteAsync(session, place, _start with { Length = _acknowledged, Prefix = piece.Prefix }, cancellation);
+        }
         if (piece.Sync is not null) _unsettled.Settle();
         else _unsettled.Add(piece.Offset, piece.Bytes);
         if (!CanSync(session)) _unsettled.SettleOld();
@@ -147,7 +202,8 @@ internal sealed class SftpUpload(SftpService service, byte[] place, WriteRequest
     {
         var there = await session.FStatAsync(handle, cancellation);
         if ((long)(there.Size ?? 0) < _acknowledged) throw service.Lost(_path, "the server restarted and lost data it had acknowledged");
-        await _unsettled.RestoreAsync(session, handle, cancellation);
+        try { await _unsettled.RestoreAsync(session, handle, cancellation); }
+        catch (SftpProtocolException) { throw service.Lost(_path, "the connection was lost, and this server cannot continue a file"); }
         _unsynced = _unsettled.Bytes;
     }
 
@@ -158,9 +214,10 @@ internal sealed class SftpUpload(SftpService service, byte[] place, WriteRequest
         piece.Forget();
         piece.Answer = session.PostWrite(handle, piece.Offset, piece.Bytes);
         _unsynced += piece.Length;
-        if (_unsynced < options.SyncEvery || !CanSync(session)) return;
+        piece.PostedAt = options.Time.GetTimestamp();
+        if ((_unsynced < options.SyncEvery && options.Time.GetElapsedTime(_syncedAt) < Interval) || !CanSync(session)) return;
         piece.Sync = session.PostSync(handle);
-        _unsynced = 0;
+        (_unsynced, _syncedAt) = (0, piece.PostedAt);
     }
 
     /// <summary>Reads the next piece of the content; null at the end, or before a final hole.</summary>
@@ -192,13 +249,14 @@ internal sealed class SftpUpload(SftpService service, byte[] place, WriteRequest
             ArrayPool<byte>.Shared.Return(buffer);
             throw;
         }
-        await bandwidth.TakeAsync(length, cancellation);
+        if (offset >= _acknowledged) await bandwidth.TakeAsync(length, cancellation);
         if (length == 0)
         {
             ArrayPool<byte>.Shared.Return(buffer);
             return null;
         }
-        var piece = new Piece(buffer, length, offset);
+        _prefix?.Append(buffer.AsSpan(0, length));
+        var piece = new Piece(buffer, length, offset) { Prefix = _prefix?.GetCurrentHashAsUInt128() ?? 0 };
         _sent.Enqueue(piece);
         _dataEnd = offset + length;
         return piece;
@@ -211,6 +269,11 @@ internal sealed class SftpUpload(SftpService service, byte[] place, WriteRequest
         public int Length => length;
 
         public ReadOnlySpan<byte> Bytes => buffer.AsSpan(0, length);
+
+        /// <summary>Hash of the content up to its end, if the upload has checkpoints.</summary>
+        public UInt128 Prefix { get; init; }
+
+        public long PostedAt { get; set; }
 
         /// <summary>The server's response.</summary>
         public Task<SftpReply>? Answer { get; set; }

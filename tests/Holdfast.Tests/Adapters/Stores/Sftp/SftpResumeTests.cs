@@ -132,6 +132,44 @@ public sealed class SftpResumeTests
         Assert.Equal(Content, Server.Disk.Find("/lab/f", follow: false).Data.ToArray());
     }
 
+    [Theory]
+    [InlineData(-1, 0, true)]
+    [InlineData(Size - 1, 0, true)]
+    [InlineData(0, 0, false)]
+    [InlineData(50_000, 0, false)]
+    [InlineData(-1, 9, false)]
+    public async Task A_later_run_sends_only_the_rest_if_the_start_is_the_same(int changedAt, int days, bool isResumed)
+    {
+        var options = _bench.Options with { ResumedFrom = Size };
+        await InterruptAsync(options);
+        _bench.Time.Advance(TimeSpan.FromDays(days));
+        var content = Content.ToArray();
+        if (changedAt >= 0) content[changedAt]++;
+        await using var store = await _bench.OpenAsync(options);
+        await using var held = await store.TryLockAsync(Cancellation);
+        var before = Server.Written;
+
+        if (changedAt > 0 && !isResumed)
+            Assert.Equal(StoreFault.Transient, (await Assert.ThrowsAsync<StoreException>(() => WriteAsync(store, content, Cancellation))).Fault);
+        await WriteAsync(store, content, Cancellation);
+
+        Assert.Equal(isResumed, Server.Written - before < Size / 2);
+        Assert.Equal(content, Server.Disk.Find("/lab/f", follow: false).Data.ToArray());
+        Assert.Single(Server.Contents, file => file.Length > Size / 2);
+    }
+
+    [Fact]
+    public async Task An_upload_goes_on_through_any_number_of_lost_connections_while_it_gets_further()
+    {
+        await using var store = await _bench.OpenAsync(_bench.Options with { Rules = SftpFixture.Hasty with { MaxAttempts = 2 } });
+        await using var held = await store.TryLockAsync(Cancellation);
+        Server.Before = (line, request) => { if (request.Act == SftpAct.Write && ++_seen % 12 == 0) line.Break(); };
+
+        await WriteAsync(store);
+
+        await AssertOutlivesPowerAsync();
+    }
+
     [Fact]
     public void Pieces_are_told_apart()
     {
@@ -157,13 +195,34 @@ public sealed class SftpResumeTests
         if (request.Act == act && line.IsWritten(request) && ++_seen == number) strike(line, request);
     };
 
-    private static async Task WriteAsync(SftpStore store) => await store.WriteAsync(
-        new WriteRequest
+    // Each piece takes a second, and the run is cancelled near the end.
+    private async Task InterruptAsync(SftpStoreOptions options)
+    {
+        await using var store = await _bench.OpenAsync(options);
+        await using var held = await store.TryLockAsync(Cancellation);
+        using var stop = new CancellationTokenSource();
+        var request = RequestOf(Content);
+        var read = 0;
+        var slow = new ObservedReader(request.Content!, piece =>
+        {
+            _bench.Time.Advance(TimeSpan.FromSeconds(1));
+            if ((read += piece.Length) < Size * 0.9) return;
+            stop.Cancel();
+            stop.Token.ThrowIfCancellationRequested();
+        });
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(async () => await store.WriteAsync(request with { Content = slow }, stop.Token));
+    }
+
+    private static Task WriteAsync(SftpStore store) => WriteAsync(store, Content, Cancellation);
+
+    private static async Task WriteAsync(SftpStore store, byte[] content, CancellationToken cancellation) => await store.WriteAsync(RequestOf(content), cancellation);
+
+    private static WriteRequest RequestOf(byte[] content) =>
+        new()
         {
             Wanted = new Entry { Path = TreePath.From("f"), Kind = EntryKind.File, Size = Size, Mode = Modes.O644, Mtime = 1_700_000_000_000_000_000 },
-            Content = new BytesReader(Content),
-        },
-        Cancellation);
+            Content = new BytesReader(content),
+        };
 
     private async Task AssertOutlivesPowerAsync()
     {
