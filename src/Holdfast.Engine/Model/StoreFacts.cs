@@ -64,6 +64,9 @@ public sealed record StoreFacts(string Name, string Kind, string Uuid, string Fi
     /// <summary>Whether it may be a single disk, on which nothing repairs a damaged file.</summary>
     public bool MayRot { get; init; }
 
+    /// <summary>How long a written file may be only in memory, if the store cannot be told to flush it.</summary>
+    public TimeSpan FlushWait { get; init; }
+
     /// <summary>The job that writes the store in parts; null for a store that is written as a whole.</summary>
     public StoreDivision? Division { get; init; }
 

@@ -81,7 +81,8 @@ public sealed class OtherServer : IAsyncDisposable
             "s3" => $"kind: s3, endpoint: \"{Endpoint}\", bucket: {Bucket}, prefix: {place}, part-size: 5M, "
                 + $"access-key: {AccessKey}, secret-key: \"{SecretKey}\"",
             "sftp" => $"kind: sftp, host: server, path: {place}, ssh-config: {SshConfig}",
-            _ => $"kind: rclone, remote: \"server:{place}\", rclone-config: {RcloneConfig}, rclone-program: {_program}",
+            _ =>
+                $"kind: rclone, remote: \"server:{place}\", rclone-config: {RcloneConfig}, rclone-program: {_program}, flush-wait: 0s",
         };
 
     /// <summary>What restic calls a place in the bucket.</summary>

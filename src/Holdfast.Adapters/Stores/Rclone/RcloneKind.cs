@@ -23,6 +23,8 @@ internal sealed class RcloneKind() : NetworkStoreKind<RcloneStoreOptions>("rclon
         },
         Secret("config-password", "Password of an encrypted rclone.conf: file:PATH, env:NAME or command:PROGRAM.",
             (options, password) => options with { Password = password }, mayBeInline: false) with { DefaultInWords = "not encrypted" },
+        Duration("flush-wait", TimeSpan.Zero, "Time between archiving files and removing their originals, in which the remote writes them to its disk.",
+            options => options.FlushWait, (options, wait) => options with { FlushWait = wait }),
         Parallel,
         Bandwidth,
     ];

@@ -209,6 +209,8 @@ internal sealed partial class RcloneStore
                 IsMissing = true,
             };
         Identify("rclone", $"rclone-{remote}", "", Options.Location, _features.Fidelity, marker);
+        if (HasDisk)
+            Facts = Facts with { FlushWait = Options.FlushWait };
     }
 
     private ValueTask<StoreMarker?> ReadMarkerAsync(CancellationToken cancellation) =>

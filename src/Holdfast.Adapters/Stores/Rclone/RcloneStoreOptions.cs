@@ -22,6 +22,9 @@ public sealed record RcloneStoreOptions : NetworkStoreOptions
     /// <summary>The password of an encrypted <c>rclone.conf</c>; null if it is not encrypted.</summary>
     public Secret? Password { get; init; }
 
+    /// <summary>The time in which a remote writes a file to its disk. Linux takes up to 35 s, and a journal 30 s more.</summary>
+    public TimeSpan FlushWait { get; init; } = TimeSpan.FromSeconds(70);
+
     /// <inheritdoc/>
     public override string Location => $"rclone:{Remote}";
 

@@ -13,6 +13,9 @@ internal sealed class ArchiveReadback(IStateDb state, IStore store, SyncPair pai
 {
     private const int LocalReaders = 4;
 
+    // The files were written before this.
+    private readonly long _written = time.GetTimestamp();
+
     /// <summary>The store with the archive.</summary>
     public IStore Store => store;
 
@@ -39,6 +42,8 @@ internal sealed class ArchiveReadback(IStateDb state, IStore store, SyncPair pai
     {
         if (store.GetCapability<IRepository>() is { } repository && !await repository.IsWrittenAsync(state, pair, cancellation))
             return "is in no snapshot yet";
+        // Until then it would be read from a cache that a power cut empties.
+        if (store.Facts.FlushWait - time.GetElapsedTime(_written) is { Ticks: > 0 } left) await Task.Delay(left, time, cancellation);
         var there = await store.StatAsync(path, cancellation);
         if (there is { IsFile: true } && hash.Equals(await HashAsync(store, there, hash.Kind))) return null;
         if (await FindRowAsync(path, cancellation) is { } row)
