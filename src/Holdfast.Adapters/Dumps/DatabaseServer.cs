@@ -13,6 +13,7 @@ namespace Holdfast.Adapters.Dumps;
 /// </summary>
 public abstract class DatabaseServer : DumpSource
 {
+    private const int HeaderLength = 4096;
     private static readonly string[] Sockets = ["/run/docker.sock", "/run/podman/podman.sock"];
     private bool _isListed;
 
@@ -118,7 +119,7 @@ public abstract class DatabaseServer : DumpSource
         return new Dictionary<string, long>();
     }
 
-    private async Task<bool> MayHaveContentAsync(string database, CancellationToken cancellation)
+    private protected async Task<bool> MayHaveContentAsync(string database, CancellationToken cancellation)
     {
         try
         {
@@ -213,6 +214,23 @@ public abstract class DatabaseServer : DumpSource
     private protected virtual Task<StreamingProgram> StartLoaderAsync(CancellationToken cancellation) =>
         StartClientAsync(null, cancellation);
 
+    /// <summary>Changes the settings at the start of a dump to those that loading needs.</summary>
+    private protected virtual byte[] AdaptHeader(byte[] header) => header;
+
+    /// <summary>Whether a database has all rows of a dump with tables.</summary>
+    private protected async Task<bool> HasAllRowsAsync(DumpManifest manifest)
+    {
+        try
+        {
+            return manifest.Rows.Count > 0 && await CompareAsync(manifest, CancellationToken.None) is [];
+        }
+        catch (ProgramException)
+        {
+            // A table is missing, or the database.
+            return false;
+        }
+    }
+
     /// <summary>Executes a dump, and compares the result with its manifest.</summary>
     private protected async Task FeedAsync(DumpManifest manifest, IContentReader dump, CancellationToken cancellation)
     {
@@ -227,6 +245,7 @@ public abstract class DatabaseServer : DumpSource
 
         async Task CopyAsync(CancellationToken token)
         {
+            await client.WriteAsync(AdaptHeader(await dump.ReadStartAsync(HeaderLength, token)), token);
             var buffer = new byte[256 << 10];
             while (await dump.ReadAsync(buffer, token) is { IsEnd: false } block)
                 await client.WriteAsync(buffer.AsMemory(0, block.Length), token);

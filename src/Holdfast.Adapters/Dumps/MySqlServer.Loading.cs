@@ -38,6 +38,14 @@ internal sealed partial class MySqlServer
         }
     }
 
+    // Otherwise a date such as February 31, which a table can hold, is loaded as zeros without an error.
+    private protected override byte[] AdaptHeader(byte[] header)
+    {
+        var setting = "@OLD_SQL_MODE=@@SQL_MODE, SQL_MODE='"u8;
+        var end = header.AsSpan().IndexOf(setting) + setting.Length;
+        return end < setting.Length ? header : [.. header[..end], .. "ALLOW_INVALID_DATES,"u8, .. header[end..]];
+    }
+
     private static string Is(string column, string name) => $"hex({column}) = '{ToHex(name)}'";
 
     private static string Move(IEnumerable<string[]> tables, string from, string to) =>

@@ -49,6 +49,7 @@ internal sealed partial class PostgresServer(ServerAccess options, string? passw
         }
         var former = $"holdfast_replaced_{Options.NewId():N}";
         var exists = await ExistsAsync(database, cancellation);
+        var wasFilled = exists && await MayHaveContentAsync(database, cancellation);
         if (exists)
             await QueryAsync(
                 null,
@@ -59,8 +60,16 @@ internal sealed partial class PostgresServer(ServerAccess options, string? passw
         {
             await FeedAsync(manifest, dump, cancellation);
         }
-        catch
+        catch (Exception e)
         {
+            // An index or a view that cannot be built must not cost the rows.
+            if (e is ProgramException && !wasFilled && await HasAllRowsAsync(manifest))
+            {
+                await QueryAsync(null, Drop(former), CancellationToken.None);
+                throw new ProgramException(
+                    $"it has all its rows and stays, but lacks what the dump has after this error: {e.Message}"
+                );
+            }
             var back = exists ? $"alter database {former} rename to {Quote(database)};" : "";
             await QueryAsync(null, $"{Drop(database)} {back}", CancellationToken.None);
             throw;
@@ -133,7 +142,9 @@ internal sealed partial class PostgresServer(ServerAccess options, string? passw
             null
         );
 
-    private protected override string CountOf(string table) => $"select count(*) from only {table};\n";
+    // The settings of the database are meant for its application.
+    private protected override string CountOf(string table) =>
+        $"set statement_timeout = 0; set role none; select count(*) from only {table};\n";
 
     private protected override async Task<(StreamingProgram Program, SqlDumpCheck Check)> StartDumpAsync(
         string? database,

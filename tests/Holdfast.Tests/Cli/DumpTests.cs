@@ -87,11 +87,9 @@ public sealed class DumpTests : IDisposable
         Sql("postgres", "create database closed allow_connections false");
         await RunAsync(null, "run", "j");
         Assert.Contains("db/closed.sql", await RunAsync(null, "findings"), StringComparison.Ordinal);
-        Assert.Contains(
-            "Loaded database 'latin'",
-            await RunAsync(true, "restore", "--backup", Place("joined"), "--to", "db", "--force"),
-            StringComparison.Ordinal
-        );
+        var said = await RunAsync(false, "restore", "--backup", Place("joined"), "--to", "db", "--force");
+        Assert.Contains("Loaded database 'latin'", said, StringComparison.Ordinal);
+        Assert.Contains("dumps may be missing or older", said, StringComparison.Ordinal);
 
         Configure($"kind: postgres, host: {server}");
         await RunAsync(null, "run", "j");
@@ -207,6 +205,7 @@ public sealed class DumpTests : IDisposable
                 period for system_time(since, until)) with system versioning;
             insert into h values (1, 16777215), (2, 2); update h set f = 3 where id = 1; delete from h where id = 2;
             insert into named (x) values (1); update named set x = 2;
+            set statement sql_mode = 'ALLOW_INVALID_DATES' for update `v``al` set zero = '2020-02-31' where id = 1;
             create trigger once before insert on many for each row set new.seq = 0;
             """
         );
@@ -315,6 +314,30 @@ public sealed class DumpTests : IDisposable
             "0",
             MariaDb(server, "insert into b.outside values (1); delete from a.t; select count(*) from b.outside")
         );
+    }
+
+    [Fact]
+    public async Task Rows_are_loaded_in_spite_of_a_view_that_cannot_be_refreshed()
+    {
+        var server = StartPostgres();
+        Psql(server, "postgres", "create database a");
+        Psql(
+            server,
+            "a",
+            """
+            create table t as select generate_series(1, 70);
+            create function n() returns bigint language sql as 'select count(*) from t';
+            create materialized view m as select n();
+            """
+        );
+        Configure($"kind: postgres, host: {server}");
+        await RunAsync(true, "run", "j");
+        Psql(server, "postgres", "drop database a");
+
+        var said = await RunAsync(false, "restore", "disk:a.sql", "--to", "db");
+
+        Assert.Contains("it has all its rows and stays", said, StringComparison.Ordinal);
+        Assert.Equal("70", Psql(server, "a", "select n()"));
     }
 
     private static string Psql(string server, string database, string sql) =>

@@ -1,4 +1,5 @@
 using Holdfast.Adapters;
+using Holdfast.Adapters.Dumps;
 using Holdfast.Adapters.Programs;
 using Holdfast.Contracts;
 using Holdfast.Daemon.Restoring;
@@ -49,7 +50,10 @@ internal static class LoadHandler
         var found = await saved.FindAsync(request.Path, cancellation);
         // A job with several sources has the dumps in a directory named after the server.
         if (found.Count == 0 && request.Path.IsRoot)
-            found = await saved.FindAsync(TreePath.From(target), cancellation);
+        {
+            request = request with { Path = TreePath.From(target) };
+            found = await saved.FindAsync(request.Path, cancellation);
+        }
         if (found.Count == 0)
             throw new RestoreException(
                 $"{holder}:{request.Path}: no dump found; 'holdfast ls' lists what the backup has"
@@ -85,6 +89,15 @@ internal static class LoadHandler
                     newer.Select(entry => $"{entry.Path} is newer than the complete dump; name it to load it instead")
                 )
                 .ToList();
+            var isOne = found is [var only] && only.Path.Parent != request.Path;
+            var sufficient = await SnapshotFindings.FindSufficientAsync(past.Tree, request, past.Store, token);
+            foreach (var finding in SnapshotFindings.Of(past.Tree, request, deleted: 0, latest: [], isOne, sufficient))
+            {
+                if (RestoreElsewhereHandler.IsIncomplete(finding))
+                    gaps.Add($"dumps may be missing or older: {finding.Message}; {finding.Advice}");
+                else
+                    await call.Sink.OutputAsync($"Note: {finding.Message}", token);
+            }
             foreach (var gap in gaps)
                 await call.Sink.ErrorAsync($"{target}: {gap}", token);
             if (call.Has("dry-run"))
@@ -101,6 +114,15 @@ internal static class LoadHandler
             );
             foreach (var (dump, cause) in failed)
                 await call.Sink.ErrorAsync($"{target}: could not load {Describe(dump)}: {cause}", token);
+            if (
+                failed.Count > 0
+                && server.NeedsRolesFirst
+                && dumps.TrueForAll(dump => dump.Manifest.Database is not null)
+            )
+                await call.Sink.ErrorAsync(
+                    $"{target}: if a role is missing, load {DumpManifest.RolesFile} in the same way first",
+                    token
+                );
             return failed.Count + gaps.Count == 0 ? ExitCode.Done : ExitCode.Failed;
         }
     }
