@@ -62,7 +62,7 @@ internal sealed class DirectoryLister(WalkSettings settings)
         {
             if (path.IsRoot && name.SequenceEqual(TreeNames.Own))
             {
-                if (settings.OwnInode == 0) ReportReserved(path.Child(name));
+                if (settings.OwnInode == 0 && _root.Frozen is null) ReportReserved(path.Child(name));
                 continue;
             }
             if (packs && settings.KeepsUnpacked!(name))
@@ -133,7 +133,7 @@ internal sealed class DirectoryLister(WalkSettings settings)
 
     private void ReportReserved(TreePath path)
     {
-        if (settings.SawReserved is { } saw && _filters.Decide(path, true).Included) saw(path);
+        if (settings.SawReserved is { } saw && _filters.Decide(path, true).Included && !_root.HoldsSnapshots(path)) saw(path);
     }
 
     private bool PassesFilters(TreePath directory, ReadOnlySpan<byte> name) => _filters.Rules.Count == 0 || _filters.Decide(directory.Child(name), false).Included;

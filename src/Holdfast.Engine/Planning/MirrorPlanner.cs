@@ -167,7 +167,9 @@ public sealed class MirrorPlanner(MirrorRules rules, Fidelity common) : IPlanner
         else if (change.Destination is { Unlisted: { } cause } closed) PlannerFindings.Unlisted(closed, cause, sink);
         var isNew = change.Destination is null;
         // Where another file system begins, the directory one sees is that one's: nothing is made of it.
-        var isElsewhere = source is { IsMountPoint: true, Unlisted: not null } || change.Destination is { IsMountPoint: true, Unlisted: not null };
+        // A backup gets it once, without content: a restored system needs its mount points.
+        var isSaved = isNew && rules is { IsBackup: true, IsArchive: false };
+        var isElsewhere = (source is { IsMountPoint: true, Unlisted: not null } && !isSaved) || change.Destination is { IsMountPoint: true, Unlisted: not null };
         if (isNew && isElsewhere) return;
         if (isNew)
         {

@@ -139,7 +139,7 @@ internal sealed class PlanBuilder : IPlanSink
         {
             var step = differ.Next(scan.Baseline, scan.Source, scan.Destination);
             if (step.TakesSource) await SawSourceAsync(scan.Source!, cancellation);
-            if (step.TakesSource && scan.Source!.IsDirectory && _request.Pairs
+            if (step.TakesSource && scan.Source!.IsDirectory && _request is { Pairs: true, HasBaseline: true }
                 && await RunningServers.FindAsync(_request, scan.Source, cancellation) is { } server) Report(server);
             if (step.TakesDestination) SawDestination(scan.Destination!);
             if (step.Change is { } found)

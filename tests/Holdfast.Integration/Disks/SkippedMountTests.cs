@@ -28,6 +28,7 @@ public sealed class SkippedMountTests
 
         Assert.Contains("home: skipped with everything below it", first.Output, StringComparison.Ordinal);
         Assert.Contains("home was another file system", skipped, StringComparison.Ordinal);
+        Assert.Empty(Directory.GetFileSystemEntries(Path.Combine(lab.Directory, "skipped/home")));
         Assert.DoesNotContain("another file system", await RestoreAsync("whole"), StringComparison.Ordinal);
 
         async Task<string> RestoreAsync(string place)

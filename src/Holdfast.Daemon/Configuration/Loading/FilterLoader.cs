@@ -69,8 +69,15 @@ internal sealed class FilterLoader(List<ConfigError> errors, List<ConfigError> w
         if (RuleFile.IsOtherRule(text))
             warnings.Add(new ConfigError(place, field, $"'{Shorten.Text(text)}'", "'+ PATTERN', '- PATTERN' or 'dir-merge NAME'", "other rules of rsync are not understood; this is taken as a name to exclude"));
         var (sign, pattern) = text is ['+' or '-', ' ', ..] ? (text[..2], text[2..]) : ("", text);
-        if (_sources.Count > 0 && ForSources(pattern) is { Count: > 0 } each)
+        if (pattern.Split(':') is ["sh" or "re" or "fm" or "pp" or "pf", _, ..])
+            warnings.Add(new ConfigError(place, field, $"'{Shorten.Text(pattern)}'", "a pattern such as **/cache", "Borg's prefixes are not understood; this is taken as a name"));
+        if (_sources.Count > 0 && ForSources(pattern, rules[0].IsInclude) is { Count: > 0 } each)
+        {
+            var hit = _sources.Where(source => !rules[0].IsInclude && each.Contains($"/{source.Name}{pattern}") && paths.Exists(pattern, source.Root)).Select(source => $"/{source.Name}{pattern}").ToList();
+            if (hit.Count > 1)
+                warnings.Add(new ConfigError(place, field, $"'{Shorten.Text(pattern)}'", "a path in one source", $"it leaves out {string.Join(" and ", hit)}; write those that you mean"));
             return each.ConvertAll(one => FilterRule.Parse(sign + one, place.ToString()));
+        }
         var meant = paths.FromRoot(pattern, root);
         if (paths.MatchesNothing(meant, root)) warnings.Add(new ConfigError(place, field, $"'{Shorten.Text(pattern)}'", "a pattern from the top of the store, such as /private", "it matches nothing"));
         else
@@ -82,11 +89,14 @@ internal sealed class FilterLoader(List<ConfigError> errors, List<ConfigError> w
     }
 
     // A pattern from the top applies to each source as it would to that source alone, unless it begins with the name of one.
-    private List<string> ForSources(string pattern) =>
+    private List<string> ForSources(string pattern, bool isInclude) =>
         _sources.Any(source => pattern.StartsWith($"/{source.Name}/", StringComparison.Ordinal) && pattern.Length > source.Name.Length + 2)
             ? []
             : [.. _sources.SelectMany(source => new[] { pattern, paths.FromRoot(pattern, source.Root) }.Distinct()
-                .Where(one => one.StartsWith('/')).Select(one => $"/{source.Name}{one}"))];
+                .Where(one => one.StartsWith('/') && (isInclude || one != pattern || !IsBesideMachine(source.Root))).Select(one => $"/{source.Name}{one}"))];
+
+    // In a backup of the whole machine, /tmp is not meant for a directory of that name on a disk with data.
+    private bool IsBesideMachine(string? root) => root is not (null or "/") && _sources.Any(source => source.Root == "/");
 
     private List<FilterRule> Lines(string file, byte[] bytes, string field, string? root)
     {

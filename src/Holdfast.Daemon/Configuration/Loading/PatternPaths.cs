@@ -33,6 +33,9 @@ internal sealed class PatternPaths(string? home, IPathResolver paths)
     public bool MatchesNothing(string pattern, string? root) =>
         HomeNames.Any(name => pattern.StartsWith(name, StringComparison.Ordinal)) || pattern.Trim('/').Split('/').Any(part => part is "" or "." or "..") || IsElsewhere(pattern, root);
 
+    /// <summary>Whether a store has the path that a pattern from its top names.</summary>
+    public bool Exists(string pattern, string? root) => root is not null && paths.Resolve(root + pattern.TrimEnd('*', '/')).Exists;
+
     // A path with several components that is there on this machine, but not in the store, was not meant as a path in the store.
     private bool IsElsewhere(string pattern, string? root)
     {

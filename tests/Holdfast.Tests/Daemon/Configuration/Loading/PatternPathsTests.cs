@@ -52,6 +52,23 @@ public sealed class PatternPathsTests
         Assert.False(paths.MatchesNothing("/home", "/srv/lab"));
     }
 
+    [Theory]
+    [InlineData("/", "/media", true, null)]
+    [InlineData("/", "/srv/data/media", false, null)]
+    [InlineData("/srv/a", "/media", false, "it leaves out /a/media and /data/media")]
+    [InlineData("/srv/a", "sh:**/media", true, "Borg's prefixes")]
+    public void An_exclusion_does_not_hit_or_miss_a_further_source_unnoticed(string first, string pattern, bool isSaved, string? warning)
+    {
+        var result = Reading.Load($$"""
+            stores: { a: { kind: local, path: {{first}} }, data: { kind: local, path: /srv/data }, b: { kind: memory } }
+            jobs: { m: { kind: backup, from: [a, data], to: b, exclude: ['{{pattern}}'] } }
+            """);
+
+        Assert.Equal(isSaved, result.Required.Jobs[0].Filters.Decide(Holdfast.Engine.Model.TreePath.From("data/media"), isDirectory: true).Included);
+        if (warning is null) Assert.Empty(result.Warnings);
+        else Assert.Contains(warning, Assert.Single(result.Warnings).ToString(), StringComparison.Ordinal);
+    }
+
     [Fact]
     public void An_excluded_full_path_is_left_out_and_a_futile_pattern_is_a_warning()
     {
