@@ -20,6 +20,10 @@ try
     if (args is [DaemonFacade.StartWord]) return await DaemonFacade.StartContainerAsync(Console.In);
     if (args is [var prompt] && DaemonFacade.AnswerSsh(prompt, Console.Out) is { } answered) return answered;
 
+    // Calls for files block their threads. With one thread for each processor, a flush would stop the copying.
+    const int BlockedThreads = 6;
+    ThreadPool.SetMinThreads(Environment.ProcessorCount + BlockedThreads, 1);
+
     using var stop = new CancellationTokenSource();
     // The first signal asks for a clean end: the operation under way is finished or undone, then recorded. A second one ends at once.
     void Stop(PosixSignalContext signal)
@@ -30,6 +34,13 @@ try
     }
     using var interrupt = PosixSignalRegistration.Create(PosixSignal.SIGINT, Stop);
     using var terminate = PosixSignalRegistration.Create(PosixSignal.SIGTERM, Stop);
+    // The terminal is gone, which can be signalled twice. The daemon's handler is called first, and takes it for a reload.
+    using var hangUp = PosixSignalRegistration.Create(PosixSignal.SIGHUP, signal =>
+    {
+        if (signal.Cancel) return;
+        signal.Cancel = true;
+        stop.Cancel();
+    });
     return await Application.RunAsync(RawArguments.Exact(args, RawArguments.OfThisProcess), CommandContext.Current(DaemonFacade.IsReaderGone), stop.Token);
 }
 catch (Exception problem)

@@ -178,7 +178,7 @@ internal sealed class JobRun(RunServices services, RunOrder order)
         var result = Record;
         try
         {
-            return result = await RecordErrorsAsync(hooks, cancellation);
+            result = await RecordErrorsAsync(hooks, cancellation);
         }
         catch (Exception e)
         {
@@ -195,6 +195,7 @@ internal sealed class JobRun(RunServices services, RunOrder order)
             if (report is not null)
                 await report.EndAsync(result);
         }
+        return result;
     }
 
     private async Task<RunRecord> RecordErrorsAsync(HookRunner? hooks, CancellationToken cancellation)

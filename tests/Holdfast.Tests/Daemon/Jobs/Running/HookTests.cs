@@ -65,6 +65,7 @@ public sealed class HookTests : IAsyncDisposable
     public async Task What_a_hook_after_a_run_meets_is_part_of_how_the_run_ended()
     {
         var run = await RunAsync(Hooks(Hook("after", "exit 1")), run => run with { State = RunState.Succeeded, Ended = _lab.Time.GetUtcNow(), Tally = new Tally { Creates = 1 } });
+        Assert.Equal("hook h (after) failed: ended with exit code 1", run.Message);
         Assert.Equal("hook h (after) failed: ended with exit code 1", (await _lab.State.Runs.FindAsync(run.Id, Cancellation))?.Message);
     }
 
