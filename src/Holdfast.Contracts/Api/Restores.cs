@@ -17,7 +17,7 @@ public sealed record FileRestore
     /// <summary>Name of the store.</summary>
     public required string Store { get; init; }
 
-    /// <summary>Name of another store to restore to, under the same path, such as the one it was copied from; null for the same store.</summary>
+    /// <summary>Name of another store to restore to, under the same path, such as the one it was copied from; null for the same store. With the name of a source here and as the store, the copies of all its jobs are used.</summary>
     public string? To { get; init; }
 
     /// <summary>Restores the version from this time; null for the latest older version, or for the current one when restoring to another store.</summary>

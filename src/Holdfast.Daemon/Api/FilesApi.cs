@@ -283,8 +283,10 @@ internal sealed class FilesApi(ApiContext parts)
             return await RestoresApi.InPlaceAsync(parts, request, where.Store, asked.DryRun, cancellation);
         if (parts.Services.Config.FindStore(to) is null)
             throw ProblemDetailsException.NotFound("store not found");
-        if (to == where.Store)
-            throw ProblemDetailsException.Wrong("to must be another store");
+        if (to == where.Store && asked.Snapshot is not null)
+            throw ProblemDetailsException.Wrong("to must be another store than the one with the snapshot");
+        if (to == where.Store && !new CopyFinder(parts.Services.Config, parts.Services.State).Destinations(to).Any())
+            throw ProblemDetailsException.Wrong("to must be another store, unless a job saves it");
         return await RestoresApi.ToStoreAsync(
             parts,
             request with

@@ -147,11 +147,21 @@ internal sealed class RecoveryApi(ApiContext parts)
         var problems = await StoreRecords.ReadSteadyAsync(state, parts.Services.Time, store, cancellation);
         var contents = new BackupContents(state, store.Facts);
         var snapshots = await contents.ListSnapshotsAsync(cancellation);
+        var jobs = await contents.ListJobsAsync(cancellation);
+        var hasOthers =
+            jobs.Count == 0 && (snapshots.Count > 0 || await RemovedCopies.ListAsync(store, cancellation) is not []);
+        var others =
+            "This place has saved files, but no job that this page can continue. To get them, run on the server: "
+            + $"holdfast restore --backup {ShellWord.Of(configured.Network?.Url ?? store.Facts.Location)} --to ./back";
         return new FoundBackup
         {
-            Jobs = await contents.ListJobsAsync(cancellation),
+            Jobs = jobs,
             Snapshots = [.. snapshots.Select(one => SnapshotsHandler.Row(one, config))],
-            Problems = [.. problems.Select(problem => problem.Message)],
+            Problems =
+            [
+                .. problems.Select(problem => problem.Message),
+                .. hasOthers ? [others] : Array.Empty<string>(),
+            ],
             PlainNames = store.GetCapability<IEncryptedStore>() is { HidesNames: false },
             HasSelfBackup = await store.StatAsync(ArchiveName.Directory, cancellation) is not null,
         };

@@ -80,7 +80,7 @@ internal static class RestoresApi
             );
 
         var (ended, left) = await CopyAsync(services, request, to, null, cancellation);
-        if (ended.Runs is not [.., var plan])
+        if (ended.Runs.Count == 0)
             throw new RestoreException(string.Join("; ", ended.Problems));
 
         // Files that are only compared come last, so that they cannot crowd out the changes.
@@ -88,12 +88,18 @@ internal static class RestoresApi
             skipped = [.. left.Select(finding => SkippedStep(finding.Path, finding.Message))],
             compared = [];
         var outcomes = ended
-            .Runs.Where(run => run.Destination != plan.Destination)
-            .Append(plan)
-            .ToAsyncEnumerable()
-            .SelectMany(run => services.State.Runs.OutcomesAsync(run.Id, cancellation));
+            .Runs.ToAsyncEnumerable()
+            .SelectMany(
+                run => services.State.Runs.OutcomesAsync(run.Id, cancellation),
+                (run, outcome) => (run, outcome)
+            );
+        // Several copies can have a file that the first one brings back.
+        if (ended.Runs.DistinctBy(run => run.Destination).Count() < ended.Runs.Count)
+            outcomes = outcomes.DistinctBy(one =>
+                (one.run.Destination, one.outcome.Operation.Path, one.outcome.Operation.Kind)
+            );
         var totals = new Dictionary<OperationKind, long>();
-        await foreach (var outcome in outcomes)
+        await foreach (var (_, outcome) in outcomes)
         {
             var operation = outcome.Operation;
             var kind = (RestorePreview.AsCheck(operation) ?? operation).Kind;
@@ -164,12 +170,20 @@ internal static class RestoresApi
     )
     {
         var (runs, problems, left, isDone) = (new List<RunRecord>(), new List<string>(), new List<Finding>(), true);
+        // A source is restored from what all its jobs have saved, as by the command.
+        var saved =
+            request.Store == to
+                ? await RestoreToOriginHandler.RecordedAsync(services, request, to, WarnAsync, cancellation)
+                : await WithOtherJobsAsync(services, request, to, cancellation);
+        if (saved is [])
+            throw RestoreElsewhere.Nothing(request);
         foreach (var (part, store) in request.ForStoresOf(to))
         {
             var ((made, hasSucceeded, told), found) = await CopyToStoreAsync(
                 services,
                 part,
                 store,
+                saved,
                 begun,
                 cancellation
             );
@@ -179,13 +193,41 @@ internal static class RestoresApi
             isDone &= hasSucceeded;
         }
         return (new Ended(runs, isDone, problems), left);
+
+        Task WarnAsync(string warning)
+        {
+            problems.Add(warning);
+            isDone = false;
+            return Task.CompletedTask;
+        }
     }
 
-    /// <summary>Restores from the named copy and, where that fails, from the others. Only plans it if <paramref name="begun"/> is null.</summary>
+    // Whoever wants everything back also wants what only another job has, or has in a later state. Null if there is none.
+    private static async Task<IReadOnlyList<FoundCopy>?> WithOtherJobsAsync(
+        Services services,
+        RestoreRequest request,
+        string source,
+        CancellationToken cancellation
+    )
+    {
+        var finder = new CopyFinder(services.Config, services.State);
+        if (
+            request is not { WithDeleted: true, Path.IsRoot: true }
+            || !finder.Destinations(source).Contains(request.Store)
+            || finder.Destinations(source).Count() == 1
+        )
+            return null;
+        var copies = await finder.FindAsync(source, request.Path, null, cancellation);
+        copies = [.. copies.OrderBy(copy => copy.Store != request.Store)];
+        return FoundCopy.Additions(request, copies).Any() ? copies : null;
+    }
+
+    /// <summary>Restores from the copies of a source, or from the named copy and, where that fails, from the others. Only plans it if <paramref name="begun"/> is null.</summary>
     private static async Task<(Ended Ended, IReadOnlyList<Finding> Left)> CopyToStoreAsync(
         Services services,
         RestoreRequest request,
         string to,
+        IReadOnlyList<FoundCopy>? saved,
         RunBegun? begun,
         CancellationToken cancellation
     )
@@ -201,7 +243,7 @@ internal static class RestoresApi
         {
             CommandFor = (holder, path) => IntactVersions.ToOrigin(to, holder, path, request.Force),
         };
-        var exit = await restore.RunAsync(request, copies, isChosen: true, cancellation);
+        var exit = await restore.RunAsync(request, saved ?? copies, isChosen: saved is null, cancellation);
         var problems = left.Select(finding => $"{finding.Path}: {finding.Message}").Concat(notes);
         return (new Ended(runs, exit == ExitCode.Done, [.. problems.Take(MaxProblems)]), left);
 

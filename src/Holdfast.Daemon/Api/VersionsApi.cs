@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text;
+using Holdfast.Adapters.Captures;
 using Holdfast.Contracts.Api;
 using Holdfast.Daemon.Api.Accounts;
 using Holdfast.Daemon.Api.Commands;
@@ -93,7 +94,8 @@ internal sealed class VersionsApi(ApiContext parts)
                     Modified = TimeOf(row.Source.Mtime),
                     Kept = await versions.IsKeptAsync(version, cancellation),
                     Current =
-                        current?.Size == row.Size
+                        current is { IsSizeUnknown: false }
+                        && current.Size == row.Size
                         && (TimeOf(current.Mtime) - TimeOf(row.Source.Mtime)).Duration() < SameTime,
                 }
             );
@@ -125,9 +127,14 @@ internal sealed class VersionsApi(ApiContext parts)
             await using var store = await services
                 .Stores.ForTest(services.Config)
                 .OpenAsync(source, null, false, cancellation);
-            return await store.StatAsync(path, cancellation) is { IsDirectory: false } file
-                ? ("present", file)
-                : ("absent", null);
+            if (await store.StatAsync(path, cancellation) is not { IsDirectory: false } file)
+                return ("absent", null);
+            // The latest commits of a database change only its log.
+            var hasLog =
+                path.Name.Length + DatabaseFiles.Log.Length <= MaxName
+                && await store.StatAsync(TreePath.FromBytes([.. path.Bytes, .. DatabaseFiles.Log]), cancellation)
+                    is { Size: > 0 };
+            return ("present", hasLog ? file with { IsSizeUnknown = true } : file);
         }
         // The versions are needed most when the source is gone.
         catch (StoreException)

@@ -188,7 +188,9 @@ internal sealed class OwnerMap
                 if (await IsRestoredAsync(path, request, to, cancellation))
                     return true;
             }
-            else if (path.Parent.Name.SequenceEqual("etc"u8))
+            else if (
+                path.Parent.Name.SequenceEqual("etc"u8) && await IsSystemAsync(tree, path.Parent.Parent, cancellation)
+            )
             {
                 _systems.Add(path.Parent.Parent);
             }
@@ -196,6 +198,16 @@ internal sealed class OwnerMap
 
         return false;
     }
+
+    // A home or a share with a copy of /etc is none, and no user can make one.
+    private static async ValueTask<bool> IsSystemAsync(SavedTree tree, TreePath top, CancellationToken cancellation) =>
+        await tree.FindAsync(top, cancellation) is null or { Row.Source.Uid: 0 }
+        && await tree.FindAsync(top.Child("etc"u8), cancellation) is { Row.Source.Uid: 0 }
+        && (
+            await tree.FindAsync(top.Child("usr"u8), cancellation)
+            ?? await tree.FindAsync(top.Child("bin"u8), cancellation)
+        )
+            is not null;
 
     private async ValueTask<bool> IsRestoredAsync(
         TreePath path,

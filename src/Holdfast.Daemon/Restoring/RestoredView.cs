@@ -131,7 +131,10 @@ internal sealed class RestoredView(SnapshotStore past, RestoreRequest request)
         }
         var open = new Stack<TreePath>();
         var scope = Scope.Of([new ScopeItem(request.Path, true)]);
-        await foreach (var entry in past.ListAsync(scope, willOpen: !listing.IsForTotals, cancellation))
+        var entries = listing.IsForTotals
+            ? past.EstimateAsync(scope, cancellation)
+            : past.ListAsync(scope, willOpen: true, cancellation);
+        await foreach (var entry in entries)
         {
             if (
                 entry.Path == request.Top

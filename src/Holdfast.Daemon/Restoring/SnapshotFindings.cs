@@ -1,3 +1,4 @@
+using Holdfast.Daemon.Configuration;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
 using Holdfast.Engine.Running;
@@ -115,9 +116,10 @@ internal static class SnapshotFindings
     public static IEnumerable<Finding> OfMounts(RecordedNames recorded, RestoreRequest request) =>
         from mount in request.Only is null ? recorded.Top?.Skipped ?? [] : []
         where request.Path.IsRoot || $"{mount}/".StartsWith($"{request.Path}/", StringComparison.Ordinal)
+        let isAll = mount == $"{request.Path}"
         select new Finding(
-            Note,
-            Severity.Info,
+            isAll ? Finding.MountSkipped : Note,
+            isAll ? Severity.Warning : Severity.Info,
             request.Path,
             $"{mount} was another file system, and its contents are not in this backup",
             "'mounts: include' saves it"
@@ -228,5 +230,39 @@ internal static class SnapshotFindings
 
         Finding Of(string code, string message, string advice) =>
             new(code, code == Note ? Severity.Info : Severity.Warning, request.Path, message, advice);
+    }
+
+    /// <summary>Names archived files whose names were used again. They exist only as versions.</summary>
+    public static async Task<IEnumerable<Finding>> OfReusedNamesAsync(
+        SavedTree tree,
+        RestoreRequest request,
+        IStateDb state,
+        CancellationToken cancellation
+    )
+    {
+        const int MaxNamed = 3;
+        if (
+            request is { Only: not null } or { At: not null, WantsLatest: false }
+            || tree.Parts is not [var first, ..]
+            || !tree.Parts.All(part => JobKinds.Find(part.Copy.Kind) is { RemovesSource: true })
+        )
+            return [];
+        var names = await state
+            .Versions.OfStoreAsync(
+                first.Copy.Pair.DestinationUuid,
+                Scope.Of([new ScopeItem(request.Path, true)]),
+                cancellation
+            )
+            .Where(version => version.Was is { IsFile: true })
+            .Select(version => version.Path)
+            .Distinct()
+            .Take(MaxNamed + 1)
+            .ToListAsync(cancellation);
+        var message =
+            $"the archive also has earlier files whose names were used again: {string.Join(", ", names.Take(MaxNamed))}"
+            + (names.Count > MaxNamed ? " and more" : "");
+        return names.Count == 0
+            ? []
+            : [new(Note, Severity.Info, request.Path, message, "'holdfast versions' shows how to restore each")];
     }
 }

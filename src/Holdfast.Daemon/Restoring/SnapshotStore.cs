@@ -119,6 +119,12 @@ internal sealed class SnapshotStore : IAsyncDisposable
         return SortedStreams.UnionAsync(added.ToAsyncEnumerable(), own, CanonicalOrder.Compare, cancellation);
     }
 
+    /// <summary>Lists entries for their number and size. Where there is a record, the store is not asked.</summary>
+    public IAsyncEnumerable<Entry> EstimateAsync(Scope scope, CancellationToken cancellation) =>
+        Tree.Parts.Any(part => part.Copy.Pair.Entries > 0) && _added.Count == 0 && _request.Limit is null
+            ? Tree.ReadAsync(scope, cancellation).Select(saved => saved.Row.AsSaved())
+            : ListAsync(scope, willOpen: false, cancellation);
+
     /// <summary>An entry; null if there is none.</summary>
     public async ValueTask<Entry?> StatAsync(TreePath path, CancellationToken cancellation) =>
         (await FindAsync(path, cancellation))?.Entry;

@@ -45,8 +45,10 @@ internal sealed class UnrecordedPlaces(IStore store, IStateDb state)
         Task<string?> search;
         lock (_gate)
             search = _run ??= FindRunAsync(cancellation);
+        if (await search is not { } run)
+            return null;
         var name = store.GetCapability<IEncryptedStore>()?.StoredPath(path) ?? path;
-        return await search is { } run ? new ContentPlace(TreePath.From(run).Child(name.Bytes), null) : null;
+        return new ContentPlace(TreePath.From(run).Child(name.Bytes), null);
     }
 
     /// <summary>Whether the records lack a run by now. There may be several, and only the last one is known here.</summary>
@@ -68,10 +70,10 @@ internal sealed class UnrecordedPlaces(IStore store, IStateDb state)
         return places;
     }
 
-    /// <summary>The file with a content that such a run has renamed; null if there is none.</summary>
+    /// <summary>The file with a content that has another name by now; null if there is none.</summary>
     public async ValueTask<ContentPlace?> FindMovedAsync(BaselineEntry row, CancellationToken cancellation)
     {
-        if (row.Hash is null || await FindReplacedAsync(row.Path, cancellation) is null)
+        if (row.Hash is null || !await MayHaveMovedAsync(row, cancellation))
             return null;
         Task<Entry?> search;
         lock (_gate)
@@ -86,6 +88,15 @@ internal sealed class UnrecordedPlaces(IStore store, IStateDb state)
             return await (await files).FindAsync(row, cancellation);
         }
     }
+
+    // A store that was copied to a disk can have names in another encoding. Listing a server for that costs too much.
+    private async ValueTask<bool> MayHaveMovedAsync(BaselineEntry row, CancellationToken cancellation) =>
+        await FindReplacedAsync(row.Path, cancellation) is not null
+        || (
+            !store.Facts.IsRepository
+            && store.GetCapability<IRemoteStore>() is null
+            && await store.StatAsync(row.Path, cancellation) is null
+        );
 
     private async Task<string?> FindRunAsync(CancellationToken cancellation)
     {

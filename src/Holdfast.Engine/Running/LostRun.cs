@@ -67,7 +67,8 @@ internal sealed class LostRun(IStateDb state, RunRequest request, WriterRecord l
             Destination = Stamp.Of(entry),
             Links = 1,
             IsRacy = entry.IsFile,
-            PlacedAt = last.Started.ToUnixTimeSeconds(),
+            // Without a hash, only this tells it from a replaced file of the same size and time.
+            PlacedAt = Math.Max(last.Started.ToUnixTimeSeconds(), known.PlacedAt + 1),
             VerifiedAt = 0,
             GoneAt = 0,
         };

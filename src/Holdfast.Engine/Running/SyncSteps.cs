@@ -398,7 +398,11 @@ internal sealed class SyncSteps(
         );
         var undone = run.Tally.Failed + run.Tally.Changed + run.Tally.Skipped;
         run = run with { HasOtherFaults = unsaved is not null || unlisted > 0 || undone > (run.Failing?.Count ?? 0) };
-        return unsaved is null ? run : run.Incomplete($"{unsaved.Path}: {unsaved.Message}");
+        if (unsaved is not null)
+            return run.Incomplete($"{unsaved.Path}: {unsaved.Message}");
+        return isBackup && run.Blocked > 0
+            ? run.Incomplete($"{HumanFormat.Of(run.Blocked, "file")} cannot be stored; see: holdfast findings")
+            : run;
     }
 
     // A file that a limit leaves out is in no snapshot, unless it was saved before it reached that limit.

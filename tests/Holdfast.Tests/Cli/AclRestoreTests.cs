@@ -122,6 +122,7 @@ public sealed class AclRestoreTests : IDisposable
         AclText.Set(_stage.Place(closed), "u:1001:rx,g::-,o::-");
         await _stage.DayAsync();
         Tools.Run("mkdir", "-m", mode, _stage.Place("back"));
+        _stage.Write("back/other", "the target is in use");
         var target = AclText.Of(_stage.Place("back"));
 
         var output = await _stage.RunAsync(ExitCode.Done, "restore", restored, "--to", "./back");

@@ -32,11 +32,7 @@ public sealed class LostRenameTests : IDisposable
         for (var i = 10; renamesFiles && i < 30; i++)
             File.Move(_stage.Place($"data/other/new/{i}"), _stage.Place($"data/other/new/{99 - i}"));
         await _stage.DayAsync();
-        File.Delete(Directory.GetFiles(_stage.Place("one/.holdfast/catalog")).Except(written).Single());
-        foreach (var head in Directory.GetFiles(_stage.Place("one/.holdfast/writers"), "*" + CatalogHead.Suffix))
-            File.Delete(head);
-        _stage.LoseCatalogCopy();
-        Directory.Delete(_stage.Place("state"), true);
+        LoseRunAfter(written);
         if (isNextKilled)
         {
             // What the next run leaves if it is killed while it looks for the copies.
@@ -63,5 +59,36 @@ public sealed class LostRenameTests : IDisposable
             await _stage.RunAsync(ExitCode.Done, "restore", "--backup", "one", "--at", "1", "--to", $"./{place}");
             Assert.Equal(truth, _stage.Tree(place));
         }
+    }
+
+    [Fact]
+    public async Task A_file_that_it_replaced_in_the_same_second_with_the_same_size_and_time_stays_in_its_snapshot()
+    {
+        await SaveAsync("one");
+        var written = Directory.GetFiles(_stage.Place("one/.holdfast/catalog"));
+        await SaveAsync("two");
+        LoseRunAfter(written);
+        await _stage.RunAsync(null, "run", "backup");
+
+        await _stage.RunAsync(ExitCode.Done, "restore", "--backup", "one", "--at", "1", "--to", "./back");
+
+        Assert.Equal("one", _stage.Read("back/log"));
+
+        async Task SaveAsync(string content)
+        {
+            _stage.Write("data/next", content);
+            File.SetLastWriteTimeUtc(_stage.Place("data/next"), DateTime.UnixEpoch.AddYears(50));
+            File.Move(_stage.Place("data/next"), _stage.Place("data/log"), overwrite: true);
+            await _stage.RunAsync(ExitCode.Done, "run", "backup");
+        }
+    }
+
+    private void LoseRunAfter(string[] written)
+    {
+        File.Delete(Directory.GetFiles(_stage.Place("one/.holdfast/catalog")).Except(written).Single());
+        foreach (var head in Directory.GetFiles(_stage.Place("one/.holdfast/writers"), "*" + CatalogHead.Suffix))
+            File.Delete(head);
+        _stage.LoseCatalogCopy();
+        Directory.Delete(_stage.Place("state"), true);
     }
 }

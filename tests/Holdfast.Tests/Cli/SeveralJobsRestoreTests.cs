@@ -252,6 +252,62 @@ public sealed class SeveralJobsRestoreTests : IDisposable
         Assert.DoesNotContain(".holdfast", second, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task A_restore_names_archived_files_whose_names_were_used_again()
+    {
+        Configure("old: { kind: archive, from: data, to: two, min-age: 30d, max-delete: none }");
+        WriteOld("data/q/result", "first");
+        await RunAsync("old");
+        Directory.Delete(_stage.Place("data/q"));
+        WriteOld("data/q", "a note");
+        await RunAsync("old");
+
+        var said = await _stage.RunAsync(ExitCode.Done, "restore", "two:.", "--to", "./back");
+
+        Assert.Contains("whose names were used again: q/result", said, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_file_that_was_damaged_in_its_source_comes_from_the_backup()
+    {
+        _stage.Write("data/thesis", "all chapters");
+        await RunAsync("backup");
+        _stage.Write("data/thesis", "all");
+
+        await _stage.RunAsync(ExitCode.Done, "restore", "data:thesis", "--to", "./back");
+
+        Assert.Equal(["thesis=all chapters"], _stage.Tree("back"));
+    }
+
+    [Fact]
+    public async Task A_copy_whose_name_has_another_encoding_is_found_by_its_hash()
+    {
+        Configure("backup: { kind: backup, from: data, to: one }");
+        _stage.Write("data/M\u00fcller", "letter");
+        await RunAsync("backup");
+        File.Move(_stage.Place("one/M\u00fcller"), _stage.Place("one/Mu\u0308ller"));
+
+        await _stage.RunAsync(ExitCode.Done, "restore", "one:.", "--at", "last", "--to", "./back");
+
+        Assert.Equal(["M\u00fcller=letter"], _stage.Tree("back"));
+    }
+
+    [Theory]
+    [InlineData("755", "2770")]
+    [InlineData("700", "700")]
+    public async Task An_empty_target_gets_the_saved_mode_unless_it_was_closed(string before, string after)
+    {
+        _stage.Write("data/share/plan", "x");
+        File.SetUnixFileMode(_stage.Place("data/share"), (UnixFileMode)Convert.ToInt32("2770", 8));
+        await RunAsync("backup");
+        Directory.CreateDirectory(_stage.Place("back/lost+found"));
+        File.SetUnixFileMode(_stage.Place("back"), (UnixFileMode)Convert.ToInt32(before, 8));
+
+        await _stage.RunAsync(ExitCode.Done, "restore", "one:share/.", "--to", "./back");
+
+        Assert.Equal(after, Convert.ToString((int)File.GetUnixFileMode(_stage.Place("back")), 8));
+    }
+
     private void Configure(params string[] jobs) =>
         _stage.Write(
             "holdfast.yaml",

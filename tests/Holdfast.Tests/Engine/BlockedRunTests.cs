@@ -9,7 +9,12 @@ public sealed class BlockedRunTests
     [Theory]
     [InlineData("", RunState.Partial)]
     [InlineData("other = taken", RunState.Succeeded)]
-    public async Task A_run_has_not_succeeded_if_its_destination_refuses_every_file(string more, RunState state)
+    [InlineData("other = taken", RunState.Partial, true)]
+    public async Task A_run_has_not_succeeded_if_its_destination_refuses_every_file_or_one_of_a_backup(
+        string more,
+        RunState state,
+        bool isBackup = false
+    )
     {
         await using var lab = new EngineFixture();
         await lab.BuildAsync(lab.Source, $"d/file = refused\n{more}");
@@ -25,6 +30,7 @@ public sealed class BlockedRunTests
             lab.Request() with
             {
                 Destination = destination,
+                KeepsVersions = isBackup,
             },
             TestContext.Current.CancellationToken
         );

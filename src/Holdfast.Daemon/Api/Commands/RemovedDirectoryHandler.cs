@@ -47,6 +47,8 @@ internal static class RemovedDirectoryHandler
     public static async Task<ExitCode> RunAsync(CommandCall call, RestoreRequest request, RemovedDirectory removed, CancellationToken cancellation)
     {
         var exit = await RestoreAsync(call, request, removed, cancellation);
+        foreach (var (holder, other) in (await ListCopiesAsync(call.Services, request.Store!, removed.Directory, cancellation)).Where(one => one.Copy != removed.Copy))
+            await call.Sink.OutputAsync($"{removed.Directory} was also removed on {RemovedCopies.TimeOf(other):yyyy-MM-dd}; for its files of then, run: {IntactVersions.ToPlace("./back", holder, other, false)}", cancellation);
         var copies = await new CopyFinder(call.Services.Config, call.Services.State).FindAsync(request.Store!, request.Path, null, cancellation);
         foreach (var archive in FoundCopy.Archives(copies))
         {
@@ -168,26 +170,27 @@ internal static class RemovedDirectoryHandler
     }
 
     /// <summary>Looks for the newest copy in the stores of orphans jobs: the store's own records may be lost together with its disk.</summary>
-    public static async Task<RemovedDirectory?> FindCopyAsync(Services services, string store, TreePath directory, CancellationToken cancellation)
+    public static async Task<RemovedDirectory?> FindCopyAsync(Services services, string store, TreePath directory, CancellationToken cancellation) =>
+        await ListCopiesAsync(services, store, directory, cancellation) is [.., var (name, copy)] && !await IsSavedSinceAsync(services, store, directory, copy, cancellation)
+            ? new RemovedDirectory { Directory = directory, Inode = 0, Born = 0, Run = "", Removed = default, Kept = copy, Copy = copy, Stores = [name], IsCopied = true }
+            : null;
+
+    // Those of the first store that has any, the oldest first.
+    private static async Task<List<(string Store, TreePath Copy)>> ListCopiesAsync(Services services, string store, TreePath directory, CancellationToken cancellation)
     {
         foreach (var name in services.Config.Jobs.Where(job => job.KindInfo.Effect == JobEffect.RemovesDirectories && job.Store == store).SelectMany(job => job.To).Distinct(StringComparer.Ordinal))
         {
             try
             {
-                if (await FindCopyInAsync(services, name, directory, cancellation) is { } copy)
-                    return await IsSavedSinceAsync(services, store, directory, copy, cancellation) ? null : new RemovedDirectory { Directory = directory, Inode = 0, Born = 0, Run = "", Removed = default, Kept = copy, Copy = copy, Stores = [name], IsCopied = true };
+                await using var backup = await services.Restorer.OpenAsync(name, writable: false, cancellation);
+                if ((await RemovedCopies.ListAsync(backup, cancellation)).FindAll(copy => copy.Name.SequenceEqual(directory.Bytes)) is [_, ..] copies)
+                    return copies.ConvertAll(copy => (name, copy));
             }
             catch (StoreException)
             {
                 // Others may have a copy too, and tell if none has.
             }
         }
-        return null;
-    }
-
-    private static async Task<TreePath?> FindCopyInAsync(Services services, string name, TreePath directory, CancellationToken cancellation)
-    {
-        await using var backup = await services.Restorer.OpenAsync(name, writable: false, cancellation);
-        return (await RemovedCopies.ListAsync(backup, cancellation)).FindAll(copy => copy.Name.SequenceEqual(directory.Bytes)) is [.., var newest] ? newest : (TreePath?)null;
+        return [];
     }
 }

@@ -58,7 +58,7 @@ internal static class RestoreElsewhereHandler
         Directory.CreateDirectory(place);
         var (hasRestored, mark) = (false, FindMark(call, place));
         var wasStore = mark is null && Path.Exists(Path.Combine(place, Own));
-        request = request with { IsNewPlace = request.IsNewPlace || made.Count > 0 || mark == MarkOfNew };
+        request = request with { IsNewPlace = request.IsNewPlace || made.Count > 0 || mark == MarkOfNew || (request.IsWhole && IsUnused(place)) };
         try
         {
             var result = await CopyToDirectoryAsync(call, request, store, place, marks: !wasStore, cancellation);
@@ -71,6 +71,12 @@ internal static class RestoreElsewhereHandler
             if (!hasRestored) RemoveEmpty(made);
         }
     }
+
+    // As mkdir and mkfs make it. One that is closed or shared was set up on purpose.
+    private static bool IsUnused(string place) =>
+        Directory.EnumerateFileSystemEntries(place).All(entry => Path.GetFileName(entry) == "lost+found")
+        && PermissionReader.Read(place, most: 1, levels: 0)[0].Permissions is { Mode: Modes.O755 } access
+        && access.Owner == Ownership.CurrentUser;
 
     // What an interrupted restore has left. A job may have begun to use the directory since.
     private static string? FindMark(CommandCall call, string place)

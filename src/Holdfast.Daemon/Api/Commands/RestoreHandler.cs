@@ -1,6 +1,7 @@
 using System.Globalization;
 using Holdfast.Contracts;
 using Holdfast.Contracts.Commands;
+using Holdfast.Daemon.Configuration;
 using Holdfast.Daemon.Jobs;
 using Holdfast.Daemon.Jobs.Running;
 using Holdfast.Daemon.Restoring;
@@ -41,6 +42,8 @@ internal static class RestoreHandler
         var services = call.Services;
         await using var lost = to is null && request.Store is { } where ? await services.CreateLostAsync(where, cancellation) : null;
         if (lost is not null) request = request with { IsNewPlace = true };
+        if (request.Store is { } holder && await FindRemovedAsync(call, holder, request, from, cancellation) is { } removed)
+            return await RemovedDirectoryHandler.RunAsync(call, request, from is null ? removed : removed with { Stores = [from] }, cancellation);
         if (from is not null)
         {
             if (request.Store is null) throw new UsageException("restore: --from requires a path; it cannot be combined with --run");
@@ -51,7 +54,6 @@ internal static class RestoreHandler
             if (to is null) return await RestoreToOriginHandler.RunAsync(call, request, [name == own ? copy with { Name = null } : copy], cancellation);
             request = copy.Serve(request);
         }
-        if (request.Store is { } holder && from is null && await FindRemovedAsync(call, holder, request, cancellation) is { } removed) return await RemovedDirectoryHandler.RunAsync(call, request, removed, cancellation);
         if (to is not null) return await RestoreToOriginHandler.ElsewhereAsync(call, request, to, cancellation);
         if (request.Store is { } origin && await RestoreToOriginHandler.FindAsync(call, request, origin, cancellation) is { Count: > 0 } copies) return await RestoreToOriginHandler.RunAsync(call, request, copies, cancellation);
         if (request.IsExact) throw new UsageException("restore: --exact requires the path of a source, or --to");
@@ -60,8 +62,11 @@ internal static class RestoreHandler
     }
 
     // A restore to another place also works without the store, and reports itself that it is not there.
-    private static async Task<RemovedDirectory?> FindRemovedAsync(CommandCall call, string store, RestoreRequest request, CancellationToken cancellation)
+    private static async Task<RemovedDirectory?> FindRemovedAsync(CommandCall call, string store, RestoreRequest request, string? from, CancellationToken cancellation)
     {
+        // A store to which another job saves the directory is named for that job's copy.
+        if (from is not null && (new CopyFinder(call.Services.Config, call.Services.State).Destinations(store).Contains(from)
+            || !call.Services.Config.Jobs.Any(job => job.KindInfo.Effect == JobEffect.RemovesDirectories && job.Store == store && job.To.Contains(from)))) return null;
         try { return await RemovedDirectoryHandler.FindAsync(call.Services, store, request.Path, request.At, cancellation); }
         catch (StoreException) when (call.Option("to") is not null)
         {

@@ -22,19 +22,26 @@ internal static class RestoreToOriginHandler
         return await origin.StatAsync(request.Path, cancellation) is null or { IsDirectory: true } ? copies : [];
     }
 
-    private static async Task<IReadOnlyList<FoundCopy>> CopiesAsync(CommandCall call, RestoreRequest request, string store, CancellationToken cancellation)
+    /// <summary>The recorded copies of a path of a source, the best first.</summary>
+    public static async Task<IReadOnlyList<FoundCopy>> RecordedAsync(Services services, RestoreRequest request, string store, Func<string, Task> warn, CancellationToken cancellation)
     {
-        await using var catalogs = await call.Services.CatalogsToChooseAsync(store, cancellation);
+        await using var catalogs = await services.CatalogsToChooseAsync(store, cancellation);
         foreach (var unread in catalogs?.Unread ?? [])
-            await call.Sink.ErrorAsync($"warning: {unread.Store} could not be read, and may have a newer copy: {unread.Cause}", cancellation);
-        var finder = new CopyFinder(call.Services.Config, call.Services.State)
+            await warn($"warning: {unread.Store} could not be read, and may have a newer copy: {unread.Cause}");
+        var finder = new CopyFinder(services.Config, services.State)
         {
             Catalogs = catalogs,
             WantsLatest = request.WantsLatest,
-            Names = call.Services.Names.Around(new StorePath(store, request.Path)),
-            AbsentDisks = await call.Services.AbsentDisksAsync(store, cancellation),
+            Names = services.Names.Around(new StorePath(store, request.Path)),
+            AbsentDisks = await services.AbsentDisksAsync(store, cancellation),
         };
-        var copies = await finder.FindAsync(store, request.Path, request.At, cancellation);
+        return await finder.FindAsync(store, request.Path, request.At, cancellation);
+    }
+
+    private static async Task<IReadOnlyList<FoundCopy>> CopiesAsync(CommandCall call, RestoreRequest request, string store, CancellationToken cancellation)
+    {
+        var finder = new CopyFinder(call.Services.Config, call.Services.State);
+        var copies = await RecordedAsync(call.Services, request, store, warning => call.Sink.ErrorAsync(warning, cancellation).AsTask(), cancellation);
         return [.. copies, .. await UnrecordedAsync(call, request, finder.Destinations(store).Except(copies.Select(copy => copy.Store)), cancellation)];
     }
 
@@ -73,7 +80,7 @@ internal static class RestoreToOriginHandler
             : IntactVersions.ToPlace(place, holder, path, request.Force);
     }
 
-    // A directory that is still there may have lost the files that are wanted. Those that were archived come with it.
+    // A directory that is still there may have lost the files or contents that are wanted. Those that were archived come with it.
     private static async Task<bool> HasLostFilesAsync(CommandCall call, string name, TreePath path, CancellationToken cancellation)
     {
         var (services, scope) = (call.Services, Scope.Of([new ScopeItem(path, true)]));
@@ -83,7 +90,8 @@ internal static class RestoreToOriginHandler
         if (!await files.AnyAsync(cancellation)) return true;
         var tree = await SavedTree.OpenAsync(services.State, name, await RecordedTree.CopiesAsync(services.State, name, cancellation), Moment.Latest, cancellation);
         var saved = tree.ReadAsync(scope, cancellation).Where(one => !one.Row.IsDirectory && JobKinds.Find(one.Part.Copy.Kind) is not { RemovesSource: true });
-        return await SortedStreams.JoinAsync(saved, files, (one, file) => one.Row.Path.Bytes.SequenceCompareTo(file.Path.Bytes), cancellation).AnyAsync(pair => pair.Right is null, cancellation);
+        return await SortedStreams.JoinAsync(saved, files, (one, file) => one.Row.Path.Bytes.SequenceCompareTo(file.Path.Bytes), cancellation)
+            .AnyAsync(pair => pair.Right is not { } file || (pair.Left is { Row: var row } && (row.Size, row.Source.Mtime) != (file.Size, file.Mtime)), cancellation);
     }
 
     // A store that is lost as a whole is the best reason to restore from a copy.

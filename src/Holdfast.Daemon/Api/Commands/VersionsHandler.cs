@@ -4,6 +4,7 @@ using Holdfast.Daemon.Configuration;
 using Holdfast.Daemon.Jobs.StoreAccess;
 using Holdfast.Daemon.Restoring;
 using Holdfast.Engine.Abstractions;
+using Holdfast.Engine.Model;
 
 namespace Holdfast.Daemon.Api.Commands;
 
@@ -20,6 +21,11 @@ internal static class VersionsHandler
         }
         foreach (var row in rows) await call.RowAsync(row, RowJson.Default.CopyRow, cancellation);
         if (rows.Count > 0) return ExitCode.Done;
+        if (!where.Path.IsRoot && await RemovedDirectoryHandler.FindCopyAsync(call.Services, where.Store, TreePath.FromBytes(where.Path.Top.ToArray()), cancellation) is { } removed)
+        {
+            await call.Sink.OutputAsync($"{removed.Directory} was removed as orphaned, and its copy is {removed.Stores[0]}:{removed.Copy}; 'holdfast restore' brings it back", cancellation);
+            return ExitCode.Failed;
+        }
         await call.Sink.OutputAsync($"{where.Store}:{where.Path}: no copies found", cancellation);
         return ExitCode.Failed;
     }

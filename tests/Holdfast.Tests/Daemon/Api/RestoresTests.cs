@@ -71,6 +71,59 @@ public sealed class RestoresTests
         Assert.Equal(Modes.O775, (await store.StatAsync(TreePath.From("photos"), Cancellation))!.Mode);
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_source_is_restored_from_the_copies_of_all_its_jobs(bool isEverything)
+    {
+        await using var stage = await ApiFixture.OpenAsync(configure: config =>
+        {
+            var (job, other) = (config.Jobs[0], config.Stores[1] with { Name = $"{config.Stores[1].Name}-dumps" });
+            return config with
+            {
+                Stores = [.. config.Stores, other],
+                Jobs =
+                [
+                    job with
+                    {
+                        Filters = Without("dump"),
+                    },
+                    job with
+                    {
+                        Name = "dumps",
+                        To = [other.Name],
+                        Filters = Without("text"),
+                    },
+                ],
+            };
+        });
+        var source = stage.Config.Stores[0].Name;
+        await stage.WriteAsync("d/text", "1");
+        await stage.WriteAsync("d/dump", "2");
+        await MirrorAsync(stage);
+        await MirrorAsync(stage, "dumps");
+        await stage.DeleteAsync("d/text");
+        await stage.DeleteAsync("d/dump");
+
+        var (preview, report) = await RestoreAsync(
+            stage,
+            isEverything
+                ? ToSource(stage, "") with
+                {
+                    WithDeleted = true,
+                }
+                : ToSource(stage, "d") with
+                {
+                    Store = source,
+                }
+        );
+
+        Assert.Equal((2, "succeeded", 2), (preview.Adds, report.State, report.Added));
+        Assert.Equal(("1", "2"), (await stage.ReadAsync(source, "d/text"), await stage.ReadAsync(source, "d/dump")));
+
+        static FilterSet Without(string name) => new([FilterRule.Parse($"- {name}", "")]);
+    }
+
     private static FileRestore ToSource(ApiFixture stage, string path) =>
         new()
         {
@@ -79,10 +132,10 @@ public sealed class RestoresTests
             Path = path,
         };
 
-    private static async Task MirrorAsync(ApiFixture stage)
+    private static async Task MirrorAsync(ApiFixture stage, string job = "mirror")
     {
         var client = await stage.TokenAsync(Role.Operator);
-        using var asked = await client.PostAsync("/api/v1/jobs/mirror/run", null, Cancellation);
+        using var asked = await client.PostAsync($"/api/v1/jobs/{job}/run", null, Cancellation);
         asked.EnsureSuccessStatusCode();
         await stage.QuietAsync();
         stage.Time.Advance(TimeSpan.FromHours(1));

@@ -41,6 +41,17 @@ public sealed class VersionsApiTests
     }
 
     [Fact]
+    public async Task No_version_of_a_database_is_current_while_its_log_has_commits()
+    {
+        await using var stage = await ApiFixture.OpenAsync();
+        var client = await stage.TokenAsync(Role.Operator);
+        await SaveAsync(stage, client, "a.db", "pages");
+        await stage.WriteAsync("a.db-wal", "commits");
+
+        Assert.False(Assert.Single((await VersionsAsync(stage, client, "a.db")).Items).Current);
+    }
+
+    [Fact]
     public async Task The_version_that_the_source_has_is_current_until_it_is_deleted()
     {
         await using var stage = await ApiFixture.OpenAsync();

@@ -469,6 +469,21 @@ public sealed class OrphansJobTests
     }
 
     [Fact]
+    public async Task The_restore_of_a_directory_that_was_removed_twice_names_the_other_copy()
+    {
+        using var bench = new OrphanFixture();
+        for (var i = 0; i < 2; i++)
+        {
+            bench.MakeHome(Ada);
+            await bench.DaysAsync(Grace + 1);
+        }
+
+        var (_, text) = await bench.CommandAsync(CommandNames.Restore, [$"users:{Ada}"]);
+
+        Assert.Contains($"{Ada} was also removed on", text, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_single_file_comes_back_in_directories_as_they_were()
     {
         using var bench = new OrphanFixture();

@@ -27,7 +27,7 @@ export function DirectoryTable({ directory, entries }: Props): ReactNode {
     { name: "Size", kind: "number", cell: (entry) => (entry.bytes === undefined ? "" : bytes(entry.bytes)) },
     { name: "Modified", kind: "number", cell: (entry) => entry.modified !== undefined && <DateTime at={entry.modified} /> },
     { name: "Versions", kind: "number", cell: (entry) => entry.versions !== undefined && <span className={css.versions}>{entry.versions}</span> },
-    { name: "Actions", kind: "actions", cell: (entry) => <Actions place={{ ...placeOfEntry(entry, directory), store: entry.copy }} entry={entry} at={restoreTime(entry, directory.at)} /> },
+    { name: "Actions", kind: "actions", cell: (entry) => <Actions place={{ ...placeOfEntry(entry, directory), store: entry.copy }} entry={entry} directory={directory} /> },
   ];
   return <Table label="Files" isDense columns={columns} rows={entries} rowKey={(entry) => `${entry.kind} ${entry.path_b64 ?? entry.path}`} isFaint={(entry) => entry.deleted !== undefined} />;
 }
@@ -62,13 +62,13 @@ function Name({ entry, directory }: { readonly entry: Entry; readonly directory:
   );
 }
 
-function Actions({ place, entry, at }: { readonly place: Place; readonly entry: Entry; readonly at: string | undefined }): ReactNode {
+function Actions({ place, entry, directory }: { readonly place: Place; readonly entry: Entry; readonly directory: Place }): ReactNode {
   // A limited account restores from one snapshot.
-  const restored = useIsLimited() ? place : { ...place, at };
+  const restored = useIsLimited() ? place : { ...place, at: restoreTime(entry, directory.at) };
   return (
     <span className={css.actions}>
       <DownloadButton place={place} isDirectory={entry.kind === "directory"} size="xs" />
-      <FileRestore place={restored} origin={entry.origin} isDirectory={entry.kind === "directory"} size="xs" />
+      <FileRestore place={restored} origin={entry.origin} isOfOrigin={entry.origin === directory.store} isDirectory={entry.kind === "directory"} size="xs" />
     </span>
   );
 }
