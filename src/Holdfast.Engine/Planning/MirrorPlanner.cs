@@ -208,7 +208,8 @@ public sealed class MirrorPlanner(MirrorRules rules, Fidelity common) : IPlanner
         var sameKind = source.Kind == destination.Kind;
         var sameLink = sameKind && !source.IsFile && source.Target.Span.SequenceEqual(destination.Target.Span);
         var sameSize = sameKind && source is { IsFile: true, IsGenerated: false } && source.Size == destination.Size;
-        var sameTime = sameSize && common.SameMtime(source.Mtime, destination.Mtime);
+        // Without times, the size alone would make an outdated copy pass for the file.
+        var sameTime = sameSize && common.MtimeGrain > 0 && common.SameMtime(source.Mtime, destination.Mtime);
         // A backup never leaves new content unsaved: what stands there becomes a version, whoever put it there.
         var saves = rules.IsBackup && (change.SourceState == SideState.Added || change.Baseline is { GoneAt: > 0 } || ContentMayDiffer(change));
         var replaces = rules.Conflict == ConflictRule.Overwrite || saves;

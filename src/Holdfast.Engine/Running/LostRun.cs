@@ -79,6 +79,7 @@ internal sealed class LostRun(IStateDb state, RunRequest request, WriterRecord l
     {
         var trash = request.Destination.GetCapability<ITrashStore>();
         var (outcomes, missing, unknown) = (new List<Outcome>(), new List<BaselineEntry>(), new List<Entry>());
+        var (touched, alike) = (new HashSet<TreePath> { TreePath.Root }, new List<(BaselineEntry Row, Entry Found)>());
         var both = SortedStreams.JoinAsync(
             state.Baselines.ReadAsync(pair, Scope.All, cancellation),
             request.Destination.ListAsync(ListRequest.Everything, cancellation),
@@ -90,12 +91,31 @@ internal sealed class LostRun(IStateDb state, RunRequest request, WriterRecord l
         {
             if (row is null && found is { Kind: not EntryKind.Special, Path.IsRoot: false })
                 unknown.Add(found);
-            if (row is null || row.Path.IsRoot || (found is not null && IsCopy(found, row)))
+            if (row is null || row.Path.IsRoot)
                 continue;
+            if (found is not null && IsCopy(found, row))
+            {
+                // Without inode numbers, only the trash tells of a replacement with the same size and time.
+                if (trash is null || found.Inode != 0 || !touched.Contains(row.Path.Parent))
+                    continue;
+                if (!row.IsDirectory)
+                    alike.Add((row, found));
+                else if (await trash.FindAsync(last.Run, Was(row), cancellation) is not null)
+                    touched.Add(row.Path);
+                continue;
+            }
             if (trash is not null && await trash.FindAsync(last.Run, Was(row), cancellation) is { } place)
                 outcomes.Add(Done(row, found, "found in the trash") with { TrashPath = place });
             else if (found is null)
                 missing.Add(row);
+        }
+        foreach (var chunk in alike.Chunk(request.Destination.GetCapability<IRemoteStore>()?.Parallel ?? 1))
+        {
+            var places = await Task.WhenAll(
+                chunk.Select(one => trash!.FindAsync(last.Run, Was(one.Row), cancellation).AsTask())
+            );
+            foreach (var ((row, found), place) in chunk.Zip(places).Where(one => one.Second is not null))
+                outcomes.Add(Done(row, found, "found in the trash") with { TrashPath = place });
         }
         var copies = new MovedCopies(request.Destination, missing.Count > 0 ? unknown.Where(one => one.IsFile) : []);
         foreach (var row in missing.Where(row => row.Kind == EntryKind.File))

@@ -460,6 +460,7 @@ internal sealed class SyncSteps(
             Record = async (commit, token) =>
             {
                 await log.Writer.ConfirmAsync(token);
+                log.See(commit.Outcomes);
                 if (request.Applied is { } applied)
                     await applied(commit.Outcomes, token);
                 await Recorder.RecordAsync(

@@ -18,6 +18,7 @@ internal sealed class TransferLog(IStateDb state, RunRequest request, TimeProvid
     private readonly PartJournal? _journal = request.Claim is null ? null : new PartJournal(state, request, time);
     private readonly List<Finding> _findings = [];
     private volatile bool _isOpen;
+    private bool _isInDoubt;
 
     /// <summary>Records who writes to the destination.</summary>
     public StoreWriter Writer { get; } = new(state, request, time);
@@ -36,9 +37,12 @@ internal sealed class TransferLog(IStateDb state, RunRequest request, TimeProvid
     {
         await transfer.RunAsync(NotedAsync(operations, cancellation), cancellation);
         if (!_isOpen) return;
-        await state.Transfers.CloseAsync(request.Run.Id, CancellationToken.None);
+        if (!_isInDoubt) await state.Transfers.CloseAsync(request.Run.Id, CancellationToken.None);
         _isOpen = false;
     }
+
+    /// <summary>Notes operations that may have taken effect although their response was lost. The next run looks them up as after a crash.</summary>
+    public void See(IEnumerable<Outcome> outcomes) => _isInDoubt |= outcomes.Any(outcome => outcome.MayPass && MayHaveDisplaced(outcome));
 
     /// <summary>Completes the records of interrupted runs.</summary>
     /// <returns>The pair of stores as recorded then; null for jobs without a baseline.</returns>
@@ -144,7 +148,10 @@ internal sealed class TransferLog(IStateDb state, RunRequest request, TimeProvid
         var outcomeRecovery = new OutcomeRecovery(request.Destination, cut.Run);
         var placed = await PlacedAsync(cut.Announced, cancellation);
         var (outcomes, changes) = (new List<Outcome>(), new List<BaselineChange>(placed.Values.Select(row => new BaselineChange(row.Path, row.IsDirectory, row))));
-        await foreach (var operation in state.Runs.PendingAsync(cut.Run, cancellation))
+        // The catalog may have been written since, and must get what is found now.
+        await state.Transfers.OpenAsync(cut, cancellation);
+        var failed = state.Runs.OutcomesAsync(cut.Run, cancellation).Where(MayHaveDisplaced).Select(outcome => outcome.Operation);
+        await foreach (var operation in failed.Concat(state.Runs.PendingAsync(cut.Run, cancellation)))
         {
             if (operation is { Kind: OperationKind.FinishDirectory, Baseline: { } row }) changes.Add(new BaselineChange(row.Path, true, row.Unfinished()));
             if (operation.Kind is OperationKind.Create or OperationKind.Replace && placed.TryGetValue(operation.Path, out var written))
@@ -166,6 +173,9 @@ internal sealed class TransferLog(IStateDb state, RunRequest request, TimeProvid
             changes.Clear();
         }
     }
+
+    private static bool MayHaveDisplaced(Outcome outcome) =>
+        outcome is { Kind: OutcomeKind.Failed, Operation: { Kind: OperationKind.Replace or OperationKind.Remove or OperationKind.Move, Destination: not null } };
 
     private long Now => (time.GetUtcNow() - DateTimeOffset.UnixEpoch).Ticks * 100;
 
