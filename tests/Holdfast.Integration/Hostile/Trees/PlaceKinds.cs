@@ -1,5 +1,3 @@
-using static Holdfast.Integration.Hostile.Trees.Outcome;
-
 namespace Holdfast.Integration.Hostile.Trees;
 
 /// <summary>Stores that are not there, not writable, full, taken, or prepared by somebody else.</summary>
