@@ -202,7 +202,7 @@ internal static class RestoresApi
         }
     }
 
-    // Whoever wants everything back also wants what only another job has, or has in a later state. Null if there is none.
+    // A restore of everything includes the additional or newer files of other jobs. Null if they have none.
     private static async Task<IReadOnlyList<FoundCopy>?> WithOtherJobsAsync(
         Services services,
         RestoreRequest request,

@@ -64,7 +64,7 @@ public sealed record StoreFacts(string Name, string Kind, string Uuid, string Fi
     /// <summary>Whether it may be a single disk, on which nothing repairs a damaged file.</summary>
     public bool MayRot { get; init; }
 
-    /// <summary>How long a written file may be only in memory, if the store cannot be told to flush it.</summary>
+    /// <summary>How long a written file may stay in the write cache of a store that has no flush operation.</summary>
     public TimeSpan FlushWait { get; init; }
 
     /// <summary>The job that writes the store in parts; null for a store that is written as a whole.</summary>

@@ -7,7 +7,7 @@ namespace Holdfast.Adapters.Stores.Sftp;
 
 /// <summary>How much of a temporary file is on the server's disk. It is stored as it is, beside that file.</summary>
 /// <param name="Name">Hash of the path that the file gets.</param>
-/// <param name="Head">Hash of its first bytes, which differ if it is encrypted anew.</param>
+/// <param name="Head">Hash of its first bytes, which change if it is encrypted with a new salt.</param>
 /// <param name="Prefix">Hash of the bytes that were synced.</param>
 /// <param name="Length">Their number.</param>
 /// <param name="Size">The size of the whole content.</param>
