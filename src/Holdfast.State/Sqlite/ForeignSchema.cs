@@ -39,8 +39,9 @@ internal static unsafe partial class ForeignSchema
     }
 
     /// <summary>
-    /// Checks a database by <c>PRAGMA quick_check</c>. If its rows cannot be checked without its application, only its
-    /// pages are. The connection must not be used for queries afterwards: its collations may not be the real ones.
+    /// Checks a database by <c>PRAGMA quick_check</c>, and counts the rows of its indexes. If its rows cannot be checked
+    /// without its application, only its pages are. The connection must not be used for queries afterwards: its
+    /// collations may not be the real ones.
     /// </summary>
     /// <param name="database">The connection.</param>
     /// <param name="problems">Takes the first problems.</param>
@@ -70,8 +71,43 @@ internal static unsafe partial class ForeignSchema
             }
 
             // Pages are checked first. The general error is that of an expression or a module; damage has its own code.
-            return (code & 0xff) is raw.SQLITE_DONE or raw.SQLITE_ERROR ? raw.SQLITE_OK : code;
+            if ((code & 0xff) is not (raw.SQLITE_DONE or raw.SQLITE_ERROR))
+                return code;
+            return problems.Count > 0 ? raw.SQLITE_OK : CountIndexes(database, problems);
         }
+    }
+
+    // A lost write leaves an earlier page, which is valid by itself. Before 3.46, quick_check does not count rows.
+    private static int CountIndexes(sqlite3 database, List<string> problems)
+    {
+        const string comparisons = """
+            SELECT i.name, printf(
+                'SELECT (SELECT count(*) FROM main."%w" NOT INDEXED) - (SELECT count(1) FROM main."%w" INDEXED BY "%w")',
+                t.name, t.name, i.name)
+            FROM main.sqlite_schema AS t, pragma_index_list(t.name, 'main') AS i
+            WHERE t.type = 'table' AND t.rootpage > 0 AND NOT i.partial
+            """;
+        var code = raw.sqlite3_prepare_v2(database, comparisons, out var indexes);
+        using (indexes)
+        {
+            while (code is raw.SQLITE_OK or raw.SQLITE_ROW && (code = raw.sqlite3_step(indexes)) == raw.SQLITE_ROW)
+            {
+                var counted = raw.sqlite3_prepare_v2(database, raw.sqlite3_column_text(indexes, 1), out var count);
+                using (count)
+                {
+                    counted = counted == raw.SQLITE_OK ? raw.sqlite3_step(count) : counted;
+                    if (counted == raw.SQLITE_ROW && raw.sqlite3_column_int64(count, 0) != 0)
+                    {
+                        var name = raw.sqlite3_column_text(indexes, 0).utf8_to_string();
+                        problems.Add($"the index {name} has another number of rows than its table");
+                        return raw.SQLITE_OK;
+                    }
+                }
+                if ((counted & 0xff) is not (raw.SQLITE_ROW or raw.SQLITE_ERROR))
+                    return counted;
+            }
+        }
+        return (code & 0xff) is raw.SQLITE_DONE or raw.SQLITE_ERROR ? raw.SQLITE_OK : code;
     }
 
     // SQLite names what it lacks only in the text of its error.

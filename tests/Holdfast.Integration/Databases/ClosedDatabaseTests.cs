@@ -46,5 +46,29 @@ public sealed class ClosedDatabaseTests : IDisposable
         Assert.Contains("cut.db: damaged database was not copied", findings, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("CREATE INDEX by_moves ON games (moves)")]
+    [InlineData("CREATE INDEX by_moves ON games (json_quote(moves))")]
+    public async Task A_database_that_lost_a_write_to_an_index_replaces_no_copy(string index)
+    {
+        const int IndexPage = 2 * PageSize;
+        Execute("stale.db", $"CREATE TABLE games (moves); {index}; INSERT INTO games VALUES ('e4')");
+        Execute("partial.db", $"CREATE TABLE games (moves); {index} WHERE moves > 'e'");
+        (await _lab.RunAsync("run", "mirror")).Ended(0);
+        var good = File.ReadAllBytes(_lab.Copy("stale.db"));
+        Execute("stale.db", "INSERT INTO games VALUES ('d4')");
+        Execute("partial.db", "INSERT INTO games VALUES ('d4'), ('e4')");
+        byte[] stale = [.. File.ReadAllBytes(_lab.Source("stale.db"))[..IndexPage], .. good[IndexPage..]];
+        File.WriteAllBytes(_lab.Source("stale.db"), stale);
+
+        (await _lab.RunAsync("run", "mirror")).Ended(1);
+
+        Assert.Equal(good, File.ReadAllBytes(_lab.Copy("stale.db")));
+        Assert.Equal(File.ReadAllBytes(_lab.Source("partial.db")), File.ReadAllBytes(_lab.Copy("partial.db")));
+        var findings = (await _lab.RunAsync("findings", "--json")).Output;
+        Assert.Contains("stale.db: damaged database was not copied", findings, StringComparison.Ordinal);
+        Assert.Contains("by_moves", findings, StringComparison.Ordinal);
+    }
+
     private void Execute(string name, string sql) => Shell.Run("sqlite3 \"$1\" \"$2\"", _lab.Source(name), sql);
 }

@@ -78,9 +78,9 @@ internal sealed class DatabaseCheck
         // Nothing is ever written to this page.
         _pages.Use((uint)(LockedByte / _pageSize) + 1);
         var trees = new List<FoundTree>();
-        if (FindTree(1, read) is not { IsTable: true } schema) return null;
+        if (FindTree(new TreeName(1, 0), read) is not { IsTable: true } schema) return null;
         trees.Add(schema);
-        var (hash, roots) = (new XxHash128(), new List<uint>());
+        var (hash, roots) = (new XxHash128(), new List<TreeName>());
         // All but the counters.
         hash.Append(_header.AsSpan(0, CounterAt));
         hash.Append(_header.AsSpan(SchemaFrom, ValidAt - SchemaFrom));
@@ -141,11 +141,12 @@ internal sealed class DatabaseCheck
         return !hasCount || PageParser.U32(_header, PagesAt) == _pages.Count;
     }
 
-    private FoundTree? FindTree(uint root, ReadPage read)
+    private FoundTree? FindTree(TreeName name, ReadPage read)
     {
+        var root = name.Root;
         if (root > _pages.Count || _pages.Find(root) is not { IsValid: true } page) return null;
         var tree = new TreeWalk(page.IsTable, read);
-        return Follow(root, tree, MaxDepth, null, long.MaxValue) is null ? null : new FoundTree(root, page.IsTable, tree.Rows, tree.Shape);
+        return Follow(root, tree, MaxDepth, null, long.MaxValue) is null ? null : new FoundTree(root, name.Table, page.IsTable, tree.Rows, tree.Shape);
     }
 
     // The number of levels below a page; null if something is wrong. Rows are above the first number, and not above the second one.
@@ -208,7 +209,7 @@ internal sealed class DatabaseCheck
     }
 
     // Its pages are known to be valid.
-    private bool ReadSchema(uint number, ReadPage read, XxHash128 hash, List<uint> roots)
+    private bool ReadSchema(uint number, ReadPage read, XxHash128 hash, List<TreeName> roots)
     {
         var content = new byte[_pageSize];
         read(number, content);

@@ -1,16 +1,26 @@
 namespace Holdfast.Adapters.Captures.Checking;
 
+/// <summary>A table or index as the schema names it.</summary>
+/// <param name="Root">Number of its first page.</param>
+/// <param name="Table">A hash of the name of its table.</param>
+internal readonly record struct TreeName(uint Root, ulong Table);
+
 /// <summary>A tree of a database as it was found.</summary>
 /// <param name="Root">Number of its first page.</param>
+/// <param name="Table">A hash of the name of its table.</param>
 /// <param name="IsTable">Whether it has row numbers.</param>
 /// <param name="Rows">Number of its rows.</param>
 /// <param name="Shape">Types of the values in it.</param>
-internal readonly record struct FoundTree(uint Root, bool IsTable, long Rows, RowShape Shape);
+internal readonly record struct FoundTree(uint Root, ulong Table, bool IsTable, long Rows, RowShape Shape);
 
 /// <summary>A database whose pages are all valid.</summary>
 /// <param name="Schema">A hash of its schema.</param>
 /// <param name="Trees">Its tables and indexes.</param>
-internal sealed record FoundDatabase(UInt128 Schema, IReadOnlyList<FoundTree> Trees);
+internal sealed record FoundDatabase(UInt128 Schema, IReadOnlyList<FoundTree> Trees)
+{
+    /// <summary>Whether each index has as many rows as its table. A partial index need not have.</summary>
+    public bool HasFullIndexes => Trees.GroupBy(tree => tree.Table).All(trees => trees.All(tree => tree.Rows == trees.First().Rows));
+}
 
 /// <summary>
 /// What all states of a database had in common that SQLite found intact. A later state with valid pages that has this in common with them is intact as well: its rows have

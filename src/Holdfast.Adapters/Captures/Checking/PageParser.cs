@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.IO.Hashing;
 
 namespace Holdfast.Adapters.Captures.Checking;
 
@@ -91,7 +92,7 @@ internal sealed class PageParser(int usable)
     /// <param name="header">Where its header begins.</param>
     /// <param name="roots">Gets their numbers.</param>
     /// <returns>False if one cannot be read, or if there are virtual tables: only their extensions can check them.</returns>
-    public bool ReadRoots(ReadOnlySpan<byte> page, int header, List<uint> roots)
+    public bool ReadRoots(ReadOnlySpan<byte> page, int header, List<TreeName> roots)
     {
         const int FieldsBefore = 3;
         for (var i = 0; i < U16(page, header + 3); i++)
@@ -99,20 +100,20 @@ internal sealed class PageParser(int usable)
             var at = U16(page, header + LeafHeader + (2 * i));
             if (!TryNumber(page, ref at, out var length) || !TryNumber(page, ref at, out _)) return false;
             var row = page.Slice(at, InsideOf((int)length, isTable: true));
-            var (field, isTable) = (0, false);
+            var (field, isTable, last) = (0, false, 0L);
             if (!TryNumber(row, ref field, out var value)) return false;
             for (var before = 0; before < FieldsBefore; before++)
             {
                 if (!TryNumber(row, ref field, out var type)) return false;
                 // "table" or "index", in one or two bytes for each letter. Views and triggers have other lengths.
                 if (before == 0) isTable = LengthOf(type) is 5 or 10;
-                value += LengthOf(type);
+                value += last = LengthOf(type);
             }
             if (!TryNumber(row, ref field, out var kind) || kind is < 0 or > 9 or 5 or 6 or 7 || value + LengthOf(kind) > row.Length) return false;
             var root = kind == 9 ? 1L : 0;
             foreach (var part in row.Slice((int)value, (int)LengthOf(kind))) root = (root << 8) | part;
             if (root is < 0 or > uint.MaxValue || (root == 0 && isTable)) return false;
-            if (root > 0) roots.Add((uint)root);
+            if (root > 0) roots.Add(new TreeName((uint)root, XxHash3.HashToUInt64(row.Slice((int)(value - last), (int)last))));
         }
         return true;
     }

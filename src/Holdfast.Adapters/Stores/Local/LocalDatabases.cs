@@ -98,7 +98,7 @@ internal sealed class LocalDatabases(LocalTree tree, IDatabaseCapture capture, s
             pages.Add(buffer.AsSpan(0, read), offset);
             offset += read;
         }
-        return pages.Complete((number, page) => reader.ReadAt(page, (number - 1L) * pageSize)) is not null;
+        return pages.Complete((number, page) => reader.ReadAt(page, (number - 1L) * pageSize)) is { HasFullIndexes: true };
     }
 
     // Null for a file that only begins like a database. It is read like any other.

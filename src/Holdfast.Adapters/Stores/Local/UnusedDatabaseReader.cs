@@ -33,7 +33,7 @@ internal sealed class UnusedDatabaseReader(
         _offset += block.Length + block.Hole;
         if (!block.IsEnd) return block;
         _isChecked = false;
-        if (_pages?.Complete(ReadPage) is null) await check(cancellation);
+        if (_pages?.Complete(ReadPage) is not { HasFullIndexes: true }) await check(cancellation);
         return block;
     }
 

@@ -95,7 +95,7 @@ public sealed class DatabaseCheckTests : IDisposable
     [Fact]
     public void An_index_must_have_as_many_rows_as_its_table()
     {
-        static FoundDatabase Of(long players, long index, long games) => new(1, [new FoundTree(2, true, players, default), new FoundTree(3, false, index, default), new FoundTree(4, false, games, default)]);
+        static FoundDatabase Of(long players, long index, long games) => new(1, [new FoundTree(2, 1, true, players, default), new FoundTree(3, 1, false, index, default), new FoundTree(4, 2, false, games, default)]);
         var profile = DatabaseProfile.With(DatabaseProfile.With(null, Of(5, 5, 5)), Of(6, 6, 8));
 
         Assert.True(profile.Includes(Of(9, 9, 1)));
