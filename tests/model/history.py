@@ -7,10 +7,11 @@ STORE is the destination's configuration, such as "kind: local, path: /mnt/disk/
 history gets. DIR, with NAME too, is where the files of that store are on this machine; some histories damage them.
 With --untrusted no file gets set-id bits: others than root can write such a store, so its catalog does not grant them.
 With --restic the store has restic's format. That program judges it after each step, and works in it between them.
-Needs root, rsync and setfacl.
+Needs root, rsync, setfacl and strace.
 """
 
 import argparse
+import base64
 import os
 import random
 import shutil
@@ -20,7 +21,7 @@ import time
 
 from program import Program, Wrong, expect, try_seeds
 from restic import Restic
-from tree import Tree, differences, manifest
+from tree import Tree, differences, manifest, walk
 
 JOBS = [
     "kind: backup, keep: { days: 30 }",
@@ -41,10 +42,14 @@ class History(Program):
     def __init__(self, options, seed, directory):
         super().__init__(options.program, directory)
         self.chance = random.Random(seed)
+        # Accidents have their own generator, so that the trees of a seed do not depend on them.
+        self.accidents = random.Random(f"accidents {seed}")
         name = f"h{seed}-{os.getpid()}"
         self.files = options.files and options.files.replace("NAME", name)
         self.job = self.chance.choice([job for job in JOBS if "backup" in job or not options.restic])
         self.log, self.manifests, self.is_damaged = [self.job], {}, False
+        # New paths that a lost run may have copied. Nothing tells them from the files of others.
+        self.unrecorded = set()
         self.source = self.place("source")
         os.makedirs(self.source)
         if self.files:
@@ -56,11 +61,15 @@ class History(Program):
         if options.restic:
             self.restic = Restic(options.restic[0], options.restic[1].replace("NAME", name), directory, self.log, seed)
             store += f', format: restic, password: "file:{self.restic.password_file}"'
+        self.store = store
+        self.configure()
+
+    def configure(self, more=""):
         with open(self.place("holdfast.yaml"), "w") as file:
             file.write(
                 f"stores:\n  source: {{ kind: local, path: source }}\n"
-                f"  copy: {{ {store} }}\n"
-                f"jobs:\n  save: {{ {self.job}, from: source, to: copy, max-overwrite: none }}\n"
+                f"  copy: {{ {self.store} }}\n"
+                f"jobs:\n  save: {{ {self.job}{more}, from: source, to: copy, max-overwrite: none }}\n"
             )
 
     def describe(self):
@@ -72,7 +81,7 @@ class History(Program):
             shutil.rmtree(self.files)
 
     def live(self):
-        """Changes the source and saves it, several times. Some runs are killed, and the state gets lost."""
+        """Changes the source and saves it, several times. Runs are killed, and the state or machine gets lost."""
         duration = 0
         self.ask_restic(Restic.begin)
         for round in range(RUNS):
@@ -83,10 +92,13 @@ class History(Program):
                 self.kill_a_run(self.chance.uniform(0.3, 1) * duration)
             elif fate < 0.3:
                 self.lose_state()
-                self.run_approved()
+                self.run_approved(may_be_partial=bool(self.unrecorded))
+            elif round and self.accidents.random() < 0.3:
+                self.lose_a_run(duration)
             began = time.monotonic()
             # A server can complete a request of the killed run during the next one, which then skips that file.
-            if fate >= 0.2 or self.run("run", must_succeed=False)[0] != 0:
+            if self.run("run", must_succeed=fate >= 0.2 and not self.unrecorded)[0] != 0 or self.unrecorded:
+                self.settle_conflicts()
                 self.run("run")
             duration = time.monotonic() - began
             self.note_snapshot()
@@ -97,6 +109,46 @@ class History(Program):
         if self.chance.random() < 0.3:
             self.log += [self.tree.change() for _ in range(6)]
             self.kill_a_run(self.chance.uniform(0.5, 1) * duration)
+
+    def lose_a_run(self, duration):
+        """The state is lost in the middle of a run, and sometimes the source too. The backup goes on."""
+        if self.files and not self.restic:
+            self.kill_at_a_rename(self.accidents.randint(1, 6))
+        else:
+            self.kill_a_run(self.accidents.uniform(0.5, 1) * duration)
+        self.lose_state()
+        saved = self.manifests[max(self.manifests)]
+        self.unrecorded |= {path for path in walk(os.fsencode(self.source)) if path not in saved}
+        if self.accidents.random() < 0.4:
+            self.restore_source()
+        if self.accidents.random() < 0.5:
+            self.log += [self.tree.change() for _ in range(2)]
+        self.run_approved(may_be_partial=True)
+
+    def settle_conflicts(self):
+        """Follows the advice for new paths of a lost run that are in the way. No other path may be."""
+        rows = [row for row in self.rows("findings") if row.get("code") == "conflict"]
+        paths = [base64.b64decode(row["path_b64"]) if "path_b64" in row else row["path"].encode() for row in rows]
+        others = [path for path in paths if not any((one + b"/").startswith(path + b"/") for one in self.unrecorded)]
+        expect([str(path) for path in others], "own copies count as conflicts")
+        if paths:
+            self.configure(", conflict: overwrite")
+
+    def restore_source(self):
+        """Replaces the source by its last snapshot, as on a new machine."""
+        self.log.append("the source is lost")
+        shutil.rmtree(self.source)
+        os.mkdir(self.source)
+        number = max(self.manifests)
+        code, output = self.run("restore", "source:.", "--at", str(number), must_succeed="last" not in self.job)
+        if code == 0:
+            expect(differences(self.manifests[number], manifest(os.fsencode(self.source))), "the source is not back")
+
+    def kill_at_a_rename(self, number):
+        """Kills a run when one of its threads begins that many renames."""
+        tracer = ["strace", "-f", "-o", os.devnull, "-e", "trace=renameat2"]
+        self.start("run", under=[*tracer, "-e", f"inject=renameat2:signal=KILL:when={number}"]).communicate(timeout=300)
+        self.log.append(f"killed at rename {number}")
 
     def kill_a_run(self, seconds):
         process = self.start("run")

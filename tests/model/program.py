@@ -27,10 +27,10 @@ class Program:
     def place(self, name):
         return os.path.join(self.directory, name)
 
-    def start(self, *arguments, state="state"):
+    def start(self, *arguments, state="state", under=()):
         self.log.append("holdfast " + " ".join(arguments) + f" --state {state}")
         return subprocess.Popen(
-            [self.program, *arguments, "--config", "holdfast.yaml", "--state", state],
+            [*under, self.program, *arguments, "--config", "holdfast.yaml", "--state", state],
             cwd=self.directory,
             env={**os.environ, "AWS_EC2_METADATA_DISABLED": "true"},
             stdout=subprocess.PIPE,
@@ -53,15 +53,15 @@ class Program:
         self.log.append("the state is lost")
         shutil.rmtree(self.place("state"), ignore_errors=True)
 
-    def run_approved(self):
+    def run_approved(self, may_be_partial=False):
         """Random changes also set times back, so a new state may ask whether the source is from an older copy."""
         code, output = self.run("run", "--json", must_succeed=False)
         rows = [json.loads(line) for line in output.split("\n") if line.startswith("{")]
         asked = [row["id"] for row in rows if "first run to an existing backup" in row.get("message", "")]
-        if code != 0 and not asked:
+        if code != 0 and not asked and not (code == 1 and may_be_partial):
             raise Wrong(f"exit code {code}: {output}")
         for run in asked:
-            self.run("approve", run)
+            self.run("approve", run, must_succeed=not may_be_partial)
 
     def remove(self):
         shutil.rmtree(self.directory)
