@@ -30,6 +30,8 @@ internal sealed class Runs(Gate writer, Gate reader) : IRuns, IDisposable
             },
             cancellation);
 
+    public ValueTask MoveToEndAsync(string run, CancellationToken cancellation) => writer.ChangeAsync(connection => SteadyClock.MoveToEnd(connection, run), cancellation);
+
     public ValueTask<SteadyTime> TimeAsync(DateTimeOffset now, CancellationToken cancellation) => reader.RunAsync(connection => SteadyClock.Read(connection, now), cancellation);
 
     public ValueTask UpdateAsync(RunRecord run, CancellationToken cancellation)

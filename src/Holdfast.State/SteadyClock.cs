@@ -71,11 +71,12 @@ internal static class SteadyClock
             connection.Prepare("UPDATE baseline SET gone_steady = gone_steady + ?2 WHERE gone_unix > 0 AND gone_steady > 0 AND leg <> ?1").Bind(1, leg).Bind(2, behind).Run();
         }
         // The run that reads the catalog has no further rows yet.
-        var reading = connection.Prepare($"SELECT own.number {Earlier} "
-            + "AND NOT EXISTS (SELECT 1 FROM operations WHERE run = own.number) ORDER BY own.number").Bind(1, last).All(row => row.Int64(0));
-        foreach (var number in reading)
-            connection.Prepare("UPDATE runs SET number = (SELECT max(number) + 1 FROM runs) WHERE number = ?1").Bind(1, number).Run();
+        foreach (var run in connection.Prepare($"SELECT own.id {Earlier} ORDER BY own.number").Bind(1, last).All(row => row.Text(0))) MoveToEnd(connection, run);
     }
+
+    /// <summary>Makes a run the last reading, unless operations refer to its number.</summary>
+    public static void MoveToEnd(Connection connection, string run) =>
+        connection.Prepare("UPDATE runs SET number = (SELECT max(number) + 1 FROM runs) WHERE id = ?1 AND NOT EXISTS (SELECT 1 FROM operations WHERE run = runs.number)").Bind(1, run).Run();
 
     /// <summary>Reads a row of <c>started, steady_unix</c>; null when there is none.</summary>
     public static SteadyMoment? Reading(Statement row)

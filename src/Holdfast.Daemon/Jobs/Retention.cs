@@ -132,9 +132,17 @@ internal sealed class Retention(HoldfastConfig config, IStateDb state, Func<stri
                 await using var run = new RetentionRun(state, store.Facts, nextId, time);
                 if (job.KindInfo.KeepsVersions)
                     await RemoveStaleLogsAsync(plan, run, cancellation);
-                while (await plan.ListGoneAsync(job.Keep.Deleted, 500, cancellation) is { Count: > 0 } gone)
+                // What could not be removed may be due again at once.
+                for (
+                    IReadOnlyList<BaselineEntry> tried = [];
+                    await plan.ListGoneAsync(job.Keep.Deleted, 500, cancellation) is var gone
+                        && gone.ExceptBy(tried.Select(row => row.Path), row => row.Path).Any();
+                    tried = gone
+                )
+                {
                     if (!await plan.Deleter.RemoveAsync(gone, Gone, run, cancellation))
                         break;
+                }
                 await plan.Deleter.DropAsync(
                     plan.ListAsync(Scope.All, cancellation).Where(one => one.IsExpired),
                     plan.Planner.IsTrash ? null : run,

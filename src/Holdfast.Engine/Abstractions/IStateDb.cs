@@ -200,6 +200,9 @@ public interface IRuns
     /// <summary>Records the start of a run.</summary>
     ValueTask BeginAsync(RunRecord run, CancellationToken cancellation);
 
+    /// <summary>Makes a run without operations the latest again, after an earlier one was recorded. Time goes on from the latest.</summary>
+    ValueTask MoveToEndAsync(string run, CancellationToken cancellation);
+
     /// <summary>Adds operations to a run's plan before they are applied. The caller assigns sequence numbers, which are unique in the run.</summary>
     ValueTask AddOperationsAsync(string run, IReadOnlyList<Operation> operations, CancellationToken cancellation);
 

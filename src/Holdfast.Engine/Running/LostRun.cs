@@ -28,6 +28,7 @@ internal sealed class LostRun(IStateDb state, RunRequest request, WriterRecord l
         var run = request.Run with { Id = last.Run, Started = last.Started };
         var lifecycle = new RunLifecycle(state, run, time);
         await lifecycle.BeginAsync(cancellation);
+        await state.Runs.MoveToEndAsync(request.Run.Id, cancellation);
         foreach (var chunk in outcomes.Chunk(ChunkSize))
         {
             await state.Runs.AddOperationsAsync(run.Id, [.. chunk.Select(one => one.Operation)], cancellation);

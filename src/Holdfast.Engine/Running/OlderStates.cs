@@ -69,8 +69,16 @@ public sealed class OlderStates(IStateDb state, IStore source, IReadOnlyList<(Sy
         // What a job no longer selects has left the snapshots, and not the source.
         var states = history.Where(one => one.IsSelected).ToLookup(one => one.Row.Path, one => one.Row);
         var ages = new List<(ComparedEntry, EntryAge)>(entries.Count);
-        // What a damaged catalog lacks need not have been deleted.
-        var isDoubtful = snapshots.Any(one => one.At.IsDoubtful);
+        // What a damaged catalog lacks need not have been deleted, and an interrupted run leaves half of a rename.
+        var isDoubtful = false;
+        foreach (var (_, at) in snapshots)
+            isDoubtful |=
+                at.IsDoubtful
+                || (
+                    !at.IsComplete
+                    && await state.Runs.FindAsync(at.Run, cancellation)
+                        is { State: RunState.Failed or RunState.Cancelled }
+                );
         foreach (var one in entries)
         {
             var earlier = isDoubtful && one.Wanted is null ? [] : states[one.Path];

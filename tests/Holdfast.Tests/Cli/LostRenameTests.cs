@@ -83,6 +83,44 @@ public sealed class LostRenameTests : IDisposable
         }
     }
 
+    [Fact]
+    public async Task An_update_removes_nothing_by_the_half_of_a_rename_that_is_known_of_it()
+    {
+        _stage.Write("data/old/config", "bare");
+        Directory.CreateDirectory(_stage.Place("data/old/refs"));
+        await _stage.DayAsync();
+        var written = Directory.GetFiles(_stage.Place("one/.holdfast/catalog"));
+        Directory.Move(_stage.Place("data/old"), _stage.Place("data/new"));
+        await _stage.DayAsync();
+        LoseRunAfter(written);
+        Directory.Delete(_stage.Place("data/new"), recursive: true);
+        await _stage.RunAsync(null, "restore", "data:.", "--from", "one", "--at", "1");
+        _stage.Write("holdfast.yaml", _stage.Read("holdfast.yaml").Replace("[one, two]", "[one]"));
+        await _stage.RunAsync(null, "run", "backup");
+
+        await _stage.RunAsync(null, "restore", "data:.", "--from", "one", "--at", "2", "--update");
+
+        Assert.Equal(["new/config=bare", "old/config=bare"], _stage.Tree("data"));
+    }
+
+    [Fact]
+    public async Task The_days_since_it_do_not_count_for_files_that_are_deleted_afterwards()
+    {
+        _stage.Write("data/log", "one");
+        _stage.Write("data/notes", "needed");
+        await _stage.DayAsync();
+        var written = Directory.GetFiles(_stage.Place("one/.holdfast/catalog"));
+        _stage.Write("data/log", "another");
+        await _stage.DayAsync();
+        LoseRunAfter(written);
+        _stage.Time.Advance(TimeSpan.FromDays(4));
+        File.Delete(_stage.Place("data/notes"));
+
+        await _stage.RunAsync(ExitCode.Done, "run", "backup");
+
+        Assert.Equal(["log=another", "notes=needed"], _stage.Tree("one"));
+    }
+
     private void LoseRunAfter(string[] written)
     {
         File.Delete(Directory.GetFiles(_stage.Place("one/.holdfast/catalog")).Except(written).Single());
