@@ -21,6 +21,10 @@ public sealed class ArchivePlanner(long modifiedBefore, int most = 100_000)
 {
     private readonly PriorityQueue<ArchivedFile, long> _oldest = new();
 
+    // A repository of git needs its oldest files, so they stay as long as any of its files is young.
+    private readonly HashSet<TreePath> _used = [];
+    private TreePath? _git;
+
     /// <summary>Files in the source.</summary>
     public long SourceFiles { get; private set; }
 
@@ -34,8 +38,10 @@ public sealed class ArchivePlanner(long modifiedBefore, int most = 100_000)
     public void Take(Entry source, BaselineEntry? copy)
     {
         ArgumentNullException.ThrowIfNull(source);
+        if (source.IsDirectory && source.Path.Name.EndsWith(".git"u8) && !IsInGit(source.Path)) _git = source.Path;
         if (!source.IsFile) return;
         SourceFiles++;
+        if (!IsOld(source) && IsInGit(source.Path)) _used.Add(_git!.Value);
         if (copy is null || !IsAsCopied(source, copy) || !IsOld(source)) return;
         var archived = new ArchivedFile(source, copy);
         Removable++;
@@ -54,11 +60,14 @@ public sealed class ArchivePlanner(long modifiedBefore, int most = 100_000)
         foreach (var (file, _) in _oldest.UnorderedItems.OrderBy(item => item.Element.Source.Mtime).ThenBy(item => item.Element.Source.Path.ToString(), StringComparer.Ordinal))
         {
             if (freed >= bytes) break;
+            if (_used.Count > 0 && file.Source.Path.Parent.AndAbove().Any(_used.Contains)) continue;
             chosen.Add(file);
             freed += file.Bytes;
         }
         return chosen;
     }
+
+    private bool IsInGit(TreePath path) => _git is { } directory && path.IsBelow(directory);
 
     private static bool IsAsCopied(Entry source, BaselineEntry copy) =>
         copy is { Kind: EntryKind.File, Hash: not null, IsDamaged: false, IsUnfinished: false, GoneAt: 0 } && copy.Size == source.Size && copy.SourceFor(source) == Stamp.Of(source);

@@ -310,14 +310,18 @@ public sealed class MirrorPlanner(MirrorRules rules, Fidelity common) : IPlanner
     private void PlanLost(Change change, BaselineEntry row, IPlanSink sink)
     {
         var withoutCopy = change with { Destination = null };
-        // Another time alone proves nothing; checks and restores compare the content.
+        // Another time alone proves nothing, so the copy is read once.
         var mayBeIntact = change is { Destination: { IsFile: true } copy, IsDestinationRead: false }
             && row is { Kind: EntryKind.File, IsDamaged: false } && copy.Size == row.Size;
         if (!mayBeIntact) PlannerFindings.LostCopy(change, sink);
         // The check fails and marks the record, so that only the run that finds the loss fails.
         if (!mayBeIntact && !row.IsDamaged) sink.Add(Step(OperationKind.Check, withoutCopy, "its only copy is lost"));
+        else if (mayBeIntact && (rules.IsArchive || row.GoneAt > 0) && IsUnread(row, change.Destination!))
+            sink.Add(Step(OperationKind.Check, change, "its only copy has another time"));
         else PlanGone(withoutCopy, sink);
     }
+
+    private static bool IsUnread(BaselineEntry row, Entry copy) => row.Hash is not null && row.VerifiedAt <= Math.Max(copy.Ctime, copy.Mtime) / 1_000_000_000;
 
     // Whether the copy stays, and its record needs no other change.
     private bool IsKeptAsGone(Change change) =>

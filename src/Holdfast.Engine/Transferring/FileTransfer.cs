@@ -170,7 +170,7 @@ internal sealed class FileTransfer(TransferJob job)
             Wanted = source.ForStore(job.Destination.Facts.Fidelity),
             Content = content is null ? null : new CountingReader(content, job.Progress),
             Replaces = operation.Kind == OperationKind.Replace ? operation.Destination : null,
-            IsReplacedDamaged = operation.Baseline is { IsDamaged: true },
+            IsReplacedDamaged = operation is { Baseline.IsDamaged: true } or { Kind: OperationKind.Create, Baseline.Kind: EntryKind.File },
             TrashRun = job.Run,
         };
         if (directory is not null) return directory.StageAsync(request, cancellation);

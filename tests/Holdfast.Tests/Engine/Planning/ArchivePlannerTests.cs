@@ -43,6 +43,18 @@ public sealed class ArchivePlannerTests
         Assert.Equal(["unpacked long ago"], Chosen(null));
     }
 
+    [Fact]
+    public void A_repository_of_git_stays_whole_while_it_is_used()
+    {
+        foreach (var (name, head) in new[] { ("ended.git", 200), ("used/.git", 1200) })
+        {
+            _planner.Take(File(name, 100) with { Kind = EntryKind.Directory }, null);
+            Take(File($"{name}/config", 100));
+            Take(File($"{name}/refs/main", head));
+        }
+        Assert.Equal(["ended.git/config", "ended.git/refs/main"], Chosen(null));
+    }
+
     private static Entry File(string name, long mtime) => new() { Path = TreePath.From(name), Kind = EntryKind.File, Size = 10, Mtime = mtime * Second, Inode = 5 };
 
     private string[] Chosen(long? bytes) => [.. _planner.Choose(bytes).Select(file => file.Source.Path.ToString())];

@@ -151,6 +151,30 @@ public sealed class ArchiveTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task A_copy_that_was_emptied_is_made_again()
+    {
+        Write("old", "the first words", days: 31);
+        await CopyOnlyAsync();
+        await File.WriteAllTextAsync(In("cold/old.archived.gz"), "", Cancellation);
+        Assert.Equal(RunState.Succeeded, (await RunAsync()).State);
+        Assert.Equal("the first words", await ReadAsync("cold", "old"));
+    }
+
+    [Fact]
+    public async Task An_only_copy_that_was_cut_short_stays_an_error()
+    {
+        Write("old", "the first words", days: 31);
+        await RunAsync();
+        var copy = In("cold/old.archived.gz");
+        await File.WriteAllBytesAsync(copy, (await File.ReadAllBytesAsync(copy, Cancellation))[..^12], Cancellation);
+        // The clock of the job is ahead of the one that sets the times of files.
+        File.SetLastWriteTimeUtc(copy, _time.GetUtcNow().UtcDateTime);
+        Assert.Equal(RunState.Partial, (await RunAsync()).State);
+        await RunAsync();
+        Assert.Contains(await _state.Findings.OpenAsync("old", 10, Cancellation), open => open.Finding.Code == Finding.LostCopy);
+    }
+
+    [Fact]
     public async Task A_file_that_changed_since_it_was_copied_is_not_removed_with_its_old_copy()
     {
         Write("old", "the first words", days: 31);
