@@ -170,13 +170,7 @@ internal static class RestoresApi
     )
     {
         var (runs, problems, left, isDone) = (new List<RunRecord>(), new List<string>(), new List<Finding>(), true);
-        // A source is restored from what all its jobs have saved, as by the command.
-        var saved =
-            request.Store == to
-                ? await RestoreToOriginHandler.RecordedAsync(services, request, to, WarnAsync, cancellation)
-                : await WithOtherJobsAsync(services, request, to, cancellation);
-        if (saved is [])
-            throw RestoreElsewhere.Nothing(request);
+        var saved = await FindSavedAsync(services, request, to, WarnAsync, cancellation);
         foreach (var (part, store) in request.ForStoresOf(to))
         {
             var ((made, hasSucceeded, told), found) = await CopyToStoreAsync(
@@ -202,22 +196,23 @@ internal static class RestoresApi
         }
     }
 
-    // A restore of everything includes the additional or newer files of other jobs. Null if they have none.
-    private static async Task<IReadOnlyList<FoundCopy>?> WithOtherJobsAsync(
+    // A source is restored from what all its jobs have saved, as by the command. A restore of everything from one copy
+    // also gets the additional or newer files of the others. Null if the named copy is enough.
+    private static async Task<IReadOnlyList<FoundCopy>?> FindSavedAsync(
         Services services,
         RestoreRequest request,
         string source,
+        Func<string, Task> warn,
         CancellationToken cancellation
     )
     {
-        var finder = new CopyFinder(services.Config, services.State);
-        if (
-            request is not { WithDeleted: true, Path.IsRoot: true }
-            || !finder.Destinations(source).Contains(request.Store)
-            || finder.Destinations(source).Count() == 1
-        )
+        var destinations = new CopyFinder(services.Config, services.State).Destinations(source);
+        var isEverything = request is { WithDeleted: true, Path.IsRoot: true } && destinations.Contains(request.Store);
+        if (request.Store != source && !isEverything)
             return null;
-        var copies = await finder.FindAsync(source, request.Path, null, cancellation);
+        var copies = await RestoreToOriginHandler.RecordedAsync(services, request, source, warn, cancellation);
+        if (request.Store == source)
+            return copies is [] ? throw RestoreElsewhere.Nothing(request) : copies;
         copies = [.. copies.OrderBy(copy => copy.Store != request.Store)];
         return FoundCopy.Additions(request, copies).Any() ? copies : null;
     }

@@ -31,6 +31,20 @@ internal sealed class CheckedReader(IContentReader inner, ContentHash recorded, 
         while (await content.ReadAsync(buffer, cancellation) is { IsEnd: false }) { }
     }
 
+    /// <summary>Whether a file can be read, and has its recorded hash. Without one, it counts as intact.</summary>
+    /// <exception cref="StoreException">The store cannot be reached.</exception>
+    public static async Task<bool> IsIntactAsync(IStore store, Entry entry, ContentHash? recorded, CancellationToken cancellation)
+    {
+        if (!entry.IsFile || recorded is not { } hash) return true;
+        try
+        {
+            await using var content = new CheckedReader(await store.OpenReadAsync(entry, cancellation), hash, () => null);
+            await ReadToEndAsync(content, cancellation);
+            return hash.Equals(content.ReadHash);
+        }
+        catch (StoreException e) when (e.Fault != StoreFault.Unavailable) { return false; }
+    }
+
     public async ValueTask<ContentBlock> ReadAsync(Memory<byte> buffer, CancellationToken cancellation)
     {
         var block = await inner.ReadAsync(buffer, cancellation);

@@ -94,6 +94,9 @@ internal sealed class CopyBackPlanner(
         // Setting the time would also change the other names, which may belong to another file of the snapshot.
         if (isExact && there is { IsFile: true, Links: > 1 } && !common.SameMtime(saved.Mtime, there.Mtime))
             return true;
+        // So would setting the owner or mode, also for names outside of what is restored.
+        if (request.Force && there is { IsFile: true, Links: > 1 } && !_top.IsRoot && !HasSameAccess(saved, there))
+            return true;
         // The names of a regular file are joined when its content is compared.
         if (!request.Force || saved.IsFile || !saved.SharesCopy || !common.HardLinks)
             return false;
@@ -101,6 +104,10 @@ internal sealed class CopyBackPlanner(
             return kept != there.Inode;
         return !(_taken.Add(there.Inode) && _groups.TryAdd(saved.Inode, there.Inode));
     }
+
+    private bool HasSameAccess(Entry saved, Entry there) =>
+        (!common.Owner || (saved.Uid, saved.Gid) == (there.Uid, there.Gid))
+        && (!common.Mode || saved.Mode == there.Mode);
 
     private void Remember(Entry other)
     {

@@ -14,6 +14,9 @@ internal sealed record ElsewhereResult(RunRecord Run, IReadOnlyList<Finding> Lef
     /// <summary>How many of those are hard links to others of them. The run counts these as changed.</summary>
     public int FailedLinks { get; init; }
 
+    /// <summary>Whether some are hard links whose other names have copies of their own in the same store.</summary>
+    public bool HasOtherNames { get; init; }
+
     /// <summary>The result with what was found when the catalogs were read: without one, nothing could be checked.</summary>
     public ElsewhereResult With(IReadOnlyList<Finding> catalogs) =>
         this with

@@ -57,23 +57,36 @@ internal sealed class ExtraEntries(
 
     /// <summary>
     /// Before an exact restore, removes the immutable and append-only flags that the snapshot does not have, and
-    /// those of files with other content. Nothing could move or correct such entries, or those in them.
+    /// those of entries with other content. Nothing could move or correct such entries, or those in them.
     /// </summary>
     public async Task UnprotectAsync(IStore past, IStore to, Scope scope, bool planOnly, CancellationToken cancellation)
     {
         if (!request.IsExact || to.GetCapability<IPrivilegeStore>() is not { } store)
             return;
+        var directories = new Dictionary<TreePath, Entry>();
         await foreach (var there in to.ListAsync(new ListRequest(scope, request.Filters), cancellation))
         {
+            var isEnclosed = !there.Path.IsRoot && directories.ContainsKey(there.Path.Parent);
             // Directories are asked about too, because all that is in one that stays does so as well.
-            if (!(there.IsDirectory || there.IsImmutable) || !IsExtra(there) || !there.IsImmutable)
-                continue;
             if (
-                await past.StatAsync(there.Path, cancellation) is { } saved
-                && MayHaveBeenProtected(saved)
-                && !(there.IsFile && (there.Size, there.Mtime) != (saved.Size, saved.Mtime))
+                !(there.IsDirectory || there.IsImmutable || isEnclosed)
+                || !IsExtra(there)
+                || !(there.IsImmutable || isEnclosed)
             )
                 continue;
+            var saved = await past.StatAsync(there.Path, cancellation);
+            var differs = saved is null || saved.Mtime != there.Mtime || (there.IsFile && saved.Size != there.Size);
+            if (differs && !there.IsDirectory && directories.Remove(there.Path.Parent, out var parent))
+                await UnprotectAsync(parent);
+            if (there.IsImmutable && (differs || !MayHaveBeenProtected(saved!)))
+                await UnprotectAsync(there);
+            else if (there is { IsImmutable: true, IsDirectory: true })
+                directories[there.Path] = there;
+        }
+        _kept = null;
+
+        async Task UnprotectAsync(Entry there)
+        {
             try
             {
                 if (!planOnly)
@@ -88,7 +101,6 @@ internal sealed class ExtraEntries(
                 );
             }
         }
-        _kept = null;
 
         static bool MayHaveBeenProtected(Entry saved) =>
             saved.Saved is not { IsExtraChecked: true } row

@@ -1,6 +1,4 @@
 using System.Collections.Concurrent;
-using Holdfast.Adapters.Captures;
-using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
 
 namespace Holdfast.Daemon.Restoring;
@@ -51,12 +49,7 @@ internal sealed class Leftovers(SavedTree tree, SavedContent contents, TreePath 
     )
     {
         var path = saved.Row.Path;
-        if (
-            saved.Row.Kind != EntryKind.File
-            || DatabaseFiles.OwnerOf(path) is not { } owner
-            || DatabaseFiles.IsShared(path)
-            || path == wanted
-        )
+        if (saved.Row.Kind != EntryKind.File || StaleLogs.DatabaseOf(path) is not { } owner || path == wanted)
             return false;
         if (_logs.TryGetValue(path, out var known))
             return known;
@@ -64,7 +57,11 @@ internal sealed class Leftovers(SavedTree tree, SavedContent contents, TreePath 
         return _logs[path] =
             database is { Row.Kind: EntryKind.File }
             && EndOf(database) != EndOf(saved)
-            && await IsLogAsync(saved, cancellation);
+            && await StaleLogs.IsLogAsync(
+                path,
+                async () => await contents.OpenAsync(saved, cancellation),
+                cancellation
+            );
 
         (SavedPart, long, long) EndOf(SavedEntry one) =>
             (one.Part, one.Row.GoneAt, added.ContainsKey(one.Row.Path) ? one.State.Until : 0);
@@ -84,23 +81,6 @@ internal sealed class Leftovers(SavedTree tree, SavedContent contents, TreePath 
             return _hasGit = true;
         }
         return false;
-    }
-
-    private async ValueTask<bool> IsLogAsync(SavedEntry saved, CancellationToken cancellation)
-    {
-        try
-        {
-            await using var reader = await contents.OpenAsync(saved, cancellation);
-            var start = await reader.ReadStartAsync(DatabaseFiles.PartHeaderSize, cancellation);
-            return start.AsSpan().ContainsAnyExcept((byte)0)
-                && start.Length == DatabaseFiles.PartHeaderSize
-                && DatabaseFiles.IsOfSqlite(saved.Row.AsSaved(), start);
-        }
-        // Restoring it reports the failure.
-        catch (StoreException e) when (e.Fault != StoreFault.Unavailable)
-        {
-            return false;
-        }
     }
 
     private async ValueTask<bool> IsAliveAsync(TreePath git, CancellationToken cancellation)

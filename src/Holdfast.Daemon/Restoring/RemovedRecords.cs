@@ -128,21 +128,8 @@ internal sealed class RemovedRecords : IAsyncDisposable
         {
             if (await trash.StatAsync(SourceList.Within(row.Path), cancellation) is not { } entry)
                 return false;
-            if (!entry.IsFile || row.Hash is not { } hash)
-                continue;
-            try
-            {
-                await using var content = new CheckedReader(
-                    await trash.OpenReadAsync(entry, cancellation),
-                    hash,
-                    () => new StoreException(trash.Facts.Name, entry.Path, StoreFault.Other, "it is damaged")
-                );
-                await CheckedReader.ReadToEndAsync(content, cancellation);
-            }
-            catch (StoreException e) when (e.Fault != StoreFault.Unavailable)
-            {
+            if (!await CheckedReader.IsIntactAsync(trash, entry, row.Hash, cancellation))
                 return false;
-            }
         }
         return true;
     }

@@ -147,6 +147,11 @@ internal sealed class RestoreElsewhere(IStateDb state, IStateDb record, Func<str
                 $"{request.Store}:{request.Path}: only a file can be restored beside the current one"
             );
         var top = past.Outside(request.Path);
+        foreach (var name in request.Chosen ?? [top])
+        {
+            if (await saved.Tree.FindAsync(past.Inside(name), cancellation) is not { Row.IsDirectory: true })
+                past.Logs.UnionWith(await new StaleLogs(past).FindLogsAsync(name, cancellation));
+        }
         var isOnSameDisk = from.Facts.FileSystemId == to.Facts.FileSystemId && to.GetCapability<IRemoteStore>() is null;
         var backup = isOnSameDisk ? await from.StatAsync(TreePath.Root, cancellation) : null;
         var selections = await saved.Tree.FindSelectionsAsync(cancellation);
@@ -201,6 +206,9 @@ internal sealed class RestoreElsewhere(IStateDb state, IStateDb record, Func<str
             MetRun = saved.MetRun,
             Created = result.Failed.Count > 0 ? await CreatedAsync(result.Run.Id, cancellation) : [],
             Unreadable = past.Unreadable,
+            HasOtherNames = await past
+                .Unreadable.Values.ToAsyncEnumerable()
+                .AnyAsync(HasOtherCopiesAsync, cancellation),
             Failed = [.. result.Failed, .. past.Missing],
             Left =
             [
@@ -242,6 +250,11 @@ internal sealed class RestoreElsewhere(IStateDb state, IStateDb record, Func<str
                 .. extra.Findings(),
             ],
         };
+
+        async ValueTask<bool> HasOtherCopiesAsync(TreePath path, CancellationToken token) =>
+            !from.Facts.IsRepository
+            && await saved.Tree.FindAsync(path, token) is { Row.Links: > 1 }
+            && (!from.Facts.Fidelity.HardLinks || await from.StatAsync(path, token) is { Links: 1 });
     }
 
     private async Task<List<IReadOnlyList<Selection>>> WithRuleFilesAsync(
@@ -301,7 +314,7 @@ internal sealed class RestoreElsewhere(IStateDb state, IStateDb record, Func<str
             : request;
     }
 
-    // A path with what is in it, the directories above it, and the logs that it has if it is a database.
+    // A path with what is in it, the directories above it, and the other files of a database that it belongs to.
     private static Scope Around(TreePath top) =>
         top.IsRoot
             ? Scope.All
@@ -309,7 +322,11 @@ internal sealed class RestoreElsewhere(IStateDb state, IStateDb record, Func<str
                 new ScopeItem(top, true),
                 .. top
                     .Parent.AndAbove()
-                    .Concat([TreePath.Root, .. DatabaseFiles.LogsOf(top).Select(each => each.Sign)])
+                    .Concat([
+                        TreePath.Root,
+                        StaleLogs.DatabaseOf(top) ?? TreePath.Root,
+                        .. DatabaseFiles.LogsOf(top).Select(each => each.Sign),
+                    ])
                     .Select(path => new ScopeItem(path, false)),
             ]);
 
@@ -432,7 +449,14 @@ internal sealed class RestoreElsewhere(IStateDb state, IStateDb record, Func<str
         if (request.Force)
             to.GetCapability<IPrivilegeStore>()?.AllowSpecialFiles();
         var metadata = new RestoredMetadata(state, past, to, request);
-        var (refused, databases, empty) = await PrepareAsync(past, to, scope, planOnly, cancellation);
+        var (refused, databases, empty) = await PrepareAsync(
+            past,
+            to,
+            scope,
+            request is { Force: true, Updates: false },
+            planOnly,
+            cancellation
+        );
         // An exact restore moves the logs of a database that is gone to the trash.
         foreach (var path in request.IsExact ? refused.Keys.Except(databases).ToList() : [])
             refused.Remove(path);
@@ -551,20 +575,20 @@ internal sealed class RestoreElsewhere(IStateDb state, IStateDb record, Func<str
             .Select(outcome => outcome.Operation.Path)
             .ToListAsync(cancellation);
 
-    // Finds the files that logs keep from being restored, the databases that are there with logs, and the directories without files.
+    // Finds the databases and logs that must not be restored, the databases that are there with logs, and the directories without files.
     // Removes placeholders, so that real directories are created in their place.
     private static async ValueTask<(
         Dictionary<TreePath, string> Refused,
         HashSet<TreePath> Databases,
         HashSet<TreePath> Empty
-    )> PrepareAsync(IStore past, IStore to, Scope scope, bool planOnly, CancellationToken cancellation)
+    )> PrepareAsync(IStore past, IStore to, Scope scope, bool replaces, bool planOnly, CancellationToken cancellation)
     {
         var (stale, refused, databases) = (
             new StaleLogs(to),
             new Dictionary<TreePath, string>(),
             new HashSet<TreePath>()
         );
-        var empty = new HashSet<TreePath>();
+        var (empty, hasFiles) = (new HashSet<TreePath>(), false);
         var local = planOnly ? null : to.GetCapability<IPrivilegeStore>();
         // The place it goes to is mostly empty; what is brought back may be a long list of a server.
         await foreach (var there in to.ListAsync(new ListRequest(scope, FilterSet.Empty), cancellation))
@@ -575,6 +599,7 @@ internal sealed class RestoreElsewhere(IStateDb state, IStateDb record, Func<str
                 && await past.StatAsync(there.Path, cancellation) is not null
             )
                 await to.DeleteAsync(there, cancellation);
+            hasFiles |= there.IsFile;
             if (there.IsDirectory)
                 empty.Add(there.Path);
             else
@@ -596,6 +621,18 @@ internal sealed class RestoreElsewhere(IStateDb state, IStateDb record, Func<str
             );
             if (why is not null)
                 refused[path] = why;
+        }
+        if (hasFiles)
+        {
+            await foreach (
+                var (log, why) in stale.RefuseLogsAsync(
+                    past,
+                    scope,
+                    path => replaces && !refused.ContainsKey(path),
+                    cancellation
+                )
+            )
+                refused[log] = why;
         }
         return (refused, databases, empty);
     }

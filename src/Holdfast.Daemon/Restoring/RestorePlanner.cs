@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using Holdfast.Adapters.Captures;
 using Holdfast.Adapters.Programs;
 using Holdfast.Daemon.Configuration;
 using Holdfast.Engine.Abstractions;
@@ -33,9 +34,15 @@ internal sealed class RestorePlanner(IStateDb state)
         }
         if (request.Kept is { } place)
         {
-            var kept = store.GetCapability<IVersionStore>()?.ReadTrash() is { } trash ? await trash.StatAsync(place, cancellation) : null;
-            if (kept is null) throw new RestoreException(await NothingAsync(request, cancellation));
-            foreach (var step in await undo.BringBackAsync(request.Path, place, kept with { Path = request.Path }, null, "kept in the trash", _ => ValueTask.FromResult(false), cancellation, isOfWhole: true)) yield return step;
+            var trash = store.GetCapability<IVersionStore>()?.ReadTrash() ?? throw new RestoreException(await NothingAsync(request, cancellation));
+            foreach (var from in (await new StaleLogs(trash).FindLogsAsync(place, cancellation)).Prepend(place))
+            {
+                var kept = await trash.StatAsync(from, cancellation) ?? throw new RestoreException(await NothingAsync(request, cancellation));
+                var path = DatabaseFiles.Beside(request.Path, from.Bytes[place.Bytes.Length..]);
+                var steps = await undo.BringBackAsync(path, from, kept with { Path = path }, null, "kept in the trash", _ => ValueTask.FromResult(from != place), cancellation, isOfWhole: true);
+                foreach (var step in steps) yield return step;
+                if (steps.Any(step => step.Refusal is not null)) break;
+            }
             yield break;
         }
         if (request.Moment is { } moment)

@@ -37,7 +37,7 @@ public sealed record RestoreRequest
     /// <summary>The name that a path gets at the place of the restore.</summary>
     internal TreePath Outside(TreePath path)
     {
-        if (NewName is { } name && path == Path) path = path.Parent.Child(name.Span);
+        if (NewName is { } name && (path == Path || StaleLogs.DatabaseOf(path) == Path)) path = path.Parent.Child([.. name.Span, .. path.Bytes[Path.Bytes.Length..]]);
         return Base.IsRoot ? path : path == Base ? TreePath.Root : TreePath.Trusted(path.Bytes[(Base.Bytes.Length + 1)..].ToArray());
     }
 

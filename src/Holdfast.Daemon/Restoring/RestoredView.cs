@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Runtime.CompilerServices;
+using Holdfast.Adapters.Captures;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
 
@@ -77,6 +78,9 @@ internal sealed class RestoredView(SnapshotStore past, RestoreRequest request)
     /// <summary>The depth of the entries that are closed in their stead.</summary>
     public int OuterDepth { get; init; }
 
+    /// <summary>The logs of databases that were selected by their names. They are listed too.</summary>
+    public HashSet<TreePath> Logs { get; } = [];
+
     /// <summary>Whether entries were listed with less access for that reason.</summary>
     public bool HasLimited { get; private set; }
 
@@ -130,7 +134,10 @@ internal sealed class RestoredView(SnapshotStore past, RestoreRequest request)
             _links.Clear();
         }
         var open = new Stack<TreePath>();
-        var scope = Scope.Of([new ScopeItem(request.Path, true)]);
+        var scope = Scope.Of([
+            new ScopeItem(request.Path, true),
+            .. Logs.Select(log => new ScopeItem(Inside(log), false)),
+        ]);
         var entries = listing.IsForTotals
             ? past.EstimateAsync(scope, cancellation)
             : past.ListAsync(scope, willOpen: true, cancellation);
@@ -139,7 +146,9 @@ internal sealed class RestoredView(SnapshotStore past, RestoreRequest request)
             if (
                 entry.Path == request.Top
                     ? !IncludesTop
-                    : entry.Path != request.Path && !entry.Path.IsBelow(request.Path)
+                    : entry.Path != request.Path
+                        && !entry.Path.IsBelow(request.Path)
+                        && !Logs.Any(log => Inside(log) == entry.Path)
             )
                 continue;
             while (open.TryPeek(out var last) && !entry.Path.IsBelow(last))
@@ -238,7 +247,10 @@ internal sealed class RestoredView(SnapshotStore past, RestoreRequest request)
 
     /// <summary>The path in the store of a name in this view.</summary>
     public TreePath Inside(TreePath path) =>
-        request.NewName is not null && path == Outside(request.Path) ? request.Path
+        request.NewName is not null
+        && Outside(request.Path) is var file
+        && (path == file || StaleLogs.DatabaseOf(path) == file)
+            ? DatabaseFiles.Beside(request.Path, path.Bytes[file.Bytes.Length..])
         : _base.IsRoot ? path
         : SourceList.Join(_base, path);
 
@@ -272,6 +284,7 @@ internal sealed class RestoredView(SnapshotStore past, RestoreRequest request)
         var path = Outside(entry.Path);
         var isChosen =
             _chosen is null
+            || Logs.Contains(path)
             || (entry.IsDirectory && _aboveChosen.Contains(path))
             || path.AndAbove().Any(_chosen.Contains);
         if (
@@ -304,11 +317,10 @@ internal sealed class RestoredView(SnapshotStore past, RestoreRequest request)
         if (!version.IsFile || (version.Size, version.Mtime) == (current.Size, current.Mtime))
             return version;
         version = version with { Uid = current.Uid };
-        var limited = AccessLimit.Within(version, current);
-        if (limited.Mode == version.Mode)
+        if (AccessLimit.Within(version, current).Mode == version.Mode)
             return version;
         if (AccessLimit.Within(current, version).Mode != current.Mode || current.Xattrs is { IsAclUnknown: true })
-            return limited;
+            return AccessLimit.Common(version, current);
         var (own, lists) = ((version.Xattrs ?? Xattrs.None).WithoutAcl(), current.Xattrs ?? Xattrs.None);
         return version with
         {

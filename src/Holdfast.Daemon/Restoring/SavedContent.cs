@@ -21,7 +21,10 @@ internal sealed class SavedContent(IStore store, IStateDb state)
     /// <summary>The same if the records are those of a catalog, which can be read again when later runs have outdated it.</summary>
     public bool MayReadAgain { get; init; }
 
-    /// <summary>Whether a file was left for that reason.</summary>
+    /// <summary>Whether the files have failed before, so that intact copies of their other names come first.</summary>
+    public bool IsSecondTry { get; init; }
+
+    /// <summary>Whether a file was left because a run may be replacing it.</summary>
     public bool MetRun => _metRun;
 
     /// <summary>Whether a file of the store has the size and time of a recorded copy.</summary>
@@ -43,6 +46,11 @@ internal sealed class SavedContent(IStore store, IStateDb state)
     public async ValueTask<IContentReader> OpenAsync(SavedEntry saved, CancellationToken cancellation)
     {
         var row = saved.Row;
+        if (
+            IsSecondTry
+            && await OpenFirstIntactAsync(await FindOtherNamesAsync(saved, cancellation), row, cancellation) is { } twin
+        )
+            return twin;
         // Nearly all contents are where their row says, and looking for other places would take as long as reading them.
         if (
             saved.State.Until == 0
@@ -63,11 +71,9 @@ internal sealed class SavedContent(IStore store, IStateDb state)
         if (AwaitsRuns && await IsBeingChangedAsync(cancellation))
             throw Replaced(row);
         var moved = await _unrecorded.FindAsync(row, copies.Select(place => place.Path), cancellation);
-        foreach (var place in moved.Concat(await FindOtherNamesAsync(saved, cancellation)))
-        {
-            if (await IsIntactAsync(place, row, cancellation) && await TryOpenAsync(place, cancellation) is { } found)
-                return Checked(found, row, isChanged: false);
-        }
+        var others = moved.Concat(await FindOtherNamesAsync(saved, cancellation));
+        if (await OpenFirstIntactAsync(others, row, cancellation) is { } found)
+            return found;
         if (
             await _unrecorded.FindMovedAsync(row, cancellation) is { } renamed
             && await TryOpenAsync(renamed, cancellation) is { } content
@@ -99,6 +105,20 @@ internal sealed class SavedContent(IStore store, IStateDb state)
             where other.Path != row.Path && SavedState.HasSameContent(row, other)
             select new ContentPlace(other.Path, other)
             : [];
+
+    private async ValueTask<IContentReader?> OpenFirstIntactAsync(
+        IEnumerable<ContentPlace> places,
+        BaselineEntry row,
+        CancellationToken cancellation
+    )
+    {
+        foreach (var place in places)
+        {
+            if (await IsIntactAsync(place, row, cancellation) && await TryOpenAsync(place, cancellation) is { } found)
+                return Checked(found, row, isChanged: false);
+        }
+        return null;
+    }
 
     // What was read cannot be taken back, so all places but the last that the record knows are checked before they are used.
     private async ValueTask<IContentReader?> OpenIntactAsync(

@@ -39,6 +39,7 @@ internal sealed class SnapshotStore : IAsyncDisposable
         {
             ReturnsChanged = returnsChanged,
             AwaitsRuns = request.AwaitsRuns,
+            IsSecondTry = request.Only is not null,
             MayReadAgain = request is { IsOfBackup: true, Only: null },
         };
         _substitutes = new Substitutes(store, state, tree, _contents);

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Holdfast.Adapters.Captures;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
@@ -5,42 +6,151 @@ using Holdfast.Engine.Model;
 namespace Holdfast.Daemon.Restoring;
 
 /// <summary>
-/// Finds logs and journals beside the place where a database (SQLite) is restored. They belong to the database that stood there: SQLite
-/// would take them for parts of the restored one, and spoil it without a word.
+/// Keeps SQLite databases and their logs together in restores. SQLite applies a log or journal to any database beside
+/// it, and takes a database without its log for complete.
 /// </summary>
-/// <param name="store">Where it is restored.</param>
+/// <param name="store">The store whose databases are examined.</param>
 internal sealed class StaleLogs(IStore store)
 {
-    /// <summary>Why a file must not be restored; null when it may be.</summary>
+    private const int MaxName = 255;
+
+    /// <summary>Why a database or log must not be restored to the store; null when it may be.</summary>
     /// <param name="path">The name it gets.</param>
-    /// <param name="comesToo">Whether a name beside it is restored as well: then it is a part of what is restored.</param>
-    /// <param name="open">Opens what is restored; null where it cannot be read beforehand. Only asked when there is such a log.</param>
-    /// <param name="cancellation">Gives up.</param>
-    public async ValueTask<string?> RefuseAsync(TreePath path, Func<TreePath, ValueTask<bool>> comesToo, Func<ValueTask<IContentReader?>> open, CancellationToken cancellation)
+    /// <param name="belongs">Whether what has a name beside it after the restore is of the same time.</param>
+    /// <param name="open">Opens what is restored; null where it cannot be read beforehand.</param>
+    /// <param name="cancellation">Cancels the call.</param>
+    public async ValueTask<string?> RefuseAsync(
+        TreePath path,
+        Func<TreePath, ValueTask<bool>> belongs,
+        Func<ValueTask<IContentReader?>> open,
+        CancellationToken cancellation
+    )
     {
+        if (
+            DatabaseOf(path) is { } database
+            && await HasDatabaseAsync(database, cancellation)
+            && !await belongs(database)
+            && await IsLogAsync(path, open, cancellation)
+        )
+            return $"it is of another time than {database} and would damage it; --to restores it to another place";
         foreach (var (beside, sign) in DatabaseFiles.LogsOf(path))
         {
-            if (await store.StatAsync(sign, cancellation) is not { IsFile: true, Size: > 0 }) continue;
-            if (await store.StatAsync(beside, cancellation) is not { IsFile: true } || await comesToo(beside)) continue;
-            if (await IsDatabaseAsync(open, cancellation)) return $"{beside} belongs to the previous database and would damage the restored one; stop the application and move it away";
+            if (await store.StatAsync(sign, cancellation) is not { IsFile: true, Size: > 0 })
+                continue;
+            if (await store.StatAsync(beside, cancellation) is not { IsFile: true } || await belongs(beside))
+                continue;
+            if (await IsDatabaseAsync(open, cancellation))
+                return $"{beside} belongs to the previous database and would damage the restored one; stop the application and move it away";
         }
         return null;
+    }
+
+    /// <summary>The logs of a restore that would damage a database which stays in the store, with the reasons.</summary>
+    /// <param name="past">What is restored.</param>
+    /// <param name="scope">The part of it.</param>
+    /// <param name="isReplaced">Whether a file that is restored takes the place of one that differs.</param>
+    /// <param name="cancellation">Cancels the call.</param>
+    public async IAsyncEnumerable<(TreePath Log, string Reason)> RefuseLogsAsync(
+        IStore past,
+        Scope scope,
+        Func<TreePath, bool> isReplaced,
+        [EnumeratorCancellation] CancellationToken cancellation
+    )
+    {
+        // A database is listed before its logs, whose names begin with its own.
+        var before = new List<TreePath>();
+        var listing = new ListRequest(scope, FilterSet.Empty) { IsForTotals = true };
+        await foreach (var file in past.ListAsync(listing, cancellation).Where(entry => entry.IsFile))
+        {
+            before.RemoveAll(one => !file.Path.Bytes.StartsWith(one.Bytes));
+            before.Add(file.Path);
+            if (
+                DatabaseOf(file.Path) is not null
+                && await RefuseAsync(
+                    file.Path,
+                    BelongsAsync,
+                    async () => await past.OpenReadAsync(file, cancellation),
+                    cancellation
+                )
+                    is { } reason
+            )
+                yield return (file.Path, reason);
+        }
+
+        async ValueTask<bool> BelongsAsync(TreePath database) =>
+            (before.Contains(database) && isReplaced(database))
+            || (
+                await past.StatAsync(database, cancellation) is { IsFile: true } saved
+                && await store.StatAsync(database, cancellation) is { } there
+                && saved.Size == there.Size
+                && store.Facts.Fidelity.SameMtime(saved.Mtime, there.Mtime)
+            );
+    }
+
+    /// <summary>The database whose log or journal has this name; null for other names.</summary>
+    public static TreePath? DatabaseOf(TreePath path) =>
+        DatabaseFiles.IsShared(path) ? null : DatabaseFiles.OwnerOf(path);
+
+    /// <summary>The log and journal that a database of the store is incomplete without.</summary>
+    public async ValueTask<List<TreePath>> FindLogsAsync(TreePath database, CancellationToken cancellation)
+    {
+        var logs = new List<TreePath>();
+        foreach (var log in database.IsRoot ? [] : DatabaseFiles.LogsOf(database).Select(one => one.Log).Distinct())
+        {
+            if (log.Name.Length <= MaxName && await store.StatAsync(log, cancellation) is { IsFile: true, Size: > 0 })
+                logs.Add(log);
+        }
+        return logs.Count > 0 && await HasDatabaseAsync(database, cancellation) ? logs : [];
     }
 
     /// <summary>Whether a file of the store is a database, or may be one.</summary>
     public async ValueTask<bool> HasDatabaseAsync(TreePath path, CancellationToken cancellation)
     {
-        if (await store.StatAsync(path, cancellation) is not { IsFile: true } file) return false;
+        if (await store.StatAsync(path, cancellation) is not { IsFile: true } file)
+            return false;
         // All pages of a new database can be in its log.
-        if (file.IsSizeUnknown || file.Size == 0) return true;
-        try { return await IsDatabaseAsync(async () => await store.OpenReadAsync(file, cancellation), cancellation); }
-        catch (StoreException e) when (e.Fault != StoreFault.Unavailable) { return true; }
+        if (file.IsSizeUnknown || file.Size == 0)
+            return true;
+        try
+        {
+            return await IsDatabaseAsync(async () => await store.OpenReadAsync(file, cancellation), cancellation);
+        }
+        catch (StoreException e) when (e.Fault != StoreFault.Unavailable)
+        {
+            return true;
+        }
     }
 
-    private static async ValueTask<bool> IsDatabaseAsync(Func<ValueTask<IContentReader?>> open, CancellationToken cancellation)
+    /// <summary>Whether a content is a log or journal that SQLite would apply.</summary>
+    public static async ValueTask<bool> IsLogAsync(
+        TreePath path,
+        Func<ValueTask<IContentReader?>> open,
+        CancellationToken cancellation
+    )
+    {
+        try
+        {
+            await using var reader = await open();
+            var start = reader is null ? [] : await reader.ReadStartAsync(DatabaseFiles.PartHeaderSize, cancellation);
+            return start.Length == DatabaseFiles.PartHeaderSize
+                && start.AsSpan().ContainsAnyExcept((byte)0)
+                && DatabaseFiles.IsOfSqlite(reader!.Entry with { Path = path }, start);
+        }
+        // Restoring it reports the failure.
+        catch (StoreException e) when (e.Fault != StoreFault.Unavailable)
+        {
+            return false;
+        }
+    }
+
+    private static async ValueTask<bool> IsDatabaseAsync(
+        Func<ValueTask<IContentReader?>> open,
+        CancellationToken cancellation
+    )
     {
         await using var reader = await open();
-        if (reader is null) return false;
+        if (reader is null)
+            return false;
         var start = await reader.ReadStartAsync(DatabaseFiles.Magic.Length, cancellation);
         return DatabaseFiles.Magic.SequenceEqual(start);
     }

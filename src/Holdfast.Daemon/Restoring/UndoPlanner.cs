@@ -26,7 +26,7 @@ internal sealed class UndoPlanner(IStateDb state, IStore store, IReadOnlyList<Sy
             OperationKind.Move => await MoveBackAsync(run, outcome, cancellation),
             OperationKind.Remove or OperationKind.Replace or OperationKind.Link when outcome.TrashPath is { } kept =>
                 await BringBackAsync(operation.Path, kept, was, outcome.Written, Reason(run, operation.Kind), beside => ComesBackAsync(run, beside, cancellation), cancellation),
-            OperationKind.Remove or OperationKind.Replace when was is not null && await store.StatAsync(operation.Path, cancellation) is { Inode: not 0 } now && (now.IsStill(was) || IsCopy(now, was, outcome.Written)) => [],
+            OperationKind.Remove or OperationKind.Replace when was is not null && outcome.Written?.Inode != was.Inode && await store.StatAsync(operation.Path, cancellation) is { Inode: not 0 } now && (now.IsStill(was) || IsCopy(now, was, outcome.Written)) => [],
             OperationKind.Remove => [Refuse(Step(OperationKind.Create, operation.Path, was, null, Reason(run, operation.Kind)), NoCopy)],
             OperationKind.Replace when outcome.Written is { } written && was is not null && written.Inode != was.Inode =>
                 [Refuse(Step(OperationKind.Replace, operation.Path, was, written, Reason(run, operation.Kind)), NoCopy)],
@@ -125,8 +125,15 @@ internal sealed class UndoPlanner(IStateDb state, IStore store, IReadOnlyList<Sy
         return history.Any(one => one.Run.Id == run.Id && one.Outcome.Operation.Path == there.Path && there.IsStill(one.Outcome.Written));
     }
 
-    private async ValueTask<bool> ComesBackAsync(RunRecord run, TreePath path, CancellationToken cancellation) =>
-        (await state.Runs.HistoryAsync(path, HistoryDepth, cancellation)).Any(one => one.Run.Id == run.Id && one.Outcome.Operation.Path == path && one.Outcome.TrashPath is not null);
+    // Whether a file is as it was before a run, once that is undone.
+    private async ValueTask<bool> ComesBackAsync(RunRecord run, TreePath path, CancellationToken cancellation)
+    {
+        var now = await store.StatAsync(path, cancellation);
+        var outcome = (await state.Runs.HistoryAsync(path, HistoryDepth, cancellation))
+            .Where(one => one.Run.Id == run.Id && one.Outcome.Operation.Path == path && one.Outcome.TrashPath is not null).Select(one => one.Outcome).FirstOrDefault();
+        if (outcome is not null) return force || now is null || now.IsStill(outcome.Written) || now.IsStill(outcome.Found());
+        return StaleLogs.DatabaseOf(path) is null && now is not null && FileTimes.LastChange(now) < (run.Started - DateTimeOffset.UnixEpoch).Ticks * TimeSpan.NanosecondsPerTick;
+    }
 
     // What the trash no longer keeps is told when it is to be brought back.
     private async ValueTask<IContentReader?> OpenKeptAsync(TreePath kept, CancellationToken cancellation)

@@ -16,6 +16,31 @@ public static class AccessLimit
     /// <summary>The copy without the access that its original does not give.</summary>
     public static Entry Within(Entry copy, Entry original) => Limit(copy, original, bits => bits);
 
+    /// <summary>
+    /// Like <see cref="Within"/>, but cuts each entry of an ACL instead of its mask, so those whom both name keep their access.
+    /// </summary>
+    public static Entry Common(Entry copy, Entry original)
+    {
+        if (copy.Xattrs is not { AccessList: { } list } own || Acl.IsMasked(copy.Mode))
+            return Within(copy, original);
+        var (ours, theirs) = (Grants(copy), Grants(original));
+        var entries = list.Select(one => one with { Allowed = one.Allowed & (AccessKinds)Allowed(one) }).ToList();
+        return copy with
+        {
+            Mode = Acl.ModeWith(copy.Mode, entries),
+            Xattrs = own with { Values = own.Values.SetItem(Acl.Access, [.. Acl.Encode(entries)]) },
+        };
+
+        int Allowed(AccessListEntry one) =>
+            one.Subject switch
+            {
+                AccessSubject.Owner or AccessSubject.Mask => All,
+                AccessSubject.OwningGroup => Least(new(AccessSubject.Group, copy.Gid, 0), ours, theirs),
+                AccessSubject.Others => Least(new(AccessSubject.Others, 0, 0), ours, theirs),
+                _ => Least(new(one.Subject, one.Id, 0), ours, theirs),
+            };
+    }
+
     /// <summary>The entry with the access that it may give if it belongs to any other group.</summary>
     public static Entry ForOtherGroup(Entry entry)
     {

@@ -1,3 +1,4 @@
+using System.Text.RegularExpressions;
 using Holdfast.Integration.Cli;
 using Holdfast.Integration.Hostile;
 
@@ -8,6 +9,8 @@ namespace Holdfast.Integration.Databases;
 [Trait("row", "C13")]
 public sealed class StaleLogTests
 {
+    private const string NewWork = "PRAGMA journal_mode = WAL; CREATE TABLE work AS SELECT 'new'";
+
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     [Theory]
@@ -41,6 +44,57 @@ public sealed class StaleLogTests
         (await lab.RunAsync("restore", "copy:bank.db", "--to", lab.Source(""))).Ended(0);
         Assert.Equal(kept, Bank.Content(there));
     }
+
+    [Fact]
+    public async Task A_log_is_restored_with_its_database_and_beside_no_other()
+    {
+        using var lab = new CliFixture();
+        await File.WriteAllTextAsync(lab.ConfigFile, """
+            stores:
+              lab: { kind: local, path: lab, databases: as-files }
+              copy: { kind: local, path: copy }
+            jobs:
+              backup: { kind: backup, from: lab, to: [copy] }
+            """, Cancellation);
+        Crash(lab.Source("app.db"));
+        (await lab.RunAsync("run")).Ended(0);
+        Shell.Run("rm \"$1\"*", lab.Source("app.db"));
+        Sql(lab.Source("app.db"), NewWork);
+
+        (await lab.RunAsync("restore", "lab:app.db", "--at", "1", "--to", "./alone")).Ended(0);
+        Assert.Equal("old", Sql(Path.Combine(lab.Directory, "alone/app.db"), "SELECT * FROM work"));
+        foreach (var path in new[] { "lab:.", "lab:app.db", "lab:app.db-wal" })
+        {
+            var kept = (await lab.RunAsync("restore", path, "--at", "1")).Ended(1);
+            Assert.Contains("of another time than app.db", kept.Output + kept.Error, StringComparison.Ordinal);
+            Assert.Equal("new", Sql(lab.Source("app.db"), "SELECT * FROM work"));
+        }
+        (await lab.RunAsync("restore", "lab:app.db", "--at", "1", "--force")).Ended(0);
+        Assert.Equal("old", Sql(lab.Source("app.db"), "SELECT * FROM work"));
+    }
+
+    [Theory]
+    [InlineData(false, 0, "old")]
+    [InlineData(true, 1, "new")]
+    public async Task An_undo_brings_a_log_back_only_with_its_database(bool isReplaced, int code, string expected)
+    {
+        using var lab = new CliFixture();
+        lab.Write("other", "file");
+        (await lab.RunAsync("run", "mirror")).Ended(0);
+        Crash(lab.Source("app.db"));
+        var exact = (await lab.RunAsync("restore", "lab:.", "--at", "1", "--exact")).Ended(0);
+        if (isReplaced) Sql(lab.Source("app.db"), NewWork);
+
+        (await lab.RunAsync("undo", Regex.Match(exact.Output, @"\d{8}-\d{6}-[0-9a-f]{4}").Value)).Ended(code);
+
+        Assert.Equal(expected, Sql(lab.Source("app.db"), "SELECT * FROM work"));
+    }
+
+    // Leaves a database whose only table is in its log.
+    private static void Crash(string file) =>
+        Shell.Run("sqlite3 \"$1\" '.dbconfig no_ckpt_on_close on' \"$2\"", file, "PRAGMA journal_mode = WAL; CREATE TABLE work AS SELECT 'old'");
+
+    private static string Sql(string file, string sql) => Shell.Run("sqlite3 \"$1\" \"$2\"", file, sql).Trim();
 
     // What the application would read, had it been restored all the same.
     private static string Spoilt(CliFixture lab, string beside)

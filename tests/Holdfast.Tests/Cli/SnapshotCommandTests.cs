@@ -2,6 +2,7 @@ using System.IO.Compression;
 using System.Text;
 using System.Text.Json;
 using Holdfast.Contracts;
+using Holdfast.TestKit.Trees;
 
 namespace Holdfast.Tests.Cli;
 
@@ -243,6 +244,81 @@ public sealed class SnapshotCommandTests : IDisposable
         await _stage.RunAsync(ExitCode.Done, "restore", "data:.", "--to", "./back");
 
         Assert.Equal(["notes=days", "thesis=years"], _stage.Tree("back"));
+    }
+
+    [Fact]
+    public async Task A_file_that_was_damaged_with_its_size_and_time_is_restored_elsewhere_from_its_copy()
+    {
+        _stage.Write("data/thesis", "years");
+        await _stage.DayAsync();
+        var (file, time) = (_stage.Place("data/thesis"), File.GetLastWriteTimeUtc(_stage.Place("data/thesis")));
+        File.WriteAllText(file, "yeXrs");
+        File.SetLastWriteTimeUtc(file, time);
+
+        await _stage.RunAsync(ExitCode.Done, "restore", "data:.", "--to", "./back");
+
+        Assert.Equal(["thesis=years"], _stage.Tree("back"));
+    }
+
+    [Fact]
+    public async Task A_hard_link_whose_copy_is_damaged_comes_from_the_copy_of_its_other_name()
+    {
+        TreeBuilder.Build(_stage.Place("data"), "ann = a mail\nbob => ann");
+        await _stage.DayAsync();
+        // As on a server, each name has a copy of its own.
+        File.Delete(_stage.Place("one/ann"));
+        File.WriteAllText(_stage.Place("one/ann"), "a mXil");
+        File.SetLastWriteTimeUtc(_stage.Place("one/ann"), File.GetLastWriteTimeUtc(_stage.Place("one/bob")));
+
+        await _stage.RunAsync(ExitCode.Done, "restore", "--backup", "one", "--to", "./back");
+
+        Assert.Equal(["ann=a mail", "bob=a mail"], _stage.Tree("back"));
+    }
+
+    [Fact]
+    public async Task An_undo_takes_back_the_modes_that_a_restore_has_set()
+    {
+        _stage.Write("data/secret", "key");
+        await _stage.DayAsync();
+        File.SetUnixFileMode(_stage.Place("data/secret"), UnixFileMode.UserRead);
+        var restore = await _stage.RunAsync(ExitCode.Done, "restore", "data:.", "--at", "last", "--exact", "--json");
+        Assert.NotEqual(UnixFileMode.UserRead, File.GetUnixFileMode(_stage.Place("data/secret")));
+
+        await _stage.RunAsync(ExitCode.Done, "undo", BackupFixture.Rows(restore)[0].GetProperty("id").GetString()!);
+
+        Assert.Equal(UnixFileMode.UserRead, File.GetUnixFileMode(_stage.Place("data/secret")));
+    }
+
+    [Fact]
+    public async Task A_restore_does_not_open_a_file_through_a_hard_link_outside_of_it()
+    {
+        TreeBuilder.Build(_stage.Place("data"), "ann/f mode=644 = text\nbob/f => ann/f");
+        await _stage.DayAsync();
+        File.SetUnixFileMode(_stage.Place("data/bob/f"), UnixFileMode.UserRead);
+
+        await _stage.RunAsync(ExitCode.Done, "restore", "data:ann", "--at", "last", "--exact");
+
+        Assert.True(File.GetUnixFileMode(_stage.Place("data/ann/f")).HasFlag(UnixFileMode.OtherRead));
+        Assert.Equal(UnixFileMode.UserRead, File.GetUnixFileMode(_stage.Place("data/bob/f")));
+    }
+
+    [Theory]
+    [InlineData("text", ExitCode.Done)]
+    [InlineData("tXxt", ExitCode.Failed)]
+    public async Task An_only_copy_with_another_time_is_read_by_the_next_run(string content, ExitCode expected)
+    {
+        _stage.Write("data/stays", "1");
+        _stage.Write("data/gone", "text");
+        await _stage.DayAsync();
+        File.Delete(_stage.Place("data/gone"));
+        await _stage.DayAsync();
+        _stage.Write("one/gone", content);
+
+        await _stage.RunAsync(expected, "run");
+        await _stage.RunAsync(ExitCode.Done, "run");
+
+        var findings = await _stage.RunAsync(null, "findings");
+        Assert.Equal(expected == ExitCode.Failed, findings.Contains("one:gone", StringComparison.Ordinal));
     }
 
     [Fact]

@@ -149,6 +149,12 @@ internal sealed class RestoreFromCopies(
                     i--;
                     continue;
                 }
+                if (ended.HasOtherNames && asked.Only is null)
+                {
+                    await report($"Trying the copies of their hard links in {copy.Store}");
+                    (i, repeats) = (i - 1, 1);
+                    continue;
+                }
                 repeats = 0;
             }
             catch (Exception e) when (mayFail && e is StoreException or RestoreException)

@@ -91,7 +91,10 @@ internal static class RestoreToOriginHandler
         var tree = await SavedTree.OpenAsync(services.State, name, await RecordedTree.CopiesAsync(services.State, name, cancellation), Moment.Latest, cancellation);
         var saved = tree.ReadAsync(scope, cancellation).Where(one => !one.Row.IsDirectory && JobKinds.Find(one.Part.Copy.Kind) is not { RemovesSource: true });
         return await SortedStreams.JoinAsync(saved, files, (one, file) => one.Row.Path.Bytes.SequenceCompareTo(file.Path.Bytes), cancellation)
-            .AnyAsync(pair => pair.Right is not { } file || (pair.Left is { Row: var row } && (row.Size, row.Source.Mtime) != (file.Size, file.Mtime)), cancellation);
+            .AnyAsync(async (pair, token) => pair.Right is not { } file || (pair.Left is { Row: var row } && !await IsAsSavedAsync(file, row, token)), cancellation);
+
+        async Task<bool> IsAsSavedAsync(Entry file, BaselineEntry row, CancellationToken token) =>
+            (row.Size, row.Source.Mtime) == (file.Size, file.Mtime) && await CheckedReader.IsIntactAsync(store, file, row.Hash, token);
     }
 
     // A store that is lost as a whole is the best reason to restore from a copy.

@@ -271,12 +271,15 @@ public sealed class MetadataRestoreTests
     {
         Assert.SkipUnless(Posix.IsRoot, "only root sets these flags");
         await using var lab = new MetadataFixture();
-        lab.Shell("data", "echo 1 > edited; echo 2 | tee fixed log; chattr +i fixed; chattr +a log");
+        lab.Shell(
+            "data",
+            "mkdir logs; echo 1 > edited; echo 2 | tee fixed log logs/log; chattr +i fixed; chattr +a log logs/log logs"
+        );
         var at = (await lab.BackUpAsync()).Started;
         await lab.RestoreAsync("back");
         lab.Shell(
             "back",
-            "mkdir d; echo 3 | tee edited d/shell planted; chattr +i edited d/shell d; chattr +a planted; echo 3 >> log"
+            "mkdir d; echo 3 | tee edited d/shell planted; chattr +i edited d/shell d; chattr +a planted; echo 3 | tee -a log logs/log"
         );
 
         Assert.Empty(
@@ -292,7 +295,7 @@ public sealed class MetadataRestoreTests
         );
 
         Assert.Equal("", lab.Differences("back"));
-        Assert.Equal(lab.Shell("data", "lsattr"), lab.Shell("back", "lsattr"));
+        Assert.Equal(lab.Shell("data", "lsattr -d * logs/*"), lab.Shell("back", "lsattr -d * logs/*"));
     }
 
     [Fact]
