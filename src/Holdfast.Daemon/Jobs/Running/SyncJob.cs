@@ -161,10 +161,20 @@ internal sealed class SyncJob(Func<RunRequest, RunRequest>? adjust = null) : IJo
         freed += await new VersionReduction(state, time).AfterAsync(job, ended, store, cancellation);
         await services.Trash.AfterAsync(job, ended with { Trashed = ended.Trashed - freed }, store, cancellation);
         await retention.AfterAsync(job, store, (ended.Trashed ?? 0) - freed, cancellation);
-        await snapshots.AfterAsync(job, store, ended.Reasons.HasFlag(RunReasons.FreeSpace), cancellation);
+        await snapshots.AfterAsync(job, store, await IsShortOfRoomAsync(ended, store, cancellation), cancellation);
         await new WholeFileRenewal(config, state, time).AfterAsync(job, request.Source, store, cancellation);
         return ended;
     }
+
+    // A repository cannot make room during a run, so it must have it for the next one.
+    private static async Task<bool> IsShortOfRoomAsync(RunRecord run, IStore store, CancellationToken cancellation) =>
+        run.Reasons.HasFlag(RunReasons.FreeSpace)
+        || (
+            store.Facts.IsRepository
+            && run.Tally.Bytes > 0
+            && store.GetCapability<ICapacityStore>() is { } disk
+            && (await disk.CapacityAsync(cancellation)).FreeBytes < 2 * run.Tally.Bytes
+        );
 
     private static async Task<RunRecord> ApplyPlanAsync(JobRun run, CancellationToken cancellation)
     {
