@@ -335,6 +335,9 @@ public interface ICapacityStore
 /// <summary>A store that knows whether programs write to a file.</summary>
 public interface IUnusedFileStore
 {
+    /// <summary>Whether a program is known to have a file open for writing.</summary>
+    ValueTask<bool> HasWritersAsync(TreePath path, CancellationToken cancellation);
+
     /// <summary>Deletes a file permanently, if it is still as expected and no program has it open for writing.</summary>
     /// <exception cref="PreconditionFailedException">It has changed, or a program has it open.</exception>
     /// <exception cref="StoreException"><see cref="StoreFault.Refused"/> if the store cannot tell whether a program has it open.</exception>

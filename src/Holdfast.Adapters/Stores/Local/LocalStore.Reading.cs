@@ -74,6 +74,10 @@ public sealed partial class LocalStore
         ValueTask.FromResult(Do(path, () => IsOwn(path) || Find(path) is not { } entry ? null : _databases?.Pairing.Pair(entry) ?? entry, cancellation));
 
     /// <inheritdoc/>
+    public ValueTask<bool> HasWritersAsync(TreePath path, CancellationToken cancellation) =>
+        ValueTask.FromResult(Do(path, () => OpenWriters.Exist(_tree, path), cancellation));
+
+    /// <inheritdoc/>
     public ValueTask<IContentReader> OpenReadAsync(Entry expected, CancellationToken cancellation) =>
         _databases is null ? ValueTask.FromResult(Do<IContentReader>(expected.Path, () => LocalContentReader.Open(_tree, expected, false), cancellation))
             : OpenDatabaseAsync(_databases, expected, cancellation);

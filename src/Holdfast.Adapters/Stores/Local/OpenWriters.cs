@@ -18,6 +18,19 @@ internal static class OpenWriters
         tree.Root.Frozen?.Locate(entry.Path) is null &&
         Age(tree, entry) >= FileTimes.Tick && tree.Calls.FStatFs(file.Number, out var stat) >= 0 && StatFs.UpdatesTimeOnWrite(stat.Type) && tree.Calls.TestWriters(file.Number) == 0;
 
+    /// <summary>Whether a program has a file open for writing. False if it is gone, or if the system does not tell.</summary>
+    public static bool Exist(LocalTree tree, TreePath path)
+    {
+        try
+        {
+            using var held = tree.Root.Hold(path);
+            if (!EntryStat.Of(tree.Calls, held.Number, path, out _).IsFile) return false;
+            using var file = tree.DescriptorReopener.Read(held, path);
+            return tree.Calls.TestWriters(file.Number) > 0;
+        }
+        catch (SystemCallException failure) when (failure.Error is Errno.ENOENT or Errno.EACCES or Errno.EPERM) { return false; }
+    }
+
     /// <summary>Nanoseconds since the last change.</summary>
     public static long Age(LocalTree tree, Entry entry) => ((tree.Time.GetUtcNow() - DateTimeOffset.UnixEpoch).Ticks * TimeSpan.NanosecondsPerTick) - entry.Ctime;
 }

@@ -34,6 +34,20 @@ internal static class RemovedDirectoryHandler
         return standing is null && at is null ? await FindCopyAsync(services, store, top, cancellation) : null;
     }
 
+    /// <summary>After damage was found in a copy: if the trash has the intact directory, it stays there until the job has copied it again.</summary>
+    /// <returns>The finding about the copy.</returns>
+    public static async Task<Finding> KeepOriginalAsync(Services services, JobConfig job, TreePath copy, RemovedRecords records, CancellationToken cancellation)
+    {
+        await using var store = await services.Restorer.OpenAsync(job.Store!, writable: true, cancellation);
+        var removed = (await RemovedDirectories.ListAsync(store, cancellation)).FirstOrDefault(one => one.Copy == copy);
+        var isKept = removed is not null && store.GetCapability<IVersionStore>()?.ReadTrash() is { } trash
+            && await records.IsIntactAsync(View(trash, removed, new RestoreRequest { Path = removed.Directory }), removed.Directory, cancellation);
+        if (isKept) await RemovedDirectories.SaveAsync(store, removed! with { IsCopied = false }, cancellation);
+        var advice = isKept ? $"the trash still has it; run: holdfast run {job.Name} && holdfast verify {job.Name} --read"
+            : $"copy the files that 'holdfast verify {job.Name} --read' names from another store, if one has them";
+        return new Finding(Finding.LostCopy, Severity.Error, copy, "the copy of a removed directory is damaged", advice);
+    }
+
     // The user has come back, and a job has saved the directory since.
     private static async Task<bool> IsSavedSinceAsync(Services services, string store, TreePath directory, TreePath copy, CancellationToken cancellation)
     {

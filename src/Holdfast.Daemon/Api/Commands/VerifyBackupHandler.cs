@@ -18,7 +18,7 @@ internal static class VerifyBackupHandler
             writable: false,
             cancellation
         );
-        var removed = await RemovedAsync(call, store, cancellation);
+        var removed = await RemovedAsync(call, store, null, cancellation);
         if (
             removed is { } exit
             && await call.Services.State.Versions.CopiesToAsync(store.Facts.Uuid, cancellation) is []
@@ -32,7 +32,12 @@ internal static class VerifyBackupHandler
 
     /// <summary>Verifies the copies of removed directories, each against its own catalog.</summary>
     /// <returns>Null if the store has none with a catalog.</returns>
-    public static async Task<ExitCode?> RemovedAsync(CommandCall call, IStore store, CancellationToken cancellation)
+    public static async Task<ExitCode?> RemovedAsync(
+        CommandCall call,
+        IStore store,
+        Func<TreePath, RemovedRecords, Task>? damaged,
+        CancellationToken cancellation
+    )
     {
         ExitCode? worst = null;
         foreach (var copy in await RemovedCopies.ListAsync(store, cancellation))
@@ -46,11 +51,14 @@ internal static class VerifyBackupHandler
                 await call.Sink.ErrorAsync($"{name}its catalog is damaged, so it cannot be verified", cancellation);
                 worst = ExitCode.Failed;
             }
+            else if (await CheckAsync(call, records.State, store, name, cancellation) == ExitCode.Done)
+                worst ??= ExitCode.Done;
             else
-                worst = RunHandler.Worse(
-                    worst ?? ExitCode.Done,
-                    await CheckAsync(call, records.State, store, name, cancellation)
-                );
+            {
+                worst = ExitCode.Failed;
+                if (damaged is not null)
+                    await damaged(copy, records);
+            }
         }
         return worst;
     }

@@ -42,7 +42,7 @@ internal static class VerifyHandler
             if (job is not null && CopiesRemoved(job))
             {
                 foreach (var store in job.To)
-                    worst = RunHandler.Worse(worst, await RemovedAsync(call, store, cancellation));
+                    worst = RunHandler.Worse(worst, await RemovedAsync(call, job, store, cancellation));
                 continue;
             }
             var isCheck = job?.Kind == JobKind.Verify;
@@ -72,12 +72,46 @@ internal static class VerifyHandler
     private static bool CopiesRemoved(JobConfig job) =>
         job is { KindInfo.Effect: JobEffect.RemovesDirectories, To.Count: > 0 };
 
-    private static async Task<ExitCode> RemovedAsync(CommandCall call, string name, CancellationToken cancellation)
+    private static async Task<ExitCode> RemovedAsync(
+        CommandCall call,
+        JobConfig job,
+        string name,
+        CancellationToken cancellation
+    )
     {
         try
         {
             await using var store = await call.Services.Restorer.OpenAsync(name, writable: false, cancellation);
-            if (await VerifyBackupHandler.RemovedAsync(call, store, cancellation) is { } exit)
+            var findings = new List<Finding>();
+            var result = await VerifyBackupHandler.RemovedAsync(
+                call,
+                store,
+                async (copy, records) =>
+                    findings.Add(
+                        await RemovedDirectoryHandler.KeepOriginalAsync(
+                            call.Services,
+                            job,
+                            copy,
+                            records,
+                            cancellation
+                        ) with
+                        {
+                            Store = name,
+                        }
+                    ),
+                cancellation
+            );
+            // Only a check that reads all contents shows that damage is gone.
+            var seen = call.Has("read") ? Scope.All : Scope.Of([]);
+            await call.Services.State.Findings.ReplaceAsync(
+                job.Name,
+                name,
+                seen,
+                findings,
+                call.Services.Time.GetUtcNow(),
+                cancellation
+            );
+            if (result is { } exit)
                 return exit;
             await call.Sink.OutputAsync($"{name}: no copy of a removed directory was verified", cancellation);
             return ExitCode.Done;

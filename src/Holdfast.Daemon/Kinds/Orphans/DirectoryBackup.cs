@@ -23,6 +23,24 @@ internal sealed class DirectoryBackup(HoldfastConfig config, IStateDb state, Sto
     private static readonly string[] Incomplete =
         ["conflict", "unlisted", "mount-skipped", "symlink-skipped", "special", "failed", "refused", "catalog", "not-copied"];
 
+    /// <summary>Records the stores that are new. The first removal is weeks later, when their disk may not be mounted.</summary>
+    /// <returns>Why one could not be opened; null if all are known.</returns>
+    public async Task<string?> IdentifyAsync(JobConfig job, CancellationToken cancellation)
+    {
+        string? problem = null;
+        foreach (var destination in job.To.Except((await state.Stores.ListAsync(cancellation)).Select(known => known.Name)))
+        {
+            try
+            {
+                await using var store = await stores.OpenAsync(destination, job, writable: true, cancellation);
+                await using var held = await StoreLocking.TryLockAsync(store, cancellation);
+                await state.Stores.SaveAsync(KnownStore.Of(store.Facts, time.GetUtcNow()), cancellation);
+            }
+            catch (StoreException e) { problem ??= $"nothing can be removed while a store for the copies is missing: {e.Message}"; }
+        }
+        return problem;
+    }
+
     /// <summary>Checks, before anything is removed, that the stores for the copies are there, can keep everything and have room.</summary>
     /// <exception cref="StoreException">One is not there.</exception>
     /// <exception cref="JobException">One cannot take the copies.</exception>

@@ -64,6 +64,9 @@ internal sealed class OrphansJob(
         var backup = new DirectoryBackup(config, state, run.Services.Stores, run.Services.Ids.Next, time);
         var removal = new DirectoryRemoval(job, store, survey, backup, AskAsync, config.TimeZone, time);
         await removal.SettleAsync(back => ForgetAsync(job, back, cancellation), cancellation);
+        var absence = job.OptionsOf<OrphansOptions>().Rules.IsAutomatic
+            ? await backup.IdentifyAsync(job, cancellation)
+            : null;
         var resumed = await removal.ResumeAsync(progress, cancellation);
         var check = await AskAsync(cancellation);
         if (!check.IsComplete)
@@ -138,7 +141,8 @@ internal sealed class OrphansJob(
             [.. outcomes.Where(outcome => outcome.Kind == OutcomeKind.Done).Select(outcome => outcome.Operation.Path)],
             cancellation
         );
-        return Ended(record, [.. resumed.Select(one => one.Outcome), .. changed, .. outcomes], isComplete: true);
+        return Ended(record, [.. resumed.Select(one => one.Outcome), .. changed, .. outcomes], isComplete: true)
+            .WithNote(absence);
     }
 
     private async Task<RunRecord> PlanAsync(

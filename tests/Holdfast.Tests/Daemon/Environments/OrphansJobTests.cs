@@ -484,6 +484,71 @@ public sealed class OrphansJobTests
     }
 
     [Fact]
+    public async Task A_damaged_copy_is_reported_until_it_is_made_again_from_the_trash()
+    {
+        using var bench = new OrphanFixture("auto-clean: on, grace: 2d, notify-before: 1d");
+        bench.MakeHome(Ada);
+        var home = bench.Snapshot(Path.Combine(bench.Users, Ada));
+        await bench.DaysAsync(3);
+        File.WriteAllText(Path.Combine(Assert.Single(bench.Copies(Ada)), "noise"), "");
+
+        Assert.Equal(1, (await bench.CommandAsync(CommandNames.Verify, [])).Code);
+        await bench.RunAsync();
+
+        Assert.Equal(home, bench.Snapshot(Assert.Single(bench.Copies(Ada))));
+        Assert.Equal(Severity.Error, Assert.Single(await bench.FindingsAsync()).Severity);
+        Assert.Equal(0, (await bench.CommandAsync(CommandNames.Verify, [], ("read", "true"))).Code);
+        Assert.Empty(await bench.FindingsAsync());
+    }
+
+    [Fact]
+    public async Task A_directory_stays_while_a_program_has_a_file_in_it_open_for_writing()
+    {
+        using var bench = new OrphanFixture("auto-clean: on, grace: 2d, notify-before: 1d");
+        bench.MakeHome(Ada);
+        await using (File.OpenWrite(Path.Combine(bench.Users, Ada, "noise"))) await bench.DaysAsync(4);
+
+        Assert.Contains("noise open for writing", Assert.Single(await bench.FindingsAsync()).Message, StringComparison.Ordinal);
+        Assert.Empty(bench.Copies(Ada));
+        await bench.DaysAsync(4);
+        Assert.Single(bench.Copies(Ada));
+    }
+
+    [Fact]
+    public async Task The_first_removal_does_not_go_to_the_mount_point_of_a_disk_that_was_there_before()
+    {
+        using var bench = new OrphanFixture("auto-clean: on, grace: 2d, notify-before: 1d");
+        bench.MakeHome(Ada);
+        await bench.DaysAsync(2);
+        Directory.Move(bench.Attic, $"{bench.Attic}.unmounted");
+        Directory.CreateDirectory(bench.Attic);
+
+        Assert.Equal(RunState.Failed, (await bench.RunAsync()).State);
+
+        Assert.True(Directory.Exists(Path.Combine(bench.Users, Ada)));
+        Assert.Empty(bench.Copies(Ada));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_single_database_comes_back_with_its_log(bool isTrashEmptied)
+    {
+        using var bench = new OrphanFixture("auto-clean: on, grace: 2d, notify-before: 1d");
+        bench.MakeHome(Ada);
+        var database = Path.Combine(bench.Users, Ada, "app.db");
+        File.WriteAllText(database, "SQLite format 3\0");
+        File.WriteAllBytes($"{database}-wal", [0x37, 0x7f, 0x06, 0x82]);
+        await bench.DaysAsync(3);
+        if (isTrashEmptied) Directory.Delete(Path.Combine(bench.Users, ".holdfast/trash"), recursive: true);
+
+        var (code, text) = await bench.CommandAsync(CommandNames.Restore, [$"users:{Ada}/app.db"]);
+
+        Assert.True(code == 0, text);
+        Assert.Equal([database, $"{database}-wal"], Directory.GetFiles(Path.Combine(bench.Users, Ada)).Order(StringComparer.Ordinal));
+    }
+
+    [Fact]
     public async Task A_single_file_comes_back_in_directories_as_they_were()
     {
         using var bench = new OrphanFixture();
