@@ -387,6 +387,9 @@ public interface IStoreWatcher : IAsyncDisposable
     /// <summary>Examines a file that was reported as changed, without opening it.</summary>
     /// <returns>Null if it does not exist, is no file, or the store does not know which programs have it open.</returns>
     FileActivity? Examine(TreePath path) => null;
+
+    /// <summary>Whether a name that was reported no longer exists; false if the store cannot tell cheaply.</summary>
+    bool IsGone(TreePath path) => false;
 }
 
 /// <summary>Activity of a changed file.</summary>

@@ -86,6 +86,8 @@ internal sealed class WatchTracker(IWatchSource source, Func<int> changes, TestT
 
         public FileActivity? Examine(TreePath path) => inner.Examine(path);
 
+        public bool IsGone(TreePath path) => inner.IsGone(path);
+
         public ValueTask DisposeAsync() => inner.DisposeAsync();
     }
 }

@@ -75,6 +75,16 @@ internal sealed class InotifyWatcher : IStoreWatcher
     }
 
     /// <inheritdoc/>
+    public bool IsGone(TreePath path)
+    {
+        if (path.IsRoot) return false;
+        var number = _root.TryOpen(path.Parent, OpenFlags.Path | OpenFlags.Directory);
+        if (number < 0) return EntryStat.IsNothing(number);
+        using var parent = new Descriptor(_root.Calls, number);
+        return EntryStat.IsNothing(EntryStat.LookAtDirectory(_root.Calls, parent.Number, path.Name, isLocal: true, out _));
+    }
+
+    /// <inheritdoc/>
     public async ValueTask DisposeAsync()
     {
         if (Interlocked.Exchange(ref _disposed, 1) == 1) return;

@@ -61,6 +61,9 @@ internal sealed class DatabaseWatcher(IStoreWatcher inner, DatabasePairing pairi
     }
 
     /// <inheritdoc/>
+    public bool IsGone(TreePath path) => inner.IsGone(path);
+
+    /// <inheritdoc/>
     public ValueTask DisposeAsync() => inner.DisposeAsync();
 
     // No file is opened here: closing a database releases all locks of this process on it, and it may be Holdfast's own.

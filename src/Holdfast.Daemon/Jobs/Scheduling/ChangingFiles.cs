@@ -8,6 +8,9 @@ namespace Holdfast.Daemon.Jobs.Scheduling;
 /// <param name="Files">What is known of the files among them.</param>
 internal sealed record StoreChanges(Scope Scope, IReadOnlyDictionary<TreePath, FileActivity> Files)
 {
+    /// <summary>The names that are known to exist no longer.</summary>
+    public IReadOnlySet<TreePath> Gone { get; init; } = new HashSet<TreePath>();
+
     /// <summary>Changes of which only the names are known.</summary>
     public static StoreChanges Of(Scope scope) => new(scope, new Dictionary<TreePath, FileActivity>());
 
@@ -15,12 +18,13 @@ internal sealed record StoreChanges(Scope Scope, IReadOnlyDictionary<TreePath, F
     public static StoreChanges Take(IStoreWatcher watcher)
     {
         var scope = watcher.Take();
-        var files = new Dictionary<TreePath, FileActivity>();
+        var (files, gone) = (new Dictionary<TreePath, FileActivity>(), new HashSet<TreePath>());
         foreach (var item in scope.Items ?? [])
         {
             if (!item.Deep && watcher.Examine(item.Path) is { } file) files[item.Path] = file;
+            else if (watcher.IsGone(item.Path)) gone.Add(item.Path);
         }
-        return new StoreChanges(scope, files);
+        return new StoreChanges(scope, files) { Gone = gone };
     }
 }
 
@@ -64,6 +68,11 @@ internal sealed class ChangingFiles(
 
     // Files that waited and are being copied: until that is done, the newest copy is as old as before.
     private readonly Dictionary<TreePath, WaitingFile> _copying = [];
+
+    // Files that wait for the interval are copied in common rounds. Deletions near them wait for the next one.
+    private readonly HashSet<ScopeItem> _deleted = [];
+    private DateTimeOffset _firstDeletion;
+    private DateTimeOffset _lastRound;
     private DateTimeOffset _latest;
 
     /// <summary>Follows the files that a job copies.</summary>
@@ -84,11 +93,13 @@ internal sealed class ChangingFiles(
         return shortest > ShareDistance ? shortest : ShareDistance;
     }
 
-    /// <summary>Number of files that wait.</summary>
-    public int Count => _waiting.Count;
+    /// <summary>Number of files and deletions that wait.</summary>
+    public int Count => _waiting.Count + _deleted.Count;
 
     /// <summary>When the next of the waiting files is to be copied; null when none waits.</summary>
-    public DateTimeOffset? NextDue => _waiting.Count == 0 ? null : _waiting.Min(file => DueOf(file.Key, file.Value));
+    public DateTimeOffset? NextDue => _waiting.Select(file => (DateTimeOffset?)DueOf(file.Key, file.Value)).Append(DeletionsDue).Min();
+
+    private DateTimeOffset? DeletionsDue => _deleted.Count == 0 ? null : _firstDeletion + interval;
 
     /// <summary>The files that wait or are being copied, the one with the oldest copy first.</summary>
     public IReadOnlyList<WaitingFile> Waiting =>
@@ -101,14 +112,30 @@ internal sealed class ChangingFiles(
         // The whole tree is copied, with the files that wait.
         if (changes.Scope.Items is not { } items) return changes.Scope;
         var (ready, directories) = (new List<ScopeItem>(items.Count), new HashSet<TreePath>());
-        foreach (var item in items)
+        var isDeleted = items.ToLookup(item => interval > TimeSpan.Zero && changes.Gone.Contains(item.Path));
+        foreach (var item in isDeleted[false])
         {
-            if (!item.Deep && changes.Files.TryGetValue(item.Path, out var file) && MustWait(item.Path, file, now)) directories.Add(item.Path.Parent);
+            // A deleted directory must make way for what takes its name.
+            if (_deleted.Remove(item with { Deep = true })) ready.Add(item with { Deep = true });
+            else if (!item.Deep && changes.Files.TryGetValue(item.Path, out var file) && MustWait(item.Path, file, now)) directories.Add(item.Path.Parent);
             else ready.Add(item);
         }
-        var related = TakeRelated(ready.Select(item => item.Path).Where(path => _copied.ContainsKey(path) && !changes.Files.ContainsKey(path)), now);
-        if (directories.Count == 0 && related.Count == 0) return changes.Scope;
-        ready.AddRange(related);
+        if (isDeleted.Contains(true))
+        {
+            var busy = _copied.Where(copy => IsInRounds(copy.Key, copy.Value, now)).Select(copy => copy.Key.Parent).ToHashSet();
+            var sizes = ready.Where(item => changes.Files.ContainsKey(item.Path)).Select(item => changes.Files[item.Path].Size).ToHashSet();
+            var hasNewDirectory = ready.Exists(item => item.Deep);
+            foreach (var item in isDeleted[true])
+            {
+                // A rename is recognized only if one run sees both names.
+                var size = _copied.GetValueOrDefault(item.Path).Size;
+                var mayBeRenamed = item.Deep ? hasNewDirectory : size == 0 ? sizes.Count > 0 : sizes.Contains(size);
+                // A lock file is often gone before it is examined, and counts as an empty file that keeps changing.
+                if (!mayBeRenamed && (TryDefer(item, busy, now) || (!item.Deep && size == 0 && MustWait(item.Path, default, now)))) directories.Add(item.Path.Parent);
+                else ready.Add(item);
+            }
+        }
+        if (directories.Count == 0) return Scope.Of(ready);
         // A file that is created is reported with its directory, which is compared when the file is copied.
         foreach (var item in ready.Where(item => !item.Path.IsRoot)) directories.Remove(item.Path.Parent);
         return Scope.Of(ready.Where(item => item.Deep || !directories.Contains(item.Path)));
@@ -121,8 +148,15 @@ internal sealed class ChangingFiles(
     /// <remarks>Files that wait for the interval go together, so that rotated ones are of one moment.</remarks>
     public Scope TakeForRun(DateTimeOffset now)
     {
-        var isOver = _waiting.Any(file => IsLimited(file.Key, file.Value) && DueOf(file.Key, file.Value) <= now);
-        return Take([.. _waiting.Where(file => DueOf(file.Key, file.Value) <= now || GoesAlong(file.Key, file.Value)).Select(file => file.Key)], now);
+        var isOver = _lastRound + interval <= now
+            && (DeletionsDue <= now || _waiting.Any(file => IsLimited(file.Key, file.Value) && DueOf(file.Key, file.Value) <= now));
+        var taken = Take([.. _waiting.Where(file => DueOf(file.Key, file.Value) <= now || GoesAlong(file.Key, file.Value)).Select(file => file.Key)], now);
+        if (!isOver) return taken;
+        taken = Scope.Of(taken.Items!.Concat(_deleted));
+        foreach (var path in _deleted.Select(item => item.Path).Where(_copied.ContainsKey)) _copied[path] = _copied[path] with { At = now };
+        _deleted.Clear();
+        _lastRound = now;
+        return taken;
 
         bool GoesAlong(TreePath path, Change file) =>
             IsLimited(path, file) ? isOver && _copied[path].At + distance(_copied[path].Size) <= now : file.Size < SmallSize;
@@ -134,6 +168,7 @@ internal sealed class ChangingFiles(
     /// <summary>Called when these names are copied, for whichever reason.</summary>
     public void Copying(Scope scope, DateTimeOffset now)
     {
+        if (scope.IsAll) _deleted.Clear();
         if (_waiting.Count > 0) Take(Covered(scope), now);
     }
 
@@ -153,6 +188,8 @@ internal sealed class ChangingFiles(
         var wasSetBack = now < _latest;
         _latest = now;
         if (!wasSetBack) return;
+        if (_lastRound > now) _lastRound = now;
+        if (_firstDeletion > now) _firstDeletion = now;
         foreach (var (path, file) in _waiting.Where(file => file.Value.Last > now).ToArray()) _waiting[path] = file with { First = file.First < now ? file.First : now, Last = now };
         foreach (var (path, copy) in _copied.Where(copy => copy.Value.At > now).ToArray()) _copied[path] = copy with { At = now };
     }
@@ -165,12 +202,14 @@ internal sealed class ChangingFiles(
         return distance < TimeSpan.FromMinutes(1) ? distance : TimeSpan.FromMinutes(1);
     }
 
-    // What a deleted file held may have moved to a small one above it, as a branch does to git's packed references.
-    private IReadOnlyList<ScopeItem> TakeRelated(IEnumerable<TreePath> deleted, DateTimeOffset now)
+    // What a deleted file held may have moved to a waiting one beside or above it, as a branch does to git's packed references.
+    private bool TryDefer(ScopeItem deleted, HashSet<TreePath> busy, DateTimeOffset now)
     {
-        if (interval == TimeSpan.Zero) return [];
-        var above = deleted.SelectMany(path => path.Parent.AndAbove().Append(TreePath.Root)).ToHashSet();
-        return above.Count == 0 ? [] : Take([.. _waiting.Where(file => file.Value is { Size: < SmallSize, IsOpen: false } && above.Contains(file.Key.Parent)).Select(file => file.Key)], now).Items!;
+        if (_deleted.Count >= MaxRemembered || !deleted.Path.Parent.AndAbove().Append(TreePath.Root).Any(busy.Contains)) return false;
+        if (_deleted.Count == 0) _firstDeletion = now;
+        _deleted.Add(deleted);
+        if (_waiting.TryGetValue(deleted.Path, out var file) && !IsLimited(deleted.Path, file)) _waiting.Remove(deleted.Path);
+        return true;
     }
 
     private bool MustWait(TreePath path, FileActivity activity, DateTimeOffset now)
@@ -202,11 +241,17 @@ internal sealed class ChangingFiles(
     {
         if (!_copied.TryGetValue(path, out var last)) return due;
         var pause = distance(last.Size);
-        var earliest = last.At + (interval > pause && IsLimited(path, file) ? interval : pause);
+        // A file that was not waiting at the last round goes with the next one.
+        var from = last.At < _lastRound && _lastRound <= file.First ? _lastRound : last.At;
+        var earliest = interval > pause && IsLimited(path, file) ? from + interval : last.At + pause;
         return earliest > due ? earliest : due;
     }
 
     private bool IsLimited(TreePath path, Change file) => RecentCopies(path, file) >= PromptCopies;
+
+    // It waits for the interval, or would if it changed now after it has waited before.
+    private bool IsInRounds(TreePath path, Copy last, DateTimeOffset now) =>
+        _waiting.TryGetValue(path, out var file) ? IsLimited(path, file) : last.Recent > PromptCopies && now - last.At < interval;
 
     // Copies since the file last stayed unchanged for a whole interval.
     private int RecentCopies(TreePath path, Change file) =>
@@ -237,7 +282,7 @@ internal sealed class ChangingFiles(
     private void Remember(TreePath path, Change file, DateTimeOffset now)
     {
         _copied[path] = new Copy(now, file.Size, _copied.TryGetValue(path, out var last) && IsBusy(last, file) ? last.InARow + 1 : 1,
-            Math.Min(RecentCopies(path, file) + 1, PromptCopies));
+            Math.Min(RecentCopies(path, file) + 1, PromptCopies + 1));
         if (_copied.Count <= MaxRemembered) return;
         // A file that was copied long ago is like a new one when it changes again.
         foreach (var old in _copied.OrderBy(copy => copy.Value.At).Take(MaxRemembered / 2).ToArray()) _copied.Remove(old.Key);

@@ -113,6 +113,9 @@ internal sealed class JobSlot(ScheduledJob job, DateTimeOffset since, JobHold ho
     public void Changed(StoreChanges changes, DateTimeOffset now)
     {
         var scope = _changing?.Add(changes, now) ?? changes.Scope;
+        // A file that was deleted before its run began needs none, while its deletion waits.
+        if (changes is { Gone.Count: > 0, Scope.Items: { } reported } && scope.Items is { } ready)
+            Changes = Changes?.Without(Scope.Of(reported.Except(ready).Where(item => !changes.Files.ContainsKey(item.Path))));
         if (scope.Items is not { Count: 0 }) Changes = PendingChanges.Add(Changes, scope, now);
         LeaveToRetry();
     }

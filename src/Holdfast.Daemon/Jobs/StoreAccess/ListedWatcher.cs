@@ -19,5 +19,7 @@ internal sealed class ListedWatcher(IStoreWatcher inner, TreePath directory) : I
 
     public FileActivity? Examine(TreePath path) => inner.Examine(SourceList.Within(path));
 
+    public bool IsGone(TreePath path) => inner.IsGone(SourceList.Within(path));
+
     public ValueTask DisposeAsync() => inner.DisposeAsync();
 }

@@ -57,6 +57,8 @@ internal sealed class OwningWatcher : IStoreWatcher
 
     public FileActivity? Examine(TreePath path) => _inner.Examine(path);
 
+    public bool IsGone(TreePath path) => _inner.IsGone(path);
+
     public async ValueTask DisposeAsync()
     {
         await _inner.DisposeAsync();

@@ -64,6 +64,20 @@ public sealed class InotifyWatcherTests : IAsyncDisposable
         Assert.Null(_watcher.Examine(TreePath.Root));
     }
 
+    [Theory]
+    [InlineData("d", false)]
+    [InlineData("d/link", false)]
+    [InlineData("d/missing", true)]
+    [InlineData("missing/f", true)]
+    public async Task A_name_is_gone_only_if_nothing_has_it(string name, bool isGone)
+    {
+        Directory.CreateDirectory(At("d"));
+        File.CreateSymbolicLink(At("d/link"), "nowhere");
+        await StartAsync();
+
+        Assert.Equal(isGone, _watcher!.IsGone(TreePath.From(name)));
+    }
+
     [Fact]
     public async Task A_deep_tree_that_is_made_at_once_is_dirty_as_a_whole_and_watched()
     {

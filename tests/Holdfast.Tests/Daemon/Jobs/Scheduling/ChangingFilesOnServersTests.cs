@@ -63,24 +63,150 @@ public sealed class ChangingFilesOnServersTests
     }
 
     [Fact]
-    public void A_deletion_takes_along_the_waiting_files_above_it()
+    public void Files_that_change_in_turns_do_not_take_a_log_along_more_often()
     {
-        foreach (var at in new[] { 0, 10, 20 })
-            Assert.Equal([at < 20, at < 20], new[] { Change("git/packed-refs", at), Change("logs/log", at) });
-        Assert.True(Change("git/refs/topic", 30));
-        var deletion = StoreChanges.Of(Scope.Of([new ScopeItem(TreePath.From("git/refs/topic"), false)]));
+        // Each minute another file is saved twice, and a third time after almost an interval.
+        var runs = Simulate(at =>
+            at % 60 is 0 or 10 ? [Changed($"f{at / 60}")]
+            : at % 60 == 59 && at > 240 ? [Changed($"f{(at / 60) - 4}")]
+            : [Changed("log")]
+        );
 
-        var ready = _files.Add(deletion, Start.AddSeconds(40));
-
-        Assert.Equal(["git/packed-refs", "git/refs/topic"], ready.Items!.Select(item => item.Path.ToString()));
+        Assert.InRange(runs.Count(run => run.Contains("log")), 6, 8);
     }
 
-    // Returns whether it is copied at once.
-    private bool Change(string name, int at)
+    [Theory]
+    [InlineData(false, false)]
+    [InlineData(true, false)]
+    [InlineData(true, true)]
+    public void Short_lived_files_beside_a_log_start_no_runs(bool isSeen, bool isOneName)
+    {
+        var runs = Simulate(at =>
+        {
+            var name = isOneName ? "d/lock" : $"d/tmp{at}";
+            return at % 5 != 4 ? [Changed("d/log")]
+                : isSeen ? [Changed(name), Deleted(name)]
+                : [Deleted(name)];
+        });
+
+        Assert.InRange(runs.Count(run => run.Contains("d/log")), 6, 8);
+        Assert.InRange(runs.Count, 6, 10);
+    }
+
+    [Fact]
+    public void New_files_stay_prompt_while_their_deletions_wait_for_the_log()
+    {
+        var runs = Simulate(at =>
+            [
+                Changed("log"),
+                .. at % 10 == 0 ? new[] { Changed($"f{at}") }
+                : at % 10 == 5 ? [Deleted($"f{at - 5}")]
+                : [],
+            ]
+        );
+
+        Assert.InRange(runs.Count(run => run.Contains("log")), 6, 8);
+        Assert.All(Enumerable.Range(1, 140), i => Assert.Equal(2, runs.Count(run => run.Contains($"f{i * 10}"))));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_lock_file_that_comes_and_goes_is_limited_like_a_log(bool isSeen)
+    {
+        var runs = Simulate(at =>
+            at % 10 == 5 ? [Deleted("lock")]
+            : at % 10 == 0 && isSeen ? [Changed("lock")]
+            : []
+        );
+
+        Assert.InRange(runs.Count, 6, 10);
+    }
+
+    [Theory]
+    [InlineData("git/refs/topic", false)]
+    [InlineData("git/refs/older", false)]
+    [InlineData("git/refs/feature", true)]
+    public void A_deleted_branch_goes_together_with_the_packed_references(string name, bool isDirectory)
+    {
+        foreach (var at in new[] { 0, 10, 20 })
+            Assert.Equal(at < 20, Change("git/packed-refs", at));
+        Assert.True(Change("git/refs/topic", 30));
+
+        Assert.Empty(_files.Add(Deleted(name, isDirectory), Start.AddSeconds(40)).Items!);
+
+        Assert.Empty(_files.TakeForRun(Start.AddSeconds(50)).Items!);
+        Assert.Equal(Start.AddSeconds(310), _files.NextDue);
+        Assert.Equal(
+            [new(TreePath.From("git/packed-refs"), false), new ScopeItem(TreePath.From(name), isDirectory)],
+            _files.TakeForRun(Start.AddSeconds(310)).Items!
+        );
+        Assert.Equal((0, null), (_files.Count, _files.NextDue));
+    }
+
+    [Fact]
+    public void Renames_and_deletions_elsewhere_are_prompt()
+    {
+        Assert.Equal([true, true, false], new[] { Change("d/log", 0), Change("d/log", 10), Change("d/log", 20) });
+        var (gone, made) = (Deleted("d/old"), Changed("d/new"));
+        var rename = new StoreChanges(PendingChanges.Union(gone.Scope, made.Scope), made.Files) { Gone = gone.Gone };
+
+        Assert.Equal(["d", "d/new", "d/old"], NamesOf(_files.Add(rename, Start.AddSeconds(30))));
+        Assert.Equal(["e", "e/f"], NamesOf(_files.Add(Deleted("e/f"), Start.AddSeconds(30))));
+    }
+
+    [Fact]
+    public void A_file_in_the_place_of_a_deleted_directory_takes_that_deletion_along()
+    {
+        Assert.Equal([true, true, false], new[] { Change("log", 0), Change("log", 10), Change("log", 20) });
+        Assert.Empty(_files.Add(Deleted("d", isDirectory: true), Start.AddSeconds(30)).Items!);
+
+        Assert.Contains(new ScopeItem(TreePath.From("d"), true), _files.Add(Changed("d"), Start.AddSeconds(40)).Items!);
+    }
+
+    private static string[] NamesOf(Scope scope) => [.. scope.Items!.Select(item => $"{item.Path}")];
+
+    private static StoreChanges Changed(string name)
     {
         var path = TreePath.From(name);
         var activity = new Dictionary<TreePath, FileActivity> { [path] = new(20_000, IsOpen: false) };
-        var changes = new StoreChanges(Scope.Of([new ScopeItem(path, false)]), activity);
-        return _files.Add(changes, Start.AddSeconds(at)).Items!.Count > 0;
+        return new StoreChanges(Scope.Of([new ScopeItem(path, false)]), activity);
     }
+
+    private static StoreChanges Deleted(string name, bool isDirectory = false) =>
+        StoreChanges.Of(Scope.Of([new ScopeItem(TreePath.From(name), isDirectory)]).WithParents()) with
+        {
+            Gone = new HashSet<TreePath> { TreePath.From(name) },
+        };
+
+    // Returns the names of each run in half an hour with changes at each second.
+    private static List<string[]> Simulate(Func<int, StoreChanges[]> changesAt)
+    {
+        var job = new ScheduledJob
+        {
+            Name = "backup",
+            Watches = ["lab"],
+            AtStart = false,
+            Rescan = TimeSpan.FromDays(1),
+            LongestWait = TimeSpan.FromMinutes(5),
+            RemoteStores = ["cloud"],
+        };
+        var (slot, runs) = (new JobSlot(job, Start, default, "cloud"), new List<string[]>());
+        using var cancel = new CancellationTokenSource();
+        for (var at = 0; at < 1800; at++)
+        {
+            var now = Start.AddSeconds(at);
+            if (slot.NextDue(now, isHeld: false) is { } due && due.At <= now)
+            {
+                runs.Add(NamesOf(slot.Begin(due, now, null, cancel).Start.Scope));
+                slot.End(new JobEnd(Succeeded: true, NeedsApproval: false, ""), now);
+            }
+            foreach (var changes in changesAt(at))
+                slot.Changed(changes, now);
+        }
+        return runs;
+    }
+
+    // Returns whether it is copied at once.
+    private bool Change(string name, int at) => _files.Add(Changed(name), Start.AddSeconds(at)).Items!.Count > 0;
 }
