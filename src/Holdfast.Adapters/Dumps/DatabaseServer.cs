@@ -13,6 +13,12 @@ namespace Holdfast.Adapters.Dumps;
 /// </summary>
 public abstract class DatabaseServer : DumpSource
 {
+    /// <summary>The directory in which scratch servers are made.</summary>
+    public const string ScratchParent = "/var/tmp";
+
+    /// <summary>The name of the directory of a scratch server, in which each <c>?</c> is a random character.</summary>
+    public const string ScratchName = "holdfast-drill.??????";
+
     private const int HeaderLength = 4096;
     private static readonly string[] Sockets = ["/run/docker.sock", "/run/podman/podman.sock"];
     private bool _isListed;
@@ -71,7 +77,7 @@ public abstract class DatabaseServer : DumpSource
         // It ends and is removed when its input closes, also if Holdfast is killed.
         var (start, stop) = ScratchScript;
         var script = $$"""
-            d=$(mktemp -d /var/tmp/holdfast-drill.XXXXXX) || exit 1
+            d=$(mktemp -d {{ScratchParent}}/{{ScratchName.Replace('?', 'X')}}) || exit 1
             trap '{ {{stop}}; } >/dev/null 2>&1; rm -rf "$d"' EXIT
             trap 'exit 1' HUP INT TERM PIPE
             { {{start}}; } </dev/null >"$d/log" 2>&1 || { tail -n 3 "$d/log" >&2; exit 1; }

@@ -1,6 +1,7 @@
 using System.Text;
 using Holdfast.Adapters.Dumps;
 using Holdfast.Adapters.Programs;
+using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
 
 namespace Holdfast.Daemon.Restoring;
@@ -88,7 +89,7 @@ internal sealed class SavedDumps(SnapshotStore past)
             {
                 await LoadAsync(dump, server, cancellation);
             }
-            catch (ProgramException e)
+            catch (Exception e) when (e is ProgramException or StoreException { Fault: not StoreFault.Unavailable })
             {
                 failed.Add((dump, e.Message));
                 continue;

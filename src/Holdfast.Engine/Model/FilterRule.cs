@@ -86,13 +86,19 @@ public sealed class FilterRule
         };
     }
 
+    /// <summary>Excludes the directories of a name, wherever they are, which Holdfast leaves out by itself.</summary>
+    /// <param name="name">The name, with wildcards.</param>
+    /// <param name="why">The reason, for people.</param>
+    public static FilterRule OfDirectories(string name, string why) =>
+        new($"- {name}/", why, false, Encoding.UTF8.GetBytes($"{name}/")) { LeftOut = TreePath.From(name) };
+
     /// <summary>Stands for the rules in the files of a name, in any directory of a source.</summary>
     public static FilterRule OfFile(RuleFile file, string origin) => new(file.Text, origin, false, []) { File = file };
 
     /// <summary>The files that it stands for; null for a pattern.</summary>
     public RuleFile? File { get; private init; }
 
-    /// <summary>The directory of a rule that <see cref="OfContent"/> has made; null for others.</summary>
+    /// <summary>The directory of a rule that <see cref="OfContent"/> or <see cref="OfDirectories"/> has made; null for others.</summary>
     public TreePath? LeftOut { get; private init; }
 
     /// <summary>Excludes what is in other parts of a tree, see <see cref="DirectoryParts"/>. It must be the first rule.</summary>

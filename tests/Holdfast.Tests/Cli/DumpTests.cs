@@ -1,4 +1,11 @@
 using System.Diagnostics;
+using Holdfast.Adapters.Files;
+using Holdfast.Adapters.Stores;
+using Holdfast.Daemon;
+using Holdfast.Daemon.Configuration;
+using Holdfast.Daemon.Configuration.Loading;
+using Holdfast.Daemon.Jobs.Logging;
+using Holdfast.Engine.Model;
 using Holdfast.TestKit;
 
 namespace Holdfast.Tests.Cli;
@@ -7,8 +14,11 @@ namespace Holdfast.Tests.Cli;
 public sealed class DumpTests : IDisposable
 {
     private const string Odd = "-a b'c\"/d=e";
+    private const string Repository = ", format: restic, password: \"file:password\"";
     private readonly TempDirectory _directory = new();
     private string _stop = "";
+
+    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     public void Dispose()
     {
@@ -340,6 +350,115 @@ public sealed class DumpTests : IDisposable
         Assert.Equal("70", Psql(server, "a", "select n()"));
     }
 
+    [Theory]
+    [InlineData("")]
+    [InlineData(Repository)]
+    public async Task A_drill_loads_the_dumps_of_one_snapshot_while_a_backup_replaces_them(string format)
+    {
+        var server = StartPostgres();
+        var gate = Path.Combine(server, "gate");
+        Shell($"touch {gate}");
+        Psql(server, "postgres", "create database a");
+        Psql(server, "postgres", "create database b");
+        // Loading the first database waits until the test closes the gate.
+        Psql(
+            server,
+            "a",
+            $"""
+            create function pause() returns int language plpgsql as $$
+                begin copy (select where false) to program 'cat {gate} >/dev/null'; return 1; end $$;
+            create materialized view m as select public.pause();
+            """
+        );
+        Psql(server, "b", "create table t as select 1");
+        Shell($"rm {gate}; mkfifo -m 666 {gate}");
+        Configure($"kind: postgres, host: {server}", format: format);
+        await using var process = Open();
+        await RunJobAsync(process, "j");
+
+        var drill = RunJobAsync(process, "drill");
+        var opening = Task.Run(() => new FileStream(gate, FileMode.Open, FileAccess.Write), Cancellation);
+        Assert.Same(opening, await Task.WhenAny(opening, drill));
+        await using (await opening)
+        {
+            Psql(server, "b", "insert into t values (2)");
+            await RunJobAsync(process, "j");
+        }
+
+        await drill;
+    }
+
+    [Theory]
+    [InlineData("", "")]
+    [InlineData("", ", keep: { daily: 1 }")]
+    [InlineData(Repository, "")]
+    [InlineData(Repository, ", keep: { daily: 1 }")]
+    public async Task A_drill_restores_its_sample_although_a_backup_replaces_it(string format, string keep)
+    {
+        Configure($"kind: command, command: [/bin/cat, {Place("dump")}], file: out", format: format, keep: keep);
+        File.WriteAllText(Place("dump"), "first");
+        Func<Task>? backup = null;
+        await using var process = Open(settings =>
+        {
+            // The drill has drawn its sample when it opens the directory for it.
+            if (
+                settings.Name.EndsWith("/files", StringComparison.Ordinal)
+                && Interlocked.Exchange(ref backup, null) is { } run
+            )
+                Task.Run(run, Cancellation).Wait(Cancellation);
+            return settings;
+        });
+        await RunJobAsync(process, "j");
+        File.WriteAllText(Place("dump"), "the second");
+        backup = () => RunJobAsync(process, "j");
+
+        await RunJobAsync(process, "drill");
+
+        Assert.Null(backup);
+    }
+
+    [Theory]
+    [InlineData("/", "var/tmp/holdfast-drill.a1B2c3/data/PG_VERSION", false)]
+    [InlineData("/", "var/lib/docker/overlay2/1/diff/var/tmp/holdfast-drill.a1B2c3/log", false)]
+    [InlineData("/var/tmp", "holdfast-drill.a1B2c3/log", false)]
+    [InlineData("/", "var/tmp/holdfast-drill.txt", true)]
+    [InlineData("/usr", "holdfast-drill.a1B2c3/log", true)]
+    public void A_backup_leaves_out_scratch_servers(string source, string path, bool isSaved)
+    {
+        File.WriteAllText(
+            Place("holdfast.yaml"),
+            $$"""
+            stores:
+              db: { kind: postgres, container: db }
+              files: { kind: local, path: {{source}} }
+              disk: { kind: s3, bucket: backup }
+            jobs:
+              j: { kind: backup, from: files, to: disk }
+            """
+        );
+
+        Assert.Equal(isSaved, LoadConfig().Jobs[0].Filters.DecideFromRoot(TreePath.From(path), false).Included);
+    }
+
+    private static async Task RunJobAsync(HoldfastProcess process, string job)
+    {
+        var runs = await process.Services.Runner.RunAsync(
+            job,
+            RunTrigger.Command,
+            Scope.All,
+            false,
+            null,
+            Cancellation
+        );
+        var outcomes = await process
+            .Services.State.Runs.OutcomesAsync(runs[0].Id, Cancellation)
+            .ToListAsync(Cancellation);
+        Assert.True(
+            runs[0].State == RunState.Succeeded,
+            $"{job}: {runs[0].Message} {string.Join(' ', outcomes.Select(one => one.Message))}"
+        );
+    }
+
     private static string Psql(string server, string database, string sql) =>
         Shell($"PGDATABASE=\"$1\" psql -XqAt -v ON_ERROR_STOP=1 -h {server} -U postgres -c \"$2\"", database, sql);
 
@@ -416,16 +535,51 @@ public sealed class DumpTests : IDisposable
 
     private string Place(string name) => Path.Combine(_directory.Path, name);
 
-    private void Configure(string store, string disk = "disk", string from = "db") =>
+    private HoldfastConfig LoadConfig() =>
+        ConfigLoader
+            .Load(
+                new ConfigSources
+                {
+                    File = Place("holdfast.yaml"),
+                    StateDirectory = Place("state"),
+                    Paths = new SystemPathResolver(),
+                }
+            )
+            .Required;
+
+    // As in the daemon, its jobs can run at the same time.
+    private HoldfastProcess Open(Func<StoreSettings, StoreSettings>? adjust = null)
+    {
+        File.WriteAllText(Place("password"), "secret");
+        File.SetUnixFileMode(Place("password"), UnixFileMode.UserRead);
+        var time = TimeProvider.System;
+        return HoldfastProcess.Open(
+            LoadConfig(),
+            writes: true,
+            null,
+            new Log(time, LogLevel.Info, new RingSink()),
+            time,
+            new Random(1),
+            adjust: adjust
+        );
+    }
+
+    private void Configure(
+        string store,
+        string disk = "disk",
+        string from = "db",
+        string format = "",
+        string keep = ""
+    ) =>
         File.WriteAllText(
             Place("holdfast.yaml"),
             $$"""
             stores:
               db: { {{store}} }
               other: { kind: command, command: [/bin/echo, text], file: out }
-              {{disk}}: { kind: local, path: {{_directory.Make(disk)}} }
+              {{disk}}: { kind: local, path: {{_directory.Make(disk)}}{{format}} }
             jobs:
-              j: { kind: backup, from: {{from}}, to: {{disk}}, retries: 1 }
+              j: { kind: backup, from: {{from}}, to: {{disk}}, retries: 1{{keep}} }
               drill: { kind: restore-drill, store: {{disk}} }
             """
         );

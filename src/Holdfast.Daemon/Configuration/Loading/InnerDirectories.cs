@@ -1,4 +1,6 @@
+using Holdfast.Adapters.Dumps;
 using Holdfast.Adapters.Files;
+using Holdfast.Adapters.Stores.Dumps;
 using Holdfast.Engine.Model;
 
 namespace Holdfast.Daemon.Configuration.Loading;
@@ -15,6 +17,9 @@ internal sealed class InnerDirectories(HoldfastConfig config, IPathResolver path
         if (!job.WritesDestinations)
             yield break;
         var sources = job.Sources.Select(config.FindStore).OfType<StoreConfig>().Where(one => one.Path is not null);
+        // By name, because that of a container is wherever its runtime keeps the container's files.
+        if (config.Stores.Any(store => store.Dumps is DatabaseStoreOptions) && sources.Any(HasScratchServers))
+            yield return FilterRule.OfDirectories(DatabaseServer.ScratchName, "it is the scratch server of a drill");
         foreach (var source in sources)
         {
             if (source.ExcludesCaches)
@@ -34,6 +39,13 @@ internal sealed class InnerDirectories(HoldfastConfig config, IPathResolver path
             }
         }
     }
+
+    private bool HasScratchServers(StoreConfig source) =>
+        OverlapValidator.Below(
+            $"{paths.Resolve(DatabaseServer.ScratchParent).Path}/{DatabaseServer.ScratchName}",
+            paths.Resolve(source.Path!).Path
+        )
+            is not null;
 
     // The directories themselves are saved: a restored system needs them as mount points.
     private IEnumerable<(string? Path, string Why)> OwnOf(JobConfig job) =>

@@ -16,8 +16,7 @@ internal static class DumpDrill
     public static async Task<List<Outcome>> RunAsync(
         JobRun drill,
         JobConfig writer,
-        IStateDb records,
-        IStore store,
+        SavedDumps saved,
         int seq,
         CancellationToken cancellation
     )
@@ -28,10 +27,6 @@ internal static class DumpDrill
             if (drill.Services.Config.FindStore(name)?.Dumps is not DatabaseStoreOptions)
                 continue;
             await using var source = await drill.Services.Stores.OpenAsync(name, null, writable: false, cancellation);
-            // Not disposed: that would close the store, which belongs to the run.
-            var saved = new SavedDumps(
-                await SnapshotStore.OpenAsync(store, records, new RestoreRequest(), null, cancellation)
-            );
             var dumps = (await saved.FindAsync(directory, cancellation)).Where(entry => entry.Saved is { GoneAt: 0 });
             try
             {

@@ -2,7 +2,6 @@ using System.Security.Cryptography;
 using Holdfast.Daemon.Cluster.Archiving;
 using Holdfast.Daemon.Configuration;
 using Holdfast.Daemon.Jobs.Running;
-using Holdfast.Daemon.Jobs.StoreAccess;
 using Holdfast.Daemon.Restoring;
 using Holdfast.Engine;
 using Holdfast.Engine.Abstractions;
@@ -20,6 +19,7 @@ namespace Holdfast.Daemon.Kinds.RestoreDrill;
 /// </summary>
 internal sealed class RestoreDrillJob(IStateDb state, CopyChecks copies, TimeProvider time, Random random) : IJobKind
 {
+    private const int MaxAttempts = 3;
     private readonly Lock _gate = new();
 
     /// <inheritdoc/>
@@ -28,8 +28,7 @@ internal sealed class RestoreDrillJob(IStateDb state, CopyChecks copies, TimePro
 
     private async Task<RunRecord> DrillAsync(JobRun drill, CancellationToken cancellation)
     {
-        var (job, run, progress) = (drill.Job, drill.Record, drill.Progress);
-        var (config, stores, requests) = (drill.Services.Config, drill.Services.Stores, drill.Services.Requests);
+        var (job, run, requests) = (drill.Job, drill.Record, drill.Services.Requests);
         var writer = requests.WriterOf(job, run.Destination);
         var store = await drill.OpenAsync(run.Destination, writable: false, cancellation);
         await drill.BeginAsync(cancellation);
@@ -52,41 +51,110 @@ internal sealed class RestoreDrillJob(IStateDb state, CopyChecks copies, TimePro
             ?? throw new JobException(
                 $"job '{job.Name}': no records of {run.Destination} yet; run '{writer.Name}' first"
             );
-        var (sample, versions) = await SampleAsync(
-            records,
-            pair,
-            job.OptionsOf<RestoreDrillOptions>().Sample,
-            cancellation
-        );
-        progress.Phase = "transfer";
-        progress.TotalOperations = sample.Count + versions.Count;
-        using var place = ScratchDirectory.Make(TemporaryDirectory.Of(config), $"drill-{job.Name}");
-        var whole = new RestoreRequest { Snapshot = new SnapshotId(writer.Name, store.Facts.Uuid, 0) };
-        var past = new RestoredView(await SnapshotStore.OpenAsync(store, records, whole, null, cancellation), whole);
-        var outcomes = await RestoreAsync(past, stores, run, store, sample, place, progress, cancellation);
-        outcomes.AddRange(await ReadVersionsAsync(records, store, pair, versions, outcomes.Count, cancellation));
-        outcomes.AddRange(await DumpDrill.RunAsync(drill, writer, records, store, outcomes.Count, cancellation));
-        await state.Runs.CommitAsync(run.Id, null, outcomes, [], cancellation);
-        return await ReportAsync(job, run, outcomes, cancellation);
+        for (var attempt = 1; ; attempt++)
+        {
+            var snapshot = await FindLatestAsync(records, pair, cancellation);
+            var outcomes = await CheckAsync(drill, writer, records, store, pair, snapshot, cancellation);
+            if (
+                attempt < MaxAttempts
+                && outcomes.Exists(outcome => outcome.Kind == OutcomeKind.Failed)
+                && snapshot is not null
+                && await WasReplacedAsync(records, pair, snapshot, cancellation)
+            )
+                continue;
+            await state.Runs.CommitAsync(run.Id, null, outcomes, [], cancellation);
+            return await ReportAsync(job, run, outcomes, cancellation);
+        }
     }
 
-    private async Task<List<Outcome>> RestoreAsync(
-        RestoredView past,
-        StoreOpener stores,
-        RunRecord run,
-        IStore store,
-        IReadOnlyList<BaselineEntry> sample,
-        ScratchDirectory place,
-        RunProgress progress,
+    // The snapshot of a run in progress still changes.
+    private static async Task<Snapshot?> FindLatestAsync(
+        IStateDb records,
+        SyncPair pair,
         CancellationToken cancellation
     )
     {
+        foreach (var snapshot in await records.Snapshots.ListAsync(pair, long.MaxValue, 2, cancellation))
+        {
+            if (await records.Runs.FindAsync(snapshot.Run, cancellation) is not { State: RunState.Running })
+                return snapshot;
+        }
+        return null;
+    }
+
+    // Whether a later run has let it expire. What that deleted is no damage.
+    private static async Task<bool> WasReplacedAsync(
+        IStateDb records,
+        SyncPair pair,
+        Snapshot snapshot,
+        CancellationToken cancellation
+    ) =>
+        (await Moment.Latest.FindAsync(records, pair, cancellation))?.Snapshot.Number > snapshot.Number
+        && await MomentOf(pair, snapshot).FindAsync(records, pair, cancellation)
+            is not { IsSubstitute: false, Snapshot.IsExpired: false };
+
+    private static Moment MomentOf(SyncPair pair, Snapshot snapshot) =>
+        new(snapshot.Time, new SnapshotId(pair.Job, pair.DestinationUuid, snapshot.Number));
+
+    private async Task<List<Outcome>> CheckAsync(
+        JobRun drill,
+        JobConfig writer,
+        IStateDb records,
+        IStore store,
+        SyncPair pair,
+        Snapshot? snapshot,
+        CancellationToken cancellation
+    )
+    {
+        var (sample, versions) = await SampleAsync(
+            records,
+            pair,
+            drill.Job.OptionsOf<RestoreDrillOptions>().Sample,
+            cancellation
+        );
+        drill.Progress.Phase = "transfer";
+        drill.Progress.TotalOperations = sample.Count + versions.Count;
+        var present = new RestoreRequest { Snapshot = new SnapshotId(writer.Name, store.Facts.Uuid, 0) };
+        var request = snapshot is null ? present : present.Of(MomentOf(pair, snapshot)) with { ExpectsAll = true };
+        // Not disposed: that would close the store, which belongs to the run.
+        var past = await SnapshotStore.OpenAsync(store, records, request, null, cancellation);
+        // The store also has files that were deleted before the snapshot, or saved after it.
+        var groups = await sample.ToAsyncEnumerable().ToLookupAsync(IsInSnapshotAsync, null, cancellation);
+        var outcomes = new List<Outcome>();
+        foreach (var rows in groups)
+        {
+            var view = rows.Key
+                ? new RestoredView(past, request)
+                : new RestoredView(await SnapshotStore.OpenAsync(store, records, present, null, cancellation), present);
+            outcomes.AddRange(await RestoreAsync(drill, view, store, [.. rows], outcomes.Count, cancellation));
+        }
+        outcomes.AddRange(await ReadVersionsAsync(records, store, pair, versions, outcomes.Count, cancellation));
+        outcomes.AddRange(await DumpDrill.RunAsync(drill, writer, new SavedDumps(past), outcomes.Count, cancellation));
+        return outcomes;
+
+        async ValueTask<bool> IsInSnapshotAsync(BaselineEntry row, CancellationToken token) =>
+            await past.Tree.FindAsync(row.Path, token) is { } saved && SavedState.HasSameContent(saved.Row, row);
+    }
+
+    private async Task<List<Outcome>> RestoreAsync(
+        JobRun drill,
+        RestoredView past,
+        IStore store,
+        IReadOnlyList<BaselineEntry> sample,
+        int seq,
+        CancellationToken cancellation
+    )
+    {
+        using var place = ScratchDirectory.Make(
+            TemporaryDirectory.Of(drill.Services.Config),
+            $"drill-{drill.Job.Name}"
+        );
         await using var scratch = SqliteStateDb.Open(place.Place("state"));
-        await using var to = await stores.OpenDirectoryAsync(place.Place("files"), cancellation);
+        await using var to = await drill.Services.Stores.OpenDirectoryAsync(place.Place("files"), cancellation);
         var chosen = new SampleStore(past, sample);
         var copy = new RunRequest
         {
-            Run = run with { Source = store.Facts.Name, Destination = to.Facts.Name },
+            Run = drill.Record with { Source = store.Facts.Name, Destination = to.Facts.Name },
             Source = chosen,
             Destination = to,
             Before = await StoresBefore.ReadAsync(scratch.Stores, cancellation),
@@ -95,17 +163,17 @@ internal sealed class RestoreDrillJob(IStateDb state, CopyChecks copies, TimePro
                 Fidelity.Common(store.Facts.Fidelity, to.Facts.Fidelity)
             ),
             MayStream = true,
-            Progress = progress,
+            Progress = drill.Progress,
         };
         await new SyncEngine(scratch, time).RunAsync(copy, cancellation);
         // Files that were not tried are no damage.
         cancellation.ThrowIfCancellationRequested();
         var outcomes = new List<Outcome>();
-        foreach (var (row, i) in sample.Select((row, i) => (row, i)))
+        foreach (var row in sample)
         {
             var operation = new Operation
             {
-                Seq = i + 1,
+                Seq = ++seq,
                 Kind = OperationKind.Check,
                 Path = row.Path,
                 Baseline = row,
