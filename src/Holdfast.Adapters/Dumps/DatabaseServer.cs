@@ -31,6 +31,9 @@ public abstract class DatabaseServer : DumpSource
     /// <summary>Whether roles are loaded before the databases, or after them.</summary>
     public bool NeedsRolesFirst => Kind == "postgres";
 
+    /// <summary>Whether a database can refer to another one, which must then be loaded first.</summary>
+    public bool HasViewsAcrossDatabases => Kind == "mysql";
+
     private protected ServerAccess Options { get; }
 
     private string Socket =>

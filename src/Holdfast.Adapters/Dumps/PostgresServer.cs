@@ -65,9 +65,13 @@ internal sealed partial class PostgresServer(ServerAccess options, string? passw
             // An index or a view that cannot be built must not cost the rows.
             if (e is ProgramException && !wasFilled && await HasAllRowsAsync(manifest))
             {
-                await QueryAsync(null, Drop(former), CancellationToken.None);
+                // Constraints, row security and privileges come at the end of a dump.
+                var close = $"alter database {Quote(database)} connection limit 0; {Disconnect(database)}";
+                await QueryAsync(null, $"{close}\n{Drop(former)}", CancellationToken.None);
                 throw new ProgramException(
-                    $"it has all its rows and stays, but lacks what the dump has after this error: {e.Message}"
+                    $"it has all its rows and stays, but lacks what the dump has after this error: {e.Message}. "
+                        + "That may include constraints and restrictions of access, so only superusers can connect. "
+                        + $"Complete it, then run: ALTER DATABASE {Quote(database)} CONNECTION LIMIT -1"
                 );
             }
             var back = exists ? $"alter database {former} rename to {Quote(database)};" : "";

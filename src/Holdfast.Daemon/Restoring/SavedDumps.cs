@@ -45,6 +45,17 @@ internal sealed class SavedDumps(SnapshotStore past)
         );
     }
 
+    /// <summary>Whether the run of its snapshot is known to have made a dump. An incomplete one also has earlier dumps.</summary>
+    public async Task<bool> IsCurrentAsync(Entry dump, IStateDb state, CancellationToken cancellation) =>
+        await past.Tree.FindAsync(dump.Path, cancellation) is { Part.Found.Snapshot: { } snapshot } saved
+        && (
+            saved.State.Since == snapshot.Number
+            // An unchanged dump begins no new state.
+            || await state
+                .Runs.OutcomesAsync(snapshot.Run, cancellation)
+                .AnyAsync(one => one.Kind == OutcomeKind.Done && one.Operation.Path == dump.Path, cancellation)
+        );
+
     /// <summary>Reads a dump, and so checks its hash.</summary>
     /// <exception cref="ProgramException">It is no dump for this server.</exception>
     public async Task<SavedDump> CheckAsync(Entry entry, DatabaseServer server, CancellationToken cancellation)
@@ -94,7 +105,7 @@ internal sealed class SavedDumps(SnapshotStore past)
                 failed.Add((dump, e.Message));
                 continue;
             }
-            mayRetry = failed.Count > 0;
+            mayRetry = failed.Count > 0 && server.HasViewsAcrossDatabases;
             await loaded(dump);
         }
         return mayRetry ? await LoadAllAsync(failed.ConvertAll(one => one.Dump), server, loaded, cancellation) : failed;

@@ -318,7 +318,11 @@ public sealed class DumpTests : IDisposable
         await RunAsync(false, "run", "j");
         Assert.Contains("child", File.ReadAllText(Place("disk/_incomplete.a.sql")), StringComparison.Ordinal);
         MariaDb(server, "create table b.t (x int)");
-        await RunAsync(true, "restore", "disk:a.sql", "--to", "db", "--force");
+        Assert.Contains(
+            "Loaded database 'a'",
+            await RunAsync(false, "restore", "disk:a.sql", "--to", "db", "--force"),
+            StringComparison.Ordinal
+        );
         Assert.Equal("needs\nt", MariaDb(server, "show tables from a; show databases like 'holdfast%'"));
         Assert.Equal(
             "0",
@@ -331,6 +335,8 @@ public sealed class DumpTests : IDisposable
     {
         var server = StartPostgres();
         Psql(server, "postgres", "create database a");
+        Psql(server, "postgres", "create database b");
+        Psql(server, "postgres", "create role ada login");
         Psql(
             server,
             "a",
@@ -344,10 +350,40 @@ public sealed class DumpTests : IDisposable
         await RunAsync(true, "run", "j");
         Psql(server, "postgres", "drop database a");
 
-        var said = await RunAsync(false, "restore", "disk:a.sql", "--to", "db");
+        var said = await RunAsync(false, "restore", "disk:", "--to", "db");
 
-        Assert.Contains("it has all its rows and stays", said, StringComparison.Ordinal);
+        Assert.Contains(
+            "too many connections",
+            Shell($"psql -X -h {server} -U ada -d a -c 'select 1' 2>&1 || true"),
+            StringComparison.Ordinal
+        );
+        Assert.Contains("only superusers can connect", said, StringComparison.Ordinal);
         Assert.Equal("70", Psql(server, "a", "select n()"));
+    }
+
+    [Fact]
+    public async Task A_dump_that_the_last_run_could_not_make_is_loaded_as_a_failure()
+    {
+        var server = StartPostgres();
+        foreach (var name in new[] { "changed", "same", "closed" })
+        {
+            Psql(server, "postgres", $"create database {name}");
+            Psql(server, name, "create table t as select 1");
+        }
+        Configure($"kind: postgres, host: {server}");
+        await RunAsync(true, "run", "j");
+        Psql(server, "changed", "insert into t values (2)");
+        Psql(server, "postgres", "alter database closed allow_connections false");
+        await RunAsync(false, "run", "j");
+
+        var said = await RunAsync(false, "restore", "disk:closed", "--to", "db", "--force");
+
+        Assert.Contains("Loaded database 'closed'", said, StringComparison.Ordinal);
+        Assert.Contains("dumps may be missing or older", said, StringComparison.Ordinal);
+        await RunAsync(true, "restore", "disk:same", "--to", "db", "--force");
+        Directory.Delete(Place("state"), recursive: true);
+        await RunAsync(true, "restore", "disk:changed", "--to", "db", "--force");
+        await RunAsync(false, "restore", "disk:closed", "--to", "db", "--force");
     }
 
     [Theory]

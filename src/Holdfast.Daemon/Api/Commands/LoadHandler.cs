@@ -89,7 +89,10 @@ internal static class LoadHandler
                     newer.Select(entry => $"{entry.Path} is newer than the complete dump; name it to load it instead")
                 )
                 .ToList();
-            var isOne = found is [var only] && only.Path.Parent != request.Path;
+            var isOne =
+                found is [var only]
+                && only.Path.Parent != request.Path
+                && await saved.IsCurrentAsync(only, records, token);
             var sufficient = await SnapshotFindings.FindSufficientAsync(past.Tree, request, past.Store, token);
             foreach (var finding in SnapshotFindings.Of(past.Tree, request, deleted: 0, latest: [], isOne, sufficient))
             {
