@@ -37,12 +37,13 @@ internal sealed partial class EncryptedStore : IStagingStore
             ? new EncryptingReader(request.Content, request.Wanted, _keys[0], _options.RandomBytes)
             : null;
 
-    // Only buckets and SFTP servers keep what an interrupted run has sent.
+    // Not every server keeps what an interrupted run has sent, and local stores keep only downloads.
     private UploadJournal? OpenJournal(WriteRequest request) =>
         request.Content?.Entry is { IsGenerated: false } source
         && source.Size > _options.ResumedAbove
         && _options.Journals is not null
-        && Inner.Facts.Kind is "s3" or "sftp"
+        && Inner.GetCapability<IInterruptedStore>() is not null
+        && Inner.GetCapability<IRemoteStore>() is not null
             ? UploadJournal.TryOpen(_options, Inner.Facts, request.Wanted.Path, source, _keys[0])
             : null;
 

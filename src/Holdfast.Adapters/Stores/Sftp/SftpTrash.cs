@@ -59,14 +59,10 @@ internal sealed class SftpTrash(SftpPaths places)
     /// <summary>Deletes a directory with its content. Links are deleted, not followed.</summary>
     public static async ValueTask RemoveAsync(SftpSession session, byte[] directory, CancellationToken cancellation)
     {
-        await RemoveContentAsync(session, directory, cancellation);
+        await RemoveAsync(session, directory, await ListAsync(session, directory, cancellation), cancellation);
         try { await session.RemoveDirectoryAsync(directory, cancellation); }
         catch (SftpStatusException e) when (e.Code == StatusCode.NoSuchFile) { /* as it should be */ }
     }
-
-    /// <summary>Deletes everything in a directory. Links are deleted, not followed.</summary>
-    public static async ValueTask RemoveContentAsync(SftpSession session, byte[] directory, CancellationToken cancellation) =>
-        await RemoveAsync(session, directory, await ListAsync(session, directory, cancellation), cancellation);
 
     /// <summary>Deletes some entries of a directory, with all below them.</summary>
     public static async ValueTask RemoveAsync(SftpSession session, byte[] directory, IEnumerable<SftpEntry> entries, CancellationToken cancellation)
