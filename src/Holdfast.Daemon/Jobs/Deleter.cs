@@ -287,6 +287,8 @@ internal sealed class Deleter(IStateDb state, IStore store, JobConfig job)
     /// <summary>Deletes what the plan of a purge lists, whatever holds it. Somebody has approved that.</summary>
     public async Task PurgeAsync(PurgePlan plan, CancellationToken cancellation)
     {
+        if (store.GetCapability<IInterruptedStore>() is { } interrupted)
+            await interrupted.DropPartialFilesAsync(cancellation);
         if (store.GetCapability<IRepository>() is { } repository)
             await repository.PurgeAsync(state, plan.Saved, cancellation);
         foreach (var place in plan.Places)

@@ -117,7 +117,11 @@ internal sealed class PurgePlan(IStateDb state, IStore store, TreePath path)
                 AddVersion(version);
         }
         var unsearched = await AddUnrecordedAsync([.. earlier.Select(name => name.Path)], cancellation);
-        if (own.Count == 0 && _operations.Count == 1)
+        // Most stores know only a hash of their names, so any of them may be of the path.
+        var hasPartialFiles =
+            store.GetCapability<IInterruptedStore>() is { } interrupted
+            && await interrupted.HasPartialFilesAsync(cancellation);
+        if (own.Count == 0 && _operations.Count == 1 && !hasPartialFiles)
             _operations.Clear();
         await AddOtherDisksAsync(earlier, cancellation);
 
@@ -135,6 +139,8 @@ internal sealed class PurgePlan(IStateDb state, IStore store, TreePath path)
             : "the trash";
         _notes.Add($"removes {path} from {place}{(Elsewhere.Count > 0 ? " on this disk" : "")}; this cannot be undone");
         _notes.AddRange(OfOtherHosts is null ? [] : [OfOtherHosts]);
+        if (hasPartialFiles)
+            _notes.Add("It also deletes what interrupted transfers of any file have left, so these begin again");
         Note("It is also removed under its earlier names", earlier.Select(name => $"{name.Path}"));
         AddPins([.. own, .. earlier.SelectMany(name => name.States)]);
         Note("The same content stays under other names", await FindOtherNamesAsync(earlier, cancellation));

@@ -75,11 +75,17 @@ public interface IProbingStore
     IAsyncEnumerable<Finding> ProbeAsync(CancellationToken cancellation);
 }
 
-/// <summary>A store in which an interrupted run can leave files that are not under their names yet. The next lock of the store completes them.</summary>
+/// <summary>A store in which an interrupted run can leave work for the next one.</summary>
 public interface IInterruptedStore
 {
-    /// <summary>Whether there are such files.</summary>
+    /// <summary>Whether there are files that are not under their names yet. The next lock of the store completes them.</summary>
     bool IsInterrupted { get; }
+
+    /// <summary>Whether it keeps the beginnings of files, so that their transfers can resume.</summary>
+    ValueTask<bool> HasPartialFilesAsync(CancellationToken cancellation);
+
+    /// <summary>Deletes all of them. Needs the store's lock.</summary>
+    ValueTask DropPartialFilesAsync(CancellationToken cancellation);
 
     /// <summary>Whether a run holds the lock of the store, and so was not interrupted.</summary>
     ValueTask<bool> IsLockedAsync(CancellationToken cancellation);

@@ -1,5 +1,6 @@
 using System.IO.Compression;
 using Holdfast.Contracts;
+using Holdfast.Engine.Model;
 using Holdfast.TestKit;
 
 namespace Holdfast.Tests.Cli;
@@ -27,6 +28,29 @@ public sealed class PinAndPurgeTests : IDisposable
         var plan = await _stage.RunAsync(ExitCode.Refused, "purge", "one:new");
 
         Assert.Contains("stay until you purge: old.", plan, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("saved")]
+    [InlineData("never-complete")]
+    public async Task A_purge_deletes_what_interrupted_transfers_left(string name)
+    {
+        _stage.Write("data/saved", "secret");
+        await _stage.DayAsync();
+        Directory.CreateDirectory(_stage.Place("one/.holdfast/partial"), (UnixFileMode)Modes.O700);
+        _stage.Write("one/.holdfast/partial/0-0-6", "secret");
+
+        var plan = BackupFixture.Rows(await _stage.RunAsync(ExitCode.Refused, "purge", $"one:{name}", "--json"))[0];
+        Assert.Equal("secret", _stage.Read("one/.holdfast/partial/0-0-6"));
+        await _stage.RunAsync(ExitCode.Done, "approve", plan.GetProperty("id").GetString()!);
+
+        Assert.Empty(Directory.GetFiles(_stage.Place("one/.holdfast/partial")));
+        Assert.Contains("interrupted transfers", plan.GetProperty("message").GetString(), StringComparison.Ordinal);
+        Assert.Contains(
+            "is in no snapshot",
+            await _stage.RunAsync(null, "purge", $"one:{name}"),
+            StringComparison.Ordinal
+        );
     }
 
     [Fact]

@@ -58,6 +58,18 @@ public sealed partial class LocalStore
     }
 
     /// <inheritdoc/>
+    public ValueTask<bool> HasPartialFilesAsync(CancellationToken cancellation) =>
+        ValueTask.FromResult(Do(TreePath.Root, () => PartialDownload.Exists(_tree), cancellation));
+
+    /// <inheritdoc/>
+    public async ValueTask DropPartialFilesAsync(CancellationToken cancellation) =>
+        await Change(TreePath.Root, () =>
+        {
+            PartialDownload.Clean(_tree, all: true);
+            return true;
+        }, cancellation);
+
+    /// <inheritdoc/>
     public ValueTask<bool> IsLockedAsync(CancellationToken cancellation) =>
         new(Do(TreePath.Root, () => StoreLock.IsHeld(_tree), cancellation));
 

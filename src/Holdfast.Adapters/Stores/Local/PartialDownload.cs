@@ -61,6 +61,14 @@ internal sealed class PartialDownload(LocalTree tree, byte[] temporary, string p
             }
         );
 
+    /// <summary>Whether any download waits.</summary>
+    public static bool Exists(LocalTree tree)
+    {
+        var exists = false;
+        ForEach(tree, (_, _, _) => exists = true);
+        return exists;
+    }
+
     /// <summary>The bytes of those that wait. They count as free: they are continued, or deleted when the disk is full.</summary>
     public static long Measure(LocalTree tree)
     {

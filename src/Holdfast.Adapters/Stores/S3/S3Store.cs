@@ -137,6 +137,15 @@ internal sealed partial class S3Store
 
     public bool IsInterrupted => false;
 
+    public ValueTask<bool> HasPartialFilesAsync(CancellationToken cancellation) =>
+        _service.Unfinished.AnyAsync(cancellation);
+
+    public async ValueTask DropPartialFilesAsync(CancellationToken cancellation)
+    {
+        CheckWritable(TreePath.Root);
+        await _service.Unfinished.AbortOlderThanAsync(TimeSpan.MinValue, cancellation);
+    }
+
     public ValueTask<bool> IsLockedAsync(CancellationToken cancellation) =>
         S3Lock.IsHeldAsync(_service, _keys, Options, cancellation);
 

@@ -58,6 +58,9 @@ internal sealed class UnfinishedUploads(S3Service service, ObjectKeys keys) : ID
         catch (StoreException) { /* the next run finds that there is no such upload, and deletes the record */ }
     }
 
+    /// <summary>Whether there are any.</summary>
+    public async ValueTask<bool> AnyAsync(CancellationToken cancellation) => (await LoadAsync(cancellation)).Count > 0;
+
     /// <summary>Aborts uploads whose last part is older than a time span, by the server's clock.</summary>
     public async ValueTask AbortOlderThanAsync(TimeSpan age, CancellationToken cancellation)
     {

@@ -69,12 +69,15 @@ internal sealed class SftpCheckpoints(SftpService service, SftpPaths places, Tim
         }
     }
 
-    /// <summary>Deletes what earlier runs left, but for uploads that can go on. Needs the lock of the store.</summary>
-    public async Task CleanAsync(SftpSession session, CancellationToken cancellation)
+    /// <summary>Whether an entry of the directory for temporary files is a checkpoint.</summary>
+    public static bool IsCheckpoint(SftpEntry entry) => entry.Name.AsSpan().EndsWith(Suffix);
+
+    /// <summary>Deletes what earlier runs left: all, or all but uploads that can go on. Needs the lock of the store.</summary>
+    public async Task CleanAsync(SftpSession session, bool all, CancellationToken cancellation)
     {
         _kept.Clear();
         var entries = await SftpTrash.ListAsync(session, places.Temporary, cancellation);
-        foreach (var record in entries.FindAll(entry => entry.Name.AsSpan().EndsWith(Suffix)))
+        foreach (var record in all ? [] : entries.FindAll(IsCheckpoint))
         {
             var name = record.Name[..^Suffix.Length];
             var file = SftpPaths.Below(places.Temporary, name);

@@ -156,6 +156,27 @@ internal sealed partial class SftpStore
 
     public bool IsInterrupted => false;
 
+    public async ValueTask<bool> HasPartialFilesAsync(CancellationToken cancellation) =>
+        await _service.CallAsync(
+            "list",
+            TreePath.Root,
+            0,
+            async (session, _, token) =>
+                (await SftpTrash.ListAsync(session, _places.Temporary, token)).Exists(SftpCheckpoints.IsCheckpoint),
+            cancellation
+        );
+
+    public async ValueTask DropPartialFilesAsync(CancellationToken cancellation)
+    {
+        CheckWritable(TreePath.Root);
+        await _service.CallAsync(
+            "clear away",
+            TreePath.Root,
+            (session, _, token) => _checkpoints!.CleanAsync(session, all: true, token),
+            cancellation
+        );
+    }
+
     public ValueTask<bool> IsLockedAsync(CancellationToken cancellation) =>
         new(SftpLock.IsHeldAsync(_service, _places, Options, cancellation));
 
@@ -193,7 +214,7 @@ internal sealed partial class SftpStore
             async (session, _, token) =>
             {
                 // Files an interrupted run left: no other run writes while we hold the lock.
-                await (_checkpoints ??= new(_service, _places, Options.Time)).CleanAsync(session, token);
+                await (_checkpoints ??= new(_service, _places, Options.Time)).CleanAsync(session, all: false, token);
                 if (!Facts.MarkerIsNew)
                     return;
                 if (await SftpMarker.ReadAsync(Name, session, _places, Options.ClientEncryption, token) is { } there)

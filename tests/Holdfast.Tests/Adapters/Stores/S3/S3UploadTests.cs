@@ -55,6 +55,19 @@ public sealed class S3UploadTests
     }
 
     [Fact]
+    public async Task An_interrupted_upload_can_be_dropped_at_once()
+    {
+        await RunAsync(store => Assert.ThrowsAsync<StoreException>(() => Write(store, "f", Content(640_000))), partsUntilCut: 2);
+        await RunAsync(async store =>
+        {
+            Assert.True(await store.HasPartialFilesAsync(Cancellation));
+            await store.DropPartialFilesAsync(Cancellation);
+            Assert.False(await store.HasPartialFilesAsync(Cancellation));
+        });
+        Assert.Equal(0, _bench.Server.Uploads);
+    }
+
+    [Fact]
     public async Task A_clock_of_ours_that_is_years_ahead_aborts_nothing()
     {
         await RunAsync(store => Assert.ThrowsAsync<StoreException>(() => Write(store, "f", Content(640_000))), partsUntilCut: 2);

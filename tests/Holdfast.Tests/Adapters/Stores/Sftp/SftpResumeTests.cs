@@ -159,6 +159,23 @@ public sealed class SftpResumeTests
     }
 
     [Fact]
+    public async Task An_interrupted_upload_can_be_dropped_and_then_begins_again()
+    {
+        var options = _bench.Options with { ResumedFrom = Size };
+        await InterruptAsync(options);
+        await using var store = await _bench.OpenAsync(options);
+        Assert.True(await store.HasPartialFilesAsync(Cancellation));
+        await using var held = await store.TryLockAsync(Cancellation);
+
+        await store.DropPartialFilesAsync(Cancellation);
+
+        Assert.Empty(Server.Disk.Find("/lab/.holdfast/tmp", follow: false).Names);
+        Assert.False(await store.HasPartialFilesAsync(Cancellation));
+        await WriteAsync(store, Content, Cancellation);
+        await AssertOutlivesPowerAsync();
+    }
+
+    [Fact]
     public async Task An_upload_goes_on_through_any_number_of_lost_connections_while_it_gets_further()
     {
         await using var store = await _bench.OpenAsync(_bench.Options with { Rules = SftpFixture.Hasty with { MaxAttempts = 2 } });
