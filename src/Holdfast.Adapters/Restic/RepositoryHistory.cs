@@ -7,7 +7,9 @@ using Holdfast.Engine.Model;
 namespace Holdfast.Adapters.Restic;
 
 /// <summary>The snapshots of a repository as the history of its store, and the lock under which they change.</summary>
-internal sealed class RepositoryHistory(StoreFacts store, RepositoryOptions options) : IRepository, IAsyncDisposable
+internal sealed class RepositoryHistory(StoreFacts store, RepositoryOptions options, ICapacityStore? disk)
+    : IRepository,
+        IAsyncDisposable
 {
     private const int ChunkSize = 1000;
 
@@ -231,6 +233,9 @@ internal sealed class RepositoryHistory(StoreFacts store, RepositoryOptions opti
             );
         }
     }
+
+    public async ValueTask<bool> LacksRoomAsync(long bytes, CancellationToken cancellation) =>
+        bytes > 0 && disk is not null && (await disk.CapacityAsync(cancellation)).FreeBytes < bytes;
 
     public async ValueTask PruneAsync(SyncPair pair, bool isFull, CancellationToken cancellation)
     {

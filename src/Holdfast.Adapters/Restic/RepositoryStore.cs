@@ -63,7 +63,7 @@ internal sealed class RepositoryStore
             HasTrustedCatalogs = true,
             MayRot = false,
         };
-        _history = new RepositoryHistory(Facts, _options);
+        _history = new RepositoryHistory(Facts, _options, inner.GetCapability<ICapacityStore>());
     }
 
     public StoreFacts Facts { get; }

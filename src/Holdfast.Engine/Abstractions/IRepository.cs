@@ -96,4 +96,7 @@ public interface IRepository
     /// <param name="isFull">Whether the store is full, so that it cannot wait.</param>
     /// <param name="cancellation">Cancels the call.</param>
     ValueTask PruneAsync(SyncPair pair, bool isFull, CancellationToken cancellation);
+
+    /// <summary>Whether its store is known to have less free space than some bytes.</summary>
+    ValueTask<bool> LacksRoomAsync(long bytes, CancellationToken cancellation);
 }

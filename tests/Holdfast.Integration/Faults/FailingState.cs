@@ -45,6 +45,8 @@ internal sealed class FailingState(IStateDb inner, int from) : IStateDb, IRuns
 
     public ValueTask BeginAsync(RunRecord run, CancellationToken cancellation) => Write(() => inner.Runs.BeginAsync(run, cancellation));
 
+    public ValueTask MoveToEndAsync(string run, CancellationToken cancellation) => Write(() => inner.Runs.MoveToEndAsync(run, cancellation));
+
     public ValueTask AddOperationsAsync(string run, IReadOnlyList<Operation> operations, CancellationToken cancellation) => Write(() => inner.Runs.AddOperationsAsync(run, operations, cancellation));
 
     public ValueTask AddPlanAsync(string run, IReadOnlyList<Operation> operations, CancellationToken cancellation) => Write(() => inner.Runs.AddPlanAsync(run, operations, cancellation));

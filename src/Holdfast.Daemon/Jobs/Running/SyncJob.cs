@@ -170,10 +170,8 @@ internal sealed class SyncJob(Func<RunRequest, RunRequest>? adjust = null) : IJo
     private static async Task<bool> IsShortOfRoomAsync(RunRecord run, IStore store, CancellationToken cancellation) =>
         run.Reasons.HasFlag(RunReasons.FreeSpace)
         || (
-            store.Facts.IsRepository
-            && run.Tally.Bytes > 0
-            && store.GetCapability<ICapacityStore>() is { } disk
-            && (await disk.CapacityAsync(cancellation)).FreeBytes < 2 * run.Tally.Bytes
+            store.GetCapability<IRepository>() is { } repository
+            && await repository.LacksRoomAsync(2 * run.Tally.Bytes, cancellation)
         );
 
     private static async Task<RunRecord> ApplyPlanAsync(JobRun run, CancellationToken cancellation)
