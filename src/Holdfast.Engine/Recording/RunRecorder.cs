@@ -172,7 +172,7 @@ public sealed class RunRecorder(IStateDb state, RunRecord run, SyncPair? pair, b
         if (isKept && outcome is { Operation.Kind: OperationKind.Replace, SourceRead: not { IsGenerated: true } })
             Replaced++;
         if (outcome is { Kind: OutcomeKind.Done, Operation: { Kind: OperationKind.Create, Baseline: not null } }) _missing++;
-        if (outcome is { Operation.Kind: OperationKind.Replace, HadContent: true }) _recognized = Recognize(_recognized, outcome.Operation);
+        if (outcome is { Operation.Kind: OperationKind.Replace, HadContent: true }) _recognized = Recognize(_recognized, outcome);
         if (outcome.TrashPath is { } trash) _trashed += TrashedSize(outcome, trash);
         if (outcome.Kind != OutcomeKind.Done) _undone.Add(outcome.Operation);
         MayPass |= outcome.MayPass;
@@ -190,13 +190,18 @@ public sealed class RunRecorder(IStateDb state, RunRecord run, SyncPair? pair, b
     }
 
     // A file that is not recorded is found for the first time. Of others the time or the mode changed.
-    private static Tally Recognize(Tally tally, Operation operation) => tally with
+    private static Tally Recognize(Tally tally, Outcome outcome)
     {
-        Replaces = tally.Replaces + 1,
-        Adopts = tally.Adopts + (operation.Baseline is null ? 1 : 0),
-        Metadata = tally.Metadata + (operation.Baseline is null ? 0 : 1),
-        Bytes = tally.Bytes + operation.Bytes,
-    };
+        var isCorrected = outcome.Operation.Baseline is not null
+            || (outcome is { Before: { } was, Written: { } now } && (was.Uid, was.Gid, was.Mode) != (now.Uid, now.Gid, now.Mode));
+        return tally with
+        {
+            Replaces = tally.Replaces + 1,
+            Adopts = tally.Adopts + (isCorrected ? 0 : 1),
+            Metadata = tally.Metadata + (isCorrected ? 1 : 0),
+            Bytes = tally.Bytes + outcome.Operation.Bytes,
+        };
+    }
 
     // With the directories it lies in, as if it were alone in them.
     private static long TrashedSize(Outcome outcome, TreePath trash)

@@ -283,6 +283,7 @@ public sealed class SnapshotCommandTests : IDisposable
         File.SetUnixFileMode(_stage.Place("data/secret"), UnixFileMode.UserRead);
         var restore = await _stage.RunAsync(ExitCode.Done, "restore", "data:.", "--at", "last", "--exact", "--json");
         Assert.NotEqual(UnixFileMode.UserRead, File.GetUnixFileMode(_stage.Place("data/secret")));
+        Assert.Equal(0, BackupFixture.Rows(restore)[0].GetProperty("tally").GetProperty("adopts").GetInt32());
 
         await _stage.RunAsync(ExitCode.Done, "undo", BackupFixture.Rows(restore)[0].GetProperty("id").GetString()!);
 
