@@ -643,9 +643,9 @@ internal sealed class RestoreElsewhere(IStateDb state, IStateDb record, Func<str
             request.At is { } at
                 ? $"{request.Store}:{request.Path}: no version from {at:yyyy-MM-dd HH:mm:ss zzz} found; 'holdfast versions' lists those of other times"
                     + (
-                        request is { IsOfBackup: true, WantsLatest: true }
-                            ? ", and --everything restores deleted files"
-                            : ""
+                        !request.WantsLatest ? ""
+                        : request.IsOfBackup ? ", and --everything restores deleted files"
+                        : ", and a restore without --at includes deleted files"
                     )
                 : $"{request.Store}:{request.Path}: not found; use --at TIME for an earlier version"
         );

@@ -191,17 +191,18 @@ public sealed class CopyArchiverTests : CopyFixture
     }
 
     [Theory]
-    [InlineData("decayed", "is damaged")]
-    [InlineData("edited", "is damaged")]
-    [InlineData("overwritten", "is missing")]
-    public async Task A_damaged_archive_is_written_again_before_anything_is_given_up(string how, string difference)
+    [InlineData("decayed")]
+    [InlineData("edited")]
+    [InlineData("overwritten")]
+    public async Task A_damaged_archive_is_written_again_before_anything_is_given_up(string how)
     {
         var copy = await ArchiveOnlyAsync();
         var file = Archived(copy, "game.archived.gz");
         Damage(file);
         if (how == "edited") File.SetLastWriteTimeUtc(file, Time.GetUtcNow().UtcDateTime);
+        // The listing shows this, so the first run repairs it.
         if (how == "overwritten") await File.WriteAllTextAsync(file, "something else", Cancellation);
-        await ExpectStayAsync($"game {difference} in cold/archived/{copy.Directory}");
+        else await ExpectStayAsync($"game is damaged in cold/archived/{copy.Directory}");
         await RunAsync();
         Assert.Equal("games.one", Unpack(copy, "game"));
         Assert.Equal(["games.one"], await GivenUpAsync());
