@@ -78,8 +78,11 @@ internal sealed class CopyBackPlanner(
             return;
         if (change is { IsDirectory: false, Source: { } saved, Destination: { } file } && HasOtherLinks(saved, file))
             change = change with { HardLinks = HardLinkState.Separated };
-        // What is overwritten, or was created for the restore, does not keep an ACL that the original did not have.
-        var isOverwritten = request.Force || (change.Path.IsRoot && takesTop);
+        // What is overwritten, or was created anew, does not keep an ACL that the original did not have.
+        var isOverwritten =
+            request.Force
+            || (change.Path.IsRoot && takesTop)
+            || (isThere && AccessLimit.IsMoreOpen(change.Destination!, change.Source!));
         planner.Take(change with { ReplacesAcl = isOverwritten && change.Source is { LacksAcl: false } }, Wrap(sink));
     }
 

@@ -120,7 +120,8 @@ internal sealed class ExtraEntries(
         // A log has commits of its database, and goes only with it. It comes later in the canonical order.
         if (DatabaseFiles.OwnerOf(there.Path) is { } database && there.IsFile && databases.Contains(database))
             return change;
-        if (Older?.Takes(change) == false)
+        // Newer work can be in the log alone.
+        if (Older is not null && (databases.Contains(there.Path) || !Older.Takes(change)))
             return change;
         databases.Remove(there.Path);
         if (!request.IsExact && Older is null)

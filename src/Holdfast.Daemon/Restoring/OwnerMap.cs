@@ -58,7 +58,18 @@ internal sealed class OwnerMap
             && RemovedCopies.Of(request.Path) is { } copy
             && await tree.FindAsync(copy, cancellation) is { } home
         )
+        {
+            // An account with a home of its own got the number after the user of this one was deleted.
+            var (owner, name) = (new AccountId(false, home.Row.Source.Uid), TreePath.Show(copy.Name));
+            if (
+                recorded.All.FirstOrDefault(one => one.Account == owner) is { Name: var other }
+                && other != name
+                && Ask(() => accounts.IdOf(name, false)) is not null
+                && await to.StatAsync(TreePath.From(other), cancellation) is { IsDirectory: true }
+            )
+                recorded.Forget(other);
             recorded = Ask(() => recorded.NameAfter(home, accounts));
+        }
         var here = recorded
             .All.Select(one => (Key: one, Id: Ask(() => accounts.IdOf(one.Name, one.Account.IsGroup))))
             .Where(one => one.Id != one.Key.Account.Id)

@@ -58,6 +58,13 @@ internal sealed class RecordedNames
         return recorded;
     }
 
+    /// <summary>Forgets a name, because its account got the number after the files did.</summary>
+    public void Forget(string name)
+    {
+        foreach (var (key, _) in _names.Where(one => one.Value.Exists(each => each.Named.Name == name)).ToList())
+            _names.Remove(key);
+    }
+
     /// <summary>Uses the name of a removed home as that of its owner, if the account was already deleted.</summary>
     /// <remarks>Another account may have that id now. An id without an account, as in a container, gets no name.</remarks>
     public RecordedNames NameAfter(SavedEntry home, IAccountStore accounts)

@@ -225,7 +225,10 @@ internal sealed class RestoredMetadata(IStateDb state, IStore past, IStore to, R
     private bool HasOthers(Operation operation) =>
         request.Force
         && operation.Destination?.Xattrs is { } there
-        && there.Withheld.Keys.Except((operation.Source!.Xattrs ?? Xattrs.None).Withheld.Keys).Any();
+        && (operation.Source!.Xattrs ?? Xattrs.None) is var own
+        && (
+            there.Withheld.Keys.Except(own.Withheld.Keys).Any() || (there.Flags & ~own.Flags).HasFlag(FileFlags.NoDump)
+        );
 
     private static bool IsWritten(Operation operation) =>
         operation

@@ -9,7 +9,7 @@ namespace Holdfast.Integration.Databases;
 [Trait("row", "C13")]
 public sealed class StaleLogTests
 {
-    private const string NewWork = "PRAGMA journal_mode = WAL; CREATE TABLE work AS SELECT 'new'";
+    private const string NewWork = "PRAGMA journal_mode = WAL; CREATE TABLE work AS SELECT 'new' AS text";
 
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
@@ -90,9 +90,31 @@ public sealed class StaleLogTests
         Assert.Equal(expected, Sql(lab.Source("app.db"), "SELECT * FROM work"));
     }
 
-    // Leaves a database whose only table is in its log.
-    private static void Crash(string file) =>
-        Shell.Run("sqlite3 \"$1\" '.dbconfig no_ckpt_on_close on' \"$2\"", file, "PRAGMA journal_mode = WAL; CREATE TABLE work AS SELECT 'old'");
+    [Fact]
+    public async Task Commits_that_are_only_in_a_log_count_as_changes_of_its_database()
+    {
+        using var lab = new CliFixture();
+        lab.Write("other", "file");
+        Sql(lab.Source("app.db"), NewWork);
+        (await lab.RunAsync("run", "mirror")).Ended(0);
+        File.Delete(lab.Source("app.db"));
+        (await lab.RunAsync("restore", "lab:.", "--at", "1")).Ended(0);
+        Crash(lab.Source("app.db"), "UPDATE work SET text = 'newer'");
+
+        (await lab.RunAsync("restore", "lab:app.db", "--to", "./saved")).Ended(0);
+        Assert.Equal("new", Sql(Path.Combine(lab.Directory, "saved/app.db"), "SELECT * FROM work"));
+
+        // The next snapshot lacks the database.
+        Shell.Run("mv \"$1\"* \"$2\"", lab.Source("app.db"), lab.Directory);
+        (await lab.RunAsync("run", "mirror")).Ended(0);
+        Shell.Run("mv \"$2\"/app.db* \"$1\"", lab.Source(""), lab.Directory);
+        (await lab.RunAsync("restore", "lab:.", "--update")).Ended(0);
+        Assert.Equal("newer", Sql(lab.Source("app.db"), "SELECT * FROM work"));
+    }
+
+    // Leaves the last commit in the log. By default it creates the only table.
+    private static void Crash(string file, string sql = "PRAGMA journal_mode = WAL; CREATE TABLE work AS SELECT 'old'") =>
+        Shell.Run("sqlite3 \"$1\" '.dbconfig no_ckpt_on_close on' \"$2\"", file, sql);
 
     private static string Sql(string file, string sql) => Shell.Run("sqlite3 \"$1\" \"$2\"", file, sql).Trim();
 

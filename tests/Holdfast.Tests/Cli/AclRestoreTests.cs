@@ -32,6 +32,22 @@ public sealed class AclRestoreTests : IDisposable
         Assert.Equal(Access("data"), Access("shared/back"));
     }
 
+    [Fact]
+    public async Task A_directory_that_was_created_anew_loses_the_list_that_it_inherited()
+    {
+        _stage.Write("data/private/notes", "secret");
+        Tools.Run("chmod", "750", _stage.Place("data/private"));
+        AclText.Set(_stage.Place("data"), "d:u:1005:rwx");
+        var saved = AclText.Of(_stage.Place("data/private"));
+        await _stage.DayAsync();
+        Directory.Delete(_stage.Place("data/private"), recursive: true);
+        Directory.CreateDirectory(_stage.Place("data/private"));
+
+        await _stage.RunAsync(ExitCode.Done, "restore", "data:private");
+
+        Assert.Equal(saved, AclText.Of(_stage.Place("data/private")));
+    }
+
     [Theory]
     [InlineData(false, false)]
     [InlineData(true, false)]

@@ -57,6 +57,22 @@ public sealed class RestoreToOriginTests : IDisposable
     }
 
     [Fact]
+    public async Task What_a_repair_has_replaced_does_not_come_back_with_a_later_restore()
+    {
+        foreach (var content in new[] { "first", "the second" })
+        {
+            _stage.Write("data/f.txt", content);
+            await _stage.DayAsync();
+            _stage.Write("data/f.txt", $"garbage for {content}");
+
+            await _stage.RunAsync(ExitCode.Done, "restore", "data:f.txt", "--force");
+            Assert.Equal(content, _stage.Read("data/f.txt"));
+            await _stage.RunAsync(ExitCode.Done, "restore", "data:f.txt");
+            Assert.Equal(content, _stage.Read("data/f.txt"));
+        }
+    }
+
+    [Fact]
     public async Task After_an_undo_each_copy_is_listed_with_its_own_hash_or_none()
     {
         _stage.Write("data/f.txt", "first");

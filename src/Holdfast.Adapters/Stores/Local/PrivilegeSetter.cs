@@ -47,6 +47,15 @@ internal sealed class PrivilegeSetter(LocalTree tree, MetadataKeeper metadata)
             Note(WithheldPart.SetIds, doubt ?? SetIds(file!, found, wanted));
         }
 
+        if (
+            file is not null
+            && removesOthers
+            && (EntryStat.FlagsOf(stat) & ~attributes.Flags).HasFlag(FileFlags.NoDump)
+        )
+        {
+            SystemCallException.Check(tree.Calls.RemoveFlags(file.Number, (int)FileFlags.NoDump), "ioctl", path);
+        }
+
         if (file is not null && (attributes.Flags & ~EntryStat.FlagsOf(stat)) != FileFlags.None)
         {
             Note(WithheldPart.Flags, Cause(tree.Calls.AddFlags(file.Number, (int)attributes.Flags)));
@@ -73,8 +82,9 @@ internal sealed class PrivilegeSetter(LocalTree tree, MetadataKeeper metadata)
         return EntryStat.Of(tree.Calls, held.Number, expected.Path, out _);
     }
 
+    // Other attributes in "security." are labels that the system gives to each file.
     private static bool IsRemovable(string name) =>
-        name == Xattrs.Capability || name.StartsWith("trusted.", StringComparison.Ordinal);
+        name is Xattrs.Capability or "security.NTACL" || name.StartsWith("trusted.", StringComparison.Ordinal);
 
     private static string? Cause(int result) => result < 0 ? Errno.Describe(-result) : null;
 

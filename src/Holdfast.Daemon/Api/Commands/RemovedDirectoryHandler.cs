@@ -43,7 +43,7 @@ internal static class RemovedDirectoryHandler
         var isKept = removed is not null && store.GetCapability<IVersionStore>()?.ReadTrash() is { } trash
             && await records.IsIntactAsync(View(trash, removed, new RestoreRequest { Path = removed.Directory }), removed.Directory, cancellation);
         if (isKept) await RemovedDirectories.SaveAsync(store, removed! with { IsCopied = false }, cancellation);
-        var advice = isKept ? $"the trash still has it; run: holdfast run {job.Name} && holdfast verify {job.Name} --read"
+        var advice = isKept ? $"the trash still has it; run 'holdfast run {job.Name}', and then 'holdfast verify {job.Name} --read'"
             : $"copy the files that 'holdfast verify {job.Name} --read' names from another store, if one has them";
         return new Finding(Finding.LostCopy, Severity.Error, copy, "the copy of a removed directory is damaged", advice);
     }

@@ -15,11 +15,12 @@ internal static class RestoreToOriginHandler
         var services = call.Services;
         if (!new CopyFinder(services.Config, services.State).IsSource(store)) return [];
         var copies = await CopiesAsync(call, request, store, cancellation);
-        if (copies.Count == 0 || request.At is not null) return copies;
-        // Its own trash has what a restore replaced there: a file comes back from there while its successor is still in place. Of a directory it has single files, and of earlier times nothing.
-        if (!(await new KeptVersions(services.State, run => run.Destination == store).FindAsync(request.Path, cancellation)).ContainsKey(request.Path)) return copies;
+        if (copies.Count == 0 || request.At is not null || request.Force) return copies;
+        // Its own trash has the file that made way for an earlier version. It comes back from there while that version is still in place.
+        if (!(await new KeptVersions(services.State, run => run.Destination == store).FindAsync(request.Path, cancellation)).TryGetValue(request.Path, out var kept)) return copies;
         await using var origin = await services.Restorer.OpenAsync(store, writable: false, cancellation);
-        return await origin.StatAsync(request.Path, cancellation) is null or { IsDirectory: true } ? copies : [];
+        var isEarlier = await origin.StatAsync(request.Path, cancellation) is { IsDirectory: false } now && now.IsStill(kept.Left) && await HasLostFilesAsync(call, store, request.Path, cancellation);
+        return isEarlier ? [] : copies;
     }
 
     /// <summary>The recorded copies of a path of a source, the best first.</summary>
@@ -94,7 +95,8 @@ internal static class RestoreToOriginHandler
             .AnyAsync(async (pair, token) => pair.Right is not { } file || (pair.Left is { Row: var row } && !await IsAsSavedAsync(file, row, token)), cancellation);
 
         async Task<bool> IsAsSavedAsync(Entry file, BaselineEntry row, CancellationToken token) =>
-            (row.Size, row.Source.Mtime) == (file.Size, file.Mtime) && await CheckedReader.IsIntactAsync(store, file, row.Hash, token);
+            (row.Size, row.Source.Mtime) == (file.Size, file.Mtime) && await new StaleLogs(store).FindLogsAsync(file.Path, token) is []
+            && await CheckedReader.IsIntactAsync(store, file, row.Hash, token);
     }
 
     // A store that is lost as a whole is the best reason to restore from a copy.

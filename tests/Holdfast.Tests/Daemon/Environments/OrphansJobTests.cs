@@ -502,6 +502,18 @@ public sealed class OrphansJobTests
     }
 
     [Fact]
+    public async Task A_directory_with_a_backup_of_its_user_stays()
+    {
+        using var bench = new OrphanFixture("auto-clean: on, grace: 2d, notify-before: 1d");
+        bench.MakeHome($"{Ada}/backup/.holdfast/trash");
+
+        await bench.DaysAsync(4);
+
+        Assert.Contains("backup is another store", Assert.Single(await bench.FindingsAsync()).Message, StringComparison.Ordinal);
+        Assert.Empty(bench.Copies(Ada));
+    }
+
+    [Fact]
     public async Task A_directory_stays_while_a_program_has_a_file_in_it_open_for_writing()
     {
         using var bench = new OrphanFixture("auto-clean: on, grace: 2d, notify-before: 1d");

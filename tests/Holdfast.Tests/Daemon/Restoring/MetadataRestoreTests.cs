@@ -273,13 +273,13 @@ public sealed class MetadataRestoreTests
         await using var lab = new MetadataFixture();
         lab.Shell(
             "data",
-            "mkdir logs; echo 1 > edited; echo 2 | tee fixed log logs/log; chattr +i fixed; chattr +a log logs/log logs"
+            "mkdir logs; echo 1 | tee edited same; echo 2 | tee fixed log logs/log; chattr +i fixed; chattr +a log logs/log logs"
         );
         var at = (await lab.BackUpAsync()).Started;
         await lab.RestoreAsync("back");
         lab.Shell(
             "back",
-            "mkdir d; echo 3 | tee edited d/shell planted; chattr +i edited d/shell d; chattr +a planted; echo 3 | tee -a log logs/log"
+            "mkdir d; echo 3 | tee edited d/shell planted; chattr +i edited d/shell d; chattr +a planted; echo 3 | tee -a log logs/log; chattr +d same; setfattr -n security.NTACL -v 1 same"
         );
 
         Assert.Empty(
