@@ -85,6 +85,11 @@ internal sealed class BaselineWriter(Connection connection, long leg, StateTrack
             _added -= _delete.Bind(1, leg).Bind(2, key).Run();
             return;
         }
+        if (change.IsCheckOnly)
+        {
+            if (StateRows.Current(connection, leg, key)?.Row is not { } current || !SavedState.HasSameContent(current, entry)) return;
+            entry = current with { Hash = current.Hash ?? entry.Hash, VerifiedAt = entry.VerifiedAt };
+        }
         if (entry.Hash is null && change.LinkedTo is { } first) entry = WithHashOf(first, entry);
         var isIndexed = change.IsGoneOnly || entry is { GoneAt: > 0 } or { Links: > 1 };
         if (isIndexed) FoldRow(connection, leg, key);

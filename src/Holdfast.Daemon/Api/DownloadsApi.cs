@@ -73,6 +73,11 @@ internal static class DownloadsApi
         if (parts.Services.Config.FindStore(limit.Directory.Store) is not { Path: { } root } store) return false;
         using var file = UserTree.TryOpenFile(root, store.Mounts, limit.Directory, limit.InStore(path));
         if (file is null) return false;
+        foreach (var name in StaleLogs.LogNamesOf(path))
+        {
+            using var log = UserTree.TryOpenFile(root, store.Mounts, limit.Directory, limit.InStore(name));
+            if (log is { Size: > 0 }) return false;
+        }
         if (isCheck)
         {
             context.Response.StatusCode = StatusCodes.Status204NoContent;
@@ -138,7 +143,14 @@ internal static class DownloadsApi
         var request = copy.Serve(wanted);
         var opened = await services.OpenCopyAsync(request, cancellation);
         var store = await services.WithRecordsAsync(opened, request, cancellation);
-        try { return await FileDownload.OpenAsync(store, wanted.Path, copy.At, others, cancellation); }
+        try
+        {
+            // A backup has a database with its commits in one file.
+            var isLive = copy.At is null && others.Count > 0 && new CopyFinder(services.Config, services.State).IsSource(copy.Store);
+            if (isLive && await new StaleLogs(store).FindLogsAsync(wanted.Path, cancellation) is [var log, ..])
+                throw new RestoreException($"{copy.Store}:{wanted.Path} is incomplete without {log}");
+            return await FileDownload.OpenAsync(store, wanted.Path, copy.At, others, cancellation);
+        }
         catch
         {
             await store.DisposeAsync();

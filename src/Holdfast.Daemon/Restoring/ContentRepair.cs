@@ -54,8 +54,8 @@ internal sealed class ContentRepair(
     }
 
     /// <summary>Repairs a damaged place if it can.</summary>
-    /// <returns>Its finding, with what became of it.</returns>
-    public async Task<Finding> RepairAsync(Damage damage, Finding finding, CancellationToken cancellation)
+    /// <returns>Its finding, with what became of it; null if a run has put something else there meanwhile.</returns>
+    public async Task<Finding?> RepairAsync(Damage damage, Finding finding, CancellationToken cancellation)
     {
         await foreach (var (name, open) in PlacesAsync(damage, cancellation))
         {
@@ -64,6 +64,8 @@ internal sealed class ContentRepair(
             try
             {
                 var store = await WritableAsync(cancellation);
+                if (await IsOutdatedAsync(damage, cancellation))
+                    return null;
                 await using var content = await open();
                 await (
                     damage.Version is { } version
@@ -139,6 +141,15 @@ internal sealed class ContentRepair(
         while (_opened.TryPop(out var opened))
             await opened.DisposeAsync();
     }
+
+    // Runs go on during a check, until it locks the store for its first repair.
+    private async Task<bool> IsOutdatedAsync(Damage damage, CancellationToken cancellation) =>
+        damage.Copy is { } row
+        && (
+            await state.Baselines.FindFileAsync(pair, row.Path, cancellation) is not { } current
+            || !SavedState.IsSame(current, row)
+            || current.GoneAt != row.GoneAt
+        );
 
     private static async Task<bool> IsIntactAsync(Func<ValueTask<IContentReader>> open, CancellationToken cancellation)
     {

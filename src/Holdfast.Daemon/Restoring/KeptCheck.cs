@@ -37,6 +37,8 @@ internal sealed class KeptCheck(IStateDb state, CheckedRun check, SyncPair pair,
         var (result, damages) = (new List<Finding>(), new List<Damage>());
         foreach (var finding in findings)
         {
+            if (await WasCopiedAnewAsync(finding, cancellation))
+                continue;
             if (await FindDamageAsync(finding, cancellation) is { } damage)
                 damages.Add(damage);
             else
@@ -50,7 +52,7 @@ internal sealed class KeptCheck(IStateDb state, CheckedRun check, SyncPair pair,
             cancellation
         );
         if (damages.Count == 0 && catalog is null)
-            return findings;
+            return result;
 
         var needs = await ContentNeeds.ReadAsync(state, pair, damages, cancellation);
         await using var repair = new ContentRepair(state, check, pair, damages, access, time);
@@ -58,11 +60,10 @@ internal sealed class KeptCheck(IStateDb state, CheckedRun check, SyncPair pair,
         foreach (var damage in damages)
         {
             var finding = await needs.NameSnapshotsAsync(damage, cancellation);
-            told.Add(
-                await IsLeftToRunAsync(damage, cancellation)
-                    ? finding
-                    : await repair.RepairAsync(damage, finding, cancellation)
-            );
+            if (await IsLeftToRunAsync(damage, cancellation))
+                told.Add(finding);
+            else if (await repair.RepairAsync(damage, finding, cancellation) is { } repaired)
+                told.Add(repaired);
         }
         // A path has one finding of each code.
         result.AddRange(told.GroupBy(finding => (finding.Code, finding.Path)).Select(same => same.Aggregate(Join)));
@@ -98,6 +99,13 @@ internal sealed class KeptCheck(IStateDb state, CheckedRun check, SyncPair pair,
             Message = $"{first.Message}. Also {next.Message}",
             Subject = first.Subject + next.Subject is { Length: > 0 } both ? both : null,
         };
+
+    // A run beside the check has replaced the copy that was to be read.
+    private async ValueTask<bool> WasCopiedAnewAsync(Finding finding, CancellationToken cancellation) =>
+        finding is { Severity: Severity.Error, Code: "content" }
+        && await state.Baselines.FindFileAsync(pair, finding.Path, cancellation) is { Hash: not null } row
+        && row.VerifiedAt > check.Request.Run.Started.ToUnixTimeSeconds()
+        && await HasAsync(_store, row, cancellation);
 
     private async ValueTask<Damage?> FindDamageAsync(Finding finding, CancellationToken cancellation)
     {

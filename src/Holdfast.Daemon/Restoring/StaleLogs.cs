@@ -91,13 +91,20 @@ internal sealed class StaleLogs(IStore store)
     public static TreePath? DatabaseOf(TreePath path) =>
         DatabaseFiles.IsShared(path) ? null : DatabaseFiles.OwnerOf(path);
 
+    /// <summary>The names that the log and journal of a database can have.</summary>
+    public static IEnumerable<TreePath> LogNamesOf(TreePath database) =>
+        (database.IsRoot ? [] : DatabaseFiles.LogsOf(database))
+            .Select(one => one.Log)
+            .Distinct()
+            .Where(log => log.Name.Length <= MaxName);
+
     /// <summary>The log and journal that a database of the store is incomplete without.</summary>
     public async ValueTask<List<TreePath>> FindLogsAsync(TreePath database, CancellationToken cancellation)
     {
         var logs = new List<TreePath>();
-        foreach (var log in database.IsRoot ? [] : DatabaseFiles.LogsOf(database).Select(one => one.Log).Distinct())
+        foreach (var log in LogNamesOf(database))
         {
-            if (log.Name.Length <= MaxName && await store.StatAsync(log, cancellation) is { IsFile: true, Size: > 0 })
+            if (await store.StatAsync(log, cancellation) is { IsFile: true, Size: > 0 })
                 logs.Add(log);
         }
         return logs.Count > 0 && await HasDatabaseAsync(database, cancellation) ? logs : [];

@@ -190,6 +190,12 @@ public readonly record struct BaselineChange(TreePath Path, bool IsDirectory, Ba
     /// <summary>Whether only <see cref="BaselineEntry.GoneAt"/> is changed. The rest of the row may have been updated since it was read.</summary>
     public bool IsGoneOnly { get; init; }
 
+    /// <summary>
+    /// Whether it is the result of a check, which runs beside other runs: only <see cref="BaselineEntry.VerifiedAt"/> and a
+    /// missing hash are taken, and only by a row that still has the content that was checked.
+    /// </summary>
+    public bool IsCheckOnly { get; init; }
+
     /// <summary>The first snapshot of a row from a catalog. Other changes belong to the snapshot of their run.</summary>
     public long Since { get; init; }
 }

@@ -37,7 +37,7 @@ public static class BaselineUpdates
             // What remains in it is not this job's, and neither is the directory any more.
             if (outcome.IsGivenUp) yield return new BaselineChange(operation.Path, true, null);
             if (outcome.Kind == OutcomeKind.Skipped && operation is { Kind: OperationKind.Vacate, Baseline: { GoneAt: 0 } left }) yield return new BaselineChange(operation.Path, left.IsDirectory, left with { GoneAt = began }) { IsGoneOnly = true };
-            if (outcome.IsCopyDamaged && operation.Baseline is { } damaged) yield return new BaselineChange(operation.Path, false, damaged with { VerifiedAt = -now / 1_000_000_000 });
+            if (outcome.IsCopyDamaged && operation.Baseline is { } damaged) yield return new BaselineChange(operation.Path, false, damaged with { VerifiedAt = -now / 1_000_000_000 }) { IsCheckOnly = true };
             yield break;
         }
         switch (operation.Kind)
@@ -46,7 +46,7 @@ public static class BaselineUpdates
                 yield return new BaselineChange(operation.Path, operation.Baseline?.IsDirectory ?? operation.Kind == OperationKind.RemoveDirectory, null);
                 break;
             case OperationKind.Check:
-                if (operation.Baseline is { } known) yield return new BaselineChange(operation.Path, false, Verified(known, outcome, now));
+                if (operation.Baseline is { } known) yield return new BaselineChange(operation.Path, false, Verified(known, outcome, now)) { IsCheckOnly = true };
                 break;
             case OperationKind.Move:
                 yield return new BaselineChange(operation.From!.Value, false, null);

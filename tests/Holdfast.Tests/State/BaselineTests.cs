@@ -25,6 +25,24 @@ public sealed class BaselineTests : StateFixture
         Assert.Equal(Show(full), Show(read));
     }
 
+    [Theory]
+    [InlineData(1_800_000_000)]
+    [InlineData(-1_800_000_000)]
+    public async Task A_check_changes_nothing_that_another_run_has_recorded_meanwhile(long verifiedAt)
+    {
+        var (pair, run) = (await SyncPairAsync(), await RunAsync());
+        BaselineEntry With(string path, byte hash) => Row(path) with { Hash = new ContentHash(HashKind.Sha256, new[] { hash }) };
+        BaselineEntry[] read = [With("changed", 1), With("closed", 1), With("removed", 1)];
+        var (changed, closed) = (With("changed", 2), read[1] with { Source = read[1].Source with { Mode = Modes.O700 } });
+        await CommitAsync(run, pair, [.. read.Select(row => Put(row))]);
+        await CommitAsync(run, pair, Put(changed), Put(closed), new BaselineChange(read[2].Path, false, null));
+
+        await CommitAsync(run, pair, [.. read.Select(row => Put(row with { VerifiedAt = verifiedAt }) with { IsCheckOnly = true })]);
+
+        var rows = await ListAsync(Db.Baselines.ReadAsync(pair, Scope.All, Cancellation));
+        Assert.Equal([Show(changed), Show(closed with { VerifiedAt = verifiedAt })], rows.Select(row => Show(row)));
+    }
+
     [Fact]
     [Trait("row", "C5")]
     public async Task Hashes_of_the_parts_of_a_content_are_known_by_its_hash_for_as_long_as_it_stands_anywhere()

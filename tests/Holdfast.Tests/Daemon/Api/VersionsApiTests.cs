@@ -52,6 +52,20 @@ public sealed class VersionsApiTests
     }
 
     [Fact]
+    public async Task A_database_with_commits_in_its_log_is_downloaded_from_its_backup()
+    {
+        await using var stage = await ApiFixture.OpenAsync();
+        var client = await stage.TokenAsync(Role.Operator);
+        await SaveAsync(stage, client, "a.db", "saved");
+        await stage.WriteAsync("a.db", "SQLite format 3\0".PadRight(512));
+        await stage.WriteAsync("a.db-wal", "commits");
+
+        var address = $"/api/v1/files/download?store={stage.Config.Stores[0].Name}&path=a.db";
+
+        Assert.Equal("saved", await client.GetStringAsync(address, Cancellation));
+    }
+
+    [Fact]
     public async Task The_version_that_the_source_has_is_current_until_it_is_deleted()
     {
         await using var stage = await ApiFixture.OpenAsync();
