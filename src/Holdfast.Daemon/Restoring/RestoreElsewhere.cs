@@ -240,6 +240,7 @@ internal sealed class RestoreElsewhere(IStateDb state, IStateDb record, Func<str
                     await SnapshotFindings.FindSufficientAsync(saved.Tree, request, from, cancellation)
                 ),
                 .. await SnapshotFindings.OfUnfinishedRunAsync(saved.Tree, request, from, state, time, cancellation),
+                .. await SnapshotFindings.OfMassChangesAsync(saved.Tree, request, from.Facts, state, cancellation),
                 .. await SnapshotFindings.OfReusedNamesAsync(saved.Tree, request, state, cancellation),
                 .. saved.Leftovers.Findings(),
                 .. SnapshotFindings.OfMounts(recorded, request),

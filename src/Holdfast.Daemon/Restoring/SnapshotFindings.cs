@@ -46,6 +46,35 @@ internal static class SnapshotFindings
             : [new Finding(Doubtful, Severity.Warning, request.Path, message, advice)];
     }
 
+    /// <summary>Names the runs that saved a mass change which nobody has approved, if the restored tree has it.</summary>
+    public static async Task<IEnumerable<Finding>> OfMassChangesAsync(
+        SavedTree tree,
+        RestoreRequest request,
+        StoreFacts store,
+        IStateDb state,
+        CancellationToken cancellation
+    )
+    {
+        var findings = new List<Finding>();
+        foreach (var part in tree.Parts)
+        {
+            var first = (await Questions.OpenAsync(state, part.Copy.Pair.Job, store.Name, cancellation))
+                .Select(question => question.First)
+                .Where(run => run.IsTo(store) && run.Reasons.HasFlag(RunReasons.Overwritten))
+                .MinBy(run => run.Started);
+            if (
+                first is null
+                || (part.Found?.Snapshot is { } read && read.Run != first.Id && read.Time <= first.Started)
+            )
+                continue;
+            var message =
+                $"run {first.Id} saved a mass change that nobody has approved, and this is the state after it";
+            const string Advice = "if it was not intended, choose the snapshot before that run: holdfast snapshots";
+            findings.Add(new Finding(Note, Severity.Info, request.Path, message, Advice));
+        }
+        return findings;
+    }
+
     /// <summary>Says whose snapshot was taken from a repository, unless that is obvious.</summary>
     public static async Task<IEnumerable<Finding>> OfSeriesAsync(
         SavedTree tree,

@@ -80,6 +80,19 @@ public sealed class NewStateTests : IDisposable
         Assert.Equal(["a=new"], _stage.Tree("back"));
     }
 
+    [Fact]
+    public async Task A_restore_names_the_mass_change_that_its_snapshot_has()
+    {
+        var run = await OverwriteEverythingAsync();
+        LoseState();
+
+        var after = await _stage.RunAsync(ExitCode.Done, "restore", "--backup", "./one", "--to", "./after");
+        var before = await _stage.RunAsync(ExitCode.Done, "restore", "one:.", "--at", "1", "--to", "./before");
+
+        Assert.Contains($"run {run} saved a mass change", after, StringComparison.Ordinal);
+        Assert.DoesNotContain("mass change", before, StringComparison.Ordinal);
+    }
+
     private void LoseState() => Directory.Delete(_stage.Place("state"), recursive: true);
 
     private async Task<string> OverwriteEverythingAsync()
