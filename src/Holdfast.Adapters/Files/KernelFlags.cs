@@ -65,6 +65,7 @@ internal static class At
 {
     public const int WorkingDirectory = -100;
     public const int SymlinkNoFollow = 0x100;
+    public const int SymlinkFollow = 0x400;
     public const int RemoveDirectory = 0x200;
     public const int NoAutomount = 0x800;
     public const int EmptyPath = 0x1000;

@@ -23,13 +23,18 @@ public static class Ownership
     /// <param name="uid">The owner's number.</param>
     /// <param name="gid">The group's number.</param>
     /// <param name="mode">Its mode.</param>
+    /// <param name="list">Its access control list, which then sets the access of its group and of others; empty for none.</param>
     /// <exception cref="SystemCallException">It could not be made.</exception>
-    public static void MakeDirectory(string path, int uid, int gid, int mode)
+    public static void MakeDirectory(string path, int uid, int gid, int mode, ReadOnlySpan<byte> list = default)
     {
         var (calls, name) = (new RestartingCalls(LinuxSystemCalls.Instance), Encoding.UTF8.GetBytes(path));
         SystemCallException.Check(calls.MkdirAt(At.WorkingDirectory, name, Modes.O700), "mkdirat", TreePath.Root);
         using var made = new Descriptor(calls, SystemCallException.Check(calls.OpenAt2(At.WorkingDirectory, name, new OpenHow { Flags = OpenFlags.Directory | OpenFlags.NoFollow | OpenFlags.CloseOnExec }), "openat2", TreePath.Root));
         SystemCallException.Check(calls.FChownAt(made.Number, [], uid, gid, At.EmptyPath), "fchownat", TreePath.Root);
         SystemCallException.Check(calls.FChmod(made.Number, mode), "fchmod", TreePath.Root);
+        if (list.IsEmpty) return;
+        // A file system without lists leaves the mode, which is safe without one.
+        var result = calls.SetXattr(made.ProcPath, "system.posix_acl_access"u8, list, 0);
+        if (result != -Errno.EOPNOTSUPP) SystemCallException.Check(result, "setxattr", TreePath.Root);
     }
 }

@@ -44,7 +44,7 @@ public static class PermissionReader
             if (number < 0) continue;
             using var held = new Descriptor(Calls, number);
             var (entry, list) = (EntryStat.Of(Calls, number, TreePath.Root, out _), AccessList(held));
-            yield return (above, new FilePermissions(entry.Uid, entry.Gid, list.Count == 0 ? entry.Mode : Acl.LimitMode(entry.Mode, list)));
+            yield return (above, new FilePermissions(entry.Uid, entry.Gid, list.Count == 0 ? entry.Mode : Acl.LimitMode(entry.Mode, list)) { AccessList = list });
         }
     }
 

@@ -10,6 +10,11 @@ internal static class CaptureErrors
     public static StoreException Translate(CaptureException failure, string store, TreePath path)
     {
         if (failure.Fault == CaptureFault.Changed) return new PreconditionFailedException(store, path, failure.Message);
+        if (failure.Fault == CaptureFault.Damaged)
+        {
+            const string Kept = "damaged database was not copied, and earlier copies stay; 'holdfast versions' lists them";
+            return new MalformedFileException(store, path, $"{Kept}: {failure.Message}", failure);
+        }
         var fault = failure.Fault switch
         {
             CaptureFault.Busy => StoreFault.Transient,
@@ -18,9 +23,7 @@ internal static class CaptureErrors
             CaptureFault.Refused => StoreFault.Denied,
             _ => StoreFault.Other,
         };
-        var message = failure.Fault == CaptureFault.Damaged
-            ? $"damaged database was not copied, and earlier copies stay; 'holdfast versions' lists them: {failure.Message}"
-            : $"database {(failure.Fault == CaptureFault.Refused ? "" : "in use, ")}could not be copied consistently: {failure.Message}";
+        var message = $"database {(failure.Fault == CaptureFault.Refused ? "" : "in use, ")}could not be copied consistently: {failure.Message}";
         return new StoreException(store, path, fault, message, failure);
     }
 }

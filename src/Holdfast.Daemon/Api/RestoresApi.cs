@@ -186,6 +186,13 @@ internal static class RestoresApi
             left.AddRange(found);
             isDone &= hasSucceeded;
         }
+        var copy = saved is [var best, ..] ? best.Store : request.Store!;
+        foreach (
+            var separate in begun is null
+                ? []
+                : await RestoreToOriginHandler.JoinAsync(services, request, to, copy, cancellation)
+        )
+            await WarnAsync(separate);
         return (new Ended(runs, isDone, problems), left);
 
         Task WarnAsync(string warning)

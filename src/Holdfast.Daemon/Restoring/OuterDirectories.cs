@@ -36,7 +36,7 @@ internal sealed class OuterDirectories(RecordedNames recorded)
             AboveTarget
         );
 
-    /// <summary>Creates the missing directories above a source, with the owners and modes that they had.</summary>
+    /// <summary>Creates the missing directories above a source, with the owners, modes and ACLs that they had.</summary>
     /// <exception cref="IOException">One cannot be created.</exception>
     public void Create(string source, bool keepsNumbers)
     {
@@ -47,7 +47,9 @@ internal sealed class OuterDirectories(RecordedNames recorded)
         var (uid, gid) = Environment.IsPrivilegedProcess
             ? (Here(false, access.Owner), Here(true, access.Group))
             : (-1, -1);
-        Ownership.MakeDirectory(directory, uid, gid, access.Mode | Modes.O700);
+        // A list applies only with the group of the original.
+        var list = gid != -1 && access.AccessList.Count > 0 ? OwnerMap.Apply(Acl.Encode(access.AccessList), Here) : [];
+        Ownership.MakeDirectory(directory, uid, gid, access.Mode | Modes.O700, list);
 
         int Here(bool isGroup, int id) =>
             keepsNumbers || recorded.Top?.Names.GetValueOrDefault(new AccountId(isGroup, id)) is not { } name

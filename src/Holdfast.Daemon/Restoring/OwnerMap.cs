@@ -153,8 +153,8 @@ internal sealed class OwnerMap
             : new Finding(Code, Severity.Info, path, unknown, advice);
     }
 
-    // Two accounts can have one number here. It then gets only what both had.
-    private static byte[] Apply(ReadOnlySpan<byte> list, Func<bool, int, int> number) =>
+    /// <summary>An ACL with other numbers. Two accounts can have one number here, which then gets only what both had.</summary>
+    public static byte[] Apply(ReadOnlySpan<byte> list, Func<bool, int, int> number) =>
         Acl.Encode(
             FilePermissions
                 .ParseAccessList(list)

@@ -104,13 +104,25 @@ internal sealed class RestoreApplier(IStateDb state, IStore store, string run)
             wanted = wanted with { Parts = wanted.Parts & ~MetadataParts.Mode };
         // The run set the mode by the same call, access control list or not: setting it back undoes just that.
         var written = await Need<IMetadataStore>(operation).SetMetadataAsync(now, wanted, AclRule.Overwrite, cancellation);
+        if (await SetWithheldAsync(written, wanted, cancellation) is { } omitted)
+            return new Outcome(operation, OutcomeKind.Skipped, $"{operation.Path}: {omitted}", written) { Before = now };
         var lost = now.IsFile && wanted.Parts.HasFlag(MetadataParts.Mode) ? wanted.Mode & ~written.Mode & Entry.SetIds : 0;
         return lost == 0 ? new Outcome(operation, OutcomeKind.Done, Written: written) { Before = now }
-            : new Outcome(operation, OutcomeKind.Skipped, $"{operation.Path}: mode restored without its setuid and setgid bits, which Holdfast never sets; it was {Convert.ToString(wanted.Mode, 8)}{SettingCommand(operation.Path, wanted.Mode)}", written) { Before = now };
+            : new Outcome(operation, OutcomeKind.Skipped, $"{operation.Path}: mode restored without its setuid and setgid bits, which Holdfast never sets; it was {Convert.ToString(wanted.Mode, 8)}{Command($"chmod {Convert.ToString(wanted.Mode, 8)}", operation.Path)}", written) { Before = now };
     }
 
-    private string SettingCommand(TreePath path, int mode) =>
-        store.Facts.Kind == "local" ? $". If you trust the file, run: chmod {Convert.ToString(mode, 8)} {ShellWord.Of($"{store.Facts.Location.TrimEnd('/')}/{path}")}" : "";
+    /// <returns>What is not set; null if all is. Without a hash of the content, a file gets no capabilities.</returns>
+    private async ValueTask<string?> SetWithheldAsync(Entry entry, Metadata wanted, CancellationToken cancellation)
+    {
+        if (!wanted.Parts.HasFlag(MetadataParts.Xattrs) || wanted.Xattrs is not { } own || store.GetCapability<IPrivilegeStore>() is not { } setter) return null;
+        if (await setter.SetPrivilegesAsync(entry, entry with { Xattrs = own }, null, removesOthers: true, cancellation) is not [var first, ..]) return null;
+        return first.Name is not { } name ? $"its flags are not restored: {first.Cause}"
+            : $"its attribute {name} is not restored: {first.Cause}"
+                + Command($"setfattr -h -n {ShellWord.Of(name)} -v 0s{Convert.ToBase64String(own.Withheld[name].AsSpan())}", entry.Path);
+    }
+
+    private string Command(string command, TreePath path) =>
+        store.Facts.Kind == "local" ? $". If you trust the file, run: {command} {ShellWord.Of($"{store.Facts.Location.TrimEnd('/')}/{path}")}" : "";
 
     private async ValueTask<Entry> StandingAsync(TreePath path, CancellationToken cancellation) =>
         await store.StatAsync(path, cancellation) ?? throw new PreconditionFailedException(store.Facts.Name, path, "the directory no longer exists");

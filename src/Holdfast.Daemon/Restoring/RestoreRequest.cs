@@ -52,6 +52,12 @@ public sealed record RestoreRequest
     /// <summary>The name that the file <see cref="Path"/> gets in its directory; null for its own.</summary>
     internal ReadOnlyMemory<byte>? NewName { get; init; }
 
+    /// <summary>Whether nothing of the store is left out.</summary>
+    internal bool IsEverything => Path.IsRoot && Chosen is null;
+
+    /// <summary>Whether the other sources of its list are restored too, and <see cref="SourceLinks"/> follows.</summary>
+    internal bool IsOfAllSources { get; private init; }
+
     /// <summary>The restores that put it back into a source: one for each store of a list that it touches.</summary>
     internal IEnumerable<(RestoreRequest Request, string Store)> ForStoresOf(string source)
     {
@@ -65,6 +71,7 @@ public sealed record RestoreRequest
             select (this with
             {
                 Top = top,
+                IsOfAllSources = IsEverything,
                 Path = Path.IsRoot ? top : Path,
                 Chosen = chosen?.Contains(TreePath.Root) == false ? chosen : null,
             }, name)).ToList();

@@ -54,6 +54,8 @@ internal sealed class RestoredMetadata(IStateDb state, IStore past, IStore to, R
             }
         }
 
+        if (source.Saved is { IsMalformed: true })
+            report(Finding.Malformed(source.Path));
         ReportUnkept(operation, wanted, report);
         if (wanted.Uncopied.HasFlag(UncopiedAttributes.Capabilities) && wanted.Xattrs?.HasCapabilities != true)
         {

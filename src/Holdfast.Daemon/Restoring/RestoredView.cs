@@ -344,7 +344,7 @@ internal sealed class RestoredView(SnapshotStore past, RestoreRequest request)
     // Names outside of the source were never saved, so a whole tree has all that can come back.
     private void CountLink(Entry entry, TreePath path)
     {
-        if (entry.Links < 2 || _only is not null || (request.Path.IsRoot && _chosen is null))
+        if (entry.Links < 2 || _only is not null || request.IsEverything || request.IsOfAllSources)
             return;
         var (first, unlisted) = _links.GetValueOrDefault(entry.Inode, (path, entry.Links));
         if (unlisted > 1)

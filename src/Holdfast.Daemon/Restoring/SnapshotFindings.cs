@@ -164,7 +164,7 @@ internal static class SnapshotFindings
                 linked[0],
                 $"{(linked.Count == 1 ? "it" : $"it and {HumanFormat.Of(linked.Count - 1, "other file")}")} had hard "
                     + "links outside of what is restored, and is not linked to them",
-                "to link them again, restore a directory that has all their names, with --force; for several sources, with --to"
+                "to link them again, restore a directory that has all their names, with --force; or all sources"
             );
     }
 

@@ -95,13 +95,18 @@ internal sealed class UndoPlanner(IStateDb state, IStore store, IReadOnlyList<Sy
     {
         var (operation, before) = (outcome.Operation, outcome.Before!);
         var parts = EntryComparison.Difference(before, outcome.Written!);
+        if (before.Xattrs is null) return parts;
+        if (outcome.HasSetAttributes) parts |= MetadataParts.Xattrs;
         var hasSetAcl = operation.Kind == OperationKind.Move || operation.Metadata?.Parts.HasFlag(MetadataParts.Acl) == true;
-        return hasSetAcl && before.Xattrs is not null ? parts | MetadataParts.Acl | MetadataParts.Mode : parts;
+        return hasSetAcl ? parts | MetadataParts.Acl | MetadataParts.Mode : parts;
     }
 
-    private async ValueTask<bool> HasAclOfAsync(Entry now, Entry before, CancellationToken cancellation) =>
-        store.GetCapability<IMetadataStore>() is not { } metadata
-        || (await metadata.ReadXattrsAsync(now, cancellation)).Xattrs?.HasSameAcl(before.Xattrs!) != false;
+    private async ValueTask<bool> HasAttributesOfAsync(Entry now, Entry before, MetadataParts parts, CancellationToken cancellation) =>
+        (parts & (MetadataParts.Acl | MetadataParts.Xattrs)) == 0
+        || store.GetCapability<IMetadataStore>() is not { } metadata
+        || (await metadata.ReadXattrsAsync(now, cancellation)).Xattrs is not { } own
+        || ((!parts.HasFlag(MetadataParts.Acl) || own.HasSameAcl(before.Xattrs!))
+            && (!parts.HasFlag(MetadataParts.Xattrs) || own.WithoutAcl().IsSame(before.Xattrs!.WithoutAcl())));
 
     private async ValueTask<IReadOnlyList<RestoreStep>> RedressAsync(Entry before, Entry left, MetadataParts parts, RunRecord run, CancellationToken cancellation)
     {
@@ -109,8 +114,7 @@ internal sealed class UndoPlanner(IStateDb state, IStore store, IReadOnlyList<Sy
         var now = await store.StatAsync(left.Path, cancellation);
         var operation = Step(left.IsDirectory ? OperationKind.FinishDirectory : OperationKind.SetMetadata, left.Path, null, now, Reason(run, OperationKind.SetMetadata)) with { Metadata = Metadata.Of(before, parts) };
         if (now is null || now.Kind != left.Kind) return [Refuse(operation, "it no longer exists")];
-        var hasAcl = !parts.HasFlag(MetadataParts.Acl) || await HasAclOfAsync(now, before, cancellation);
-        if (hasAcl && (EntryComparison.Difference(before, now) & parts) == MetadataParts.None) return [];
+        if (await HasAttributesOfAsync(now, before, parts, cancellation) && (EntryComparison.Difference(before, now) & parts) == MetadataParts.None) return [];
         if (!force && (!now.IsStill(left) || EntryComparison.Difference(left, now) != MetadataParts.None)) return [Refuse(operation, "its owner, mode or content changed since; to restore it anyway, use --force")];
         return [new RestoreStep(operation)];
     }
@@ -147,7 +151,7 @@ internal sealed class UndoPlanner(IStateDb state, IStore store, IReadOnlyList<Sy
     {
         OperationKind.Remove or OperationKind.RemoveDirectory => $"removed by run {run.Id}",
         OperationKind.Move => $"renamed by run {run.Id}",
-        OperationKind.SetMetadata => $"owner, mode or time set by run {run.Id}",
+        OperationKind.SetMetadata => $"metadata set by run {run.Id}",
         _ => $"replaced by run {run.Id}",
     };
 

@@ -420,11 +420,12 @@ public interface IReadbackStore
 /// <summary>A source that recognizes damaged files by their format, such as SQLite databases.</summary>
 public interface IFormatCheckingStore
 {
-    /// <summary>Checks a file that is about to replace its earlier copy. Files of unknown formats pass.</summary>
+    /// <summary>Checks a file that is about to be copied. Files of unknown formats pass.</summary>
     /// <param name="file">The file.</param>
     /// <param name="readCopy">Reads the first bytes of that copy, which tell the format of a file that has lost its own.</param>
     /// <param name="cancellation">Cancels the call.</param>
-    /// <exception cref="StoreException">It is damaged.</exception>
+    /// <exception cref="MalformedFileException">It is damaged.</exception>
+    /// <exception cref="StoreException">It cannot be checked.</exception>
     ValueTask CheckFormatAsync(Entry file, Func<int, ValueTask<byte[]>> readCopy, CancellationToken cancellation);
 
     /// <summary>The file that a name would be a part of, such as the database of a log; null for most names.</summary>

@@ -32,7 +32,7 @@ public abstract class ContentReader(Entry entry) : IContentReader
 public abstract class ReaderWrapper(IContentReader inner, bool ownsInner) : IContentReader
 {
     /// <inheritdoc/>
-    public Entry Entry => inner.Entry;
+    public virtual Entry Entry => inner.Entry;
 
     /// <inheritdoc/>
     public virtual IContentReader Origin => this;

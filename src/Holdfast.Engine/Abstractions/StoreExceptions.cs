@@ -87,5 +87,9 @@ public class StoreException : IOException
     public bool IsOfDirectory { get; init; }
 }
 
+/// <summary>A file of a source breaks the rules of its own format.</summary>
+public sealed class MalformedFileException(string store, TreePath path, string cause, Exception inner)
+    : StoreException(store, path, StoreFault.Other, cause, inner);
+
 /// <summary>The existing entry is not the expected one; nothing was changed.</summary>
 public sealed class PreconditionFailedException(string store, TreePath path, string cause) : StoreException(store, path, StoreFault.Other, cause);

@@ -58,6 +58,9 @@ public sealed record BaselineEntry
     /// <summary>See <see cref="UncopiedAttributes.Unverified"/>.</summary>
     public bool IsUnverified => (Uncopied & UncopiedAttributes.Unverified) != 0;
 
+    /// <summary>See <see cref="UncopiedAttributes.Malformed"/>.</summary>
+    public bool IsMalformed => (Uncopied & UncopiedAttributes.Malformed) != 0;
+
     /// <summary>Whether it has set-id bits, capabilities or flags that only root can set, or is a privileged device.</summary>
     public bool HasPrivileges =>
         (Kind == EntryKind.File && (Source.Mode & Entry.SetIds) != 0)

@@ -112,6 +112,9 @@ public sealed record Entry
     /// </summary>
     public bool HasNoWriters { get; init; }
 
+    /// <summary>Whether it was opened, and is a database that nothing has checked while it is read.</summary>
+    public bool IsUncheckedDatabase { get; init; }
+
     /// <summary>True for a directory on which another file system is mounted.</summary>
     public bool IsMountPoint { get; init; }
 

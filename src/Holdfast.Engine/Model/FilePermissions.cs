@@ -60,6 +60,13 @@ public sealed record FilePermissions(int Owner, int Group, int Mode)
     /// <summary>The access control list; empty when only the mode counts.</summary>
     public IReadOnlyList<AccessListEntry> AccessList { get; init; } = [];
 
+    /// <inheritdoc/>
+    public bool Equals(FilePermissions? other) =>
+        other is not null && (Owner, Group, Mode) == (other.Owner, other.Group, other.Mode) && AccessList.SequenceEqual(other.AccessList);
+
+    /// <inheritdoc/>
+    public override int GetHashCode() => HashCode.Combine(Owner, Group, Mode);
+
     /// <summary>Reads an access control list in the form of the attribute <c>system.posix_acl_access</c>.</summary>
     public static IReadOnlyList<AccessListEntry> ParseAccessList(ReadOnlySpan<byte> value)
     {

@@ -48,6 +48,14 @@ public sealed record Finding(string Code, Severity Severity, TreePath Path, stri
     /// <summary>The code of a damaged or missing file of a repository.</summary>
     public const string Repository = "repository";
 
+    /// <summary>The code of a database that was damaged when it was saved.</summary>
+    public const string DamagedDatabase = "damaged-database";
+
+    /// <summary>A database whose copy is as damaged as its source.</summary>
+    public static Finding Malformed(TreePath path) => new(
+        DamagedDatabase, Severity.Warning, path, "the database was already damaged when it was saved",
+        "look for an intact copy with 'holdfast versions', also under its earlier names, or repair it with sqlite3's .recover");
+
     /// <summary>A file that was compared by reading it on both sides, and differs.</summary>
     public static Finding SameSizeConflict(TreePath path) => new(
         Conflict, Severity.Warning, path, "skipped: a different file of the same size already exists",

@@ -189,6 +189,11 @@ public sealed record Outcome(Operation Operation, OutcomeKind Kind, string? Mess
     /// <summary>What the destination looked like before, when metadata was set or something removed.</summary>
     public Entry? Before { get; init; }
 
+    /// <summary>Whether an entry that stays was to get other extended attributes or flags, beside its ACL.</summary>
+    public bool HasSetAttributes =>
+        Before?.Xattrs is { } was && Operation.Metadata is { Parts: not MetadataParts.None }
+        && (SourceRead?.Xattrs ?? Operation.Metadata.Xattrs) is { } wanted && !was.WithoutAcl().IsSame(wanted.WithoutAcl());
+
     /// <summary>Whether the copy in the destination was found damaged, and the source still has the recorded content.</summary>
     public bool IsCopyDamaged { get; init; }
 }

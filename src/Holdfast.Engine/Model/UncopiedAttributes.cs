@@ -31,6 +31,9 @@ public enum UncopiedAttributes
     /// <summary>In records without a status time: the owner and mode are those of the source.</summary>
     OwnerListed = 32,
 
+    /// <summary>In records: the file was a damaged database when it was saved.</summary>
+    Malformed = 64,
+
     /// <summary>What describes a record, not its entry.</summary>
-    OfRecord = AclChecked | ExtraChecked | Unverified | OwnerListed,
+    OfRecord = AclChecked | ExtraChecked | Unverified | OwnerListed | Malformed,
 }

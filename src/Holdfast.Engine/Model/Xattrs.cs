@@ -66,6 +66,10 @@ public sealed record Xattrs(ImmutableSortedDictionary<string, ImmutableArray<byt
         return result.IsEmpty ? None : result;
     }
 
+    /// <summary>The attributes of an entry that has nothing but an access list, which may be empty.</summary>
+    public static Xattrs With(IReadOnlyList<AccessListEntry> list) =>
+        list.Count == 0 ? None : Of([new(Acl.Access, [.. Acl.Encode(list)])]);
+
     /// <summary>Whether another entry has the same attributes and flags.</summary>
     public bool IsSame(Xattrs? other) => ReferenceEquals(this, other)
         || (other is not null && (HasAcl, Flags) == (other.HasAcl, other.Flags)

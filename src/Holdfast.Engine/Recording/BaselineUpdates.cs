@@ -19,7 +19,7 @@ public static class BaselineUpdates
             XattrDigest = source.Xattrs!.Digest(),
             Extra = ExtraMetadata.Of(source.Xattrs, source, row.Extra),
             Uncopied = UncopiedOf(source, source.Xattrs, row)
-                | (source.IsFile ? row.Uncopied & UncopiedAttributes.Unverified : UncopiedAttributes.None),
+                | (source.IsFile ? row.Uncopied & (UncopiedAttributes.Unverified | UncopiedAttributes.Malformed) : UncopiedAttributes.None),
         };
     }
 
@@ -59,7 +59,8 @@ public static class BaselineUpdates
             case OperationKind.SetMetadata when operation is { Source: null, Baseline: { } kept } && outcome.Written is { } copy:
                 // A restore gives the recorded owner and mode of the source, so the copy's new limit is recorded there too.
                 var closed = kept.Source with { Mode = kept.Source.Mode & (copy.Mode | ~Modes.O77) };
-                if (operation.Metadata?.Parts.HasFlag(MetadataParts.Owner) == true) closed = closed with { Uid = copy.Uid };
+                // A directory that was taken from its owner is restored as it was.
+                if (operation.Metadata?.Parts.HasFlag(MetadataParts.Owner) == true) closed = kept.IsDirectory ? kept.Source : closed with { Uid = copy.Uid };
                 yield return new BaselineChange(
                     operation.Path, kept.IsDirectory, kept with { Source = closed, Destination = Stamp.Of(copy) });
                 break;
@@ -78,17 +79,19 @@ public static class BaselineUpdates
         var operation = outcome.Operation;
         var source = outcome.SourceRead ?? operation.Source!;
         var attributes = source.Xattrs ?? operation.Metadata?.Xattrs;
+        var hash = outcome.Hash ?? (operation.HasRecordedContent(source) ? operation.Baseline!.Hash : null);
+        var ofContent = hash is not null && hash.Equals(operation.Baseline?.Hash) ? operation.Baseline!.Uncopied : UncopiedAttributes.None;
         return new BaselineEntry
         {
             Path = operation.Path,
             Kind = source.Kind,
             Size = source.Size,
-            Hash = outcome.Hash ?? (operation.HasRecordedContent(source) ? operation.Baseline!.Hash : null),
+            Hash = hash,
             Target = source.Target,
             Headers = source.Headers,
             XattrDigest = attributes?.Digest() ?? operation.Baseline?.XattrDigest ?? default,
             Extra = ExtraMetadata.Of(attributes, source, operation.Baseline?.Extra),
-            Uncopied = UncopiedOf(source, attributes, operation.Baseline) | DoubtOf(outcome),
+            Uncopied = UncopiedOf(source, attributes, operation.Baseline) | DoubtOf(outcome) | ((source.Uncopied | ofContent) & UncopiedAttributes.Malformed),
             Source = Stamp.Of(source) with { Mode = attributes?.LimitMode(source.Mode) ?? operation.Baseline?.WithSafeMode(source).Mode ?? source.Mode },
             Destination = Stamp.Of(outcome.Written!),
             Btime = source.Btime,
@@ -103,7 +106,7 @@ public static class BaselineUpdates
     {
         if (attributes is not null) return attributes.Uncopied | (attributes.IsAclUnknown ? 0 : Checked);
         if (known is null) return UncopiedAttributes.None;
-        return known.Source.Ctime == source.Ctime ? known.Uncopied : known.Uncopied & ~Checked;
+        return known.Uncopied & ~UncopiedAttributes.Malformed & ~(known.Source.Ctime == source.Ctime ? 0 : Checked);
     }
 
     // A hash from a doubtful catalog proves nothing until the source was read.

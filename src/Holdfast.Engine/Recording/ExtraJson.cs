@@ -170,6 +170,8 @@ public static class ExtraJson
             WriteMode(writer, JsonNames.Mode, access.Mode);
             writer.WriteNumber(JsonNames.Uid, access.Owner);
             writer.WriteNumber(JsonNames.Gid, access.Group);
+            if (access.AccessList.Count > 0)
+                writer.WriteBase64String("acl"u8, Acl.Encode(access.AccessList));
             writer.WriteEndObject();
         }
         writer.WriteEndObject();
@@ -188,6 +190,11 @@ public static class ExtraJson
                     reader.ValueTextEquals("mode"u8) ? access with { Mode = ReadMode(ref reader) }
                     : reader.ValueTextEquals("uid"u8) ? access with { Owner = ReadInt32(ref reader) }
                     : reader.ValueTextEquals("gid"u8) ? access with { Group = ReadInt32(ref reader) }
+                    : reader.ValueTextEquals("acl"u8)
+                        ? access with
+                        {
+                            AccessList = FilePermissions.ParseAccessList(ReadBase64(ref reader)),
+                        }
                     : throw Unknown(ref reader);
             above[path] = access;
         }

@@ -106,6 +106,8 @@ public sealed class RunRecorder(IStateDb state, RunRecord run, SyncPair? pair, b
             Count(outcome);
         }
         var next = pair is null ? [] : announced.SelectMany(outcome => BaselineUpdates.Of(outcome, now, _began)).Select(change => change.Entry).OfType<BaselineEntry>().ToArray();
+        foreach (var change in changes.Where(change => change is { Entry: { IsMalformed: true, GoneAt: 0 }, IsCheckOnly: false }))
+            if (_findings.Count < KeptMessages) _findings.Add(Finding.Malformed(change.Path));
         if (Top is not null) await Top.AddAsync(changes, next, cancellation);
         var announcement = new Announcement(recordedThrough, batch, next);
         var listed = ListsOnlyProblems ? [.. outcomes.Where(outcome => outcome.Kind != OutcomeKind.Done)] : outcomes;
@@ -192,7 +194,7 @@ public sealed class RunRecorder(IStateDb state, RunRecord run, SyncPair? pair, b
     // A file that is not recorded is found for the first time. Of others the time or the mode changed.
     private static Tally Recognize(Tally tally, Outcome outcome)
     {
-        var isCorrected = outcome.Operation.Baseline is not null
+        var isCorrected = outcome.Operation.Baseline is not null || outcome.HasSetAttributes
             || (outcome is { Before: { } was, Written: { } now } && (was.Uid, was.Gid, was.Mode) != (now.Uid, now.Gid, now.Mode));
         return tally with
         {

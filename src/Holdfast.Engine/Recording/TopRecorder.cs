@@ -133,10 +133,14 @@ public sealed class TopRecorder
             .StoresOf(_location)
             .Where(location => location.StartsWith('/'))
             .SelectMany(location => _accounts?.DirectoriesAbove(location) ?? [])
-            .Where(one => one.Access is not { Owner: 0, Group: 0, Mode: Modes.O755 })
+            .Where(one => one.Access is not { Owner: 0, Group: 0, Mode: Modes.O755, AccessList: [] })
             .DistinctBy(one => one.Path)
             .ToImmutableDictionary(one => one.Path, one => one.Access);
-        _seen.UnionWith(above.Values.SelectMany(access => RecordedSource.In(access.Owner, access.Group, null)));
+        _seen.UnionWith(
+            above.Values.SelectMany(access =>
+                RecordedSource.In(access.Owner, access.Group, Xattrs.With(access.AccessList))
+            )
+        );
         return above;
     }
 

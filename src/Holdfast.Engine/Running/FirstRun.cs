@@ -46,7 +46,11 @@ internal sealed class FirstRun(IStateDb state, RunRequest request, SyncPair pair
         var unexamined = Math.Max(vanished - _lacking.Count, 0);
         if (_lacking.Count + _older.Count + _undeleted.Count > 0)
             await DismissRestoredAsync(cancellation);
-        var lacking = _lacking.Count - (_lacking.Count > 0 ? await CountRenamedAsync(plan, cancellation) : 0);
+        var renamed = _lacking.Count > 0 ? await FindRenamedAsync(plan, cancellation) : [];
+        var lacking = _lacking.Count - renamed.Count;
+        // Moving a file back to an earlier name changes both directories. A copy of that time has older ones.
+        if (!_hasOlderDirectories)
+            _undeleted.ExceptWith(renamed);
         var source = request.Source!.Facts.Name;
         // The copies of other jobs have a list under other names.
         var backup =
@@ -143,21 +147,25 @@ internal sealed class FirstRun(IStateDb state, RunRequest request, SyncPair pair
     }
 
     // Restored files have new inodes, so the plan has no renames of them.
-    private async Task<int> CountRenamedAsync(
+    private async Task<List<TreePath>> FindRenamedAsync(
         Func<CancellationToken, IAsyncEnumerable<Operation>> plan,
         CancellationToken cancellation
     )
     {
-        var (lacking, renamed) = (_lacking.Values.CountBy(row => (row.Size, row.Source.Mtime)).ToDictionary(), 0);
+        var lacking = _lacking.Values.CountBy(row => (row.Size, row.Source.Mtime)).ToDictionary();
+        var renamed = new List<TreePath>();
         await foreach (var operation in plan(cancellation))
         {
-            if (operation is not { Kind: OperationKind.Create or OperationKind.Link, Baseline: null, Source: { } file })
+            if (
+                operation is not { Baseline: null or { GoneAt: not 0 }, Source: { IsDirectory: false } file }
+                || (operation is { Baseline: null, Kind: not (OperationKind.Create or OperationKind.Link) })
+            )
                 continue;
             var content = (file.Size, file.Mtime);
             if (lacking.GetValueOrDefault(content) == 0)
                 continue;
             lacking[content]--;
-            renamed++;
+            renamed.Add(operation.Path);
         }
         return renamed;
     }

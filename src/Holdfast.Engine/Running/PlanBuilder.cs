@@ -142,6 +142,8 @@ internal sealed class PlanBuilder : IPlanSink
             if (step.TakesSource && scan.Source!.IsDirectory && _request is { Pairs: true, HasBaseline: true }
                 && await RunningServers.FindAsync(_request, scan.Source, cancellation) is { } server) Report(server);
             if (step.TakesDestination) SawDestination(scan.Destination!);
+            var isMalformed = step is { TakesBaseline: true, TakesSource: true, Change: null or { SourceState: not SideState.Content } } && scan.Baseline!.IsMalformed;
+            if (isMalformed && !_request.IsReadOnly) Report(Finding.Malformed(scan.Baseline!.Path));
             if (step.Change is { } found)
             {
                 _unsaved.Take(found);
@@ -150,7 +152,7 @@ internal sealed class PlanBuilder : IPlanSink
                 if (await inspections.AddAsync(change, cancellation) is { } inspection) Decide(change, inspection);
             }
             while (inspections.IsBusy && await inspections.NextAsync(all: false) is { } next) Decide(next.Of, next.Inspection);
-            await scan.AdvanceAsync(step.TakesBaseline, step.TakesSource, step.TakesDestination, step.Change is null, cancellation);
+            await scan.AdvanceAsync(step.TakesBaseline, step.TakesSource, step.TakesDestination, step.Change is null && !isMalformed, cancellation);
             if (_unchangedBytes >= RecordedAfter) await RecordUnchangedAsync(cancellation);
             if (_checked.Count >= ChunkSize) await RecordCheckedAsync(cancellation);
             if (scan.Settled.Count >= ChunkSize) await RecordSettledAsync(scan.Settled, cancellation);

@@ -7,11 +7,13 @@ namespace Holdfast.Engine.Running;
 /// <summary>
 /// Closes copies whose content the source no longer has: those of deleted files, and those that a run could not replace.
 /// They lose the access that the source has revoked, and gain none when a directory above them is opened.
+/// A directory that was taken from its owner, such as a home, is closed to the next account with that id.
 /// </summary>
 internal sealed class StaleCopies(IStateDb state, RunRequest request, SyncPair pair)
 {
     private readonly List<Operation> _opening = [];
     private readonly Dictionary<TreePath, Entry> _closed = [];
+    private readonly Dictionary<TreePath, BaselineEntry> _vanished = [];
 
     /// <summary>Whether a run has copies that it could close.</summary>
     public static bool AppliesTo(RunRequest request) =>
@@ -32,6 +34,11 @@ internal sealed class StaleCopies(IStateDb state, RunRequest request, SyncPair p
     {
         await foreach (var operation in operations.WithCancellation(cancellation))
         {
+            if (operation is { Kind: OperationKind.Vacate, Baseline: { IsDirectory: true, GoneAt: 0 } directory })
+            {
+                _vanished[directory.Path] = directory;
+            }
+
             if (BeforeOpening(operation) is { } closed)
             {
                 _opening.Add(operation);
@@ -55,7 +62,8 @@ internal sealed class StaleCopies(IStateDb state, RunRequest request, SyncPair p
     )
     {
         var (outdated, seq) = (unplanned.ToHashSet(), 0L);
-        if (!isIncomplete && outdated.Count == 0 && _closed.Count == 0)
+        var taken = await TakenAsync(cancellation).ToListAsync(cancellation);
+        if (!isIncomplete && outdated.Count + _closed.Count + taken.Count == 0)
         {
             return [];
         }
@@ -80,7 +88,10 @@ internal sealed class StaleCopies(IStateDb state, RunRequest request, SyncPair p
         }
 
         var operations = new List<Operation>();
-        foreach (var row in rows.Where(row => row.Kind != EntryKind.Symlink))
+        foreach (
+            var row in rows.Where(row => row.Kind != EntryKind.Symlink)
+                .ExceptBy(taken.Select(one => one.Path), row => row.Path)
+        )
         {
             if (await CloseAsync(row, outdated.Contains(row.Path), cancellation) is { } operation)
             {
@@ -88,7 +99,50 @@ internal sealed class StaleCopies(IStateDb state, RunRequest request, SyncPair p
             }
         }
 
-        return operations;
+        return [.. operations, .. taken.Select(operation => operation with { Seq = ++seq })];
+    }
+
+    // Gives root the copies of deleted directories that their owners could not have deleted.
+    private async IAsyncEnumerable<Operation> TakenAsync([EnumeratorCancellation] CancellationToken cancellation)
+    {
+        if (request is not { KeepsVersions: true, CommonFidelity.Owner: true, Destination.Facts.IsRepository: false })
+        {
+            yield break;
+        }
+
+        foreach (var (path, known) in _vanished.Where(one => one.Value.Source.Uid != 0 && !one.Key.IsRoot))
+        {
+            var parent = _vanished.TryGetValue(path.Parent, out var above)
+                ? above.AsSaved()
+                : await LinkedNames.LookAsync(request.Source!, path.Parent, cancellation);
+            if (
+                parent is not { IsDirectory: true }
+                || parent.Uid == known.Source.Uid
+                || (parent.Mode & Modes.O22) != 0
+                || await LookAsync(request.Destination, path, cancellation) is not { IsDirectory: true } copy
+                || await FindAsync(path, cancellation, isDirectory: true) is not { GoneAt: not 0 } row
+            )
+            {
+                continue;
+            }
+
+            // Without access for the group, an ACL gives none either.
+            var closed = copy with
+            {
+                Uid = 0,
+                Mode = copy.Mode & ~Modes.O77,
+            };
+            var parts = MetadataParts.Owner | MetadataParts.Mode;
+            yield return new Operation
+            {
+                Kind = OperationKind.SetMetadata,
+                Path = path,
+                Destination = copy,
+                Baseline = row,
+                Metadata = Metadata.Of(closed, copy.Xattrs is { HasAcl: true } ? parts | MetadataParts.Acl : parts),
+                Reason = "access: deleted, and not by its owner",
+            };
+        }
     }
 
     // The directory as the source had it, if the operation lets more users into it.
@@ -118,10 +172,14 @@ internal sealed class StaleCopies(IStateDb state, RunRequest request, SyncPair p
             }
             : operation;
 
-    private ValueTask<BaselineEntry?> FindAsync(TreePath path, CancellationToken cancellation) =>
+    private ValueTask<BaselineEntry?> FindAsync(
+        TreePath path,
+        CancellationToken cancellation,
+        bool isDirectory = false
+    ) =>
         state
             .Baselines.ReadAsync(pair, Scope.Of([new ScopeItem(path, false)]), cancellation)
-            .FirstOrDefaultAsync(row => !row.IsDirectory && row.Path == path, cancellation);
+            .FirstOrDefaultAsync(row => row.IsDirectory == isDirectory && row.Path == path, cancellation);
 
     // The run may not have looked below the directories, and not every kind of job records deletions.
     private async IAsyncEnumerable<BaselineEntry> DeletedAsync([EnumeratorCancellation] CancellationToken cancellation)

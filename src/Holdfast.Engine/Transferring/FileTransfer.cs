@@ -43,7 +43,7 @@ internal sealed class FileTransfer(TransferJob job)
             compared = null;
             if (job.IsPinned && !ContentComparer.SameContent(source, reader.Entry))
                 return (null, new Outcome(operation, OutcomeKind.Changed, $"{_source.Facts.Name}: {operation.Path}: changed in the source since the plan was made"));
-            if (_formats is not null) await CheckFormatAsync(_formats, operation, reader.Entry, cancellation);
+            var isMalformed = _formats is not null && await IsMalformedAsync(_formats, operation, reader.Entry, cancellation);
             if (await TryStageAsync(operation, reader, directory, cancellation) is { } staged)
             {
                 if (IsSourceDamaged(operation, staged))
@@ -51,6 +51,7 @@ internal sealed class FileTransfer(TransferJob job)
                     await staged.Write.DisposeAsync();
                     return (null, new Outcome(operation, OutcomeKind.Failed, $"{operation.Path}: the copy is damaged, and so is the source: neither has the recorded content") { Advice = "restore it from another copy or an earlier version; 'holdfast versions' lists them" });
                 }
+                if (isMalformed) staged = staged with { SourceRead = staged.SourceRead with { Uncopied = UncopiedAttributes.Malformed } };
                 if (known is null || staged.HasGrown || !known.Equals(staged.Write.Hash)) return (staged, null);
                 await staged.Write.DisposeAsync();
                 return (null, await KeepAsync(operation, staged.SourceRead, known, cancellation));
@@ -64,16 +65,23 @@ internal sealed class FileTransfer(TransferJob job)
         }
     }
 
-    // A damaged file is better than none, so only a file that replaces an intact copy is checked.
-    private async ValueTask CheckFormatAsync(IFormatCheckingStore formats, Operation operation, Entry file, CancellationToken cancellation)
+    /// <exception cref="StoreException">It would replace an intact copy, and is damaged or cannot be checked.</exception>
+    private async ValueTask<bool> IsMalformedAsync(IFormatCheckingStore formats, Operation operation, Entry file, CancellationToken cancellation)
     {
-        if (operation is { Kind: OperationKind.Replace, Baseline.IsDamaged: false })
-            await formats.CheckFormatAsync(file, length => ReadCopyAsync(operation.Destination, operation.Baseline.Size, length, cancellation), cancellation);
         // The log of a database that is refused would damage the copy that stays.
         if (formats.OwnerOf(file.Path) is { } path
             && await _source.StatAsync(path, cancellation) is { IsFile: true, IsSizeUnknown: false } owner
             && await job.Destination.StatAsync(path, cancellation) is { } kept)
             await formats.CheckFormatAsync(owner, length => ReadCopyAsync(kept, kept.Size, length, cancellation), cancellation);
+        var replacesIntact = operation is { Kind: OperationKind.Replace, Baseline: { IsDamaged: false, IsMalformed: false } };
+        if (!replacesIntact && !file.IsUncheckedDatabase) return false;
+        try
+        {
+            await formats.CheckFormatAsync(file, length => ReadCopyAsync(operation.Destination, operation.Baseline?.Size ?? 0, length, cancellation), cancellation);
+            return false;
+        }
+        // A damaged or unchecked file is better than none.
+        catch (StoreException e) when (!replacesIntact && e.Fault != StoreFault.Unavailable) { return e is MalformedFileException; }
     }
 
     private async ValueTask<byte[]> ReadCopyAsync(Entry? copy, long size, int length, CancellationToken cancellation)

@@ -17,6 +17,8 @@ internal sealed class MetadataKeeper(LocalTree tree)
         using var held = Hold(expected, out var stat, out var found);
         if (tree.IsUntouchable(expected)) throw tree.Refused(expected.Path, "special files are never changed");
         if ((stat.Attributes & (StatXFlags.Immutable | StatXFlags.AppendOnly)) != 0) throw tree.Refused(expected.Path, "immutable: it has the attribute +i or +a (see chattr)");
+        // It need not have all its names here to stay as it is.
+        if (found is { IsFile: true, Links: > 1 } && Has(held, found, metadata)) return found;
         if (!found.IsDirectory) _names.Require(held, found);
         if (metadata.Parts.HasFlag(MetadataParts.Mode) && acl == AclRule.Skip && !Acl.IsMasked(found.Mode) && metadata.Mode != found.Mode && !metadata.Parts.HasFlag(MetadataParts.Acl)
             && found.Kind != EntryKind.Symlink && !IsKnownWithoutAcl(expected, found) && _xattrs.HasAcl(held, found.IsDirectory))
@@ -34,6 +36,19 @@ internal sealed class MetadataKeeper(LocalTree tree)
     {
         using var held = Hold(expected, out var stat, out var found);
         return EntryStat.WithXattrs(found, _xattrs.Read(held, expected.Path), stat);
+    }
+
+    private bool Has(Descriptor held, Entry found, Metadata wanted)
+    {
+        var (own, attributes) = (_xattrs.Read(held, found.Path), wanted.Xattrs ?? Xattrs.None);
+        return Is(MetadataParts.Owner, found.Uid == wanted.Uid)
+            && Is(MetadataParts.Owner | MetadataParts.Group, found.Gid == wanted.Gid)
+            && Is(MetadataParts.Mode, found.Mode == (wanted.Mode & MetadataSetter.FileModes))
+            && Is(MetadataParts.Mtime, found.Mtime == wanted.Mtime)
+            && Is(MetadataParts.Acl, own.HasSameAcl(attributes))
+            && Is(MetadataParts.Xattrs, own.WithoutAcl().Digest().Span.SequenceEqual(attributes.WithoutAcl().Digest().Span));
+
+        bool Is(MetadataParts parts, bool isSame) => isSame || (wanted.Parts & parts) == 0;
     }
 
     // This run has read the attributes, and the file has not changed since: a new ACL would update the status time.

@@ -19,6 +19,9 @@ internal sealed class UnusedDatabaseReader(
     private long _offset;
 
     /// <inheritdoc/>
+    public override Entry Entry { get; } = inner.Entry with { IsUncheckedDatabase = true };
+
+    /// <inheritdoc/>
     public void RequireIntact() => _isChecked = true;
 
     /// <inheritdoc/>

@@ -158,7 +158,7 @@ internal static class RestoreElsewhereHandler
         finally { reporter?.Dispose(); }
     }
 
-    private static string Heading(Finding finding) => finding.Code switch { SalvagedView.Code => "Salvaged", SnapshotFindings.Note => "Note", OwnerMap.Code => "Owners", SnapshotFindings.Doubtful or CatalogKeeper.Unreadable => "Not exact", Finding.Conflict => "Skipped", RestoreElsewhere.Changed => "Not as copied", RestoreElsewhere.OtherVersion => "Not of that time", RestoreElsewhere.Headers or RestoreElsewhere.Protected => "Note", RestoreElsewhere.SetIds or RestoreElsewhere.Attributes => "Not fully restored", _ => "Not restored" };
+    private static string Heading(Finding finding) => finding.Code switch { SalvagedView.Code => "Salvaged", SnapshotFindings.Note => "Note", OwnerMap.Code => "Owners", SnapshotFindings.Doubtful or CatalogKeeper.Unreadable => "Not exact", Finding.Conflict => "Skipped", Finding.DamagedDatabase => "Damaged", RestoreElsewhere.Changed => "Not as copied", RestoreElsewhere.OtherVersion => "Not of that time", RestoreElsewhere.Headers or RestoreElsewhere.Protected => "Note", RestoreElsewhere.SetIds or RestoreElsewhere.Attributes => "Not fully restored", _ => "Not restored" };
 
     private static async Task ShowAsync(CommandCall call, IReadOnlyList<Finding> damage, CancellationToken cancellation)
     {

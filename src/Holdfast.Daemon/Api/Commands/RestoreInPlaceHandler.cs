@@ -76,6 +76,7 @@ internal static class RestoreInPlaceHandler
             .Select(inner => request with { Path = inner.Name.Path })
             .Prepend(request)
             .SelectMany(one => one.ForStoresOf(source));
+        var restored = new Dictionary<string, string>(StringComparer.Ordinal);
         // A source comes before those inside of it.
         foreach (var (part, name) in parts.OrderBy(one => places[one.Store], StringComparer.Ordinal))
         {
@@ -123,6 +124,7 @@ internal static class RestoreInPlaceHandler
                         and var other
                 )
                     exit = other;
+                restored[name] = place;
             }
             catch (Exception e)
                 when (e is StoreException or RestoreException or IOException or UnauthorizedAccessException)
@@ -131,6 +133,9 @@ internal static class RestoreInPlaceHandler
                 exit = ExitCode.Failed;
             }
         }
-        return exit;
+        if (!isList || !request.IsEverything || call.Has("dry-run"))
+            return exit;
+        var separate = await SourceLinks.JoinAsync(tree, restored, cancellation);
+        return await RestoreToOriginHandler.WithSeparateAsync(call, exit, separate, cancellation);
     }
 }

@@ -130,7 +130,27 @@ internal static class RestoreToOriginHandler
                 exit = ExitCode.Failed;
             }
         }
-        return exit;
+        if (call.Has("dry-run") || copies is not [var best, ..]) return exit;
+        return await WithSeparateAsync(call, exit, await JoinAsync(call.Services, request, request.Store!, best.Store, cancellation), cancellation);
+    }
+
+    /// <summary>Restores the hard links between the stores of a list, after all were restored from a copy.</summary>
+    /// <inheritdoc cref="SourceLinks.JoinAsync" path="/returns"/>
+    public static async Task<List<string>> JoinAsync(Services services, RestoreRequest request, string source, string copy, CancellationToken cancellation)
+    {
+        if (!SourceList.Is(source) || !request.IsEverything) return [];
+        var places = SourceList.StoresOf(source).Select(services.Config.FindStore).Where(store => store is { IsLocal: true, Path: not null })
+            .ToDictionary(store => store!.Name, store => services.Paths.Resolve(store!.Path!).Path, StringComparer.Ordinal);
+        var copies = await RecordedTree.CopiesAsync(services.State, copy, cancellation);
+        var tree = await SavedTree.OpenAsync(services.State, copy, [.. copies.Where(one => SourceList.Is(one.Source))], request.Moment ?? Moment.Latest, cancellation);
+        return await SourceLinks.JoinAsync(tree, places, cancellation);
+    }
+
+    /// <summary>Shows the hard links that are not restored, and returns the result with them.</summary>
+    public static async Task<ExitCode> WithSeparateAsync(CommandCall call, ExitCode exit, List<string> separate, CancellationToken cancellation)
+    {
+        foreach (var message in separate) await call.Sink.ErrorAsync($"Not fully restored: {message}", cancellation);
+        return separate.Count > 0 ? RunHandler.Worse(exit, ExitCode.Failed) : exit;
     }
 
     private static Task<ExitCode> ToSourceAsync(CommandCall call, RestoreRequest request, IReadOnlyList<FoundCopy> copies, CancellationToken cancellation) =>
