@@ -279,7 +279,7 @@ internal sealed class FilesApi(ApiContext parts)
         request = request with { WithDeleted = asked.WithDeleted };
         if (asked is { To: null, ChosenB64: not null })
             throw ProblemDetailsException.Wrong("chosen_b64 requires to");
-        if (asked.To is not { } to)
+        if ((asked.To ?? await OriginAsync(request, cancellation)) is not { } to)
             return await RestoresApi.InPlaceAsync(parts, request, where.Store, asked.DryRun, cancellation);
         if (parts.Services.Config.FindStore(to) is null)
             throw ProblemDetailsException.NotFound("store not found");
@@ -298,6 +298,18 @@ internal sealed class FilesApi(ApiContext parts)
             asked.DryRun,
             cancellation
         );
+    }
+
+    // A path of a source comes from its backups, unless its own trash has it.
+    private async Task<string?> OriginAsync(RestoreRequest request, CancellationToken cancellation)
+    {
+        var (services, store) = (parts.Services, request.Store!);
+        var kept = new KeptVersions(services.State, run => run.Destination == store);
+        return
+            new CopyFinder(services.Config, services.State).IsSource(store)
+            && (await kept.FindAsync(request.Path, cancellation)).Count == 0
+            ? store
+            : null;
     }
 
     private async Task<RestoreAnswer> RestoreAsync(string id, RunRestore asked, CancellationToken cancellation)

@@ -1,5 +1,4 @@
 using Holdfast.Adapters.Files;
-using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
 
 namespace Holdfast.Daemon.Restoring;

@@ -149,18 +149,19 @@ public sealed class CatalogKeeper(IStateDb state, TimeProvider time, string fold
         return false;
     }
 
-    /// <summary>Checks a catalog that this state has written.</summary>
+    /// <summary>Checks a catalog that this state has written, or has just read.</summary>
     /// <param name="pair">Whose catalog it is.</param>
     /// <param name="store">The store.</param>
     /// <param name="isRead">Whether its files are read, and not only listed.</param>
     /// <param name="cancellation">Cancels the call.</param>
+    /// <param name="isJustRead">Whether the state was made from it for this check.</param>
     /// <returns>The first damage; null if there is none.</returns>
-    public async Task<string?> FindDamageAsync(SyncPair pair, IStore store, bool isRead, CancellationToken cancellation)
+    public async Task<string?> FindDamageAsync(SyncPair pair, IStore store, bool isRead, CancellationToken cancellation, bool isJustRead = false)
     {
         ArgumentNullException.ThrowIfNull(pair);
         ArgumentNullException.ThrowIfNull(store);
         if (store.GetCapability<ISystemFileStore>() is not { } files || pair.Entries == 0) return null;
-        if (await state.Catalogs.FindAsync(pair, cancellation) is not { IsUnconfirmed: false } known) return null;
+        if (await state.Catalogs.FindAsync(pair, cancellation) is not { } known || (known.IsUnconfirmed && !isJustRead)) return null;
         if (await FindDamageAsync(known.Name, folder, store, files, isRead, cancellation) is { } damage) return damage;
         if (folder != Folder || !DuplicatedCatalog.IsIn(store)) return null;
         // Catalogs of version 1 have no copies.

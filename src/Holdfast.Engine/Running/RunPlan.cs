@@ -34,7 +34,7 @@ internal sealed class RunPlan(IStateDb state, RunRequest request, SyncPair? pair
     public bool Streams { get; private set; }
 
     /// <summary>What the planner reported.</summary>
-    public IReadOnlyList<Finding> Findings => _builder?.Findings ?? [];
+    public IReadOnlyList<Finding> Findings => _predecessor is var (host, _) ? [NewHistory(host), .. _builder?.Findings ?? []] : _builder?.Findings ?? [];
 
     /// <summary>Directories of either store that could not be listed.</summary>
     public long Unlisted => _builder?.Counts.Unlisted ?? 0;
@@ -181,6 +181,10 @@ internal sealed class RunPlan(IStateDb state, RunRequest request, SyncPair? pair
         var first = new FirstRun(state, request, pair!);
         return facts with { FirstRun = await first.ExamineAsync(facts.VanishedFiles, PendingAsync, cancellation) };
     }
+
+    private Finding NewHistory(string host) => new(
+        "new-history", Severity.Warning, TreePath.Root, $"this machine begins a history of its own; {host} has one of a job with the same name",
+        $"if it replaces that machine, add 'snapshot-host: {host}' to the store") { Store = request.Destination.Facts.Name };
 
     private async ValueTask<bool> IsFirstToBackupAsync(CancellationToken cancellation) =>
         request is { KeepsVersions: true, EmptiesSource: false, IsReadOnly: false } && pair is not null

@@ -17,7 +17,10 @@ internal static class ContentCheck
         }
         var recorded = operation.Baseline?.Hash;
         var kind = recorded?.Kind ?? ContentHasher.KindFor(operation.Source!);
-        var source = operation.Source is null ? recorded : await ReadSourceAsync(job, operation, kind, recorded, cancellation);
+        ContentHash? source;
+        try { source = operation.Source is null ? recorded : await ReadSourceAsync(job, operation, kind, recorded, cancellation); }
+        // A database whose application lets no reader in is being changed. Its copy is still compared with the record.
+        catch (StoreException e) when (e.Fault == StoreFault.Transient && recorded is not null && job.Source!.GetCapability<IRemoteStore>() is null) { source = null; }
         var isSourceChanged = source is null;
         source ??= recorded;
         var parts = recorded is not null && job.PartsOf is { } partsOf ? await partsOf(recorded, cancellation) : null;

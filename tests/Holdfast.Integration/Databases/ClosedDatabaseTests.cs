@@ -1,3 +1,4 @@
+using System.Text.Json;
 using Holdfast.Integration.Cli;
 using Holdfast.Integration.Hostile;
 
@@ -44,6 +45,44 @@ public sealed class ClosedDatabaseTests : IDisposable
         var findings = (await _lab.RunAsync("findings", "--json")).Output;
         Assert.Contains("zeroed.db: damaged database was not copied", findings, StringComparison.Ordinal);
         Assert.Contains("cut.db: damaged database was not copied", findings, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_database_that_is_saved_with_damage_is_reported_until_it_is_repaired()
+    {
+        Execute("first.db", Rows);
+        var intact = File.ReadAllBytes(_lab.Source("first.db"));
+        File.WriteAllBytes(_lab.Source("first.db"), intact[..^1000]);
+        await ExpectAsync("first.db");
+        await ExpectAsync("first.db");
+
+        File.Move(_lab.Source("first.db"), _lab.Source("second.db"));
+        await ExpectAsync("second.db");
+        File.WriteAllBytes(_lab.Source("second.db"), intact[..^PageSize]);
+        await ExpectAsync("second.db");
+        Assert.Equal(intact[..^PageSize], File.ReadAllBytes(_lab.Copy("second.db")));
+        var back = Path.Combine(_lab.Directory, "back");
+        (await _lab.RunAsync("restore", _lab.Copy("second.db"), "--to", back)).Ended(1);
+        Assert.Equal(intact[..^PageSize], File.ReadAllBytes(Path.Combine(back, "second.db")));
+
+        File.WriteAllBytes(_lab.Source("second.db"), intact);
+        await ExpectAsync();
+
+        async Task ExpectAsync(params string[] damaged)
+        {
+            (await _lab.RunAsync("run", "mirror")).Ended(0);
+            var findings = (await _lab.RunAsync("findings", "--json")).Output.Split(
+                '\n',
+                StringSplitOptions.RemoveEmptyEntries
+            );
+            var paths = findings
+                .Select(line => JsonSerializer.Deserialize<JsonElement>(line))
+                .Where(finding =>
+                    finding.TryGetProperty("code", out var code) && code.GetString() == "damaged-database"
+                )
+                .Select(finding => finding.GetProperty("path").GetString());
+            Assert.Equal(damaged, paths);
+        }
     }
 
     [Theory]

@@ -1,4 +1,5 @@
 using Holdfast.Contracts;
+using Holdfast.TestKit;
 using Holdfast.Tests.Adapters.Files;
 
 namespace Holdfast.Tests.Cli;
@@ -106,6 +107,32 @@ public sealed class AclRestoreTests : IDisposable
         await _stage.RunAsync(ExitCode.Done, "restore", "--run", run);
 
         Assert.Equal(then, Access("two").Append(AclText.Of(_stage.Place("two/note"))));
+    }
+
+    [Fact]
+    public async Task Undoing_a_restore_brings_back_the_attributes_that_it_removed()
+    {
+        await _stage.DayAsync();
+        string[] names = Posix.IsRoot ? ["user.tag", "trusted.tag"] : ["user.tag"];
+        byte[][] paths =
+        [
+            Posix.Join(_stage.Place("data/pay"), default),
+            Posix.Join(_stage.Place("data/pay/list"), default),
+        ];
+        var attributes = (from path in paths from name in names select (path, name)).ToList();
+        attributes.ForEach(one => Posix.SetAttribute(one.path, one.name, "new"u8));
+        var lists = Access("data");
+        var output = await _stage.RunAsync(ExitCode.Done, "restore", "data:.", "--at", "last", "--exact");
+        Assert.All(attributes, one => Assert.Null(Posix.Attribute(one.path, one.name)));
+
+        await _stage.RunAsync(
+            ExitCode.Done,
+            "undo",
+            output.Split('\n').First(line => line.StartsWith("restore:", StringComparison.Ordinal)).Split(' ')[^1]
+        );
+
+        Assert.All(attributes, one => Assert.Equal("new"u8.ToArray(), Posix.Attribute(one.path, one.name)));
+        Assert.Equal(lists, Access("data"));
     }
 
     [Fact]

@@ -81,6 +81,25 @@ public sealed class NewStateTests : IDisposable
     }
 
     [Fact]
+    public async Task A_file_that_is_moved_back_after_a_restore_is_no_older_state()
+    {
+        _stage.Write("data/inbox/first", "hello");
+        _stage.Write("data/trash/second", "goodbye");
+        await _stage.DayAsync();
+        File.Move(_stage.Place("data/inbox/first"), _stage.Place("data/trash/first"));
+        await _stage.DayAsync();
+        Directory.Delete(_stage.Place("data"), recursive: true);
+        LoseState();
+        await _stage.RunAsync(ExitCode.Done, "restore", "--backup", "one", "--in-place");
+        File.Move(_stage.Place("data/trash/first"), _stage.Place("data/inbox/first"));
+
+        await _stage.DayAsync();
+
+        await _stage.RunAsync(ExitCode.Done, "restore", "--backup", "one", "--to", "./back");
+        Assert.Equal(["inbox/first=hello", "trash/second=goodbye"], _stage.Tree("back"));
+    }
+
+    [Fact]
     public async Task A_restore_names_the_mass_change_that_its_snapshot_has()
     {
         var run = await OverwriteEverythingAsync();

@@ -1,6 +1,7 @@
 using Holdfast.Contracts;
 using Holdfast.Engine.Model;
 using Holdfast.TestKit;
+using Holdfast.Tests.Adapters.Files;
 
 namespace Holdfast.Tests.Cli;
 
@@ -40,6 +41,20 @@ public sealed class OuterDirectoryTests : IDisposable
 
         Assert.Equal(["tax=private"], _stage.Tree("home/letters"));
         Assert.Equal((home, Modes.O755), (Access("home"), Access("home/letters").Mode));
+    }
+
+    [Fact]
+    public async Task A_lost_one_gets_its_access_control_list()
+    {
+        Assert.SkipUnless(Posix.IsRoot, "only root can set the group that the list needs");
+        AclText.Set(_stage.Place("home"), "u:5008:rx");
+        var list = AclText.Of(_stage.Place("home"));
+        await _stage.DayAsync();
+        Directory.Delete(_stage.Place("home"), recursive: true);
+
+        await _stage.RunAsync(ExitCode.Done, "restore", "--backup", "one", "--in-place");
+
+        Assert.Equal(list, AclText.Of(_stage.Place("home")));
     }
 
     [Theory]

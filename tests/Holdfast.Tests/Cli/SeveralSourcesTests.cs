@@ -67,6 +67,40 @@ public sealed class SeveralSourcesTests : IDisposable
         Assert.Equal((UnixFileMode)Modes.O700, File.GetUnixFileMode(_backup.Place("a-b")));
     }
 
+    [Theory]
+    [InlineData("--backup", "one", "--in-place")]
+    [InlineData("[a, a-b]:.", "--at", "last")]
+    public async Task Hard_links_between_sources_come_back(string first, string second, string third)
+    {
+        Posix.Link(Bytes("a/f"), Bytes("a-b/d/link"));
+        var time = Directory.GetLastWriteTimeUtc(_backup.Place("a-b/d"));
+        await _backup.DayAsync();
+        File.Delete(_backup.Place("a/f"));
+        Directory.Delete(_backup.Place("a-b/d"), recursive: true);
+
+        await _backup.RunAsync(ExitCode.Done, "restore", first, second, third);
+
+        Assert.Equal(Posix.Lstat(Bytes("a/f"))!.Inode, Posix.Lstat(Bytes("a-b/d/link"))!.Inode);
+        Assert.Equal(time, Directory.GetLastWriteTimeUtc(_backup.Place("a-b/d")));
+        await _backup.RunAsync(ExitCode.Done, "restore", first, second, third, "--force");
+    }
+
+    [Fact]
+    public async Task A_file_that_differs_is_not_replaced_by_a_link_to_another_source()
+    {
+        Posix.Link(Bytes("a/f"), Bytes("a-b/link"));
+        await _backup.DayAsync();
+        var time = File.GetLastWriteTimeUtc(_backup.Place("a/f"));
+        File.Delete(_backup.Place("a-b/link"));
+        _backup.Write("a-b/link", "edit");
+        File.SetLastWriteTimeUtc(_backup.Place("a-b/link"), time);
+
+        var output = await _backup.RunAsync(ExitCode.Failed, "restore", "--backup", "one", "--in-place");
+
+        Assert.Contains("a-b/link: it was a hard link to a/f, and is not", output, StringComparison.Ordinal);
+        Assert.Equal(("of a", "edit"), (_backup.Read("a/f"), _backup.Read("a-b/link")));
+    }
+
     [Fact]
     public async Task The_content_of_any_directory_is_restored_without_it_and_stays_as_protected_as_it_was()
     {
@@ -209,6 +243,8 @@ public sealed class SeveralSourcesTests : IDisposable
         Assert.Equal(["one", "two"], File.ReadLines(log).Order(StringComparer.Ordinal));
         Assert.False(Path.Exists(made));
     }
+
+    private byte[] Bytes(string path) => Posix.Join(_backup.Place(path), default);
 
     private void Configure(string from) =>
         File.WriteAllText(

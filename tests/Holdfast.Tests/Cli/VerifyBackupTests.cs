@@ -30,6 +30,21 @@ public sealed class VerifyBackupTests : IDisposable
         Assert.Contains("2 of 3 file versions", read, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("catalog")]
+    [InlineData("catalog-copy")]
+    public async Task Damage_to_one_copy_of_the_catalog_is_named(string folder)
+    {
+        await PrepareAsync();
+        Assert.DoesNotContain("warning", await VerifyAsync(ExitCode.Done), StringComparison.Ordinal);
+        var file = Directory.GetFiles(_stage.Place("one/.holdfast", folder), "*.gz").Min()!;
+        await File.WriteAllTextAsync(file, "", TestContext.Current.CancellationToken);
+
+        var told = await VerifyAsync(ExitCode.Done);
+
+        Assert.Contains($"warning: .holdfast/{folder}/{Path.GetFileName(file)}", told, StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task A_directory_without_a_catalog_is_not_called_intact() =>
         Assert.Contains("no intact catalog", await VerifyAsync(ExitCode.Failed), StringComparison.Ordinal);

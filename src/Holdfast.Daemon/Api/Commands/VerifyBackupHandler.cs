@@ -4,6 +4,7 @@ using Holdfast.Daemon.Jobs.Running;
 using Holdfast.Daemon.Restoring;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
+using Holdfast.Engine.Running;
 using Holdfast.Formatting;
 
 namespace Holdfast.Daemon.Api.Commands;
@@ -24,6 +25,7 @@ internal static class VerifyBackupHandler
             && await call.Services.State.Versions.CopiesToAsync(store.Facts.Uuid, cancellation) is []
         )
             return exit;
+        await CheckCatalogsAsync(call, store, cancellation);
         return RunHandler.Worse(
             removed ?? ExitCode.Done,
             await CheckAsync(call, call.Services.State, store, "", cancellation)
@@ -61,6 +63,23 @@ internal static class VerifyBackupHandler
             }
         }
         return worst;
+    }
+
+    // Either of the two copies of a file is enough to restore, so damage to one changes no exit code.
+    private static async Task CheckCatalogsAsync(CommandCall call, IStore store, CancellationToken cancellation)
+    {
+        var keeper = new CatalogKeeper(call.Services.State, call.Services.Time);
+        foreach (var copy in await call.Services.State.Versions.CopiesToAsync(store.Facts.Uuid, cancellation))
+        {
+            if (
+                await keeper.FindDamageAsync(copy.Pair, store, isRead: true, cancellation, isJustRead: true) is
+                { } damage
+            )
+                await call.Sink.ErrorAsync(
+                    $"warning: {damage}; 'holdfast verify --read' with the configuration of {copy.Pair.Job} writes the catalog again",
+                    cancellation
+                );
+        }
     }
 
     private static async Task<ExitCode> CheckAsync(

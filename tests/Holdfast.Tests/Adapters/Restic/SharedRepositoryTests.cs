@@ -148,6 +148,8 @@ public sealed class SharedRepositoryTests : IDisposable
         await Stage.DayAsync();
         _repository.LoseState();
         _repository.Configure("keep: { last: 1 }", "snapshot-host: second");
+        await Stage.DayAsync();
+        Assert.Contains("'snapshot-host: first'", await Stage.RunAsync(null, "findings"), StringComparison.Ordinal);
 
         for (var day = 0; day < 5; day++)
         {

@@ -82,6 +82,26 @@ public sealed class VersionsApiTests
     }
 
     [Fact]
+    public async Task A_deleted_file_of_a_source_is_restored_without_naming_a_target()
+    {
+        await using var stage = await ApiFixture.OpenAsync();
+        var client = await stage.TokenAsync(Role.Operator);
+        await SaveAsync(stage, client, "a", "saved");
+        await stage.DeleteAsync("a");
+        var restore = new FileRestore { Store = stage.Config.Stores[0].Name, Path = "a" };
+
+        using var answer = await client.PostAsJsonAsync(
+            "/api/v1/files/restore",
+            restore,
+            ApiJson.Default.FileRestore,
+            Cancellation
+        );
+        await stage.QuietAsync();
+
+        Assert.Equal("saved", await stage.ReadAsync(restore.Store, "a"));
+    }
+
+    [Fact]
     public async Task Keeping_both_restores_a_file_beside_the_current_one_but_no_directory()
     {
         await using var stage = await ApiFixture.OpenAsync();

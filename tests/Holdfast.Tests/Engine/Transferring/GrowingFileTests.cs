@@ -106,6 +106,17 @@ public sealed class GrowingFileTests : IAsyncDisposable
         Assert.Equal(["differs Info"], (await FindingsAsync("check")).Select(finding => $"{finding.Code} {finding.Severity}"));
     }
 
+    [Fact]
+    public async Task Verifying_a_file_that_its_application_keeps_busy_finds_no_damage()
+    {
+        await _lab.BuildAsync(_lab.Source, "log = first line");
+        await RunAsync(false);
+        _faults.Fail(StoreCall.OpenRead, fault: StoreFault.Transient, forEver: true, path: Log);
+
+        Assert.Equal((RunState.Succeeded, 0L), await VerifyAsync());
+        Assert.Equal(["changed Info"], (await FindingsAsync("check")).Select(finding => $"{finding.Code} {finding.Severity}"));
+    }
+
     public ValueTask DisposeAsync() => _lab.DisposeAsync();
 
     private async Task<(RunState State, long Done)> VerifyAsync()
