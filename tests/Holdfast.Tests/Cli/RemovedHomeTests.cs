@@ -29,7 +29,8 @@ public sealed class RemovedHomeTests : IDisposable
             Directory.Delete(_stage.Place("state"), recursive: true);
 
         await _stage.RunAsync(ExitCode.Done, "restore", "data:kim");
-        await _stage.DayAsync();
+        // A new state asks before it saves a deleted file to the other destination.
+        await _stage.RunAsync(isStateLost ? ExitCode.Refused : ExitCode.Done, "run");
 
         Assert.Equal(["notes/todo=call"], _stage.Tree("data/kim"));
         Assert.Equal([Open, Open, Open], [Access("data/kim"), Access("data/kim/notes"), Access("one/kim")]);

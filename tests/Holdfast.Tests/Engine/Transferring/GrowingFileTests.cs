@@ -114,7 +114,7 @@ public sealed class GrowingFileTests : IAsyncDisposable
         _faults.Fail(StoreCall.OpenRead, fault: StoreFault.Transient, forEver: true, path: Log);
 
         Assert.Equal((RunState.Succeeded, 0L), await VerifyAsync());
-        Assert.Equal(["changed Info"], (await FindingsAsync("check")).Select(finding => $"{finding.Code} {finding.Severity}"));
+        Assert.Empty(await FindingsAsync("check"));
     }
 
     public ValueTask DisposeAsync() => _lab.DisposeAsync();
