@@ -42,15 +42,16 @@ internal sealed class FirstRun(IStateDb state, RunRequest request, SyncPair pair
         var states = new OlderStates(state, request.Source!, [.. last.Select(snapshot => (pair, snapshot))]);
         await foreach (var operations in plan(cancellation).Chunk(ChunkSize).WithCancellation(cancellation))
             await CollectAsync(operations, states, cancellation);
-        var hasOlderDirectories = _hasOlderDirectories || _hasUndeletedDirectories || _undeleted.Count > 0;
+        var undeleted = _undeleted.ToHashSet();
         var unexamined = Math.Max(vanished - _lacking.Count, 0);
         if (_lacking.Count + _older.Count + _undeleted.Count > 0)
             await DismissRestoredAsync(cancellation);
         var renamed = _lacking.Count > 0 ? await FindRenamedAsync(plan, cancellation) : [];
         var lacking = _lacking.Count - renamed.Count;
         // Moving a file back to an earlier name changes both directories. A copy of that time has older ones.
-        if (!_hasOlderDirectories)
-            _undeleted.ExceptWith(renamed);
+        var movedBack = _hasOlderDirectories ? [] : renamed;
+        _undeleted.ExceptWith(movedBack);
+        var hasOlderDirectories = _hasOlderDirectories || _hasUndeletedDirectories || undeleted.Except(movedBack).Any();
         var source = request.Source!.Facts.Name;
         // The copies of other jobs have a list under other names.
         var backup =

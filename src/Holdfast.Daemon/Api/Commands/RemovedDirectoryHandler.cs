@@ -121,8 +121,8 @@ internal static class RemovedDirectoryHandler
             await using var to = await services.Restorer.OpenAsync(name, writable: true, token);
             var source = View(to.GetCapability<IVersionStore>()?.ReadTrash() ?? throw RestoreElsewhere.Nothing(request), removed, request);
             if (await source.StatAsync(request.Path, token) is null) throw RestoreElsewhere.Nothing(request);
-            var restore = new RestoreElsewhere(services.State, services.State, services.Ids.Next, services.Time);
-            var ended = await restore.CopyAsync(request with { KeepsPath = true }, source, to, before, Scope.Of([new ScopeItem(request.Path, true)]), call.Has("dry-run"), begun, token);
+            var restore = new RestoreRun(services.State, services.State, services.Ids.Next, services.Time);
+            var ended = await restore.RunAsync(request with { KeepsPath = true }, source, to, before, Scope.Of([new ScopeItem(request.Path, true)]), call.Has("dry-run"), begun, token);
             if (ended.Run.State == RunState.Planned) return ended;
             RunLog.Write(services.Log, ended.Run);
             services.Events.Publish(RunEvents.Restored(ended.Run));

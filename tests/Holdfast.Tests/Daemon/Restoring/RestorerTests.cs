@@ -137,7 +137,7 @@ public sealed class RestorerTests : IAsyncDisposable
         await using var server = await host.OpenAsync(options);
         var before = await StoresBefore.ReadAsync(_lab.State.Stores, DaemonFixture.None);
 
-        var result = await new RestoreElsewhere(_lab.State, _lab.State, _lab.NextId, _lab.Time).CopyAsync(
+        var result = await new RestoreRun(_lab.State, _lab.State, _lab.NextId, _lab.Time).RunAsync(
             new() { Force = true }, _lab.Source, server, before, Scope.All, false, null, DaemonFixture.None);
 
         Assert.StartsWith(log, Assert.Single(result.Left).Message, StringComparison.Ordinal);
