@@ -12,7 +12,7 @@ internal static class CaptureErrors
         if (failure.Fault == CaptureFault.Changed) return new PreconditionFailedException(store, path, failure.Message);
         if (failure.Fault == CaptureFault.Damaged)
         {
-            const string Kept = "damaged database was not copied, and earlier copies stay; 'holdfast versions' lists them";
+            const string Kept = "damaged database was not copied, and any earlier copies stay; 'holdfast versions' lists them";
             return new MalformedFileException(store, path, $"{Kept}: {failure.Message}", failure);
         }
         var fault = failure.Fault switch

@@ -279,6 +279,12 @@ internal sealed class FilesApi(ApiContext parts)
         request = request with { WithDeleted = asked.WithDeleted };
         if (asked is { To: null, ChosenB64: not null })
             throw ProblemDetailsException.Wrong("chosen_b64 requires to");
+        if (
+            (asked.To ?? where.Store) == where.Store
+            && asked is { ChosenB64: null, KeepBoth: false }
+            && await RestoresApi.OfRemovedAsync(parts, request, asked.DryRun, cancellation) is { } answer
+        )
+            return answer;
         if ((asked.To ?? await OriginAsync(request, cancellation)) is not { } to)
             return await RestoresApi.InPlaceAsync(parts, request, where.Store, asked.DryRun, cancellation);
         if (parts.Services.Config.FindStore(to) is null)

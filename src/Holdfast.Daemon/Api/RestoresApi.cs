@@ -2,6 +2,7 @@ using Holdfast.Contracts;
 using Holdfast.Contracts.Api;
 using Holdfast.Contracts.Commands;
 using Holdfast.Daemon.Api.Commands;
+using Holdfast.Daemon.Configuration;
 using Holdfast.Daemon.Jobs.Logging;
 using Holdfast.Daemon.Jobs.Running;
 using Holdfast.Daemon.Restoring;
@@ -61,6 +62,37 @@ internal static class RestoresApi
                 return new Ended([run], run.State == RunState.Succeeded, problems);
             }
         );
+    }
+
+    /// <summary>Restores a path of a directory that an orphans job has removed; null for any other path.</summary>
+    public static async Task<RestoreAnswer?> OfRemovedAsync(
+        ApiContext parts,
+        RestoreRequest request,
+        bool isDry,
+        CancellationToken cancellation
+    )
+    {
+        var (services, store) = (parts.Services, request.Store!);
+        if (
+            !services.Config.Jobs.Any(job => job.KindInfo.Effect == JobEffect.RemovesDirectories && job.Store == store)
+            || await RemovedDirectoryHandler.FindAsync(services, store, request.Path, request.At, cancellation)
+                is not { } removed
+            || !await RemovedDirectoryHandler.HadAsync(services, request, removed, cancellation)
+        )
+            return null;
+        if (
+            !removed.IsCopied
+            || removed.Stores.FirstOrDefault(name => services.Config.FindStore(name) is not null) is not { } holder
+        )
+            return await InPlaceAsync(
+                parts,
+                RemovedDirectoryHandler.OfTrash(request, removed),
+                store,
+                isDry,
+                cancellation
+            );
+        var copy = RemovedDirectoryHandler.OfCopy(request, removed, isInPlace: true) with { Store = holder };
+        return await ToStoreAsync(parts, copy, store, isDry, cancellation);
     }
 
     /// <summary>Restores from a store to another one.</summary>
@@ -213,7 +245,16 @@ internal static class RestoresApi
         CancellationToken cancellation
     )
     {
-        var destinations = new CopyFinder(services.Config, services.State).Destinations(source);
+        var finder = new CopyFinder(services.Config, services.State);
+        var destinations = finder.Destinations(source);
+        if (request.Store is { } named && named != source && finder.IsSource(named))
+        {
+            var own = await RestoreToOriginHandler.RecordedAsync(services, request, named, warn, cancellation);
+            return
+                own.Where(copy => copy.Store != source).ToList() is var others && others.Exists(copy => copy.HasSource)
+                ? others
+                : null;
+        }
         var isEverything = request is { WithDeleted: true, Path.IsRoot: true } && destinations.Contains(request.Store);
         if (request.Store != source && !isEverything)
             return null;

@@ -16,6 +16,7 @@ namespace Holdfast.Daemon.Jobs;
 internal sealed class Deleter(IStateDb state, IStore store, JobConfig job)
 {
     private const int Chunk = 500;
+    private const int MaxFindings = 10_000;
     private readonly List<(long Began, RetentionReason Reason)> _questions = [];
 
     // What was in place until then may belong to a snapshot whose pin was lost with a damaged catalog,
@@ -68,10 +69,25 @@ internal sealed class Deleter(IStateDb state, IStore store, JobConfig job)
                 writer == jobs[0]
                 && !deleter.IsUnconfirmed
                 && !asked.Exists(run => run.Reasons.HasFlag(RunReasons.MaxDelete))
+                && !await HasDamagedDatabaseAsync(state, writer, store, cancellation)
             )
                 deleter.Own = pair;
         }
         return deleter;
+    }
+
+    // Its last intact copy may be a deleted file: that of the name which it had before.
+    private static async Task<bool> HasDamagedDatabaseAsync(
+        IStateDb state,
+        JobConfig writer,
+        IStore store,
+        CancellationToken cancellation
+    )
+    {
+        var warnings = new FindingFilter { Job = writer.Name, MinSeverity = Severity.Warning };
+        return (await state.Findings.ListAsync(warnings, MaxFindings, cancellation)).Any(known =>
+            known is { Finding.Code: Finding.DamagedDatabase, Mark: null } && known.Finding.Store == store.Facts.Name
+        );
     }
 
     /// <summary>Does something with the store's lock; nothing if the store is in use, or is another installation's.</summary>

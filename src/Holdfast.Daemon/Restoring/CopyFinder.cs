@@ -55,6 +55,9 @@ internal readonly record struct FoundCopy(string Store, DateTimeOffset? At)
     public static IEnumerable<string> Archives(IReadOnlyList<FoundCopy> copies) =>
         copies.Where(copy => copy.Part is { Selection: null }).DistinctBy(copy => copy.Part).Select(copy => copy.Store);
 
+    /// <summary>Whether a job has recorded it that leaves the files in their source.</summary>
+    public bool HasSource => Part is { Selection: not null };
+
     /// <summary>A request for this copy.</summary>
     public RestoreRequest Serve(RestoreRequest request) =>
         (Name is { } name ? request.As(name.Path) with { Origin = name.Store } : request) with { Store = Store, At = At, AbsentDisks = AbsentDisks ?? [], Superseded = Superseded, IsServerVersion = IsServerVersion };

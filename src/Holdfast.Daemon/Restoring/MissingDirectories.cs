@@ -8,6 +8,14 @@ internal sealed class MissingDirectories(IStateDb state, IStore store, IReadOnly
 {
     private const int HistoryDepth = 50;
     private readonly HashSet<TreePath> _planned = [];
+    private readonly HashSet<TreePath> _cleared = [];
+
+    /// <summary>Notes that a step removes what has a name now, with everything in it.</summary>
+    public void Clear(TreePath path) => _cleared.Add(path);
+
+    /// <summary>The entry of the store; null if there is none, or it is to be removed.</summary>
+    public ValueTask<Entry?> StatAsync(TreePath path, CancellationToken cancellation) =>
+        _cleared.Count > 0 && path.AndAbove().Any(_cleared.Contains) ? default : store.StatAsync(path, cancellation);
 
     /// <summary>Steps that make the directories above a name, from the top; none when they stand.</summary>
     /// <param name="path">The name.</param>
@@ -20,11 +28,11 @@ internal sealed class MissingDirectories(IStateDb state, IStore store, IReadOnly
         Entry? standing = null;
         for (; !above.IsRoot && !_planned.Contains(above); above = above.Parent)
         {
-            if ((standing = await store.StatAsync(above, cancellation)) is not null) break;
+            if ((standing = await StatAsync(above, cancellation)) is not null) break;
             missing.Push(above);
         }
         if (missing.Count == 0) return [];
-        standing ??= await store.StatAsync(above, cancellation) ?? await store.StatAsync(TreePath.Root, cancellation);
+        standing ??= await StatAsync(above, cancellation) ?? await store.StatAsync(TreePath.Root, cancellation);
         if (standing is not null) standing = (await WithXattrsAsync(store, standing, cancellation)).ForStore(keepsAcls: false);
         var steps = new List<RestoreStep>();
         while (missing.TryPop(out var directory))

@@ -17,6 +17,8 @@ internal sealed class RestoreApplier(IStateDb state, IStore store, string run)
                 OperationKind.Create when operation.Source is { IsDirectory: true } =>
                     new Outcome(operation, OutcomeKind.Done, Written: await Need<IDirectoryTrashStore>(operation).RecoverWholeAsync(operation.From!.Value, operation.Path, cancellation)),
                 OperationKind.Create or OperationKind.Replace => await RecoverAsync(operation, cancellation),
+                OperationKind.Remove or OperationKind.RemoveDirectory => new Outcome(
+                    operation, OutcomeKind.Done, TrashPath: await Need<ITrashStore>(operation).DiscardAsync(operation.Destination!, run, cancellation)) { Before = operation.Destination },
                 OperationKind.MakeDirectory => await MakeAsync(operation, cancellation),
                 OperationKind.Move => await MoveAsync(operation, cancellation),
                 OperationKind.SetMetadata => await SetAsync(operation, operation.Destination!, cancellation),

@@ -77,7 +77,7 @@ internal sealed class RestoreRecorder(IStateDb state, IStore store, string run, 
     {
         var operation = outcome.Operation;
         if (outcome.Kind != OutcomeKind.Done || operation.Kind is OperationKind.SetMetadata or OperationKind.FinishDirectory) yield break;
-        yield return new BaselineChange(operation.Path, operation.Kind == OperationKind.MakeDirectory, null);
+        yield return new BaselineChange(operation.Path, operation.Kind is OperationKind.MakeDirectory or OperationKind.RemoveDirectory, null);
         if (operation is { Kind: OperationKind.Move, From: { } from }) yield return new BaselineChange(from, false, null);
     }
 
@@ -85,6 +85,7 @@ internal sealed class RestoreRecorder(IStateDb state, IStore store, string run, 
     {
         { Kind: OperationKind.Create } => Tally with { Creates = Tally.Creates + number },
         { Kind: OperationKind.Replace } => Tally with { Replaces = Tally.Replaces + number },
+        { Kind: OperationKind.Remove or OperationKind.RemoveDirectory } => Tally with { Removes = Tally.Removes + number },
         { Kind: OperationKind.Move } => Tally with { Moves = Tally.Moves + number },
         { Kind: OperationKind.MakeDirectory } => Tally with { Directories = Tally.Directories + number },
         { Kind: OperationKind.FinishDirectory, Source: not null } => Tally,

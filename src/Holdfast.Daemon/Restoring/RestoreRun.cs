@@ -151,7 +151,10 @@ internal sealed class RestoreRun(IStateDb state, IStateDb record, Func<string> n
         if (ended.State is RunState.Succeeded or RunState.Partial)
         {
             left.AddRange(await metadata.FinishAsync(isComplete: ended.Tally.Failed == 0, cancellation));
-            foreach (var one in finished.DistinctBy(one => one.Name))
+            // What another attempt can bring back must not count as deleted meanwhile.
+            var isUnfinished =
+                ended.Failing is [_, ..] || (ended.Reasons & (RunReasons.FreeSpace | RunReasons.FreeFiles)) != 0;
+            foreach (var one in isUnfinished ? [] : finished.DistinctBy(one => one.Name))
                 await one.DeleteAsync(to, cancellation);
         }
         // For a copy, files of others in the way are normal. A restore was asked for just these.

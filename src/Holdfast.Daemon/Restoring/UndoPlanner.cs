@@ -3,13 +3,14 @@ using Holdfast.Engine.Model;
 
 namespace Holdfast.Daemon.Restoring;
 
-/// <summary>Plans how what one operation did is undone. What a run only added stays: nothing was lost by it.</summary>
+/// <summary>Plans how what one operation did is undone. What a run only added stays, unless it is in the way: nothing was lost by it.</summary>
 internal sealed class UndoPlanner(IStateDb state, IStore store, IReadOnlyList<SyncPair> pairs, bool force)
 {
     private const int HistoryDepth = 20;
     private const string NoCopy = "the trash has no copy of the earlier file";
     private const string ChangedSince = "changed since the run wrote it; to overwrite it, use --force (it moves to the trash)";
     private readonly MissingDirectories _directories = new(state, store, pairs);
+    private readonly HashSet<TreePath> _standing = [];
 
     /// <summary>The steps that undo an outcome of a run; none when there is nothing to undo.</summary>
     /// <param name="run">The run it belongs to.</param>
@@ -19,14 +20,43 @@ internal sealed class UndoPlanner(IStateDb state, IStore store, IReadOnlyList<Sy
     {
         var operation = outcome.Operation;
         if (outcome.Kind != OutcomeKind.Done && outcome.Written is null && outcome.TrashPath is null) return [];
-        var was = outcome.Found();
+        var isRemoved = operation.Kind is OperationKind.Remove or OperationKind.RemoveDirectory && outcome.TrashPath is not null;
+        var first = isRemoved ? await MakeWayAsync(run, operation.Path, operation.Kind == OperationKind.RemoveDirectory, cancellation) : [];
+        return [.. first, .. await ReverseAsync(run, outcome, cancellation)];
+    }
+
+    /// <summary>Removes what the run has put at or above a path in the place of an entry of another kind.</summary>
+    private async ValueTask<IEnumerable<RestoreStep>> MakeWayAsync(RunRecord run, TreePath path, bool isDirectory, CancellationToken cancellation)
+    {
+        foreach (var name in path.AndAbove().Reverse().Where(name => !_standing.Contains(name)))
+        {
+            if (await _directories.StatAsync(name, cancellation) is not { } there) break;
+            if (there.IsDirectory == (isDirectory || name != path))
+            {
+                if (there.IsDirectory) _standing.Add(name);
+                continue;
+            }
+            var inside = new ListRequest(Scope.Of([new ScopeItem(name, true)]), FilterSet.Empty);
+            var entries = await store.ListAsync(inside, cancellation).Where(entry => entry.Path == name || entry.Path.IsBelow(name)).ToListAsync(cancellation);
+            if (!force && !await entries.ToAsyncEnumerable().AllAsync((entry, token) => WasLeftByAsync(run, entry, token), cancellation)) break;
+            _directories.Clear(name);
+            entries.Reverse();
+            return entries.Select(entry => new RestoreStep(
+                Step(entry.IsDirectory ? OperationKind.RemoveDirectory : OperationKind.Remove, entry.Path, null, entry, $"in the way since run {run.Id}")));
+        }
+        return [];
+    }
+
+    private async ValueTask<IReadOnlyList<RestoreStep>> ReverseAsync(RunRecord run, Outcome outcome, CancellationToken cancellation)
+    {
+        var (operation, was) = (outcome.Operation, outcome.Found());
         return operation.Kind switch
         {
             OperationKind.RemoveDirectory => await RemakeAsync(was, outcome.TrashPath, run, cancellation),
             OperationKind.Move => await MoveBackAsync(run, outcome, cancellation),
             OperationKind.Remove or OperationKind.Replace or OperationKind.Link when outcome.TrashPath is { } kept =>
                 await BringBackAsync(operation.Path, kept, was, outcome.Written, Reason(run, operation.Kind), beside => ComesBackAsync(run, beside, cancellation), cancellation),
-            OperationKind.Remove or OperationKind.Replace when was is not null && outcome.Written?.Inode != was.Inode && await store.StatAsync(operation.Path, cancellation) is { Inode: not 0 } now && (now.IsStill(was) || IsCopy(now, was, outcome.Written)) => [],
+            OperationKind.Remove or OperationKind.Replace when was is not null && outcome.Written?.Inode != was.Inode && await _directories.StatAsync(operation.Path, cancellation) is { Inode: not 0 } now && (now.IsStill(was) || IsCopy(now, was, outcome.Written)) => [],
             OperationKind.Remove => [Refuse(Step(OperationKind.Create, operation.Path, was, null, Reason(run, operation.Kind)), NoCopy)],
             OperationKind.Replace when outcome.Written is { } written && was is not null && written.Inode != was.Inode =>
                 [Refuse(Step(OperationKind.Replace, operation.Path, was, written, Reason(run, operation.Kind)), NoCopy)],
@@ -47,7 +77,7 @@ internal sealed class UndoPlanner(IStateDb state, IStore store, IReadOnlyList<Sy
     /// <param name="isOfWhole">Whether the trash has it in a directory that was removed whole.</param>
     public async ValueTask<IReadOnlyList<RestoreStep>> BringBackAsync(TreePath path, TreePath kept, Entry? was, Entry? left, string reason, Func<TreePath, ValueTask<bool>> comesToo, CancellationToken cancellation, bool isOfWhole = false)
     {
-        var now = await store.StatAsync(path, cancellation);
+        var now = await _directories.StatAsync(path, cancellation);
         if (now is not null && now.IsStill(was) && now.Inode != 0) return [];
         var operation = Step(now is null ? OperationKind.Create : OperationKind.Replace, path, was, now, reason) with { From = kept, Baseline = now is null ? null : await RecordedAsync(path, cancellation) };
         if (was is not { IsFile: false } && await new StaleLogs(store).RefuseAsync(path, comesToo, () => OpenKeptAsync(kept, cancellation), cancellation) is { } stale) return [new RestoreStep(operation, stale)];
@@ -68,7 +98,7 @@ internal sealed class UndoPlanner(IStateDb state, IStore store, IReadOnlyList<Sy
     private async ValueTask<IReadOnlyList<RestoreStep>> RemakeAsync(Entry? was, TreePath? kept, RunRecord run, CancellationToken cancellation)
     {
         if (was is null) return [];
-        var now = await store.StatAsync(was.Path, cancellation);
+        var now = await _directories.StatAsync(was.Path, cancellation);
         if (now is { IsDirectory: true }) return [];
         if (now is not null) return [Refuse(Step(OperationKind.MakeDirectory, was.Path, was, now, Reason(run, OperationKind.RemoveDirectory)), "another file exists in its place")];
         return [.. await _directories.AboveAsync(was.Path, null, cancellation), .. _directories.Make(was, kept, Reason(run, OperationKind.RemoveDirectory))];
@@ -77,7 +107,7 @@ internal sealed class UndoPlanner(IStateDb state, IStore store, IReadOnlyList<Sy
     private async ValueTask<IReadOnlyList<RestoreStep>> MoveBackAsync(RunRecord run, Outcome outcome, CancellationToken cancellation)
     {
         if (outcome.Operation.From is not { } old || outcome.Written is not { } left) return [];
-        var (now, there) = (await store.StatAsync(left.Path, cancellation), await store.StatAsync(old, cancellation));
+        var (now, there) = (await _directories.StatAsync(left.Path, cancellation), await _directories.StatAsync(old, cancellation));
         if (now is null && there is not null && there.Inode == left.Inode) return [];
         var operation = Step(OperationKind.Move, old, there, now, Reason(run, OperationKind.Move)) with { From = left.Path };
         if (outcome.Before is not null && PartsToUndo(outcome) is var parts and not MetadataParts.None)
@@ -111,7 +141,7 @@ internal sealed class UndoPlanner(IStateDb state, IStore store, IReadOnlyList<Sy
     private async ValueTask<IReadOnlyList<RestoreStep>> RedressAsync(Entry before, Entry left, MetadataParts parts, RunRecord run, CancellationToken cancellation)
     {
         if (parts == MetadataParts.None) return [];
-        var now = await store.StatAsync(left.Path, cancellation);
+        var now = await _directories.StatAsync(left.Path, cancellation);
         var operation = Step(left.IsDirectory ? OperationKind.FinishDirectory : OperationKind.SetMetadata, left.Path, null, now, Reason(run, OperationKind.SetMetadata)) with { Metadata = Metadata.Of(before, parts) };
         if (now is null || now.Kind != left.Kind) return [Refuse(operation, "it no longer exists")];
         if (await HasAttributesOfAsync(now, before, parts, cancellation) && (EntryComparison.Difference(before, now) & parts) == MetadataParts.None) return [];
@@ -126,13 +156,21 @@ internal sealed class UndoPlanner(IStateDb state, IStore store, IReadOnlyList<Sy
     private async ValueTask<bool> WasLeftByAsync(RunRecord run, Entry there, CancellationToken cancellation)
     {
         var history = await state.Runs.HistoryAsync(there.Path, HistoryDepth, cancellation);
-        return history.Any(one => one.Run.Id == run.Id && one.Outcome.Operation.Path == there.Path && there.IsStill(one.Outcome.Written));
+        foreach (var (_, outcome) in history.Where(one => one.Run.Id == run.Id && one.Outcome.Operation.Path == there.Path))
+        {
+            if (there.IsStill(outcome.Written)) return true;
+            // Of a new entry the history has only the hash.
+            var created = there.IsDirectory ? OperationKind.MakeDirectory : OperationKind.Create;
+            if (outcome is { Kind: OutcomeKind.Done, Written: null } && outcome.Operation.Kind == created && there.IsFile == outcome.Hash is not null
+                && await CheckedReader.IsIntactAsync(store, there, outcome.Hash, cancellation)) return true;
+        }
+        return false;
     }
 
     // Whether a file is as it was before a run, once that is undone.
     private async ValueTask<bool> ComesBackAsync(RunRecord run, TreePath path, CancellationToken cancellation)
     {
-        var now = await store.StatAsync(path, cancellation);
+        var now = await _directories.StatAsync(path, cancellation);
         var outcome = (await state.Runs.HistoryAsync(path, HistoryDepth, cancellation))
             .Where(one => one.Run.Id == run.Id && one.Outcome.Operation.Path == path && one.Outcome.TrashPath is not null).Select(one => one.Outcome).FirstOrDefault();
         if (outcome is not null) return force || now is null || now.IsStill(outcome.Written) || now.IsStill(outcome.Found());

@@ -174,9 +174,10 @@ public sealed class CatalogKeeper(IStateDb state, TimeProvider time, string fold
     private async Task<string?> FindDamageAsync(
         string name, string place, IStore store, ISystemFileStore files, bool isRead, CancellationToken cancellation)
     {
+        // A run beside the check may add a segment, so the state is asked first.
+        var last = await state.Catalogs.FindLastSegmentAsync(store.Facts.Uuid, name, cancellation);
         var listed = (await files.ListSystemFilesAsync(place, cancellation)).Select(file => CatalogFile.Parse(file.Name));
         var (segments, missing) = CatalogFile.Choose(listed.OfType<CatalogFile>().Where(file => file.Catalog == name));
-        var last = await state.Catalogs.FindLastSegmentAsync(store.Facts.Uuid, name, cancellation);
         if (last > 0 && store.Facts.Division is null && !segments.Any(segment => segment[0].Last >= last)) missing ??= $"segment {last}";
         if (missing is not null) return $".holdfast/{place} lacks {missing}";
         foreach (var file in isRead ? segments.SelectMany(segment => segment) : [])

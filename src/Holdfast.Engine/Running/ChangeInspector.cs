@@ -39,7 +39,7 @@ internal sealed class ChangeInspector(RunRequest request, Fidelity common, TimeP
         FileTimes.HasChanged(change.Source, request.FrozenAt ?? request.Run.Started, time.GetUtcNow());
 
     /// <summary>Whether content must be read to decide on a change. Of a remote store only files are read whose times may hide a write.</summary>
-    public bool Reads(Change change) => !request.IsReadOnly && (ReadsSource(change) || ReadsDestination(change));
+    public bool Reads(Change change) => !request.IsReadOnly && (ReadsSource(change) || ReadsDestination(change) || MayBeRetimed(change));
 
     /// <summary>Inspects one change. A file that cannot be read is part of the result; only an unavailable store throws.</summary>
     public async ValueTask<Inspection> InspectAsync(Change change, CancellationToken cancellation)
@@ -47,7 +47,7 @@ internal sealed class ChangeInspector(RunRequest request, Fidelity common, TimeP
         try
         {
             var (seen, bytes) = request.IsReadOnly ? (change, 0) : await ReadAsync(change, cancellation);
-            seen = WithDamage(seen);
+            seen = WithDamage(MayBeRetimed(seen) ? await AsRetimedAsync(seen, cancellation) : seen);
             return new Inspection(await WithAclAsync(await WithXattrsAsync(seen, cancellation), cancellation), null, bytes);
         }
         catch (StoreException e) when (e.Fault != StoreFault.Unavailable)
@@ -110,6 +110,25 @@ internal sealed class ChangeInspector(RunRequest request, Fidelity common, TimeP
         return hash is not null && hash.Equals(known)
             ? (change with { IsSourceRead = true, Source = change.Source! with { HasNoWriters = read.HasNoWriters }, Baseline = row with { Hash = hash, VerifiedAt = verifiedAt } }, bytes)
             : (change with { IsSourceRead = true, SourceState = SideState.Content }, bytes);
+    }
+
+    // A backup may have been copied without its times. Snapshots need what is about to become a version, and only its hash tells.
+    private bool MayBeRetimed(Change change) =>
+        request is { KeepsVersions: true, IsReadOnly: false }
+        && change is { DestinationState: SideState.Content, IsDestinationRead: false, Destination: { IsFile: true } copy }
+        && change.Baseline is { Kind: EntryKind.File, Hash: not null, IsDamaged: false } row && row.Size == copy.Size
+        && (change.SourceState == SideState.Content || (change.SourceState == SideState.Removed && row.GoneAt == 0));
+
+    private async ValueTask<Change> AsRetimedAsync(Change change, CancellationToken cancellation)
+    {
+        var row = change.Baseline!;
+        try
+        {
+            if (!row.Hash!.Equals(await HashCopyAsync(change, row.Hash.Kind, cancellation))) return change;
+        }
+        // A copy that cannot be read must not keep the new content from being saved.
+        catch (StoreException e) when (e.Fault != StoreFault.Unavailable) { return change; }
+        return change with { DestinationState = SideState.Suspect, Baseline = row with { Destination = Stamp.Of(change.Destination!) } };
     }
 
     // The copy was read and differs from the record, while the source still has the recorded content.

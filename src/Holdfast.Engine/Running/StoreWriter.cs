@@ -22,8 +22,8 @@ public sealed class StoreWriter(IStateDb state, RunRequest request, TimeProvider
     private bool _isSigned;
     private WriterRecord? _lost;
 
-    /// <summary>Whether the store is as an earlier run left it, and not the last one: it is a copy of the disk, or was restored from one.</summary>
-    public bool IsOutdated { get; private set; }
+    /// <summary>The run that the store takes for the last one, if it was not: it is a copy of the disk, or was restored from one.</summary>
+    public WriterRecord? Outdated { get; private set; }
 
     /// <summary>Whether another state wrote last, so that the catalogs may tell more than this one has read.</summary>
     public bool FollowsOther { get; private set; }
@@ -103,10 +103,10 @@ public sealed class StoreWriter(IStateDb state, RunRequest request, TimeProvider
         if (last is not null && (known.Run || !known.TakesOver)) _sources = last.Sources;
         Unknown = last?.Lost ?? (known.Run ? null : last);
         _lost = Unknown is { IsSaving: true } && request is { HasCatalog: true, PlanOnly: false } ? Unknown : null;
-        IsOutdated = known.IsOutdated;
+        Outdated = known.IsOutdated ? last : null;
         FollowsOther = isThere && !known.Run;
         // Recorded even when there is nothing to change, so that other installations see that the store is in use.
-        if (!request.PlanOnly && (!known.Run || _takesOver || IsOutdated))
+        if (!request.PlanOnly && (!known.Run || _takesOver || known.IsOutdated))
             await SignAsync(isFinal: _store.MarkerIsNew, cancellation);
         return null;
     }

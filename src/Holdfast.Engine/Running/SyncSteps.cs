@@ -51,7 +51,7 @@ internal sealed class SyncSteps(
         if (request.Pairs)
             scope = await MissingParents.WidenAsync(state, pair, scope, cancellation);
         request = request with { Scope = scope };
-        if (log.Writer.FollowsOther || log.Writer.IsOutdated)
+        if (log.Writer.FollowsOther || log.Writer.Outdated is not null)
             request = request with { TrustsRecords = false };
 
         var plan = new RunPlan(state, request, pair, time);

@@ -49,12 +49,14 @@ internal sealed class TransferLog(IStateDb state, RunRequest request, TimeProvid
     public async Task<SyncPair?> RecoverAsync(CancellationToken cancellation)
     {
         // What is recorded of the disk is not true of its copy. The catalog was copied with it.
-        if (Writer.IsOutdated && !request.PlanOnly) await state.Catalogs.ForgetStoreAsync(request.Destination.Facts.Uuid, cancellation);
+        var outdated = Writer.Outdated is { } known && !request.PlanOnly ? new OutdatedStore(state, request, known) : null;
+        if (outdated is not null) await outdated.ForgetAsync(cancellation);
         if (request.Destination.Facts.Division is not null && request is { HasCatalog: true, Source: { } shared } && await _catalog.IsBehindAsync(request.BaselineJob, shared.Facts.Name, request.Destination, cancellation))
             await ForgetAsync(cancellation);
         if (request is { HasCatalog: true, Source: { } source }) _findings.AddRange(await _catalog.ReadAsync(request.BaselineJob, source.Facts.Name, request.Destination, cancellation));
         if (Writer.FollowsOther && request.HasCatalog)
             _findings.AddRange((await _catalog.ReadAllAsync(request.Destination, cancellation)).Except(_findings).ToList());
+        if (outdated is not null) _findings.Add(await outdated.RecallAsync(cancellation));
         var pair = await OpenPairAsync(cancellation);
         if (pair is { Entries: 0 } && await new RenamedJob(state, request).FindAsync(cancellation) is { } earlier)
         {

@@ -36,6 +36,9 @@ internal static class ContentCheck
         if (source is null || destination is null || (isSourceChanged && destination.Equals(recorded)))
             return new Outcome(operation, OutcomeKind.Changed, $"{operation.Path}: changed while it was read");
         if (source.Equals(destination) && (recorded is null || recorded.Equals(source))) return new Outcome(operation, OutcomeKind.Done, Hash: source);
+        // Not every server refuses to open a file that a run beside the check has replaced.
+        if (!destination.Equals(recorded) && await job.Destination.StatAsync(operation.Path, cancellation) is var now && !IsStill(now, operation.Destination))
+            return new Outcome(operation, OutcomeKind.Changed, $"{operation.Path}: changed while it was read");
         var (sourceName, destinationName) = (job.Source!.Facts.Name, job.Destination.Facts.Name);
         if (destination.Equals(recorded) && operation.Source!.Size > operation.Baseline!.Size)
             return new Outcome(operation, OutcomeKind.Skipped, "source: content differs from the record");
@@ -59,6 +62,8 @@ internal static class ContentCheck
         if (hash.Equals(recorded)) return hash;
         return ContentComparer.SameContent(expected, reader.Entry) && ContentComparer.IsUntouched(reader.Entry, await reader.StatAsync(cancellation)) ? hash : null;
     }
+
+    private static bool IsStill(Entry? now, Entry listed) => now is not null && (now.Size, now.Mtime) == (listed.Size, listed.Mtime);
 
     private static string Where(PartHashes? recorded, ContentHash read) => recorded?.FirstDifference(read.Parts) is { } part
         ? string.Create(CultureInfo.InvariantCulture, $"; first difference in bytes {part.From} to {part.To}") : "";

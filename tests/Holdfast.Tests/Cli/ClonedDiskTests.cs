@@ -7,7 +7,7 @@ namespace Holdfast.Tests.Cli;
 [Trait("row", "C4")]
 public sealed class ClonedDiskTests : IDisposable
 {
-    private readonly BackupFixture _stage = new("keep: { days: 30 }");
+    private readonly BackupFixture _stage = new("keep: { days: 30 }", DateTimeOffset.UtcNow.AddDays(100));
 
     public void Dispose() => _stage.Dispose();
 
@@ -33,6 +33,35 @@ public sealed class ClonedDiskTests : IDisposable
 
         await _stage.DayAsync();
         await _stage.RunAsync(ExitCode.Done, "verify");
+    }
+
+    [Fact]
+    public async Task An_archive_that_was_set_back_reports_the_files_that_it_has_lost()
+    {
+        File.WriteAllText(_stage.Place("holdfast.yaml"), """
+            stores: { data: { kind: local, path: data }, one: { kind: local, path: one } }
+            jobs: { backup: { kind: archive, from: data, to: one, min-age: 1d, max-delete: none } }
+            """);
+        await ArchiveAsync("first");
+        using (var copying = Process.Start("cp", ["-a", _stage.Place("one"), _stage.Place("other")])) await copying.WaitForExitAsync(TestContext.Current.CancellationToken);
+        await ArchiveAsync("d/second");
+        Exchange();
+
+        await _stage.RunAsync(ExitCode.Failed, "run");
+        Assert.Contains("is as run", await _stage.RunAsync(null, "findings"), StringComparison.Ordinal);
+        await _stage.RunAsync(null, "run");
+
+        Assert.Contains("d/second", await _stage.RunAsync(null, "findings"), StringComparison.Ordinal);
+        await _stage.RunAsync(ExitCode.Failed, "restore", "one:.", "--to", "./back");
+        Assert.Equal(["first=first"], _stage.Tree("back"));
+
+        async Task ArchiveAsync(string name)
+        {
+            _stage.Write($"data/{name}", name);
+            File.SetLastWriteTimeUtc(_stage.Place("data", name), _stage.Time.GetUtcNow().UtcDateTime.AddDays(-2));
+            await _stage.DayAsync();
+            Assert.Empty(_stage.Tree("data"));
+        }
     }
 
     private void Exchange()

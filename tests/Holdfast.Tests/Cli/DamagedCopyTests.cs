@@ -1,4 +1,5 @@
 using Holdfast.Contracts;
+using Holdfast.Tests.Adapters.Files;
 
 namespace Holdfast.Tests.Cli;
 
@@ -217,6 +218,67 @@ public sealed class DamagedCopyTests : IDisposable
 
         Assert.Equal(("content", "changed by somebody"), (_stage.Read("data/f"), _stage.Read("back/f")));
         Assert.Contains("f: it was changed in one after it was copied", told, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("XXXtent")]
+    [InlineData("changed by somebody")]
+    public async Task A_snapshot_has_no_changed_copy_under_its_name(string changed)
+    {
+        _stage.Write("data/f", "content");
+        _stage.Write("data/g", "intact");
+        await _stage.DayAsync();
+        File.WriteAllText(_stage.Place("one", "f"), changed);
+
+        var told = await _stage.RunAsync(ExitCode.Failed, "restore", "--backup", "one", "--to", "./back");
+        Assert.Equal(["g=intact"], _stage.Tree("back"));
+        Assert.Contains("--salvage", told, StringComparison.Ordinal);
+
+        await _stage.RunAsync(ExitCode.Failed, "restore", "--backup", "one", "--to", "./back", "--salvage");
+        Assert.Equal([$"f.damaged={changed[.."content".Length]}", "g=intact"], _stage.Tree("back"));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_copy_that_lost_its_time_becomes_the_version_of_its_snapshots(bool isStateLost)
+    {
+        string[] names = ["deleted", "edited", "longer", "retyped", "same"];
+        Array.ForEach(names, name => _stage.Write($"data/{name}", $"first {name}"));
+        await _stage.DayAsync();
+        Array.ForEach(names, name => File.SetLastWriteTimeUtc(_stage.Place("one", name), _stage.Time.GetUtcNow().UtcDateTime.AddHours(-1)));
+        if (isStateLost) Directory.Delete(_stage.Place("state"), recursive: true);
+        File.Delete(_stage.Place("data/deleted"));
+        File.Delete(_stage.Place("data/retyped"));
+        _stage.Write("data/retyped/file", "new");
+        _stage.Write("data/edited", "other edited");
+        _stage.Write("data/longer", "a longer content");
+        await _stage.DayAsync();
+        _stage.Write("data/deleted", "its name is used again");
+        await _stage.DayAsync();
+
+        await _stage.RunAsync(ExitCode.Done, "restore", "--backup", "one", "--at", "1", "--to", "./back");
+
+        Assert.Equal(names.Select(name => $"{name}=first {name}"), _stage.Tree("back"));
+    }
+
+    [Fact]
+    public async Task The_intact_copy_of_a_damaged_database_does_not_expire_under_its_earlier_name()
+    {
+        _stage.Configure("keep: { days: 1, deleted: 1d }");
+        _stage.Write("data/other", "stays");
+        Tools.Run("/usr/bin/sqlite3", _stage.Place("data/old.db"), "create table t(b); insert into t values (zeroblob(90000))");
+        var intact = File.ReadAllBytes(_stage.Place("data/old.db"));
+        await _stage.DayAsync();
+        File.Delete(_stage.Place("data/old.db"));
+        File.WriteAllBytes(_stage.Place("data/new.db"), intact[..20480]);
+
+        for (var day = 0; day < 5; day++) await _stage.DayAsync();
+        Assert.Equal(intact, File.ReadAllBytes(_stage.Place("one/old.db")));
+
+        File.WriteAllBytes(_stage.Place("data/new.db"), intact);
+        for (var day = 0; day < 2; day++) await _stage.DayAsync();
+        Assert.False(File.Exists(_stage.Place("one/old.db")));
     }
 
     [Fact]

@@ -247,11 +247,26 @@ public sealed class RestoreToOriginTests : IDisposable
         await _stage.RunAsync(ExitCode.Done, "restore", "data:d", "--to", "./then", "--at", "2026-11-01 18:00");
 
         Assert.Equal(["g=lost"], _stage.Tree("lost"));
-        Assert.Equal(["d/f=second one"], _stage.Tree("now"));
+        Assert.Equal(["d/f=second one", "d/g=lost"], _stage.Tree("now"));
         Assert.Equal(["d/f=first", "d/g=lost"], _stage.Tree("then"));
         Directory.Move(_stage.Place("data"), _stage.Place("away"));
         await _stage.RunAsync(ExitCode.Done, "restore", "data:d", "--to", "./whole");
         Assert.Contains("d/f=second one", _stage.Tree("whole"));
+    }
+
+    [Fact]
+    public async Task A_source_is_restored_elsewhere_as_it_was_saved_and_not_as_it_is()
+    {
+        _stage.Write("data/d/key", "secret");
+        File.SetUnixFileMode(_stage.Place("data/d/key"), UnixFileMode.UserRead);
+        await _stage.DayAsync();
+        File.SetUnixFileMode(_stage.Place("data/d/key"), UnixFileMode.UserRead | UnixFileMode.OtherRead);
+        _stage.Write("data/d/planted", "never saved");
+
+        await _stage.RunAsync(ExitCode.Done, "restore", "data:d", "--to", "./back");
+
+        Assert.Equal(["d/key=secret"], _stage.Tree("back"));
+        Assert.Equal(UnixFileMode.UserRead, File.GetUnixFileMode(_stage.Place("back/d/key")));
     }
 
     [Fact]

@@ -252,8 +252,10 @@ public sealed class SeveralJobsRestoreTests : IDisposable
         Assert.DoesNotContain(".holdfast", second, StringComparison.Ordinal);
     }
 
-    [Fact]
-    public async Task A_restore_names_archived_files_whose_names_were_used_again()
+    [Theory]
+    [InlineData("two:.")]
+    [InlineData("data:.")]
+    public async Task A_restore_names_archived_files_whose_names_were_used_again(string path)
     {
         Configure("old: { kind: archive, from: data, to: two, min-age: 30d, max-delete: none }");
         WriteOld("data/q/result", "first");
@@ -262,7 +264,7 @@ public sealed class SeveralJobsRestoreTests : IDisposable
         WriteOld("data/q", "a note");
         await RunAsync("old");
 
-        var said = await _stage.RunAsync(ExitCode.Done, "restore", "two:.", "--to", "./back");
+        var said = await _stage.RunAsync(ExitCode.Done, "restore", path, "--to", "./back");
 
         Assert.Contains("whose names were used again: q/result", said, StringComparison.Ordinal);
     }

@@ -34,6 +34,39 @@ internal static class RemovedDirectoryHandler
         return standing is null && at is null ? await FindCopyAsync(services, store, top, cancellation) : null;
     }
 
+    /// <summary>Whether a path was in a directory when that was removed. What it had lost or archived before is with other jobs.</summary>
+    public static async Task<bool> HadAsync(Services services, RestoreRequest request, RemovedDirectory removed, CancellationToken cancellation)
+    {
+        if (request.Path == removed.Directory) return true;
+        if (await new CopyFinder(services.Config, services.State).FindAsync(request.Store!, request.Path, request.At, cancellation) is []) return true;
+        foreach (var name in removed.IsCopied ? removed.Stores.Where(name => services.Config.FindStore(name) is not null) : [request.Store!])
+        {
+            try
+            {
+                await using var store = await services.Restorer.OpenAsync(name, writable: false, cancellation);
+                var (holder, top) = removed.IsCopied ? (store, removed.Copy) : (store.GetCapability<IVersionStore>()?.ReadTrash(), removed.Kept);
+                if (holder is not null && await holder.StatAsync(Inside(top, removed, request), cancellation) is not null) return true;
+            }
+            // The restore names the store that cannot be read.
+            catch (StoreException) { return true; }
+        }
+        return false;
+    }
+
+    /// <summary>The request for the same path in the copy of a removed directory.</summary>
+    public static RestoreRequest OfCopy(RestoreRequest request, RemovedDirectory removed, bool isInPlace) => request with
+    {
+        Path = Inside(removed.Copy, removed, request),
+        Top = isInPlace ? removed.Copy.Parent : request.IsWhole ? Inside(removed.Copy, removed, request) : TreePath.Root,
+        KeepsPath = isInPlace,
+        At = null,
+        Snapshot = null,
+        WantsLatest = false,
+    };
+
+    /// <summary>The same for its original in the trash.</summary>
+    public static RestoreRequest OfTrash(RestoreRequest request, RemovedDirectory removed) => request with { Kept = Inside(removed.Kept, removed, request) };
+
     /// <summary>After damage was found in a copy: if the trash has the intact directory, it stays there until the job has copied it again.</summary>
     /// <returns>The finding about the copy.</returns>
     public static async Task<Finding> KeepOriginalAsync(Services services, JobConfig job, TreePath copy, RemovedRecords records, CancellationToken cancellation)
@@ -79,7 +112,7 @@ internal static class RemovedDirectoryHandler
         {
             if (call.Option("to") is null && await IsKeptAsync(call, request, removed, records, cancellation))
             {
-                var code = await RestoreHandler.FromTrashAsync(call, request with { Kept = Inside(removed.Kept, removed, request) }, cancellation);
+                var code = await RestoreHandler.FromTrashAsync(call, OfTrash(request, removed), cancellation);
                 foreach (var damage in records?.Findings ?? []) await call.Sink.ErrorAsync(damage.Message, cancellation);
                 return records is { Findings.Count: > 0 } ? RunHandler.Worse(code, ExitCode.Failed) : code;
             }
@@ -97,14 +130,7 @@ internal static class RemovedDirectoryHandler
         CommandCall call, RestoreRequest request, RemovedDirectory removed, string? holder, CancellationToken cancellation)
     {
         var place = call.Option("to");
-        var copy = request with
-        {
-            Path = Inside(removed.Copy, removed, request),
-            Top = place is null ? removed.Copy.Parent : request.IsWhole ? Inside(removed.Copy, removed, request) : TreePath.Root,
-            KeepsPath = place is null,
-            Snapshot = null,
-            WantsLatest = false,
-        };
+        var copy = OfCopy(request, removed, isInPlace: place is null);
         var copies = new RestoreFromCopies(
             call.Services, message => call.Sink.OutputAsync(message, cancellation).AsTask(),
             wanted => RestoreElsewhereHandler.RunAsync(call, wanted, place ?? request.Store!, cancellation));

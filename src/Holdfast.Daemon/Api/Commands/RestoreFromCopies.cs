@@ -110,7 +110,10 @@ internal sealed class RestoreFromCopies(
                     IsNewPlace = isNewPlace,
                     Created = created,
                     // At the wanted time a run may just have been saving a file that it had not recorded yet.
-                    TakesChanged = copy.IsServerVersion || (isChosen && copy.Store == copies[0].Store && isLastOfStore),
+                    // Otherwise a snapshot has only its recorded contents.
+                    TakesChanged =
+                        copy.IsServerVersion
+                        || (isChosen && request.At is null && copy.Store == copies[0].Store && isLastOfStore),
                     AwaitsRuns = repeats < MaxRepeats && services.IsStateHeld,
                     ExpectsAll = !isLastOfStore,
                 };

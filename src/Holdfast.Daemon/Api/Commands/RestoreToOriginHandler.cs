@@ -57,7 +57,7 @@ internal static class RestoreToOriginHandler
         return found;
     }
 
-    /// <summary>Restores to another place: from the store that is named, or from a copy if the path, or its state at that time, is only there.</summary>
+    /// <summary>Restores to another place: from the store that is named, or from the copies of a source.</summary>
     public static async Task<ExitCode> ElsewhereAsync(CommandCall call, RestoreRequest request, string place, CancellationToken cancellation)
     {
         if (request.Store is not { } store) throw new UsageException("restore: --to requires a path; it cannot be combined with --run");
@@ -68,9 +68,19 @@ internal static class RestoreToOriginHandler
         if (SourceList.Is(store) && await CopiesAsync(call, request, store, cancellation) is { Count: > 0 } saved)
             return await FromAsync(saved, isChosen: false);
         if (!finder.IsSource(store)) return await FromAsync([named, .. finder.Siblings(store).Where(other => other != place).Select(other => new FoundCopy(other, request.At))], isChosen: true);
-        var isThere = request.At is null && await IsThereAsync(call, store, request.Path, cancellation) && !await HasLostFilesAsync(call, store, request.Path, cancellation);
         var copies = (await CopiesAsync(call, request, store, cancellation)).Where(copy => copy.Store != place).ToList();
-        return await FromAsync(isThere || copies.Count == 0 ? [named, .. copies] : copies, isThere);
+        // A source is no copy of itself: it is read only where nothing but an archive has a part of it.
+        var isThere = request.At is null && !copies.Exists(copy => copy.HasSource)
+            && await IsThereAsync(call, store, request.Path, cancellation) && !await HasLostFilesAsync(call, store, request.Path, cancellation);
+        var exit = await FromAsync(isThere || copies.Count == 0 ? [named, .. copies] : copies, isThere);
+        foreach (var archive in isThere ? FoundCopy.Archives(copies) : [])
+        {
+            var state = call.Services.State;
+            var tree = await SavedTree.OpenAsync(state, archive, await RecordedTree.CopiesAsync(state, archive, cancellation), null, cancellation);
+            foreach (var note in await SnapshotFindings.OfReusedNamesAsync(tree, request, state, cancellation))
+                await call.Sink.OutputAsync($"Note: {note.Message}; {note.Advice}", cancellation);
+        }
+        return exit;
 
         Task<ExitCode> FromAsync(IReadOnlyList<FoundCopy> copies, bool isChosen) =>
             new RestoreFromCopies(call.Services, message => call.Sink.OutputAsync(message, cancellation).AsTask(), wanted => RestoreElsewhereHandler.RunAsync(call, wanted, place, cancellation)) { CommandFor = Command }

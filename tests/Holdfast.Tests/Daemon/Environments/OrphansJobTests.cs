@@ -423,6 +423,23 @@ public sealed class OrphansJobTests
     }
 
     [Fact]
+    public async Task A_file_that_was_deleted_before_its_directory_was_removed_comes_from_the_backup()
+    {
+        using var bench = new OrphanFixture(otherJob: "backup: { kind: backup, from: users, to: disk }");
+        bench.MakeHome(Ada);
+        Assert.Equal(0, (await bench.CommandAsync(CommandNames.Run, ["backup"])).Code);
+        var file = Path.Combine(bench.Users, Ada, "notebooks/one.ipynb");
+        File.Delete(file);
+        await bench.DaysAsync(Grace);
+        Assert.Single(bench.Copies(Ada));
+
+        var (code, text) = await bench.CommandAsync(CommandNames.Restore, [$"users:{Ada}/notebooks/one.ipynb"]);
+
+        Assert.True(code == 0, text);
+        Assert.Equal("{}", await File.ReadAllTextAsync(file, CancellationToken.None));
+    }
+
+    [Fact]
     public async Task A_user_who_returns_later_is_told_how_to_get_the_directory_back_and_keeps_what_is_new()
     {
         using var bench = new OrphanFixture();
