@@ -56,6 +56,11 @@ class Program:
     def run_approved(self, may_be_partial=False):
         """Random changes also set times back, so a new state may ask whether the source is from an older copy."""
         code, output = self.run("run", "--json", must_succeed=False)
+        # A new machine cannot tell that the holder of a bucket's lock was killed.
+        deadline = time.monotonic() + 300
+        while "its lock expires by itself" in output and time.monotonic() < deadline:
+            time.sleep(10)
+            code, output = self.run("run", "--json", must_succeed=False)
         rows = [json.loads(line) for line in output.split("\n") if line.startswith("{")]
         asked = [row["id"] for row in rows if "first run to an existing backup" in row.get("message", "")]
         if code != 0 and not asked and not (code == 1 and may_be_partial):

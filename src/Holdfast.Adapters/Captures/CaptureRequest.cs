@@ -50,6 +50,7 @@ public sealed record CaptureRequest(DatabasePlace Place, string Staging)
             json.WriteNumber("inode", Place.Inode);
             json.WriteNumber("size", Place.Size);
             json.WriteString("staging", Staging);
+            if (Place.IsUnchecked) json.WriteBoolean("unchecked", true);
             if (IsReceived) json.WriteBoolean("received", true);
             if (IsClosed) json.WriteBoolean("closed", true);
             if (MayHold) json.WriteBoolean("hold", true);
@@ -72,7 +73,7 @@ public sealed record CaptureRequest(DatabasePlace Place, string Staging)
             root.GetProperty("mounts").GetBoolean() ? MountRule.Include : MountRule.Skip,
             TreePath.FromBytes(root.GetProperty("path").GetBytesFromBase64()),
             root.GetProperty("inode").GetUInt64(),
-            root.GetProperty("size").GetInt64());
+            root.GetProperty("size").GetInt64()) { IsUnchecked = root.TryGetProperty("unchecked", out var skips) && skips.GetBoolean() };
         return new CaptureRequest(place, root.GetProperty("staging").GetString()!)
         {
             IsReceived = root.TryGetProperty("received", out var received) && received.GetBoolean(),

@@ -48,6 +48,7 @@ public sealed class DatabaseCaptures(IReadOnlyList<string> program, string state
     public async ValueTask<CapturedDatabase> CaptureAsync(DatabasePlace place, CancellationToken cancellation)
     {
         ArgumentNullException.ThrowIfNull(place);
+        if (place.IsUnchecked) return await CaptureAsync(place, mayHold: false, cancellation);
         if (place.Size <= MaxHeldAtFirst || _known.Contains(KeyOf(place))) return await CaptureAsync(place, mayHold: true, cancellation);
         await _firstCopy.WaitAsync(cancellation);
         // Somebody else may have copied it meanwhile.
@@ -120,7 +121,7 @@ public sealed class DatabaseCaptures(IReadOnlyList<string> program, string state
                 try
                 {
                     await process.SendAsync(request.Write());
-                    if (!await process.AnswerAsync(cancellation)) return await OpenCopyAsync(staging, mayHold || request.IsReceived ? null : request.Place, cancellation);
+                    if (!await process.AnswerAsync(cancellation)) return await OpenCopyAsync(staging, mayHold || request.IsReceived || request.Place.IsUnchecked ? null : request.Place, cancellation);
                     return held = Hold(process, request, staging);
                 }
                 // It has to be copied.

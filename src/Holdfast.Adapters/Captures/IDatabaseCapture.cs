@@ -8,7 +8,11 @@ namespace Holdfast.Adapters.Captures;
 /// <param name="Path">Its name below the root.</param>
 /// <param name="Inode">The number of the file that was seen there.</param>
 /// <param name="Size">Bytes it may have at most.</param>
-public sealed record DatabasePlace(string Root, MountRule Mounts, TreePath Path, ulong Inode, long Size);
+public sealed record DatabasePlace(string Root, MountRule Mounts, TreePath Path, ulong Inode, long Size)
+{
+    /// <summary>Whether it is copied although it is damaged.</summary>
+    public bool IsUnchecked { get; init; }
+}
 
 /// <summary>Makes whole copies of databases that others are at work on. Nothing is ever written where they lie.</summary>
 public interface IDatabaseCapture

@@ -10,11 +10,6 @@ internal static class CaptureErrors
     public static StoreException Translate(CaptureException failure, string store, TreePath path)
     {
         if (failure.Fault == CaptureFault.Changed) return new PreconditionFailedException(store, path, failure.Message);
-        if (failure.Fault == CaptureFault.Damaged)
-        {
-            const string Kept = "damaged database was not copied, and any earlier copies stay; 'holdfast versions' lists them";
-            return new MalformedFileException(store, path, $"{Kept}: {failure.Message}", failure);
-        }
         var fault = failure.Fault switch
         {
             CaptureFault.Busy => StoreFault.Transient,
@@ -23,7 +18,9 @@ internal static class CaptureErrors
             CaptureFault.Refused => StoreFault.Denied,
             _ => StoreFault.Other,
         };
-        var message = $"database {(failure.Fault == CaptureFault.Refused ? "" : "in use, ")}could not be copied consistently: {failure.Message}";
-        return new StoreException(store, path, fault, message, failure);
+        var message = failure.Fault == CaptureFault.Damaged
+            ? $"damaged database was not copied, and any earlier copies stay; 'holdfast versions' lists them: {failure.Message}"
+            : $"database {(failure.Fault == CaptureFault.Refused ? "" : "in use, ")}could not be copied consistently: {failure.Message}";
+        return new StoreException(store, path, fault, message, failure) { IsMalformed = failure.Fault == CaptureFault.Damaged };
     }
 }

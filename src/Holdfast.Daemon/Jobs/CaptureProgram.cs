@@ -54,7 +54,7 @@ public static class CaptureProgram
                 Write(output, CaptureAnswer.Last(failure));
                 Environment.Exit(1);
             });
-            var taker = new SnapshotTaker(place, time, Beat);
+            var taker = new SnapshotTaker(place, time, Beat) { IsUnchecked = request.Place.IsUnchecked };
             CaptureException? unlocked = null;
             try
             {

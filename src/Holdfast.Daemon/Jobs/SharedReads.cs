@@ -36,7 +36,7 @@ internal sealed class SharedReads(int parties, long room, TimeSpan patience, Tim
     {
         lock (Gate)
         {
-            if (_present.Count < 2) return null;
+            if (_present.Count < 2 || expected.IsUncheckedDatabase) return null;
             if (!_byPath.TryGetValue(expected.Path, out var content))
             {
                 _byPath[expected.Path] = content = new SharedContent(expected);

@@ -424,8 +424,7 @@ public interface IFormatCheckingStore
     /// <param name="file">The file.</param>
     /// <param name="readCopy">Reads the first bytes of that copy, which tell the format of a file that has lost its own.</param>
     /// <param name="cancellation">Cancels the call.</param>
-    /// <exception cref="MalformedFileException">It is damaged.</exception>
-    /// <exception cref="StoreException">It cannot be checked.</exception>
+    /// <exception cref="StoreException">It is damaged (<see cref="StoreException.IsMalformed"/>), or cannot be checked.</exception>
     ValueTask CheckFormatAsync(Entry file, Func<int, ValueTask<byte[]>> readCopy, CancellationToken cancellation);
 
     /// <summary>The file that a name would be a part of, such as the database of a log; null for most names.</summary>

@@ -83,13 +83,12 @@ public class StoreException : IOException
     /// <summary>Whether a file was read, but could not be decrypted.</summary>
     public bool IsDamage { get; init; }
 
+    /// <summary>Whether a file of a source breaks the rules of its own format.</summary>
+    public bool IsMalformed { get; init; }
+
     /// <summary>Whether no new entry can be created in the same directory either.</summary>
     public bool IsOfDirectory { get; init; }
 }
-
-/// <summary>A file of a source breaks the rules of its own format.</summary>
-public sealed class MalformedFileException(string store, TreePath path, string cause, Exception inner)
-    : StoreException(store, path, StoreFault.Other, cause, inner);
 
 /// <summary>The existing entry is not the expected one; nothing was changed.</summary>
 public sealed class PreconditionFailedException(string store, TreePath path, string cause) : StoreException(store, path, StoreFault.Other, cause);

@@ -112,7 +112,7 @@ public sealed record Entry
     /// </summary>
     public bool HasNoWriters { get; init; }
 
-    /// <summary>Whether it was opened, and is a database that nothing has checked while it is read.</summary>
+    /// <summary>Whether it is a database that is read without a check. Readers tell that, and whoever opens one in use can ask for it.</summary>
     public bool IsUncheckedDatabase { get; init; }
 
     /// <summary>True for a directory on which another file system is mounted.</summary>

@@ -31,6 +31,18 @@ internal sealed class FileTransfer(TransferJob job)
     /// <param name="cancellation">Gives up.</param>
     public async ValueTask<(StagedOperation? Staged, Outcome? Outcome)> StageAsync(Operation operation, IStagedDirectory? directory, CancellationToken cancellation)
     {
+        try { return await StageContentAsync(operation, directory, cancellation); }
+        // A database in use is checked while it is read. A damaged one is better than none.
+        catch (StoreException e) when (e.IsMalformed && !ReplacesIntact(operation) && _source.GetCapability<IRemoteStore>() is null)
+        {
+            return await StageContentAsync(operation with { Source = operation.Source! with { IsUncheckedDatabase = true } }, directory, cancellation);
+        }
+    }
+
+    private static bool ReplacesIntact(Operation operation) => operation is { Kind: OperationKind.Replace, Baseline: { IsDamaged: false, IsMalformed: false } };
+
+    private async ValueTask<(StagedOperation? Staged, Outcome? Outcome)> StageContentAsync(Operation operation, IStagedDirectory? directory, CancellationToken cancellation)
+    {
         var source = operation.Source!;
         if (!source.IsFile) return (await StageLinkAsync(operation, source, directory, cancellation), null);
         if (source.IsGenerated) return await StageGeneratedAsync(operation, directory, cancellation);
@@ -73,7 +85,8 @@ internal sealed class FileTransfer(TransferJob job)
             && await _source.StatAsync(path, cancellation) is { IsFile: true, IsSizeUnknown: false } owner
             && await job.Destination.StatAsync(path, cancellation) is { } kept)
             await formats.CheckFormatAsync(owner, length => ReadCopyAsync(kept, kept.Size, length, cancellation), cancellation);
-        var replacesIntact = operation is { Kind: OperationKind.Replace, Baseline: { IsDamaged: false, IsMalformed: false } };
+        if (operation.Source!.IsUncheckedDatabase) return true;
+        var replacesIntact = ReplacesIntact(operation);
         if (!replacesIntact && !file.IsUncheckedDatabase) return false;
         try
         {
@@ -81,7 +94,7 @@ internal sealed class FileTransfer(TransferJob job)
             return false;
         }
         // A damaged or unchecked file is better than none.
-        catch (StoreException e) when (!replacesIntact && e.Fault != StoreFault.Unavailable) { return e is MalformedFileException; }
+        catch (StoreException e) when (!replacesIntact && e.Fault != StoreFault.Unavailable) { return e.IsMalformed; }
     }
 
     private async ValueTask<byte[]> ReadCopyAsync(Entry? copy, long size, int length, CancellationToken cancellation)

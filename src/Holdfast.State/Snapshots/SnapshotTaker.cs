@@ -26,6 +26,9 @@ public sealed class SnapshotTaker(SnapshotPlace place, TimeProvider time, Action
     private static readonly TimeSpan LongestHold = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan BetweenBeats = TimeSpan.FromSeconds(5);
 
+    /// <summary>Whether a damaged database is taken too.</summary>
+    public bool IsUnchecked { get; init; }
+
     /// <summary>Takes it.</summary>
     /// <exception cref="SnapshotException">It could not be taken.</exception>
     public void Take()
@@ -164,6 +167,7 @@ public sealed class SnapshotTaker(SnapshotPlace place, TimeProvider time, Action
 
     private void Check()
     {
+        if (IsUnchecked) return;
         using var copy = SnapshotConnection.Open($"file:{Target}?immutable=1");
         Check(copy, time, beat);
     }

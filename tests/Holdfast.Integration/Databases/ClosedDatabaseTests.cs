@@ -86,6 +86,36 @@ public sealed class ClosedDatabaseTests : IDisposable
     }
 
     [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_damaged_database_in_one_of_several_sources_is_saved_with_its_log(bool hasLog)
+    {
+        const string Configuration = """
+            stores: { lab: { kind: local, path: lab }, copy: { kind: local, path: copy } }
+            jobs: { backup: { kind: backup, from: [lab], to: copy } }
+            """;
+        await File.WriteAllTextAsync(_lab.ConfigFile, Configuration, TestContext.Current.CancellationToken);
+        Execute("a.db", $"PRAGMA journal_mode = WAL; CREATE TABLE notes (text); {Rows}");
+        File.WriteAllBytes(
+            _lab.Source("a.db"),
+            [.. File.ReadAllBytes(_lab.Source("a.db"))[..^PageSize], .. new byte[PageSize]]
+        );
+        var closing = $".dbconfig no_ckpt_on_close {(hasLog ? "on" : "off")}";
+        Shell.Run("sqlite3 \"$1\" \"$2\" \"INSERT INTO notes VALUES ('new')\"", _lab.Source("a.db"), closing);
+        Assert.Equal(hasLog, File.Exists(_lab.Source("a.db-wal")));
+
+        (await _lab.RunAsync("run")).Ended(0);
+
+        var (_, notes) = Shell.Try("sqlite3 \"file:$1?immutable=1\" 'SELECT text FROM notes'", _lab.Copy("lab/a.db"));
+        Assert.Equal("new", notes.Trim());
+        Assert.Contains(
+            "damaged-database",
+            (await _lab.RunAsync("findings", "--json")).Output,
+            StringComparison.Ordinal
+        );
+    }
+
+    [Theory]
     [InlineData("CREATE INDEX by_moves ON games (moves)")]
     [InlineData("CREATE INDEX by_moves ON games (json_quote(moves))")]
     public async Task A_database_that_lost_a_write_to_an_index_replaces_no_copy(string index)

@@ -245,6 +245,7 @@ internal sealed class JoinedStore
                 Advice = error.Advice,
                 IsPermanent = error.IsPermanent,
                 IsDamage = error.IsDamage,
+                IsMalformed = error.IsMalformed,
             };
     }
 

@@ -34,7 +34,7 @@ internal sealed class LocalDatabases(LocalTree tree, IDatabaseCapture capture, s
                 return new UnusedDatabaseReader(
                     reader, () => IsQuiet(reader), () => _changing[expected.Path] = true, token => AskSqliteAsync(reader, token));
             var seen = Pairing.Pair(reader.Entry);
-            var captured = await TryCaptureAsync(reader.Entry, seen.Inode != reader.Entry.Inode, cancellation);
+            var captured = await TryCaptureAsync(reader.Entry, seen.Inode != reader.Entry.Inode, expected.IsUncheckedDatabase, cancellation);
             if (captured is null) return reader;
             await reader.DisposeAsync();
             return new CapturedReader(captured, seen with { Size = captured.Size, Allocated = -1, IsSizeUnknown = false }, tree.Name);
@@ -102,10 +102,10 @@ internal sealed class LocalDatabases(LocalTree tree, IDatabaseCapture capture, s
     }
 
     // Null for a file that only begins like a database. It is read like any other.
-    private async ValueTask<CapturedDatabase?> TryCaptureAsync(Entry entry, bool hasLog, CancellationToken cancellation)
+    private async ValueTask<CapturedDatabase?> TryCaptureAsync(Entry entry, bool hasLog, bool isUnchecked, CancellationToken cancellation)
     {
         var most = entry.Size + (Pairing.Beside(entry.Path, DatabaseFiles.Log)?.Size ?? 0);
-        try { return await capture.CaptureAsync(PlaceOf(entry, most), cancellation); }
+        try { return await capture.CaptureAsync(PlaceOf(entry, most) with { IsUnchecked = isUnchecked }, cancellation); }
         catch (CaptureException failure) when (failure.Fault == CaptureFault.NotADatabase && !hasLog) { return null; }
         catch (CaptureException failure) { throw CaptureErrors.Translate(failure, tree.Name, entry.Path); }
     }
