@@ -16,9 +16,14 @@ internal static class PurgedRows
     private const string IsRename =
         "kind = 3 AND outcome <> 0 AND outcome = 1 AND (SELECT destination_uuid FROM runs WHERE number = run AND coalesce(source = ?6, 1)) = ?1";
 
+    // An operation that moved a deleted file to the trash.
+    private const string IsOfDeleted =
+        "(trash IS NOT NULL AND (operations.kind = 1 OR coalesce(json_extract(baseline, '$.gone_unix'), 0) > 0))";
+
     private const string Renames =
-        $"SELECT from_path, coalesce((SELECT max(run) FROM operations INDEXED BY operations_moved WHERE {IsRename} "
-        + "AND from_path = o.from_path AND run < o.run), 0), run FROM operations o INDEXED BY operations_renamed "
+        $"SELECT from_path, max(coalesce((SELECT max(run) FROM operations INDEXED BY operations_moved WHERE {IsRename} "
+        + $"AND from_path = o.from_path AND run < o.run), 0), coalesce((SELECT max(run) FROM operations WHERE {IsOfDeleted} "
+        + $"AND key = o.from_path AND run < o.run AND {OfStore}), 0)), run FROM operations o INDEXED BY operations_renamed "
         + $"WHERE {IsRename} AND key >= ?2 AND key < ?3 AND run >= ?4 AND run < ?5 ORDER BY key, run";
 
     private const string Ended = $"{Within} AND until > ?4 AND until <= ?5";
@@ -47,6 +52,7 @@ internal static class PurgedRows
             );
             for (row.Bind(1, storeUuid).Bind(2, use.Name.Bytes).Bind(3, use.First).Bind(4, use.End); row.Step(); )
                 versions.Add(Versions.Read(connection, row));
+            versions.RemoveAll(version => version.WasDeleted);
             found.Add(new EarlierName(use.Name, states, versions));
         }
         return found;
@@ -69,7 +75,7 @@ internal static class PurgedRows
         {
             connection
                 .Prepare(
-                    $"DELETE FROM operations WHERE {OfStore} AND outcome <> 0 AND key = ?2 AND run >= ?3 AND run < ?4"
+                    $"DELETE FROM operations WHERE {OfStore} AND outcome <> 0 AND key = ?2 AND run >= ?3 AND run < ?4 AND NOT {IsOfDeleted}"
                 )
                 .Bind(1, storeUuid)
                 .Bind(2, use.Name.Bytes)
@@ -120,7 +126,7 @@ internal static class PurgedRows
             places.Expire(use.Name.Bytes);
     }
 
-    // Follows renames backwards. A name belongs to a file since another one was last renamed away from it.
+    // Follows renames backwards. A name belongs to a file since another one was last renamed away from it, or deleted.
     private static List<NameUse> FindUses(Connection connection, string storeUuid, TreePath path, string? source)
     {
         var uses = new List<NameUse>();

@@ -177,7 +177,11 @@ internal sealed class CopyFinder(HoldfastConfig config, IStateDb state)
 
         static bool IsLater(BaselineEntry row, BaselineEntry than) =>
             (row.Source.Ctime, row.PlacedAt).CompareTo((than.Source.Ctime, than.PlacedAt)) > 0
-            && (row.Hash is { } hash && than.Hash is { } earlier ? !hash.Equals(earlier) : (row.Size, row.Source.Mtime) != (than.Size, than.Source.Mtime));
+            && ((row.Hash is { } hash && than.Hash is { } earlier ? !hash.Equals(earlier) : (row.Size, row.Source.Mtime) != (than.Size, than.Source.Mtime))
+                || (row.Source.Ctime != than.Source.Ctime && !HasSameAccess(row, than)));
+
+        static bool HasSameAccess(BaselineEntry row, BaselineEntry other) =>
+            (row.Source.Mode, row.Source.Uid, row.Source.Gid) == (other.Source.Mode, other.Source.Uid, other.Source.Gid) && row.XattrDigest.Span.SequenceEqual(other.XattrDigest.Span);
     }
 
     // Until its first run, the records of a renamed job have its earlier name.

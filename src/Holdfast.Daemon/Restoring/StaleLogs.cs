@@ -39,7 +39,7 @@ internal sealed class StaleLogs(IStore store)
                 continue;
             if (await store.StatAsync(beside, cancellation) is not { IsFile: true } || await belongs(beside))
                 continue;
-            if (await IsDatabaseAsync(open, cancellation))
+            if (await IsDatabaseAsync(path, open, cancellation))
                 return $"{beside} belongs to the previous database and would damage the restored one; stop the application and move it away";
         }
         return null;
@@ -120,7 +120,7 @@ internal sealed class StaleLogs(IStore store)
             return true;
         try
         {
-            return await IsDatabaseAsync(async () => await store.OpenReadAsync(file, cancellation), cancellation);
+            return await IsDatabaseAsync(path, async () => await store.OpenReadAsync(file, cancellation), cancellation);
         }
         catch (StoreException e) when (e.Fault != StoreFault.Unavailable)
         {
@@ -150,7 +150,9 @@ internal sealed class StaleLogs(IStore store)
         }
     }
 
-    private static async ValueTask<bool> IsDatabaseAsync(
+    // An encrypted database has no header, but its log in the store has one.
+    private async ValueTask<bool> IsDatabaseAsync(
+        TreePath path,
         Func<ValueTask<IContentReader?>> open,
         CancellationToken cancellation
     )
@@ -159,6 +161,18 @@ internal sealed class StaleLogs(IStore store)
         if (reader is null)
             return false;
         var start = await reader.ReadStartAsync(DatabaseFiles.Magic.Length, cancellation);
-        return DatabaseFiles.Magic.SequenceEqual(start);
+        if (DatabaseFiles.Magic.SequenceEqual(start))
+            return true;
+        if (start.Length == 0 || reader.Entry.Size % DatabaseFiles.SmallestPage != 0)
+            return false;
+        foreach (var name in LogNamesOf(path))
+        {
+            if (
+                await store.StatAsync(name, cancellation) is { IsFile: true } log
+                && await IsLogAsync(name, async () => await store.OpenReadAsync(log, cancellation), cancellation)
+            )
+                return true;
+        }
+        return false;
     }
 }

@@ -21,9 +21,9 @@ public sealed class ArchivePlanner(long modifiedBefore, int most = 100_000)
 {
     private readonly PriorityQueue<ArchivedFile, long> _oldest = new();
 
-    // A repository of git needs its oldest files, so they stay as long as any of its files is young.
+    // A repository of git, restic or borg needs its oldest files, so they stay as long as any of its files is young.
     private readonly HashSet<TreePath> _used = [];
-    private TreePath? _git;
+    private readonly HashSet<TreePath> _signs = [];
 
     /// <summary>Files in the source.</summary>
     public long SourceFiles { get; private set; }
@@ -38,10 +38,12 @@ public sealed class ArchivePlanner(long modifiedBefore, int most = 100_000)
     public void Take(Entry source, BaselineEntry? copy)
     {
         ArgumentNullException.ThrowIfNull(source);
-        if (source.IsDirectory && source.Path.Name.EndsWith(".git"u8) && !IsInGit(source.Path)) _git = source.Path;
+        // Where restic has its keys, borg has hints with a number.
+        if (source.Path.Name.StartsWith("hints."u8)) _signs.Add(source.Path.Parent.Child("keys"u8));
+        else if (IsSign(source.Path.Name)) _signs.Add(source.Path);
         if (!source.IsFile) return;
         SourceFiles++;
-        if (!IsOld(source) && IsInGit(source.Path)) _used.Add(_git!.Value);
+        if (!IsOld(source) && !_used.Contains(source.Path.Parent)) _used.UnionWith(source.Path.Parent.AndAbove());
         if (copy is null || !IsAsCopied(source, copy) || !IsOld(source)) return;
         var archived = new ArchivedFile(source, copy);
         Removable++;
@@ -60,14 +62,19 @@ public sealed class ArchivePlanner(long modifiedBefore, int most = 100_000)
         foreach (var (file, _) in _oldest.UnorderedItems.OrderBy(item => item.Element.Source.Mtime).ThenBy(item => item.Element.Source.Path.ToString(), StringComparer.Ordinal))
         {
             if (freed >= bytes) break;
-            if (_used.Count > 0 && file.Source.Path.Parent.AndAbove().Any(_used.Contains)) continue;
+            if (file.Source.Path.Parent.AndAbove().Any(directory => _used.Contains(directory) && IsRepository(directory))) continue;
             chosen.Add(file);
             freed += file.Bytes;
         }
         return chosen;
     }
 
-    private bool IsInGit(TreePath path) => _git is { } directory && path.IsBelow(directory);
+    private static bool IsSign(ReadOnlySpan<byte> name) =>
+        name.SequenceEqual("config"u8) || name.SequenceEqual("data"u8) || name.SequenceEqual("keys"u8);
+
+    private bool IsRepository(TreePath directory) =>
+        directory.Name.EndsWith(".git"u8)
+        || (_signs.Contains(directory.Child("config"u8)) && _signs.Contains(directory.Child("data"u8)) && _signs.Contains(directory.Child("keys"u8)));
 
     private static bool IsAsCopied(Entry source, BaselineEntry copy) =>
         copy is { Kind: EntryKind.File, Hash: not null, IsDamaged: false, IsUnfinished: false, GoneAt: 0 } && copy.Size == source.Size && copy.SourceFor(source) == Stamp.Of(source);

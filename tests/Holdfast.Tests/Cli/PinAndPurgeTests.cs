@@ -30,6 +30,28 @@ public sealed class PinAndPurgeTests : IDisposable
         Assert.Contains("stay until you purge: old.", plan, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task A_purge_leaves_the_deleted_file_that_had_an_earlier_name_before()
+    {
+        _stage.Write("data/other", "content");
+        _stage.Write("data/scan", "contract");
+        await _stage.DayAsync();
+        File.Delete(_stage.Place("data/scan"));
+        await _stage.DayAsync();
+        _stage.Write("data/scan", "the passport");
+        await _stage.DayAsync();
+        File.Move(_stage.Place("data/scan"), _stage.Place("data/passport"));
+        await _stage.DayAsync();
+
+        var plan = BackupFixture.Rows(await _stage.RunAsync(ExitCode.Refused, "purge", "one:passport", "--json"))[0];
+        await _stage.RunAsync(ExitCode.Done, "approve", plan.GetProperty("id").GetString()!);
+
+        await _stage.RunAsync(ExitCode.Done, "restore", "--backup", "one", "--at", "1", "--to", "./first");
+        await _stage.RunAsync(ExitCode.Done, "restore", "--backup", "one", "--at", "3", "--to", "./third");
+        Assert.Equal(["other=content", "scan=contract"], _stage.Tree("first"));
+        Assert.Equal(["other=content"], _stage.Tree("third"));
+    }
+
     [Theory]
     [InlineData("saved")]
     [InlineData("never-complete")]

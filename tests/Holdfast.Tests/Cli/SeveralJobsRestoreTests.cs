@@ -252,6 +252,20 @@ public sealed class SeveralJobsRestoreTests : IDisposable
         Assert.DoesNotContain(".holdfast", second, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task An_archive_leaves_the_log_of_an_encrypted_database_and_a_backup_inside_its_source()
+    {
+        Configure("old: { kind: archive, from: data, to: two, min-age: 30d, max-delete: none }");
+        Directory.CreateDirectory(_stage.Place("data/backup/.holdfast/catalog"));
+        string[] kept = ["backup/d/saved", "secret.db", "secret.db-wal"];
+        foreach (var name in kept.Append("other"))
+            WriteOld($"data/{name}", "x");
+
+        await RunAsync("old", "old");
+
+        Assert.Equal(kept.Select(name => $"{name}=x"), _stage.Tree("data"));
+    }
+
     [Theory]
     [InlineData("two:.")]
     [InlineData("data:.")]

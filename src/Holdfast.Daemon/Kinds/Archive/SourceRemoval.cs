@@ -257,6 +257,7 @@ internal sealed class SourceRemoval(JobRun archiving, Func<TreePath, bool>? sele
     {
         var planner = await ScanAsync(source, copies[0].Pair, includes, cancellation);
         var chosen = planner.Choose(isApproved ? null : await ToFreeAsync(source, cancellation));
+        chosen = await WithoutStoresAsync(source, chosen, cancellation);
         if (copies.Count == 1)
             return (planner, chosen);
         // The other destinations may be behind.
@@ -275,6 +276,26 @@ internal sealed class SourceRemoval(JobRun archiving, Func<TreePath, bool>? sele
             )
                 complete.Add(file);
         return (planner, complete);
+    }
+
+    // A destination inside the source needs its old files for its snapshots.
+    private static async Task<List<ArchivedFile>> WithoutStoresAsync(
+        IStore source,
+        IReadOnlyList<ArchivedFile> files,
+        CancellationToken cancellation
+    )
+    {
+        var stores = await files
+            .SelectMany(file => file.Source.Path.Parent.AndAbove())
+            .Distinct()
+            .Where(directory => !directory.IsRoot)
+            .ToAsyncEnumerable()
+            .Where(
+                async (directory, token) =>
+                    await source.StatAsync(directory.Child(".holdfast"u8).Child("catalog"u8), token) is not null
+            )
+            .ToHashSetAsync(null, cancellation);
+        return [.. files.Where(file => !file.Source.Path.Parent.AndAbove().Any(stores.Contains))];
     }
 
     // Both come in canonical order.
@@ -451,6 +472,11 @@ internal sealed class SourceRemoval(JobRun archiving, Func<TreePath, bool>? sele
                     OutcomeKind.Skipped,
                     $"not removed: {beside} belongs to it, which a program has left or still uses"
                 );
+            if (
+                DatabaseFiles.OwnerOf(file.Source.Path) is { } database
+                && await source.StatAsync(database, cancellation) is { IsFile: true }
+            )
+                return new Outcome(operation, OutcomeKind.Skipped, $"not removed: it belongs to {database}");
             // It may have been written again within the same tick of the clock in which it was copied.
             if (
                 file.Copy.IsRacy

@@ -55,6 +55,19 @@ public sealed class ArchivePlannerTests
         Assert.Equal(["ended.git/config", "ended.git/refs/main"], Chosen(null));
     }
 
+    [Theory]
+    [InlineData("keys", false)]
+    [InlineData("hints.7", false)]
+    [InlineData("notes", true)]
+    public void A_repository_of_restic_or_borg_stays_whole_while_it_is_used(string sign, bool isRemoved)
+    {
+        Take(File("r/config", 100));
+        _planner.Take(File("r/data", 100) with { Kind = EntryKind.Directory }, null);
+        Take(File("r/data/00/new", 1200));
+        _planner.Take(File($"r/{sign}", 100), null);
+        Assert.Equal(isRemoved, Chosen(null).Contains("r/config"));
+    }
+
     private static Entry File(string name, long mtime) => new() { Path = TreePath.From(name), Kind = EntryKind.File, Size = 10, Mtime = mtime * Second, Inode = 5 };
 
     private string[] Chosen(long? bytes) => [.. _planner.Choose(bytes).Select(file => file.Source.Path.ToString())];
