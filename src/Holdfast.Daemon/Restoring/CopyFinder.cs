@@ -160,7 +160,7 @@ internal sealed class CopyFinder(HoldfastConfig config, IStateDb state)
     private static async Task<HashSet<TreePath>?> SupersededAsync(Copy copy, IEnumerable<Copy> all, CancellationToken cancellation)
     {
         var found = new HashSet<TreePath>();
-        foreach (var other in all.Where(other => other.Content.All != copy.Content.All))
+        foreach (var other in all.Where(other => other.Content.All != copy.Content.All || (other.IsArchive && !copy.IsArchive)))
         {
             var rows = SortedStreams.JoinAsync(
                 RowsAsync(copy.Records, copy.Pair, copy.Path, null, cancellation),

@@ -33,6 +33,7 @@ public sealed class PinAndPurgeTests : IDisposable
     [Fact]
     public async Task A_purge_leaves_the_deleted_file_that_had_an_earlier_name_before()
     {
+        _stage.Configure("keep: { days: 30 }");
         _stage.Write("data/other", "content");
         _stage.Write("data/scan", "contract");
         await _stage.DayAsync();
@@ -50,6 +51,26 @@ public sealed class PinAndPurgeTests : IDisposable
         await _stage.RunAsync(ExitCode.Done, "restore", "--backup", "one", "--at", "3", "--to", "./third");
         Assert.Equal(["other=content", "scan=contract"], _stage.Tree("first"));
         Assert.Equal(["other=content"], _stage.Tree("third"));
+    }
+
+    [Fact]
+    public async Task A_snapshot_is_pinned_on_a_new_machine_before_its_first_run()
+    {
+        _stage.Write("data/f", "good");
+        await _stage.DayAsync();
+        _stage.Write("data/f", "ruined");
+        await _stage.DayAsync();
+        Directory.Delete(_stage.Place("state"), recursive: true);
+        _stage.Time.Advance(TimeSpan.FromDays(3));
+
+        await _stage.RunAsync(ExitCode.Done, "pin", "one", "1");
+        await _stage.DayAsync();
+        await _stage.DayAsync();
+
+        var rows = BackupFixture.Rows(await _stage.RunAsync(ExitCode.Done, "snapshots", "--backup", "one", "--json"));
+        Assert.Single(rows, row => row.TryGetProperty("pinned", out var pinned) && pinned.GetBoolean());
+        await _stage.RunAsync(ExitCode.Done, "restore", "--backup", "one", "--at", "1", "--to", "./back");
+        Assert.Equal("good", _stage.Read("back/f"));
     }
 
     [Theory]

@@ -64,11 +64,13 @@ internal static class RecordHandler
             : last ?? await names.FindAsync(name, cancellation);
         var (copy, snapshot) = stored;
         var isOfParts = SharePart.ShareOf(copy.Pair.Job) is not null;
-        if (!isOfParts && catalogs is not null && catalogs.Stores.Contains(copy.Destination))
-            throw new JobException(
-                $"{copy.Destination}: only its catalog has snapshot {name}; first run: holdfast run {copy.Pair.Job}"
-            );
-        if (!isOfParts && catalogs is not null)
+        // A first run would apply retention before the snapshot could be pinned.
+        if (!isOfParts && !isDry && catalogs is not null && catalogs.Stores.Contains(copy.Destination))
+        {
+            await using var opened = await services.Restorer.OpenAsync(copy.Destination, writable: false, cancellation);
+            await new CatalogKeeper(services.State, services.Time).ReadAllAsync(opened, cancellation);
+        }
+        if (!isOfParts && !isDry && catalogs is not null)
             copy = (await RecordedTree.CopiesAsync(services.State, copy.Destination, cancellation)).First(own =>
                 (own.Pair.Job, own.Pair.DestinationUuid) == (copy.Pair.Job, copy.Pair.DestinationUuid)
             );
