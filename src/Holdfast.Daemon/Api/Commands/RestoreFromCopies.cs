@@ -110,10 +110,15 @@ internal sealed class RestoreFromCopies(
                     IsNewPlace = isNewPlace,
                     Created = created,
                     // At the wanted time a run may just have been saving a file that it had not recorded yet.
-                    // Otherwise a snapshot has only its recorded contents.
+                    // A snapshot that may become a source again has only its recorded contents.
                     TakesChanged =
                         copy.IsServerVersion
-                        || (isChosen && request.At is null && copy.Store == copies[0].Store && isLastOfStore),
+                        || (
+                            isChosen
+                            && request is { At: null } or { IsOfBackup: false, KeepsPath: false }
+                            && copy.Store == copies[0].Store
+                            && isLastOfStore
+                        ),
                     AwaitsRuns = repeats < MaxRepeats && services.IsStateHeld,
                     ExpectsAll = !isLastOfStore,
                 };
