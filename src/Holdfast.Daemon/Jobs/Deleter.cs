@@ -76,7 +76,7 @@ internal sealed class Deleter(IStateDb state, IStore store, JobConfig job)
         return deleter;
     }
 
-    // Its last intact copy may be a deleted file: that of the name which it had before.
+    // After a rename, its last intact copy counts as a deleted file.
     private static async Task<bool> HasDamagedDatabaseAsync(
         IStateDb state,
         JobConfig writer,

@@ -78,7 +78,7 @@ internal sealed class CopyBackPlanner(
             return;
         if (change is { IsDirectory: false, Source: { } saved, Destination: { } file } && HasOtherLinks(saved, file))
             change = change with { HardLinks = HardLinkState.Separated };
-        // What is overwritten, or was created anew, does not keep an ACL that the original did not have.
+        // Overwritten entries and re-created directories lose an ACL that the original did not have.
         var isOverwritten =
             request.Force
             || (change.Path.IsRoot && takesTop)

@@ -55,7 +55,7 @@ internal readonly record struct FoundCopy(string Store, DateTimeOffset? At)
     public static IEnumerable<string> Archives(IReadOnlyList<FoundCopy> copies) =>
         copies.Where(copy => copy.Part is { Selection: null }).DistinctBy(copy => copy.Part).Select(copy => copy.Store);
 
-    /// <summary>Whether a job has recorded it that leaves the files in their source.</summary>
+    /// <summary>Whether a backup, mirror or copy job made it, and not an archive job.</summary>
     public bool HasSource => Part is { Selection: not null };
 
     /// <summary>A request for this copy.</summary>

@@ -23,7 +23,7 @@ internal sealed class RestoreRun(IStateDb state, IStateDb record, Func<string> n
     /// <param name="before">What was recorded of the stores before they were opened.</param>
     /// <param name="scope">The part of that store that is looked at.</param>
     /// <param name="planOnly">Whether nothing is changed.</param>
-    /// <param name="begun">Told of the run once it begins.</param>
+    /// <param name="begun">Called when the run starts.</param>
     /// <param name="cancellation">Ends it between two operations.</param>
     /// <param name="extra">Finds what is there and not in the snapshot; null to ignore that.</param>
     /// <param name="mark">What tells jobs that the restore has not ended; null for nothing.</param>
@@ -113,7 +113,7 @@ internal sealed class RestoreRun(IStateDb state, IStateDb record, Func<string> n
                 Empty = empty,
                 Standing = standing,
             },
-            // Whoever brings something back over what stands there has said so.
+            // A restore overwrites only with --force, so it needs no further approval.
             Guards = new GuardRules
             {
                 MaxOverwrite = MassLimit.None,
@@ -146,7 +146,7 @@ internal sealed class RestoreRun(IStateDb state, IStateDb record, Func<string> n
             .Select(open => open.Finding)
             .Where(finding => finding.Severity > Severity.Info)
             .ToList();
-        // What it met is told now; it is nothing that stays open until somebody looks.
+        // Findings of a restore are returned to the caller, and do not stay open.
         await record.Findings.ReplaceAsync(Restorer.Kind, to.Facts.Name, Scope.All, [], time.GetUtcNow(), cancellation);
         if (ended.State is RunState.Succeeded or RunState.Partial)
         {

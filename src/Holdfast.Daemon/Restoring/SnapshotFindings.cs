@@ -46,7 +46,7 @@ internal static class SnapshotFindings
             : [new Finding(Doubtful, Severity.Warning, request.Path, message, advice)];
     }
 
-    /// <summary>Names the runs that saved a mass change which nobody has approved, if the restored tree has it.</summary>
+    /// <summary>Reports unapproved mass changes that the restored snapshot includes.</summary>
     public static async Task<IEnumerable<Finding>> OfMassChangesAsync(
         SavedTree tree,
         RestoreRequest request,

@@ -112,7 +112,7 @@ public sealed record Entry
     /// </summary>
     public bool HasNoWriters { get; init; }
 
-    /// <summary>Whether it is a database that is read without a check. Readers tell that, and whoever opens one in use can ask for it.</summary>
+    /// <summary>Whether it is a database that is read without an integrity check. Readers set it for closed databases; callers set it to open a damaged one that is in use.</summary>
     public bool IsUncheckedDatabase { get; init; }
 
     /// <summary>True for a directory on which another file system is mounted.</summary>

@@ -17,7 +17,7 @@ internal sealed class MetadataKeeper(LocalTree tree)
         using var held = Hold(expected, out var stat, out var found);
         if (tree.IsUntouchable(expected)) throw tree.Refused(expected.Path, "special files are never changed");
         if ((stat.Attributes & (StatXFlags.Immutable | StatXFlags.AppendOnly)) != 0) throw tree.Refused(expected.Path, "immutable: it has the attribute +i or +a (see chattr)");
-        // It need not have all its names here to stay as it is.
+        // If nothing changes, hard links outside the tree do not matter.
         if (found is { IsFile: true, Links: > 1 } && Has(held, found, metadata)) return found;
         if (!found.IsDirectory) _names.Require(held, found);
         if (metadata.Parts.HasFlag(MetadataParts.Mode) && acl == AclRule.Skip && !Acl.IsMasked(found.Mode) && metadata.Mode != found.Mode && !metadata.Parts.HasFlag(MetadataParts.Acl)

@@ -110,7 +110,7 @@ internal sealed class RestoreFromCopies(
                     IsNewPlace = isNewPlace,
                     Created = created,
                     // At the wanted time a run may just have been saving a file that it had not recorded yet.
-                    // A snapshot that may become a source again has only its recorded contents.
+                    // Otherwise an edited copy is refused in a snapshot that is restored to its source or with --backup.
                     TakesChanged =
                         copy.IsServerVersion
                         || (

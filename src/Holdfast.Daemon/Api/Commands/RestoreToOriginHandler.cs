@@ -69,7 +69,7 @@ internal static class RestoreToOriginHandler
             return await FromAsync(saved, isChosen: false);
         if (!finder.IsSource(store)) return await FromAsync([named, .. finder.Siblings(store).Where(other => other != place).Select(other => new FoundCopy(other, request.At))], isChosen: true);
         var copies = (await CopiesAsync(call, request, store, cancellation)).Where(copy => copy.Store != place).ToList();
-        // A source is no copy of itself: it is read only where nothing but an archive has a part of it.
+        // The live source is read only if no backup, mirror or copy job has saved the path.
         var isThere = request.At is null && !copies.Exists(copy => copy.HasSource)
             && await IsThereAsync(call, store, request.Path, cancellation) && !await HasLostFilesAsync(call, store, request.Path, cancellation);
         var exit = await FromAsync(isThere || copies.Count == 0 ? [named, .. copies] : copies, isThere);

@@ -300,7 +300,7 @@ public sealed class RepositoryHistoryTests : IDisposable
 
         await Stage.DayAsync();
 
-        Assert.InRange(_repository.DataBytes - stored, 1, stored / 15);
+        Assert.InRange(_repository.DataBytes - stored, 1, stored / 25);
         await _repository.ResticAsync("restore", "latest", "--target", _repository.Place("judged"));
         var output = $".output {_repository.Place("count")}";
         Tools.Run("/usr/bin/sqlite3", _repository.Place($"judged{database}"), output, "select count(*) from games");
