@@ -69,16 +69,16 @@ public sealed class ApplicationSchemaTests : IDisposable
     }
 
     [Theory]
-    [InlineData("save")]
-    [InlineData("merge")]
-    public async Task Damaged_pages_are_found_without_the_application(string job)
+    [InlineData("save", 0, "damaged-database", 1)]
+    [InlineData("merge", 1, "never used", 0)]
+    public async Task Damaged_pages_are_found_without_the_application(string job, int code, string finding, int files)
     {
         Create($"{Schema} DELETE FROM sqlite_schema WHERE name = 'unmerged';");
 
-        (await _lab.RunAsync("run", job)).Ended(1);
+        (await _lab.RunAsync("run", job)).Ended(code);
 
-        Assert.Contains("never used", (await _lab.RunAsync("findings", "--json")).Output, StringComparison.Ordinal);
-        Assert.Empty(Directory.GetFiles(_lab.Copy("")));
+        Assert.Contains(finding, (await _lab.RunAsync("findings", "--json")).Output, StringComparison.Ordinal);
+        Assert.Equal(files, Directory.GetFiles(_lab.Copy("")).Length);
     }
 
     [Theory]

@@ -292,10 +292,13 @@ public sealed class RepositoryHistoryTests : IDisposable
     public async Task A_version_of_a_database_in_use_costs_little_more_than_its_changed_pages()
     {
         var database = _repository.Place("data/games.db");
-        Sql("pragma journal_mode = wal; create table games(id blob primary key, moves) without rowid", Insert(30_000));
+        Sql(
+            "pragma journal_mode = wal; create table games(id blob primary key, moves) without rowid",
+            Insert(1, 30_000)
+        );
         await Stage.DayAsync();
         var stored = _repository.DataBytes;
-        Sql(".dbconfig no_ckpt_on_close on", Insert(5));
+        Sql(".dbconfig no_ckpt_on_close on", Insert(30_001, 30_005));
         Assert.True(new FileInfo($"{database}-wal").Length > 0);
 
         await Stage.DayAsync();
@@ -309,8 +312,9 @@ public sealed class RepositoryHistoryTests : IDisposable
         void Sql(params string[] commands) =>
             Tools.Run("/usr/bin/sqlite3", [database, ".output /dev/null", .. commands]);
 
-        static string Insert(int rows) =>
-            $"insert into games select randomblob(16), randomblob(400) from generate_series(1, {rows})";
+        // The keys decide how many pages are split, so they are the same each time.
+        static string Insert(int first, int last) =>
+            $"insert into games select substr(sha3(value), 1, 16), randomblob(400) from generate_series({first}, {last})";
     }
 
     [Theory]
