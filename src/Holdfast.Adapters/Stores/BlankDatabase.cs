@@ -1,3 +1,4 @@
+using System.Buffers.Binary;
 using Holdfast.Adapters.Captures;
 using Holdfast.Adapters.Captures.Checking;
 using Holdfast.Engine.Abstractions;
@@ -5,14 +6,28 @@ using Holdfast.Engine.Model;
 
 namespace Holdfast.Adapters.Stores;
 
-/// <summary>Recognizes a database that is left empty, or with zeros or other bytes in place of its header.</summary>
+/// <summary>Recognizes a database that is left empty, cut short, or with zeros or other bytes in place of its header.</summary>
 internal static class BlankDatabase
 {
     /// <summary>Bytes that are examined: two pages of the usual sizes.</summary>
     public const int StartSize = 16 << 10;
 
-    /// <summary>Whether a file with such a size can be one.</summary>
-    public static bool MayBe(Entry file) => file.Size % DatabaseFiles.SmallestPage == 0;
+    /// <summary>Bytes of the header of a database.</summary>
+    public const int HeaderSize = 100;
+
+    /// <summary>Whether a file with such a size can be one that has lost its signature.</summary>
+    public static bool MayBe(Entry file) => file.Size % DatabaseFiles.SmallestPage == 0 || file.Size < HeaderSize;
+
+    /// <summary>Checks the size of a database that no program uses. SQLite reads the missing part of a page as zeros.</summary>
+    /// <exception cref="StoreException">It ends before its last page does.</exception>
+    public static void CheckSize(string store, Entry file, ReadOnlySpan<byte> start)
+    {
+        if (start.Length < HeaderSize || DatabaseFiles.PageSizeIn(start) is not { } pageSize)
+            return;
+        var size = (long)BinaryPrimitives.ReadUInt32BigEndian(start[28..]) * pageSize;
+        if (file.Size < size && file.Size % pageSize != 0)
+            throw Damaged(store, file, $"it is cut short, to {file.Size} of {size} bytes");
+    }
 
     /// <summary>Checks a file that is about to replace its copy.</summary>
     /// <param name="store">Name of its store.</param>
@@ -28,18 +43,26 @@ internal static class BlankDatabase
     )
     {
         var isBlank = !start.Take(DatabaseFiles.Magic.Length).Any(one => one != 0);
-        if (!isBlank && (start.AsSpan().StartsWith(DatabaseFiles.Magic) || !HasPage(start)))
+        var isCut =
+            file.Size < HeaderSize
+            && DatabaseFiles.Magic.StartsWith(start.AsSpan(0, Math.Min(start.Length, DatabaseFiles.Magic.Length)));
+        if (file.Size % DatabaseFiles.SmallestPage != 0 && !isCut)
+            return;
+        if (!isBlank && !isCut && (start.AsSpan().StartsWith(DatabaseFiles.Magic) || !HasPage(start)))
             return;
         var earlier = await readCopy(DatabaseFiles.Magic.Length);
         if (!DatabaseFiles.Magic.SequenceEqual(earlier))
             return;
         var sign =
             file.Size == 0 ? "is empty"
+            : isCut ? "is cut short"
             : isBlank ? "begins with zeros, which its application may repair from a log"
             : "has lost its header";
-        var cause = $"it {sign}; if that is intended, delete it or write to it";
-        throw CaptureErrors.Translate(new CaptureException(CaptureFault.Damaged, cause), store, file.Path);
+        throw Damaged(store, file, $"it {sign}; if that is intended, delete it or write to it");
     }
+
+    private static StoreException Damaged(string store, Entry file, string cause) =>
+        CaptureErrors.Translate(new CaptureException(CaptureFault.Damaged, cause), store, file.Path);
 
     // A database that was encrypted has no page that can be read.
     private static bool HasPage(ReadOnlySpan<byte> start)

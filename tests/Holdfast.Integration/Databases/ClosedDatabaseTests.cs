@@ -47,6 +47,26 @@ public sealed class ClosedDatabaseTests : IDisposable
         Assert.Contains("cut.db: damaged database was not copied", findings, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData(10)]
+    [InlineData(60)]
+    [InlineData((2 * PageSize) - 20)]
+    public async Task A_database_that_is_cut_short_replaces_no_copy(int size)
+    {
+        Execute("cut.db", "CREATE TABLE games (moves); INSERT INTO games VALUES (hex(zeroblob(100)))");
+        Execute("signed.db", Rows);
+        (await _lab.RunAsync("run", "mirror")).Ended(0);
+        var intact = File.ReadAllBytes(_lab.Copy("cut.db"));
+        File.WriteAllBytes(_lab.Source("cut.db"), intact[..size]);
+        File.AppendAllText(_lab.Source("signed.db"), "what follows the pages is no damage");
+
+        (await _lab.RunAsync("run", "mirror")).Ended(1);
+
+        Assert.Equal(intact, File.ReadAllBytes(_lab.Copy("cut.db")));
+        Assert.Equal(File.ReadAllBytes(_lab.Source("signed.db")), File.ReadAllBytes(_lab.Copy("signed.db")));
+        Assert.Contains("cut short", (await _lab.RunAsync("findings", "--json")).Output, StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task A_database_that_is_saved_with_damage_is_reported_until_it_is_repaired()
     {

@@ -64,6 +64,8 @@ internal sealed class LocalDatabases(LocalTree tree, IDatabaseCapture capture, s
     {
         var file = reader.Entry;
         var place = PlaceOf(file, file.Size);
+        var header = new byte[BlankDatabase.HeaderSize];
+        if (await IsUnchangedAsync()) BlankDatabase.CheckSize(tree.Name, file, header.AsSpan(0, reader.ReadAt(header, 0)));
         try { if (await IsUnchangedAsync()) await capture.CheckAsync(place, cancellation); }
         catch (CaptureException failure)
         {
@@ -90,7 +92,7 @@ internal sealed class LocalDatabases(LocalTree tree, IDatabaseCapture capture, s
         if (size < DatabaseFiles.SmallestPage) return false;
         var buffer = new byte[Math.Min(size, BufferSize)];
         var read = reader.ReadAt(buffer, 0);
-        if (DatabaseFiles.PageSizeIn(buffer) is not { } pageSize) return false;
+        if (DatabaseFiles.PageSizeIn(buffer) is not { } pageSize || size % pageSize != 0) return false;
         if (DatabaseCheck.Begin(pageSize, size) is not { } pages) return false;
         for (var offset = 0L; read > 0; read = reader.ReadAt(buffer, offset))
         {

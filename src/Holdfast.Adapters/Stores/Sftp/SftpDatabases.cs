@@ -70,6 +70,7 @@ internal sealed class SftpDatabases(string store, SftpService service, SftpPaths
             await begun.BeginAsync(HeaderSize, cancellation);
             if (!begun.First.Span.StartsWith(DatabaseFiles.Magic)) return begun;
             var seen = await SeeAsync(reader.Entry, cancellation);
+            if (!seen.IsSizeUnknown) BlankDatabase.CheckSize(store, reader.Entry, begun.First.Span);
             CapturedDatabase? captured = null;
             if (sender.Problem is null)
             {
