@@ -138,8 +138,8 @@ internal sealed class ContentPlaces(Connection connection, string storeUuid)
         return kept;
     }
 
-    // Without a hash, a version is known by the size and time of the copy.
-    private static bool Has(TrashedVersion version, BaselineEntry row) =>
+    /// <summary>Whether a version has the content of a row. Without a hash, it is known by the size and time of the copy.</summary>
+    public static bool Has(TrashedVersion version, BaselineEntry row) =>
         row.Kind == EntryKind.Symlink
             ? version.Was is { Kind: EntryKind.Symlink } link && link.Target.Span.SequenceEqual(row.Target.Span)
         : version.Hash is { } hash && row.Hash?.Kind == hash.Kind ? hash.Equals(row.Hash)

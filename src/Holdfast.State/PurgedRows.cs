@@ -9,54 +9,9 @@ internal static class PurgedRows
 {
     private const string Within = "leg = ?1 AND key >= ?2 AND key < ?3";
 
-    // The purge itself stays in the history, and directories of users who are gone are in no snapshot.
-    private const string OfStore =
-        "run IN (SELECT number FROM runs WHERE destination_uuid = ?1 AND coalesce(source = ?6, 1) AND kind NOT IN ('purge', 'orphans'))";
-
-    private const string IsRename =
-        "kind = 3 AND outcome <> 0 AND outcome = 1 AND (SELECT destination_uuid FROM runs WHERE number = run AND coalesce(source = ?6, 1)) = ?1";
-
-    // An operation that moved a deleted file to the trash.
-    private const string IsOfDeleted =
-        "(trash IS NOT NULL AND (operations.kind = 1 OR coalesce(json_extract(baseline, '$.gone_unix'), 0) > 0))";
-
-    private const string Renames =
-        $"SELECT from_path, max(coalesce((SELECT max(run) FROM operations INDEXED BY operations_moved WHERE {IsRename} "
-        + $"AND from_path = o.from_path AND run < o.run), 0), coalesce((SELECT max(run) FROM operations WHERE {IsOfDeleted} "
-        + $"AND key = o.from_path AND run < o.run AND {OfStore}), 0)), run FROM operations o INDEXED BY operations_renamed "
-        + $"WHERE {IsRename} AND key >= ?2 AND key < ?3 AND run >= ?4 AND run < ?5 ORDER BY key, run";
-
+    private const string OfStore = EarlierNames.OfStore;
     private const string Ended = $"{Within} AND until > ?4 AND until <= ?5";
     private const string Lasting = $"{Within} AND ?4 < 0 AND ?5 > 0";
-
-    public static List<EarlierName> FindEarlierNames(
-        Connection connection,
-        string storeUuid,
-        TreePath path,
-        string? source
-    )
-    {
-        var (found, legs) = (new List<EarlierName>(), ContentPlaces.ReadLegs(connection, storeUuid));
-        foreach (var use in FindUses(connection, storeUuid, path, source))
-        {
-            var (states, versions) = (new List<(long, SavedState)>(), new List<TrashedVersion>());
-            foreach (var leg in legs)
-            {
-                var (after, through) = SnapshotsOf(connection, leg, use);
-                var ended = connection.Prepare(StateRows.SelectEnded + "AND key = ?2 AND until > ?3 AND until <= ?4");
-                for (ended.Bind(1, leg).Bind(2, use.Name.Bytes).Bind(3, after).Bind(4, through); ended.Step(); )
-                    states.Add((leg, StateRows.Read(ended)));
-            }
-            var row = connection.Prepare(
-                Versions.Select + "r.destination_uuid = ?1 AND o.key = ?2 AND o.run >= ?3 AND o.run < ?4 ORDER BY o.run"
-            );
-            for (row.Bind(1, storeUuid).Bind(2, use.Name.Bytes).Bind(3, use.First).Bind(4, use.End); row.Step(); )
-                versions.Add(Versions.Read(connection, row));
-            versions.RemoveAll(version => version.WasDeleted);
-            found.Add(new EarlierName(use.Name, states, versions));
-        }
-        return found;
-    }
 
     public static void Delete(
         Connection connection,
@@ -65,32 +20,12 @@ internal static class PurgedRows
         (string Source, long[] Pairs)? only
     )
     {
-        var (legs, uses) = (
-            only?.Pairs ?? [.. ContentPlaces.ReadLegs(connection, storeUuid)],
-            FindUses(connection, storeUuid, path, only?.Source)
-        );
+        var search = new EarlierNames(connection, storeUuid, only);
+        var (legs, earlier) = (search.Legs, search.Find(path));
         foreach (var leg in legs)
             BaselineWriter.FoldAll(connection, leg);
-        foreach (var use in uses)
-        {
-            connection
-                .Prepare(
-                    $"DELETE FROM operations WHERE {OfStore} AND outcome <> 0 AND key = ?2 AND run >= ?3 AND run < ?4 AND NOT {IsOfDeleted}"
-                )
-                .Bind(1, storeUuid)
-                .Bind(2, use.Name.Bytes)
-                .Bind(3, use.First)
-                .Bind(4, use.End)
-                .Bind(6, only?.Source)
-                .Run();
-            foreach (var leg in legs)
-                DeleteStates(
-                    connection,
-                    leg,
-                    ScopeRanges.Between(use.Name, use.Name),
-                    SnapshotsOf(connection, leg, use)
-                );
-        }
+        foreach (var name in earlier)
+            Delete(connection, storeUuid, name, only?.Source);
         foreach (var range in ScopeRanges.Of(Scope.Of([new ScopeItem(path, true)])))
         {
             connection
@@ -122,50 +57,43 @@ internal static class PurgedRows
             .Run();
         // Another file of an earlier name can have had the same content, and no version of its own any more.
         var places = new ContentPlaces(connection, storeUuid);
-        foreach (var use in uses)
-            places.Expire(use.Name.Bytes);
+        foreach (var name in earlier.Where(one => one.IsShared))
+            places.Expire(name.Path.Bytes);
     }
 
-    // Follows renames backwards. A name belongs to a file since another one was last renamed away from it, or deleted.
-    private static List<NameUse> FindUses(Connection connection, string storeUuid, TreePath path, string? source)
+    private static void Delete(Connection connection, string storeUuid, EarlierName name, string? source)
     {
-        var uses = new List<NameUse>();
-        foreach (var range in ScopeRanges.Of(Scope.Of([new ScopeItem(path, true)])))
-            AddRenamedTo(range, 0, long.MaxValue);
-        for (var i = 0; i < uses.Count; i++)
-            AddRenamedTo(ScopeRanges.Between(uses[i].Name, uses[i].Name), uses[i].First, uses[i].End);
-        return uses;
-
-        void AddRenamedTo(KeyRange names, long first, long end)
+        var key = CanonicalOrder.Key(name.Path, name.IsDirectory);
+        if (!name.IsShared)
+            Operations("").Run();
+        foreach (var (leg, state) in name.States)
         {
-            var row = connection.Prepare(Renames).Bind(1, storeUuid).Bind(2, names.First).Bind(3, names.End!);
-            for (row.Bind(4, first).Bind(5, end).Bind(6, source); row.Step(); )
-            {
-                var name = row.Path(0);
-                if (name != path && !name.IsBelow(path))
-                    uses.Add(new NameUse(name, row.Int64(1), row.Int64(2)));
-            }
+            // The operation that began a state can have moved another file to the trash.
+            if (name.IsShared)
+                Operations(
+                        "AND trash IS NULL AND run = (SELECT r.number FROM snapshots s JOIN runs r ON r.id = s.run "
+                            + "WHERE s.leg = ?3 AND s.number = ?4)"
+                    )
+                    .Bind(3, leg)
+                    .Bind(4, state.Since)
+                    .Run();
+            DeleteStates(connection, leg, new KeyRange(key, ScopeRanges.Behind(key)), (state.Until - 1, state.Until));
         }
-    }
-
-    // The states of a use end in the snapshots after the first of these, up to the second.
-    private static (long After, long Through) SnapshotsOf(Connection connection, long leg, NameUse use)
-    {
-        return (use.First == 0 ? 0 : Of(use.First), Of(use.End));
-
-        // The snapshot of the run may be forgotten, or the run be one of another job.
-        long Of(long run) =>
+        foreach (var version in name.Versions)
             connection
-                .Prepare(
-                    "SELECT coalesce((SELECT max(number) FROM snapshots WHERE leg = ?1 AND run = r.id), "
-                        + "(SELECT number FROM snapshots INDEXED BY snapshots_time WHERE leg = ?1 "
-                        + "AND time_ns >= strftime('%s', substr(r.started, 1, 19)) * 1000000000 ORDER BY time_ns LIMIT 1), ?3) "
-                        + "FROM runs r WHERE r.number = ?2"
-                )
-                .Bind(1, leg)
-                .Bind(2, run)
-                .Bind(3, long.MaxValue)
-                .First();
+                .Prepare("DELETE FROM operations WHERE run = (SELECT number FROM runs WHERE id = ?1) AND seq = ?2")
+                .Bind(1, version.Run)
+                .Bind(2, version.Seq)
+                .Run();
+        foreach (var (leg, _) in name.Copies)
+            connection.Prepare(BaselineRows.Delete).Bind(1, leg).Bind(2, key).Run();
+
+        Statement Operations(string which) =>
+            connection
+                .Prepare($"DELETE FROM operations WHERE {OfStore} AND outcome <> 0 AND key = ?2 {which}")
+                .Bind(1, storeUuid)
+                .Bind(2, key)
+                .Bind(6, source);
     }
 
     // Deletes the states that end in some snapshots; without those, all of them and the rows of the baseline.
@@ -204,7 +132,4 @@ internal static class PurgedRows
                 .Bind(4, ends?.After ?? -1)
                 .Bind(5, ends?.Through ?? long.MaxValue);
     }
-
-    // A file had a name from the run with the number First until the run End renamed it.
-    private sealed record NameUse(TreePath Name, long First, long End);
 }

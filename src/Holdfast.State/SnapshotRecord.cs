@@ -240,10 +240,21 @@ internal sealed class SnapshotRecord(Gate writer, Gate reader) : ISnapshots
         string storeUuid,
         TreePath path,
         CancellationToken cancellation,
-        string? source = null
+        (string Source, long[] Pairs)? only = null
     ) =>
         reader.ReadAsync<IReadOnlyList<EarlierName>>(
-            connection => PurgedRows.FindEarlierNames(connection, storeUuid, path, source),
+            connection => new EarlierNames(connection, storeUuid, only).Find(path),
+            cancellation
+        );
+
+    public ValueTask<TreePath?> FindFormerPathAsync(
+        SyncPair pair,
+        TreePath path,
+        long snapshot,
+        CancellationToken cancellation
+    ) =>
+        reader.ReadAsync(
+            connection => new DirectoryOrigins(connection, pair.Id).FindPathIn(path, snapshot),
             cancellation
         );
 

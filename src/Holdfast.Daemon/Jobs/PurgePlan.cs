@@ -69,11 +69,25 @@ internal sealed class PurgePlan(IStateDb state, IStore store, TreePath path)
         _isBackup = copies.Any(copy => JobKinds.Find(copy.Kind) is { KeepsVersions: true });
         if (!store.Facts.IsRepository)
             return copies;
-        var having = await copies
-            .ToAsyncEnumerable()
-            .Where((copy, token) => state.Snapshots.ReadAllAsync(copy.Pair, _scope, token).AnyAsync(token))
-            .Where(copy => source is null || (copy.Source == source && Series.HostOf(copy.Pair.Job).Length == 0))
-            .ToListAsync(cancellation);
+        var having = new List<RecordedCopy>();
+        foreach (
+            var same in copies
+                .Where(copy => source is null || (copy.Source == source && Series.HostOf(copy.Pair.Job).Length == 0))
+                .GroupBy(copy => (copy.Source, Series.HostOf(copy.Pair.Job)))
+        )
+        {
+            var only = (same.Key.Source, same.Select(copy => copy.Pair.Id).ToArray());
+            var earlier = await state.Snapshots.FindEarlierNamesAsync(store.Facts.Uuid, path, cancellation, only);
+            var pairs = earlier.SelectMany(name => name.States).Select(one => one.Pair).ToHashSet();
+            foreach (var copy in same)
+            {
+                if (
+                    pairs.Contains(copy.Pair.Id)
+                    || await state.Snapshots.ReadAllAsync(copy.Pair, _scope, cancellation).AnyAsync(cancellation)
+                )
+                    having.Add(copy);
+            }
+        }
         var names = having.Select(copy => copy.Pair.Job).Order(StringComparer.Ordinal).ToList();
         if (having.DistinctBy(copy => (copy.Source, Series.HostOf(copy.Pair.Job))).Count() > 1)
             throw new JobException(
@@ -98,7 +112,7 @@ internal sealed class PurgePlan(IStateDb state, IStore store, TreePath path)
             await foreach (var saved in state.Snapshots.ReadAllAsync(copy.Pair, _scope, cancellation))
                 own.Add((copy.Pair.Id, saved));
         }
-        var earlier = await state.Snapshots.FindEarlierNamesAsync(store.Facts.Uuid, path, cancellation, Only?.Source);
+        var earlier = await state.Snapshots.FindEarlierNamesAsync(store.Facts.Uuid, path, cancellation, Only);
         Saved.AddRange(_snapshots.Keys.Select(pair => new SavedPath(pair, path)));
         Saved.AddRange(
             from name in earlier
@@ -115,6 +129,8 @@ internal sealed class PurgePlan(IStateDb state, IStore store, TreePath path)
             AddStates(name.Path, name.States, " from before it was renamed");
             foreach (var version in name.Versions)
                 AddVersion(version);
+            foreach (var (_, row) in name.Copies)
+                AddCopy(row);
         }
         var unsearched = await AddUnrecordedAsync([.. earlier.Select(name => name.Path)], cancellation);
         // Most stores know only a hash of their names, so any of them may be of the path.
@@ -141,7 +157,11 @@ internal sealed class PurgePlan(IStateDb state, IStore store, TreePath path)
         _notes.AddRange(OfOtherHosts is null ? [] : [OfOtherHosts]);
         if (hasPartialFiles)
             _notes.Add("It also deletes what interrupted transfers of any file have left, so these begin again");
-        Note("It is also removed under its earlier names", earlier.Select(name => $"{name.Path}"));
+        var directories = earlier.Where(name => name.IsDirectory).Select(name => name.Path).ToHashSet();
+        Note(
+            "It is also removed under its earlier names",
+            earlier.Where(name => !directories.Contains(name.Path.Parent)).Select(name => $"{name.Path}")
+        );
         AddPins([.. own, .. earlier.SelectMany(name => name.States)]);
         Note("The same content stays under other names", await FindOtherNamesAsync(earlier, cancellation));
         Note(
@@ -257,16 +277,19 @@ internal sealed class PurgePlan(IStateDb state, IStore store, TreePath path)
         _names.Add(version.Path);
     }
 
+    private void AddCopy(BaselineEntry row)
+    {
+        var kind = row.IsDirectory ? OperationKind.RemoveDirectory : OperationKind.Remove;
+        Add(kind, row.Path, "current copy", row.AsSeen(row.Destination), row);
+        Copies.Add((row.Path, row.Kind));
+    }
+
     private async Task AddCopiesAsync(CancellationToken cancellation)
     {
         foreach (var pair in _snapshots.Keys)
         {
             await foreach (var row in state.Baselines.ReadAsync(pair, _scope, cancellation))
-            {
-                var kind = row.IsDirectory ? OperationKind.RemoveDirectory : OperationKind.Remove;
-                Add(kind, row.Path, "current copy", row.AsSeen(row.Destination), row);
-                Copies.Add((row.Path, row.Kind));
-            }
+                AddCopy(row);
         }
         // Outside of a backup, files without a record are those of its users.
         if (Only is not null || !(HasLostRecords || _isBackup))

@@ -100,7 +100,7 @@ internal sealed class CopyTable(TreePath path)
         return rows;
     }
 
-    /// <summary>Earlier versions in repositories, which have no trash.</summary>
+    /// <summary>Earlier versions that are in no trash: those in repositories, and deleted files under earlier names.</summary>
     /// <param name="state">The records.</param>
     /// <param name="where">The name.</param>
     /// <param name="origin">As for <see cref="KeptAsync"/>.</param>
@@ -112,7 +112,7 @@ internal sealed class CopyTable(TreePath path)
         {
             var (row, modified) = (saved.Row, Moment(saved.Row.Source.Mtime));
             var isPresent = _rows.GetValueOrDefault(copy.Destination) is { } shown && (shown.Modified, shown.Bytes ?? 0) == (modified, row.Size);
-            if (isPresent || !Series.IsRepository(copy.Pair.DestinationUuid)) continue;
+            if (isPresent || !(Series.IsRepository(copy.Pair.DestinationUuid) || await IsLeftBehindAsync(state, copy.Pair, row, cancellation))) continue;
             var next = await state.Snapshots.FindAsync(copy.Pair, saved.Until.ToString(CultureInfo.InvariantCulture), cancellation);
             yield return new CopyRow
             {
@@ -130,6 +130,9 @@ internal sealed class CopyTable(TreePath path)
             };
         }
     }
+
+    private async Task<bool> IsLeftBehindAsync(IStateDb state, SyncPair pair, BaselineEntry row, CancellationToken cancellation) =>
+        row.Path != path && await state.Snapshots.FindPlacesAsync(pair, row, cancellation) is [{ Copy.GoneAt: > 0 } place, ..] && place.Path != path;
 
     // The ended states of a name in the store that a run changed.
     private static async Task<List<(SyncPair, SavedState)>> StatesAsync(

@@ -134,6 +134,22 @@ internal sealed class SavedTree(IStateDb state, IReadOnlyList<SavedPart> parts)
     public ValueTask<SavedEntry?> FindAsync(TreePath path, CancellationToken cancellation) =>
         ReadAsync(Scope.Of([new ScopeItem(path, false)]), cancellation).FirstOrDefaultAsync(cancellation);
 
+    /// <summary>The entry that has got a path since, by the rename of a directory at or above it; null if there is none.</summary>
+    public async ValueTask<SavedEntry?> FindFormerAsync(TreePath path, CancellationToken cancellation)
+    {
+        foreach (var (copy, found) in parts)
+        {
+            if (
+                found is not null
+                && await state.Snapshots.FindFormerPathAsync(copy.Pair, path, found.Snapshot.Number, cancellation)
+                    is { } former
+                && await FindAsync(former, cancellation) is { } entry
+            )
+                return entry;
+        }
+        return null;
+    }
+
     /// <summary>Compares two entries in canonical order.</summary>
     public static int Compare(SavedEntry left, SavedEntry right) =>
         CanonicalOrder.Compare(left.Row.Path.Bytes, left.Row.IsDirectory, right.Row.Path.Bytes, right.Row.IsDirectory);

@@ -54,9 +54,14 @@ internal static class SnapshotDiff
             await new RecordedTree(state, where.Store, to).PartsAsync([.. copies], cancellation)
         );
         var all = Scope.Of([new ScopeItem(where.Path, true)]);
-        var both = new SavedTree(state, first).ReadAsync(all, cancellation).Concat(second.ReadAsync(all, cancellation));
-        if (!where.Path.IsRoot && !await both.AnyAsync(cancellation))
+        var earlier = new SavedTree(state, first);
+        var isNew = !where.Path.IsRoot && !await earlier.ReadAsync(all, cancellation).AnyAsync(cancellation);
+        if (isNew && !await second.ReadAsync(all, cancellation).AnyAsync(cancellation))
             throw new RestoreException($"{where.Store}:{where.Path} is in neither of the two snapshots");
+        var before =
+            isNew && await earlier.FindFormerAsync(where.Path, cancellation) is { } moved
+                ? Scope.Of([new ScopeItem(moved.Row.Path, true)])
+                : null;
         var scope =
             first is [var then] && second.Parts is [var now] && then.Copy == now.Copy
                 ? await state.Snapshots.FindChangesAsync(
@@ -89,7 +94,7 @@ internal static class SnapshotDiff
         IAsyncEnumerable<SavedDifference> Changes() =>
             SortedStreams
                 .JoinAsync(
-                    new SavedTree(state, first).ReadAsync(scope, cancellation),
+                    earlier.ReadAsync(before ?? scope, cancellation),
                     second.ReadAsync(scope, cancellation),
                     SavedTree.Compare,
                     cancellation

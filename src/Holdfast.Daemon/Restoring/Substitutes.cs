@@ -53,15 +53,20 @@ internal sealed class Substitutes(IStore store, IStateDb state, SavedTree tree, 
             if (await tree.FindAsync(then, cancellation) is { Row.IsDirectory: false } saved)
                 found[name] = saved;
         }
-        if (!found.ContainsKey(top) && await FormerPathAsync(top, cancellation) is var (now, before))
-            found = await BelowAsync(top, now, before, cancellation);
+        if (!found.ContainsKey(top) && await tree.FindFormerAsync(top, cancellation) is { Row.Path: var before })
+            found = await tree.ReadAsync(Scope.Of([new ScopeItem(before, true)]), cancellation)
+                .ToDictionaryAsync(one => one.Row.Path.Rebase(before, top), null, cancellation);
         // Directories that did not exist then are as they were last saved.
         foreach (var name in found.Keys.SelectMany(path => path.Parent.AndAbove()).Distinct().ToList())
         {
             if (
                 !found.ContainsKey(name)
                 && await tree.FindAsync(name, cancellation) is null
-                && await LastAsync(name, isDirectory: true, cancellation) is { } last
+                && (
+                    await tree.FindFormerAsync(name, cancellation)
+                    ?? await LastAsync(name, isDirectory: true, cancellation)
+                )
+                    is { } last
             )
                 found[name] = last;
         }
@@ -95,48 +100,6 @@ internal sealed class Substitutes(IStore store, IStateDb state, SavedTree tree, 
     }
 
     private static Scope Only(TreePath path) => Scope.Of([new ScopeItem(path, false)]);
-
-    // The nearest directory at or above a path that the snapshot has under another name, and that name.
-    // Inode numbers are reused, so the time of birth must be the same too.
-    private async ValueTask<(TreePath Now, TreePath Before)?> FormerPathAsync(
-        TreePath path,
-        CancellationToken cancellation
-    )
-    {
-        var later = new Dictionary<(ulong, long), TreePath>();
-        foreach (var name in path.AndAbove())
-        {
-            if (await tree.FindAsync(name, cancellation) is not null)
-                break;
-            if (await LastAsync(name, isDirectory: true, cancellation) is { Row: { Btime: not 0 } row })
-                later.TryAdd((row.Source.Inode, row.Btime), name);
-        }
-        if (later.Count == 0)
-            return null;
-        var same = await tree.ReadAsync(Scope.All, cancellation)
-            .Where(one => one.Row.IsDirectory && later.ContainsKey((one.Row.Source.Inode, one.Row.Btime)))
-            .Select(one => (Now: later[(one.Row.Source.Inode, one.Row.Btime)], Before: one.Row.Path))
-            .ToListAsync(cancellation);
-        return same.Count > 0 ? same.MaxBy(one => one.Now.Depth) : null;
-    }
-
-    // What the snapshot has of a path in a renamed directory, with the directories up to that one, by their later names.
-    private async ValueTask<Dictionary<TreePath, SavedEntry>> BelowAsync(
-        TreePath top,
-        TreePath now,
-        TreePath before,
-        CancellationToken cancellation
-    )
-    {
-        var former = Moved(top, now, before);
-        var found = await tree.ReadAsync(Scope.Of([new ScopeItem(former, true)]).WithParents(), cancellation)
-            .Where(one => one.Row.Path == before || one.Row.Path.IsBelow(before))
-            .ToDictionaryAsync(one => Moved(one.Row.Path, before, now), null, cancellation);
-        return found.ContainsKey(top) ? found : [];
-
-        static TreePath Moved(TreePath path, TreePath from, TreePath to) =>
-            TreePath.Trusted([.. to.Bytes, .. path.Bytes[from.Bytes.Length..]]);
-    }
 
     // The log of an earlier state of a database would damage the database that is there now.
     private async ValueTask<bool> IsTakenAsync(TreePath path, CancellationToken cancellation)

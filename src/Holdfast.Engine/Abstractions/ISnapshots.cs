@@ -7,15 +7,24 @@ namespace Holdfast.Engine.Abstractions;
 /// <param name="IsSubstitute">Whether it is only the nearest one, because the right one was forgotten.</param>
 public sealed record FoundSnapshot(Snapshot Snapshot, bool IsSubstitute = false);
 
-/// <summary>What a store keeps of a file from the time before it was renamed.</summary>
+/// <summary>What a store keeps of an entry from the time before it, or a directory above it, was renamed.</summary>
 /// <param name="Path">The name that it had. Other files that had it before or after are not included.</param>
 /// <param name="States">Its states, by the id of their pair.</param>
 /// <param name="Versions">Its versions.</param>
+/// <param name="Copies">The copies that stay under that name although the source has lost it.</param>
 public sealed record EarlierName(
     TreePath Path,
     IReadOnlyList<(long Pair, SavedState State)> States,
-    IReadOnlyList<TrashedVersion> Versions
-);
+    IReadOnlyList<TrashedVersion> Versions,
+    IReadOnlyList<(long Pair, BaselineEntry Row)> Copies
+)
+{
+    /// <summary>Whether it is a directory.</summary>
+    public bool IsDirectory { get; init; }
+
+    /// <summary>Whether the record has another entry of that name too.</summary>
+    public bool IsShared { get; init; }
+}
 
 /// <summary>Selects entries of a directory in a snapshot.</summary>
 /// <param name="Pair">The pair.</param>
@@ -107,12 +116,20 @@ public interface ISnapshots
         CancellationToken cancellation
     );
 
-    /// <summary>The names outside a path that the files in it had before, in all sources or in one.</summary>
+    /// <summary>The names outside a path that the entries in it had before, in all sources or in one with its pairs.</summary>
     ValueTask<IReadOnlyList<EarlierName>> FindEarlierNamesAsync(
         string storeUuid,
         TreePath path,
         CancellationToken cancellation,
-        string? source = null
+        (string Source, long[] Pairs)? only = null
+    );
+
+    /// <summary>The path that an entry had in a snapshot, if a directory at or above it was renamed since; otherwise null.</summary>
+    ValueTask<TreePath?> FindFormerPathAsync(
+        SyncPair pair,
+        TreePath path,
+        long snapshot,
+        CancellationToken cancellation
     );
 
     /// <summary>

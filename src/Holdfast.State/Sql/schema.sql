@@ -537,6 +537,7 @@ CREATE TABLE states (
 ) STRICT, WITHOUT ROWID;
 
 CREATE INDEX states_until ON states (leg, until);
+CREATE INDEX states_directories ON states (leg, inode) WHERE kind = 2;
 CREATE INDEX states_since ON states (leg, since) WHERE since > 1;
 CREATE INDEX baseline_since ON baseline (leg, since, key, kind, size, gone_unix) WHERE since > 1;
 CREATE INDEX operations_renamed ON operations (key) WHERE kind = 3 AND outcome <> 0;

@@ -272,7 +272,8 @@ public sealed class PinAndPurgeTests : IDisposable
         await _stage.RunAsync(ExitCode.Done, "pin", "one", "3");
         foreach (var (from, to) in new[] { ("a", "b"), ("b", "c") })
         {
-            Directory.Move(_stage.Place("data", from), _stage.Place("data", to));
+            Directory.CreateDirectory(_stage.Place("data", to));
+            File.Move(_stage.Place("data", from, "key"), _stage.Place("data", to, "key"));
             await _stage.DayAsync();
         }
         _stage.Write("data/copy", "secret 2");
@@ -288,7 +289,7 @@ public sealed class PinAndPurgeTests : IDisposable
         }
 
         var plan = await _stage.RunAsync(ExitCode.Refused, "purge", "one:c");
-        Assert.Contains("earlier names: b/key, a/key.", plan, StringComparison.Ordinal);
+        Assert.Contains("earlier names: a/key, b/key.", plan, StringComparison.Ordinal);
         Assert.Contains("pinned snapshots: 3 of job backup.", plan, StringComparison.Ordinal);
         Assert.Contains("other names: copy.", plan, StringComparison.Ordinal);
         await _stage.RunAsync(ExitCode.Done, "approve", Assert.Single(await PlanAsync("one:c")));

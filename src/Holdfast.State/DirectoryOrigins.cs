@@ -1,0 +1,202 @@
+using Holdfast.Engine.Model;
+using Holdfast.State.Sqlite;
+
+namespace Holdfast.State;
+
+/// <summary>A path, from one snapshot until before another.</summary>
+internal sealed record PathSpan(TreePath Path, long Since, long Until);
+
+/// <summary>
+/// Finds where the directories of a leg were before they got their names. No run records that: a directory is known by
+/// its inode and time of birth, or else by its files. The top is such a directory too, when sources are rearranged.
+/// </summary>
+internal sealed class DirectoryOrigins(Connection connection, long leg)
+{
+    private const int Sample = 32;
+
+    private const string Lasting =
+        "SELECT key, since, 9223372036854775807 AS until, kind, inode, btime_ns, size, mtime_ns";
+
+    private const string InRange = "leg = ?1 AND key >= ?2 AND key < ?3";
+
+    private const string States =
+        $"SELECT key, since, until, kind, inode, btime_ns, size, mtime_ns FROM states WHERE {InRange} "
+        + $"UNION ALL {Lasting} FROM baseline_updates WHERE {InRange} AND gone_unix = 0 "
+        + $"UNION ALL {Lasting} FROM baseline WHERE {InRange} AND gone_unix = 0 AND {BaselineRows.IsNewest}";
+
+    private readonly Dictionary<TreePath, List<Life>> _lives = [];
+    private readonly Dictionary<(TreePath, long), PathSpan?> _origins = [];
+    private (long Snapshot, ILookup<(long Size, long Mtime), TreePath> Files)? _ended;
+
+    /// <summary>The path of an entry in an earlier snapshot, if a directory at or above it was renamed since.</summary>
+    public TreePath? FindPathIn(TreePath path, long snapshot)
+    {
+        var spans = new Stack<PathSpan>(Above(new PathSpan(path, snapshot + 1, long.MaxValue)));
+        while (spans.TryPop(out var span))
+        {
+            if (span.Since <= snapshot && snapshot < span.Until)
+                return span.Path;
+            foreach (var earlier in Above(span with { Since = Math.Max(span.Since, snapshot + 1) }))
+                spans.Push(earlier);
+        }
+        return null;
+    }
+
+    /// <summary>Where a path was before each rename, during its span, of a directory at or above it.</summary>
+    public IEnumerable<PathSpan> Above(PathSpan span) =>
+        (
+            from directory in span.Path.AndAbove().Append(TreePath.Root)
+            from moved in OriginsOf(directory, span)
+            select (moved.At, From: moved.From with { Path = Rebase(span.Path, directory, moved.From.Path) })
+        )
+            .DistinctBy(moved => moved.At)
+            .Select(moved => moved.From);
+
+    /// <summary>Where the directories were that were moved into a path during its span.</summary>
+    public IEnumerable<PathSpan> Below(PathSpan span) =>
+        Select("DISTINCT key", span.Path, "kind = 2 AND since > 1 AND since >= ?4 AND since < ?5")
+            .Bind(4, span.Since)
+            .Bind(5, span.Until)
+            .All(row => Values.Path(row.Bytes(0)))
+            .SelectMany(directory => OriginsOf(directory, span))
+            .Select(moved => moved.From);
+
+    private static TreePath Rebase(TreePath path, TreePath from, TreePath to) =>
+        SourceList.Join(to, path.Rebase(from, TreePath.Root));
+
+    private IEnumerable<(long At, PathSpan From)> OriginsOf(TreePath directory, PathSpan span)
+    {
+        foreach (var life in LivesOf(directory).Where(one => one.Since >= span.Since && one.Since < span.Until))
+        {
+            if (!_origins.TryGetValue((directory, life.Since), out var origin))
+                _origins[(directory, life.Since)] = origin =
+                    life.Since == 1 ? null : FindByInode(life) ?? FindByFiles(directory, life.Since);
+            if (origin is not null)
+                yield return (life.Since, origin);
+        }
+    }
+
+    // Inode numbers are reused, so the time of birth must be the same too.
+    private PathSpan? FindByInode(Life life) =>
+        connection
+            .Prepare(
+                "SELECT key, until FROM states INDEXED BY states_directories WHERE leg = ?1 AND kind = 2 "
+                    + "AND inode = ?2 AND btime_ns = ?3 AND btime_ns <> 0 AND since < ?4 ORDER BY until DESC LIMIT 1"
+            )
+            .Bind(1, leg)
+            .Bind(2, life.Inode)
+            .Bind(3, life.Btime)
+            .Bind(4, life.Since)
+            .FirstOrDefault(row => new PathSpan(Values.Path(row.Bytes(0)), 0, row.Int64(1)))
+            is { } last
+            ? last with
+            {
+                Since = LivesOf(last.Path).Last(one => one.Since < last.Until).Since,
+            }
+            : null;
+
+    // For sources without inodes, and those that were restored since: one that vanished has left most of its files here.
+    private PathSpan? FindByFiles(TreePath directory, long since)
+    {
+        var (before, first) = (KeptBefore(since), SnapshotRows.From(connection, leg, since)?.Number ?? since);
+        var candidates =
+            from file in FilesOf(directory, first)
+            let inside = file.Path.Rebase(directory, TreePath.Root)
+            from ended in EndedAfter(before, first)[(file.Size, file.Mtime)]
+            let parent = ended.AndAbove().Append(TreePath.Root).Skip(inside.Depth).Take(1)
+            from origin in parent
+            where SourceList.Join(origin, inside) == ended
+            select origin;
+        foreach (var origin in candidates.Distinct().ToList())
+        {
+            if (LivesOf(origin).Find(one => one.Until > before && one.Until <= first) is not { } life)
+                continue;
+            var files = FilesOf(origin, life.Until - 1);
+            var moved = files.Count(file =>
+                StateRows.Latest(connection, leg, Rebase(file.Path, origin, directory).Bytes, first) is { } later
+                && later.Spans(first)
+                && (later.Row.Size, later.Row.Source.Mtime) == (file.Size, file.Mtime)
+                && StateRows.Latest(connection, leg, file.Path.Bytes, life.Until - 1) is { } earlier
+                && SavedState.HasSameContent(earlier.Row, later.Row)
+            );
+            if (2 * moved > files.Count)
+                return new PathSpan(origin, life.Since, life.Until);
+        }
+        return null;
+    }
+
+    // Another inode makes another directory, unless files stay in it, as they do after a restore.
+    private List<Life> LivesOf(TreePath directory)
+    {
+        if (_lives.TryGetValue(directory, out var lives))
+            return lives;
+        var key = Values.Key(directory, isDirectory: true).ToArray();
+        var states = connection
+            .Prepare($"SELECT since, until, inode, btime_ns FROM ({States}) ORDER BY since")
+            .Bind(1, leg)
+            .Bind(2, key)
+            .Bind(3, ScopeRanges.Behind(key))
+            .All(row => new Life(row.Int64(0), row.Int64(1), row.Int64(2), row.Int64(3)));
+        _lives[directory] = lives = [];
+        foreach (var (before, state) in states.Prepend(null).Zip(states))
+        {
+            if (before is not null && Continues(directory, before, state))
+                lives[^1] = lives[^1] with { Until = state.Until };
+            else
+                lives.Add(state);
+        }
+        return lives;
+    }
+
+    private bool Continues(TreePath directory, Life before, Life next) =>
+        (before.Until == next.Since || KeptBefore(next.Since) < before.Until)
+        && (
+            (before.Inode, before.Btime) == (next.Inode, next.Btime)
+            || Select("1", directory, "kind <> 2 AND since < ?4 AND until > ?4").Bind(4, next.Since).Any()
+        );
+
+    private long KeptBefore(long snapshot) =>
+        connection
+            .Prepare("SELECT coalesce(max(number), 0) FROM snapshots WHERE leg = ?1 AND number < ?2")
+            .Bind(1, leg)
+            .Bind(2, snapshot)
+            .First();
+
+    private List<(TreePath Path, long Size, long Mtime)> FilesOf(TreePath directory, long snapshot) =>
+        Select("key, size, mtime_ns", directory, $"kind = 1 AND since <= ?4 AND until > ?4 ORDER BY key LIMIT {Sample}")
+            .Bind(4, snapshot)
+            .All(row => (row.Path(0), row.Int64(1), row.Int64(2)));
+
+    private ILookup<(long Size, long Mtime), TreePath> EndedAfter(long before, long snapshot)
+    {
+        if (_ended?.Snapshot != snapshot)
+        {
+            var files = connection
+                .Prepare(
+                    "SELECT key, size, mtime_ns FROM states INDEXED BY states_until "
+                        + "WHERE leg = ?1 AND until > ?2 AND until <= ?3 AND kind = 1"
+                )
+                .Bind(1, leg)
+                .Bind(2, before)
+                .Bind(3, snapshot)
+                .All(row => (Path: row.Path(0), Likeness: (row.Int64(1), row.Int64(2))));
+            _ended = (snapshot, files.ToLookup(file => file.Likeness, file => file.Path));
+        }
+        return _ended!.Value.Files;
+    }
+
+    private Statement Select(string columns, TreePath directory, string condition)
+    {
+        var (first, end) = directory.IsRoot
+            ? new KeyRange([], ScopeRanges.Last)
+            : ScopeRanges.Below(CanonicalOrder.Key(directory, true));
+        return connection
+            .Prepare($"SELECT {columns} FROM ({States}) WHERE {condition}")
+            .Bind(1, leg)
+            .Bind(2, first)
+            .Bind(3, end!);
+    }
+
+    // The snapshots in which a name is that of one directory, and how that began.
+    private sealed record Life(long Since, long Until, long Inode, long Btime);
+}

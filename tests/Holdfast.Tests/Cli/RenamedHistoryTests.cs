@@ -1,0 +1,185 @@
+using Holdfast.Contracts;
+using Holdfast.Tests.Adapters.Restic;
+
+namespace Holdfast.Tests.Cli;
+
+/// <summary>The history of a path reaches back beyond the renames of its directories and sources.</summary>
+[Trait("row", "L13")]
+[Trait("lane", "slow")]
+public sealed class RenamedHistoryTests : IDisposable
+{
+    private const string Plain = "";
+    private const string Restic = "format: restic, password: \"file:password\"";
+    private readonly RepositoryFixture _fixture = new();
+
+    private BackupFixture Stage => _fixture.Stage;
+
+    public void Dispose() => _fixture.Dispose();
+
+    [Theory]
+    [InlineData(Plain, "keep: { days: 30 }", false)]
+    [InlineData(Plain, "keep: { days: 30, deleted: 1d }", false)]
+    [InlineData(Plain, "keep: { days: 30 }", true)]
+    [InlineData(Restic, "keep: { days: 30 }", false)]
+    [InlineData(Restic, "keep: { days: 30 }", true)]
+    public async Task A_purge_takes_what_was_deleted_before_a_rename(string store, string job, bool burns)
+    {
+        Configure(store, "data", job);
+        await SaveAndDeleteAsync();
+        Move("work", "job");
+        await Stage.DayAsync();
+        Move("job", "done");
+        Stage.Write("data/work/secret", "of a successor");
+        await Stage.DayAsync();
+        if (burns)
+            await BurnAsync();
+
+        await PurgeAsync("one:done");
+
+        foreach (var snapshot in new[] { "1", "2", "3" })
+            Assert.Equal(["other=stays"], await RestoreAsync(snapshot));
+        Assert.Equal(["other=stays", "work/secret=of a successor"], await RestoreAsync("4"));
+        Assert.DoesNotContain(StoredTexts(), text => text.StartsWith("hidden", StringComparison.Ordinal));
+    }
+
+    [Theory]
+    [InlineData("data", "[data, two]", "data:work", "")]
+    [InlineData("[data, two]", "[renamed, two]", "renamed:work", "data/")]
+    [InlineData("[data, two]", "data", "data:work", "data/")]
+    public async Task A_purge_takes_what_was_deleted_before_sources_were_rearranged(
+        string before,
+        string after,
+        string path,
+        string top
+    )
+    {
+        Configure(Plain, before);
+        await SaveAndDeleteAsync();
+        Configure(Plain, after);
+        await RunAndApproveAsync();
+
+        await PurgeAsync(path);
+
+        Assert.Equal([$"{top}other=stays"], await RestoreAsync("1"));
+        Assert.DoesNotContain(StoredTexts(), text => text.StartsWith("hidden", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public async Task A_purge_leaves_the_directory_that_files_came_from_and_one_that_had_the_name_before()
+    {
+        Configure(Plain, "data");
+        await SaveAndDeleteAsync();
+        Move("work", "first");
+        Stage.Write("data/work/draft", "of the second");
+        await Stage.DayAsync();
+        Move("work", "second");
+        Move("first/notes", "second/notes");
+        await Stage.DayAsync();
+
+        await PurgeAsync("one:second");
+
+        Assert.Equal(["other=stays", "work/secret=hidden and deleted"], await RestoreAsync("1"));
+        Assert.Equal(["other=stays"], await RestoreAsync("3"));
+    }
+
+    [Fact]
+    public async Task A_purge_in_a_repository_leaves_the_deleted_file_that_had_an_earlier_name_before()
+    {
+        Configure(Restic, "data");
+        await SaveAndDeleteAsync();
+        Stage.Write("data/work/secret", "the passport");
+        await Stage.DayAsync();
+        Move("work/secret", "passport");
+        await Stage.DayAsync();
+
+        await PurgeAsync("one:passport");
+
+        Assert.Contains("work/secret=hidden and deleted", await RestoreAsync("1"));
+        Assert.Equal(["other=stays", "work/notes=hidden notes"], await RestoreAsync("3"));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Versions_differences_and_restores_know_a_directory_by_its_later_name(bool burns)
+    {
+        Configure(Plain, "data");
+        await SaveAndDeleteAsync();
+        Move("work", "job");
+        await Stage.DayAsync();
+        if (burns)
+            await BurnAsync();
+
+        var versions = await Stage.RunAsync(ExitCode.Done, "versions", "one:job/secret", "--json");
+        var differences = await Stage.RunAsync(ExitCode.Done, "diff", "one:job", "--from", "1");
+        await Stage.RunAsync(ExitCode.Done, "restore", "one:job", "--at", "1", "--to", "./back");
+
+        Assert.Contains(
+            BackupFixture.Rows(versions),
+            row => row.TryGetProperty("bytes", out var size) && size.GetInt32() == 18
+        );
+        Assert.Matches("removed +work/secret", differences);
+        Assert.Equal(["job/notes=hidden notes", "job/secret=hidden and deleted"], Stage.Tree("back"));
+    }
+
+    private void Configure(string store, string from, string job = "keep: { days: 30 }") =>
+        Stage.Write(
+            "holdfast.yaml",
+            $$"""
+            timezone: UTC
+            stores:
+              {{(from.Contains("renamed", StringComparison.Ordinal) ? "renamed" : "data")}}: { kind: local, path: data }
+              two: { kind: local, path: two }
+              one: { kind: local, path: one, {{store}} }
+            jobs:
+              backup: { kind: backup, from: {{from}}, to: one, {{job}} }
+            """
+        );
+
+    private void Move(string from, string to) => Directory.Move(Stage.Place("data", from), Stage.Place("data", to));
+
+    private async Task SaveAndDeleteAsync()
+    {
+        Stage.Write("data/other", "stays");
+        Stage.Write("data/work/notes", "hidden notes");
+        Stage.Write("data/work/secret", "hidden and deleted");
+        await Stage.DayAsync();
+        File.Delete(Stage.Place("data/work/secret"));
+        await Stage.DayAsync();
+    }
+
+    // The source comes back with other inodes.
+    private async Task BurnAsync()
+    {
+        Directory.Move(Stage.Place("data"), Stage.Place("burnt"));
+        _fixture.LoseState();
+        await Stage.RunAsync(ExitCode.Done, "restore", "one:", "--at", "last", "--to", "./data");
+        await Stage.DayAsync();
+    }
+
+    private async Task RunAndApproveAsync()
+    {
+        var (code, told) = await Stage.TryAsync("run", "backup", "--json");
+        if (code != ExitCode.Done)
+            await ApproveAsync(told);
+        Stage.Time.Advance(TimeSpan.FromDays(1));
+    }
+
+    private async Task PurgeAsync(string path) =>
+        await ApproveAsync(await Stage.RunAsync(ExitCode.Refused, "purge", path, "--json"));
+
+    private Task<string> ApproveAsync(string told)
+    {
+        var run = Assert.Single(BackupFixture.Rows(told), row => row.GetProperty("type").GetString() == "run");
+        return Stage.RunAsync(ExitCode.Done, "approve", run.GetProperty("id").GetString()!);
+    }
+
+    private async Task<string[]> RestoreAsync(string snapshot)
+    {
+        await Stage.RunAsync(ExitCode.Done, "restore", "one:", "--at", snapshot, "--to", $"./back-{snapshot}");
+        return Stage.Tree($"back-{snapshot}");
+    }
+
+    private IEnumerable<string> StoredTexts() =>
+        Directory.GetFiles(Stage.Place("one"), "*", SearchOption.AllDirectories).Select(File.ReadAllText);
+}
