@@ -56,6 +56,20 @@ public sealed class ChangedBlocksTests : IDisposable
         await RestoresAllAsync(contents);
         Directory.Delete(_lab.StateDirectory, true);
         await RestoresAllAsync(contents);
+
+        // A download has none of the times and numbers of the objects.
+        foreach (var (key, bytes) in bucket.Contents.Where(one => !one.Key.EndsWith('/')))
+        {
+            Directory.CreateDirectory(Path.GetDirectoryName(_lab.Copy(key))!);
+            await File.WriteAllBytesAsync(_lab.Copy(key), bytes, TestContext.Current.CancellationToken);
+        }
+        string[] keys = encryption.Length > 0 ? ["--key", Path.Combine(_lab.Directory, "key")] : [];
+        foreach (var (i, (saved, at)) in contents.Index())
+        {
+            var back = Path.Combine(_lab.Directory, $"downloaded-{i}");
+            (await _lab.RunAsync(["restore", "--backup", _lab.Copy("safe"), .. keys, "--at", at, "--to", back])).Ended(0);
+            Assert.Equal(saved, await File.ReadAllBytesAsync(Path.Combine(back, "games.db"), TestContext.Current.CancellationToken));
+        }
     }
 
     [Theory]

@@ -19,6 +19,7 @@ internal sealed class ChainIndex(IStore inner, Func<string> newId, TimeProvider 
 
     // One lock for each group of chains, so that changes of one chain never overlap.
     private readonly SemaphoreSlim[] _stripes = [.. Enumerable.Range(0, Stripes).Select(_ => new SemaphoreSlim(1, 1))];
+    private readonly ConcurrentDictionary<(string Chain, long Mtime, ulong Inode), bool> _foreign = new();
     private ConcurrentDictionary<TreePath, FileChain> _current = new();
     private Dictionary<string, FileChain>? _ended;
     private IReadOnlyDictionary<string, TreePath>? _incomplete;
@@ -37,10 +38,11 @@ internal sealed class ChainIndex(IStore inner, Func<string> newId, TimeProvider 
     public ICollection<FileChain> Current => _current.Values;
 
     /// <summary>The chain of an existing file; null if it has none, or was replaced by another program.</summary>
-    public FileChain? Find(Entry there)
+    public async ValueTask<FileChain?> FindAsync(Entry there, CancellationToken cancellation)
     {
-        if (!there.IsFile || this[there.Path] is not { } chain || !FileIdentity.IsWhole(chain.Whole, there, inner.Facts.Fidelity)) return null;
-        if (chain.Whole.Inode == there.Inode || there.Inode == 0) return chain;
+        if (!there.IsFile || this[there.Path] is not { } chain) return null;
+        if (FileIdentity.IsStill(chain.Whole, there, inner.Facts.Fidelity)) return chain;
+        if (!FileIdentity.IsWhole(chain.Whole, there, inner.Facts.Fidelity) && !await HasWholeContentAsync(chain, there, cancellation)) return null;
         _current.TryUpdate(there.Path, chain with { Whole = there }, chain);
         return this[there.Path];
     }
@@ -161,6 +163,25 @@ internal sealed class ChainIndex(IStore inner, Func<string> newId, TimeProvider 
     {
         _reading.Dispose();
         foreach (var stripe in _stripes) stripe.Dispose();
+    }
+
+    // A store that was downloaded or copied to another server has often lost its times.
+    private async ValueTask<bool> HasWholeContentAsync(FileChain chain, Entry there, CancellationToken cancellation)
+    {
+        var identity = (chain.Id, there.Mtime, there.Inode);
+        if (there.Size != chain.Whole.Size || chain.IsRewriting || chain.EndingRun is not null || _foreign.ContainsKey(identity)) return false;
+        var wanted = chain.States[0].Hash;
+        await using var content = await inner.OpenReadAsync(there, cancellation);
+        using var hasher = new ContentHasher(wanted.Kind);
+        var buffer = new byte[256 << 10];
+        while (await content.ReadAsync(buffer, cancellation) is { IsEnd: false } block)
+        {
+            hasher.Append(buffer.AsSpan(0, block.Length));
+            hasher.AppendHole(block.Hole);
+        }
+        if (wanted.Equals(hasher.Finish())) return true;
+        _foreign[identity] = true;
+        return false;
     }
 
     // The file may have been written as a whole since its chain was looked up. Then its changes are deleted.

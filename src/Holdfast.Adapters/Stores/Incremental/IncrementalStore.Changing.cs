@@ -129,12 +129,11 @@ internal sealed partial class IncrementalStore : IMetadataStore, IMovingStore, I
             throw StoreErrors.NotInTrash(Name, trashPath);
         var whole =
             chain.WholePlace is { } place ? await Inside<IVersionStore>().OpenKeptAsync(place, cancellation)
-            : _chains[chain.Path]?.Id == id ? await Inner.OpenReadAsync(chain.Whole, cancellation)
+            : await Inner.StatAsync(chain.Path, cancellation) is { } there
+            && (await _chains.FindAsync(there, cancellation))?.Id == id
+                ? await Inner.OpenReadAsync(there, cancellation)
             : throw Lost(chain);
-        if (chain.WholePlace is not null || FileIdentity.IsStill(chain.Whole, whole.Entry, Fidelity))
-            return Read(chain, state, trashPath, whole, true);
-        await whole.DisposeAsync();
-        throw Lost(chain);
+        return Read(chain, state, trashPath, whole, true);
     }
 
     public override async ValueTask DropKeptAsync(TreePath trashPath, CancellationToken cancellation)
@@ -214,7 +213,7 @@ internal sealed partial class IncrementalStore : IMetadataStore, IMovingStore, I
     private async ValueTask CheckWholeAsync(FileChain chain, CancellationToken cancellation)
     {
         var there = await Inner.StatAsync(chain.Path, cancellation) ?? throw StoreErrors.Gone(Name, chain.Path);
-        if (_chains.Find(there)?.Id != chain.Id)
+        if ((await _chains.FindAsync(there, cancellation))?.Id != chain.Id)
             throw StoreErrors.Changed(Name, chain.Path);
     }
 

@@ -20,13 +20,13 @@ internal sealed partial class IncrementalStore : IReadbackStore
             Known = known is null ? null : token => known(token).Select(ToInner),
         };
         await foreach (var there in Inner.ListAsync(inside, cancellation))
-            yield return Shown(there);
+            yield return await ShowAsync(there, cancellation);
     }
 
     public override async ValueTask<Entry?> StatAsync(TreePath path, CancellationToken cancellation)
     {
         await _chains.ReadAsync(false, cancellation);
-        return await Inner.StatAsync(path, cancellation) is { } there ? Shown(there) : null;
+        return await Inner.StatAsync(path, cancellation) is { } there ? await ShowAsync(there, cancellation) : null;
     }
 
     public override ValueTask<IContentReader> OpenReadAsync(Entry expected, CancellationToken cancellation) =>

@@ -298,7 +298,7 @@ internal sealed partial class IncrementalStore : IStagingStore, IIncrementalStor
             var there = await store.Inner.StatAsync(path, cancellation) ?? throw StoreErrors.Gone(store.Name, path);
             var isCurrent = basis.Chain is null
                 ? FileIdentity.IsStill(Whole, there, store.Fidelity)
-                : store._chains.Find(there)?.Current == basis.Chain.Current;
+                : (await store._chains.FindAsync(there, cancellation))?.Current == basis.Chain.Current;
             if (!isCurrent)
                 throw StoreErrors.Changed(store.Name, path);
             if (!store.Inner.Facts.HasChanges)

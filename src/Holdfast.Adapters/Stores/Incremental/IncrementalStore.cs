@@ -84,8 +84,13 @@ internal sealed partial class IncrementalStore : TransformingStore
     }
 
     /// <summary>Converts an entry of the wrapped store to the one that callers see.</summary>
-    private Entry Shown(Entry there) =>
-        _chains.Find(there) is { } chain ? chain.Current.Entry with { Path = there.Path } : there;
+    private async ValueTask<Entry> ShowAsync(Entry there, CancellationToken cancellation) =>
+        await _chains.FindAsync(there, cancellation) is { } chain
+            ? chain.Current.Entry with
+            {
+                Path = there.Path,
+            }
+            : there;
 
     /// <summary>The chain of a file that the caller expects; null when the file is saved as a whole.</summary>
     /// <exception cref="PreconditionFailedException">The file has newer content.</exception>
