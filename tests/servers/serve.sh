@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Runs a server of another maker on loopback until its standard input ends. Prints its port when it is ready.
 #
-#   serve.sh minio|seaweedfs|garage|rclone-s3|rclone-sftp|rclone-webdav|dropbear|proftpd PROGRAM DIRECTORY
+#   serve.sh minio|seaweedfs|garage|rclone-s3|rclone-sftp|rclone-webdav|rclone-anycase|dropbear|proftpd PROGRAM DIRECTORY
 #
 # S3 servers get the bucket holdfast-tests. The others serve DIRECTORY/files; clients find the SFTP servers as the
 # host "server" in DIRECTORY/ssh_config. Dropbear and ProFTPD need root.
@@ -16,7 +16,7 @@ bucket=holdfast-tests
 export HOME=$PWD RCLONE_CONFIG=/dev/null
 mkdir -p files
 # rclone caches listings, and would not see directories that are made later.
-case $name in rclone-sftp | rclone-webdav) mkdir files/place-{1..300} ;; esac
+case $name in rclone-sftp | rclone-webdav | rclone-anycase) mkdir files/place-{1..300} ;; esac
 
 # Ports below those that the kernel gives to clients, so that no connection takes one before the server does.
 read -ra ports < <(python3 -c '
@@ -103,7 +103,8 @@ case $name in
         start "$program" serve s3 --addr "127.0.0.1:$port" --auth-key "$access_key,$secret_key" files
         await listens
         ;;
-    rclone-webdav)
+    rclone-webdav | rclone-anycase)
+        [ "$name" = rclone-webdav ] || export RCLONE_VFS_CASE_INSENSITIVE=true
         start "$program" serve webdav --addr "127.0.0.1:$port" files
         printf '%s\n' '[server]' 'type = webdav' "url = http://127.0.0.1:$port" >rclone.conf
         await listens

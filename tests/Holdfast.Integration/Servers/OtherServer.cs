@@ -34,7 +34,7 @@ public sealed class OtherServer : IAsyncDisposable
     private string Kind =>
         _name switch
         {
-            "rclone-webdav" => "rclone",
+            "rclone-webdav" or "rclone-anycase" => "rclone",
             "rclone-sftp" or "dropbear" or "proftpd" => "sftp",
             _ => "s3",
         };

@@ -76,6 +76,37 @@ public sealed class WholeLifeTests : IAsyncDisposable
     }
 
     [Theory]
+    [InlineData("rclone-webdav", "caf\u00e9", "cafe\u0301")]
+    [InlineData("rclone-anycase", "Photo", "photo")]
+    public async Task Names_that_a_server_takes_for_the_same_are_kept_apart(string server, string one, string other)
+    {
+        await _server.StartAsync(server);
+        var configuration = $$"""
+            stores:
+              lab: { kind: local, path: {{_lab.Source("")}} }
+              far: { {{_server.FieldsOf(_server.MakePlace())}} }
+            jobs:
+              backup: { kind: backup, from: lab, to: far, retries: 1 }
+            """;
+        await File.WriteAllTextAsync(_lab.ConfigFile, configuration, Cancellation);
+        foreach (var name in new[] { one, $"{one}s/file", $"both/{one}" })
+            _lab.Write(name, name);
+        (await _lab.RunAsync("run")).Ended(0);
+
+        File.Move(_lab.Source(one), _lab.Source(other));
+        Directory.Move(_lab.Source($"{one}s"), _lab.Source($"{other}s"));
+        _lab.Write($"both/{other}", "another file");
+        (await _lab.RunAsync("run")).Ended(0);
+        _lab.Write($"both/{other}", "its second version");
+        (await _lab.RunAsync("run")).Ended(0);
+
+        Directory.Delete(_lab.StateDirectory, recursive: true);
+        var back = Path.Combine(_lab.Directory, "back");
+        (await _lab.RunAsync("restore", "far:.", "--at", "last", "--to", back)).Ended(0);
+        Assert.Equal(Describe(_lab.Source("")), Describe(back));
+    }
+
+    [Theory]
     [InlineData("dropbear")]
     [InlineData("proftpd", Traits = ["lane", "long"])]
     [InlineData("rclone-sftp", Traits = ["lane", "long"])]

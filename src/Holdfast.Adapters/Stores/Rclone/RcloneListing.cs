@@ -10,11 +10,12 @@ namespace Holdfast.Adapters.Stores.Rclone;
 /// </summary>
 /// <param name="store">Name of the store.</param>
 /// <param name="directories">The directories of the remote.</param>
+/// <param name="tree">The names that entries have there.</param>
 /// <param name="filters">Excluded names.</param>
 /// <param name="parallel">Number of directories requested at the same time.</param>
 /// <param name="isMarked">Whether <c>.holdfast</c> must exist.</param>
 /// <param name="note">Reports names that cannot be used.</param>
-internal sealed class RcloneListing(string store, RcloneDirectories directories, FilterSet filters, int parallel, bool isMarked, Action<string> note)
+internal sealed class RcloneListing(string store, RcloneDirectories directories, RcloneTree tree, FilterSet filters, int parallel, bool isMarked, Action<string> note)
 {
     private const int Ahead = 16;
 
@@ -29,7 +30,7 @@ internal sealed class RcloneListing(string store, RcloneDirectories directories,
     {
         try
         {
-            var name = RclonePaths.Of(directory.Path);
+            var name = tree.Of(directory.Path);
             var items = await directories.ListAsync(name, directory.Path, cancellation);
             // If a folder has lost its marker, it is another one, or the listing is wrong.
             if (directory.Path.IsRoot && (items is null || (isMarked && !items.Exists(item => item.Name == RclonePaths.Own))))
@@ -52,7 +53,7 @@ internal sealed class RcloneListing(string store, RcloneDirectories directories,
                 note($"{directory}: an entry whose name is not valid for a file is skipped: {item.Name}");
                 continue;
             }
-            var entry = item.ToEntry(directory.Child(bytes));
+            var entry = item.ToEntry(directory.Child(tree.Variants?.Open(directory, bytes) ?? bytes));
             if (filters.Decide(entry.Path, entry.IsDirectory).Included) entries.Add(entry);
         }
         entries.Sort(CanonicalOrder.Compare);

@@ -13,7 +13,7 @@ internal sealed partial class RcloneStore
         await EnsureParentAsync(path, cancellation);
         using var name = await _names.LockAsync(path, cancellation);
         await CheckFreeAsync(path, cancellation);
-        await _directories.MakeAsync(RclonePaths.Of(path), path, cancellation);
+        await _directories.MakeAsync(_tree.Of(path), path, cancellation);
         return RcloneItem.Directory(path);
     }
 
@@ -31,13 +31,7 @@ internal sealed partial class RcloneStore
         using var name = await _names.LockAsync(to, cancellation);
         var file = await ExpectFileAsync(expected, cancellation);
         await CheckFreeAsync(to, cancellation);
-        await _service.MoveAsync(
-            RclonePaths.Of(expected.Path),
-            RclonePaths.Of(to),
-            file.Size,
-            expected.Path,
-            cancellation
-        );
+        await _service.MoveAsync(_tree.Of(expected.Path), _tree.Of(to), file.Size, expected.Path, cancellation);
         return (await FileAsync(to, cancellation) ?? throw StoreErrors.Disappeared(Name, to)).ToEntry(to);
     }
 
@@ -48,17 +42,17 @@ internal sealed partial class RcloneStore
         if (expected.IsDirectory)
         {
             await CheckEmptyAsync(path, cancellation);
-            await _directories.RemoveAsync(RclonePaths.Of(path), path, cancellation);
+            await _directories.RemoveAsync(_tree.Of(path), path, cancellation);
             return;
         }
         await ExpectFileAsync(expected, cancellation);
-        await _service.RemoveAsync(RclonePaths.Of(path), path, cancellation);
+        await _service.RemoveAsync(_tree.Of(path), path, cancellation);
     }
 
     public async ValueTask DeleteWholeAsync(TreePath path, CancellationToken cancellation)
     {
         CheckChange(path);
-        await _service.PurgeAsync(RclonePaths.Of(path), path, cancellation);
+        await _service.PurgeAsync(await _tree.ResolveAsync(path, cancellation), path, cancellation);
     }
 
     public async ValueTask<TreePath> DiscardAsync(Entry expected, string run, CancellationToken cancellation)
@@ -69,7 +63,7 @@ internal sealed partial class RcloneStore
             return await _trash.TakeAsync(await ExpectFileAsync(expected, cancellation), run, cancellation);
         await CheckEmptyAsync(path, cancellation);
         var place = await _trash.KeepDirectoryAsync(path, run, cancellation);
-        await _directories.RemoveAsync(RclonePaths.Of(path), path, cancellation);
+        await _directories.RemoveAsync(_tree.Of(path), path, cancellation);
         return place;
     }
 
@@ -86,11 +80,11 @@ internal sealed partial class RcloneStore
         await CheckFreeAsync(to, cancellation);
         if (kept.IsDirectory)
         {
-            await _directories.MakeAsync(RclonePaths.Of(to), to, cancellation);
+            await _directories.MakeAsync(_tree.Of(to), to, cancellation);
             await _trash.DropDirectoryAsync(trashPath, cancellation);
             return RcloneItem.Directory(to);
         }
-        await _service.MoveAsync(RclonePaths.InTrash(trashPath), RclonePaths.Of(to), kept.Size, to, cancellation);
+        await _service.MoveAsync(RclonePaths.InTrash(trashPath), _tree.Of(to), kept.Size, to, cancellation);
         return (await FileAsync(to, cancellation) ?? throw StoreErrors.Disappeared(Name, to)).ToEntry(to);
     }
 
@@ -112,7 +106,7 @@ internal sealed partial class RcloneStore
     private async ValueTask CheckEmptyAsync(TreePath path, CancellationToken cancellation)
     {
         var found =
-            await _directories.ListAsync(RclonePaths.Of(path), path, cancellation)
+            await _directories.ListAsync(await _tree.ResolveAsync(path, cancellation), path, cancellation)
             ?? throw StoreErrors.Gone(Name, path);
         if (found.Count > 0)
             throw StoreErrors.NotEmpty(Name, path);

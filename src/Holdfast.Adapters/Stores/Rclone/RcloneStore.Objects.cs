@@ -68,7 +68,9 @@ internal sealed partial class RcloneStore : IObjectStore
     public async ValueTask WriteObjectAsync(NewObject file, CancellationToken cancellation)
     {
         // Remotes cannot refuse an existing name themselves.
-        if (file.IsExclusive && await FileAsync(file.Path, cancellation) is not null)
+        if (
+            file.IsExclusive && await _service.LookAsync(RclonePaths.Of(file.Path), file.Path, cancellation) is not null
+        )
             throw StoreErrors.Exists(Name, file.Path);
         var name = RclonePaths.Of(_features.HasObjects ? file.Path : file.NewTemporary());
         using var upload = new RcloneUpload(

@@ -17,6 +17,7 @@ internal sealed partial class RcloneStore
         var listing = new RcloneListing(
             Name,
             _directories,
+            _tree,
             request.Filters,
             Parallel,
             !Facts.MarkerIsNew && !Facts.Uuid.StartsWith(StoreFacts.UnmarkedPrefix, StringComparison.Ordinal),
@@ -47,7 +48,7 @@ internal sealed partial class RcloneStore
         if (path.IsRoot)
             return await _service.ListAsync("", path, cancellation) is null ? null : RcloneItem.Directory(path);
         return await FileAsync(path, cancellation) is { } file ? file.ToEntry(path)
-            : await _directories.LookAsync(RclonePaths.Of(path), path, cancellation) ? RcloneItem.Directory(path)
+            : await _directories.LookAsync(_tree.Of(path), path, cancellation) ? RcloneItem.Directory(path)
             : null;
     }
 
@@ -56,11 +57,8 @@ internal sealed partial class RcloneStore
         var path = expected.Path;
         if (path.IsRoot || StoreChecks.IsReserved(path))
             throw StoreErrors.NotReadable(Name, path);
-        return Reader(
-            RclonePaths.Of(path),
-            await FileAsync(path, cancellation) ?? throw StoreErrors.NotFound(Name, path),
-            path
-        );
+        var file = await FileAsync(path, cancellation) ?? throw StoreErrors.NotFound(Name, path);
+        return Reader(_tree.Of(path), file, path);
     }
 
     public async ValueTask<IContentReader> OpenKeptAsync(TreePath trashPath, CancellationToken cancellation)
@@ -91,8 +89,8 @@ internal sealed partial class RcloneStore
     private RcloneReader Reader(string name, RcloneItem item, TreePath path) =>
         new(_service, Name, name, item, item.ToEntry(path), _bandwidth, Options.Time);
 
-    private Task<RcloneItem?> FileAsync(TreePath path, CancellationToken cancellation) =>
-        _service.LookAsync(RclonePaths.Of(path), path, cancellation);
+    private async Task<RcloneItem?> FileAsync(TreePath path, CancellationToken cancellation) =>
+        await _service.LookAsync(await _tree.ResolveAsync(path, cancellation), path, cancellation);
 
     /// <summary>The entries of a scope in canonical order.</summary>
     private async ValueTask<List<(Entry Entry, bool Deep)>> TopsAsync(

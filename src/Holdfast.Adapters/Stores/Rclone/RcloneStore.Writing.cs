@@ -33,7 +33,7 @@ internal sealed partial class RcloneStore
         try
         {
             CheckWritable(path);
-            var (made, hash) = await SendAsync(request, RclonePaths.Of(path), cancellation);
+            var (made, hash) = await SendAsync(request, _tree.Of(path), cancellation);
             return new Written(made.ToEntry(path), hash, trash);
         }
         catch when (old is not null && trash is not null)
@@ -83,20 +83,20 @@ internal sealed partial class RcloneStore
     {
         if (old is null || run is null)
         {
-            await _service.MoveAsync(temporary, RclonePaths.Of(path), size, path, cancellation);
+            await _service.MoveAsync(temporary, _tree.Of(path), size, path, cancellation);
             return null;
         }
         var trash = await _trash.TakeAsync(old, run, cancellation);
         try
         {
-            await _service.MoveAsync(temporary, RclonePaths.Of(path), size, path, CancellationToken.None);
+            await _service.MoveAsync(temporary, _tree.Of(path), size, path, CancellationToken.None);
         }
         catch (StoreException)
         {
             if (await FileAsync(path, CancellationToken.None) is null)
                 await _service.MoveAsync(
                     RclonePaths.InTrash(trash),
-                    RclonePaths.Of(path),
+                    _tree.Of(path),
                     old.Size,
                     path,
                     CancellationToken.None
@@ -155,7 +155,7 @@ internal sealed partial class RcloneStore
     {
         if (
             await FileAsync(path, cancellation) is not null
-            || await _directories.IsThereAsync(RclonePaths.Of(path), path, cancellation)
+            || await _directories.IsThereAsync(_tree.Of(path), path, cancellation)
         )
             throw StoreErrors.Exists(Name, path);
     }
@@ -163,7 +163,8 @@ internal sealed partial class RcloneStore
     /// <summary>Refuses names without a parent directory. Rclone would create it.</summary>
     private async ValueTask EnsureParentAsync(TreePath path, CancellationToken cancellation)
     {
-        if (!await _directories.IsThereAsync(RclonePaths.Of(path.Parent), path.Parent, cancellation))
+        var parent = await _tree.ResolveAsync(path.Parent, cancellation);
+        if (!await _directories.IsThereAsync(parent, path.Parent, cancellation))
             throw StoreErrors.NoParent(Name, path);
     }
 

@@ -24,6 +24,7 @@ internal sealed partial class RcloneStore
     private readonly RcloneService _service;
     private readonly RcloneFeatures _features;
     private readonly RcloneDirectories _directories;
+    private readonly RcloneTree _tree;
     private readonly RcloneOwnFiles _files;
     private readonly RcloneTrash _trash;
     private readonly ContentServer _server;
@@ -45,7 +46,8 @@ internal sealed partial class RcloneStore
         (_line, _service, _features, _server) = (line, service, features, server);
         _files = new RcloneOwnFiles(name, service, server, options.Time);
         _directories = new RcloneDirectories(service, features, _files.WriteAsync);
-        _trash = new RcloneTrash(name, service, features, _directories, features.Grain);
+        _tree = new RcloneTree(service, _directories);
+        _trash = new RcloneTrash(name, service, features, _directories, _tree, features.Grain);
         _bandwidth = new Bandwidth(options.Bandwidth, options.Time);
         _instance = options.NewId().ToString("N")[..12];
     }
@@ -167,6 +169,7 @@ internal sealed partial class RcloneStore
             Options.Note?.Invoke($"{Name}: temporary files stay until the next run: {e.Cause}");
         }
         _directories.Forget(RclonePaths.Temporary);
+        _tree.Variants?.Forget(TreePath.Root);
         if (Facts.MarkerIsNew)
         {
             if (await ReadMarkerAsync(cancellation) is { } there)
@@ -178,6 +181,7 @@ internal sealed partial class RcloneStore
                     _features,
                     cancellation
                 );
+            await DetectCaseAsync(hasMarker: true, cancellation);
         }
         await Marker.RepairAsync(OpenedMarker, cancellation);
     }
@@ -211,7 +215,20 @@ internal sealed partial class RcloneStore
         Identify("rclone", $"rclone-{remote}", "", Options.Location, _features.Fidelity, marker);
         if (HasDisk)
             Facts = Facts with { FlushWait = Options.FlushWait };
+        if (Options.Writable || marker is not null)
+            await DetectCaseAsync(hasMarker: marker is not null, cancellation);
     }
+
+    // rclone does not know whether a server for WebDAV, FTP or SFTP ignores case.
+    private async Task DetectCaseAsync(bool hasMarker, CancellationToken cancellation) =>
+        _tree.Variants = new NameVariants(
+            _features.IgnoresCase
+                || (
+                    HasDisk
+                    && hasMarker
+                    && await _service.LookAsync($"{RclonePaths.Own}/MARKER", TreePath.Root, cancellation) is not null
+                )
+        );
 
     private ValueTask<StoreMarker?> ReadMarkerAsync(CancellationToken cancellation) =>
         Marker.ReadAsync(Name, Options.ClientEncryption, cancellation);

@@ -6,14 +6,14 @@ using Holdfast.Engine.Model;
 namespace Holdfast.Adapters.Stores.Rclone;
 
 /// <summary>The trash: <c>.holdfast/trash/RUN/ORIGINAL/PATH</c>, as in local stores. If a path is taken, the file is below <c>RUN/.again-N/</c>.</summary>
-internal sealed class RcloneTrash(string store, RcloneService service, RcloneFeatures features, RcloneDirectories directories, long grain)
+internal sealed class RcloneTrash(string store, RcloneService service, RcloneFeatures features, RcloneDirectories directories, RcloneTree tree, long grain)
 {
     /// <summary>Moves a file to the trash.</summary>
     /// <returns>Its path in the trash.</returns>
     public async ValueTask<TreePath> TakeAsync(Entry file, string run, CancellationToken cancellation)
     {
         var place = await FreeAsync(file.Path, run, cancellation);
-        await service.MoveAsync(RclonePaths.Of(file.Path), RclonePaths.InTrash(place), file.Size, file.Path, cancellation);
+        await service.MoveAsync(tree.Of(file.Path), RclonePaths.InTrash(place), file.Size, file.Path, cancellation);
         return place;
     }
 
@@ -21,7 +21,7 @@ internal sealed class RcloneTrash(string store, RcloneService service, RcloneFea
     public async ValueTask<TreePath> CopyAsync(Entry file, string run, CancellationToken cancellation)
     {
         var place = await FreeAsync(file.Path, run, cancellation);
-        await service.CopyAsync(RclonePaths.Of(file.Path), RclonePaths.InTrash(place), file.Size, file.Path, cancellation);
+        await service.CopyAsync(tree.Of(file.Path), RclonePaths.InTrash(place), file.Size, file.Path, cancellation);
         return place;
     }
 

@@ -19,7 +19,7 @@ internal sealed class SftpPaths(byte[] root)
     public byte[] Trash => Below(Own, "trash"u8);
 
     /// <summary>Names that differ only in case; null if the server tells them apart.</summary>
-    public SftpCaseVariants? Variants { get; set; }
+    public NameVariants? Variants { get; set; }
 
     /// <summary>The path of a file or directory.</summary>
     public byte[] Of(TreePath path) => path.IsRoot ? Root : Below(Root, (Variants?.Stored(path) ?? path).Bytes);

@@ -157,11 +157,14 @@ internal sealed partial class SftpStore
     private async Task ResolveAsync(SftpSession session, TreePath path, CancellationToken cancellation)
     {
         if (_places.Variants is { } variants)
-            await variants.ResolveAsync(path, ListAsync);
+            await variants.ResolveAsync(path, ListAsync, FindsAsync);
 
-        async Task<List<SftpEntry>?> ListAsync(TreePath directory) =>
+        async Task<bool> FindsAsync(TreePath name) =>
+            await session.LStatAsync(_places.Of(name), cancellation) is not null;
+
+        async Task<IEnumerable<byte[]>?> ListAsync(TreePath directory) =>
             await session.LStatAsync(_places.Of(directory), cancellation) is { Kind: EntryKind.Directory }
-                ? await SftpTrash.ListAsync(session, _places.Of(directory), cancellation)
+                ? (await SftpTrash.ListAsync(session, _places.Of(directory), cancellation))?.Select(entry => entry.Name)
                 : null;
     }
 

@@ -286,7 +286,7 @@ internal sealed partial class SftpStore
             : own is null ? null
             : (await own)?.Owner;
         if (await IgnoresCaseAsync(session, places, options.Writable || marker is not null, cancellation))
-            places.Variants = new SftpCaseVariants();
+            places.Variants = new NameVariants(ignoresCase: true);
         var isSuperuser = account is { Uid: 0 };
         var metadata = session.Metadata;
         var fidelity = new Fidelity
