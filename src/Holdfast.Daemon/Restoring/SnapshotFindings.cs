@@ -127,6 +127,13 @@ internal static class SnapshotFindings
         return [new Finding(Note, jobs.Count > 0 ? Severity.Warning : Severity.Info, request.Path, message, Advice)];
     }
 
+    /// <summary>Says that a snapshot is read in place of that of a time.</summary>
+    public static string OfSubstitute(Snapshot snapshot, DateTimeOffset wanted) =>
+        $"the snapshot of that time has expired; this is {NameOf(snapshot, wanted)}";
+
+    private static string NameOf(Snapshot snapshot, DateTimeOffset wanted) =>
+        $"snapshot {snapshot.Number} of {snapshot.Time.ToOffset(wanted.Offset):yyyy-MM-dd HH:mm:ss zzz}";
+
     // A run writes the catalog before it unlocks the store, so one that ends meanwhile shows in either.
     private static async Task<bool> IsAliveAsync(
         WriterRecord run,
@@ -224,14 +231,9 @@ internal static class SnapshotFindings
         foreach (var found in tree.Parts.Select(part => part.Found).OfType<FoundSnapshot>())
         {
             var snapshot = found.Snapshot;
-            var name =
-                $"snapshot {snapshot.Number} of {snapshot.Time.ToOffset(request.At!.Value.Offset):yyyy-MM-dd HH:mm:ss zzz}";
+            var name = NameOf(snapshot, request.At!.Value);
             if (found.IsSubstitute)
-                yield return Of(
-                    Doubtful,
-                    $"the snapshot of that time has expired; this is {name}",
-                    "see: holdfast snapshots"
-                );
+                yield return Of(Doubtful, OfSubstitute(snapshot, request.At.Value), "see: holdfast snapshots");
             if (snapshot.IsChanging)
                 yield return Of(
                     Note,

@@ -327,6 +327,9 @@ public sealed class BackupTests : IDisposable
         var older = await _stage.RunAsync(ExitCode.Failed, "restore", "one:f.txt", "--at", new DateTimeOffset(now.Date, TimeSpan.Zero).AddDays(-4).ToString("o"), "--to", "./nearest");
         Assert.Contains("the snapshot of that time has expired; this is snapshot", older, StringComparison.Ordinal);
         Assert.Equal(["f.txt=hour 81"], _stage.Tree("nearest"));
+        var then = new DateTimeOffset(now.Date, TimeSpan.Zero).AddDays(-4).ToString("o");
+        Assert.Contains("of that time has expired", await _stage.RunAsync(ExitCode.Done, "ls", "one:", "--at", then), StringComparison.Ordinal);
+        Assert.Contains("of that time has expired", await _stage.RunAsync(ExitCode.Done, "diff", "one:", "--from", then), StringComparison.Ordinal);
     }
 
     [Fact]

@@ -14,7 +14,7 @@ internal static class ListHandler
         await using var catalogs = await call.Services.CatalogsOfAsync(where.Store, cancellation);
         var state = catalogs?.State ?? call.Services.State;
         where = await SnapshotNames.ChooseAsync(state, call.Services.Names.Around(where), call.Option("at"), cancellation);
-        var at = call.Option("at") is { } text ? await new SnapshotNames(state, where.Store).ParseAsync(text, cancellation) : Moment.Latest;
+        var at = call.Option("at") is { } text ? await SnapshotsHandler.FindMomentAsync(call, state, where.Store, text, cancellation) : Moment.Latest;
         await using var returned = call.Option("at") is null ? call.Services.ReturnedTo(where.Store) : null;
         await foreach (var listed in new RecordedTree(state, where.Store, at, returned).ListAsync(where.Path, call.Has("deleted"), null, cancellation))
         {

@@ -3,6 +3,7 @@ using Holdfast.Contracts;
 using Holdfast.Contracts.Commands;
 using Holdfast.Daemon.Configuration;
 using Holdfast.Daemon.Restoring;
+using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Cluster;
 using Holdfast.Engine.Model;
 
@@ -60,12 +61,32 @@ internal static class SnapshotsHandler
             call.Needed("from"),
             cancellation
         );
-        var names = new SnapshotNames(state, where.Store);
-        var from = await names.ParseAsync(call.Needed("from"), cancellation);
-        var to = await names.ParseAsync(call.Option("to") ?? SnapshotNames.Last, cancellation);
+        var from = await FindMomentAsync(call, state, where.Store, call.Needed("from"), cancellation);
+        var to = await FindMomentAsync(call, state, where.Store, call.Option("to") ?? SnapshotNames.Last, cancellation);
         await foreach (var difference in SnapshotDiff.ReadAsync(state, where, from, to, cancellation))
             await call.RowAsync(Row(difference), RowJson.Default.DifferenceRow, cancellation);
         return ExitCode.Done;
+    }
+
+    /// <summary>The moment that an option names. Warns if its snapshot is no longer kept.</summary>
+    public static async Task<Moment> FindMomentAsync(
+        CommandCall call,
+        IStateDb state,
+        string store,
+        string text,
+        CancellationToken cancellation
+    )
+    {
+        var moment = await new SnapshotNames(state, store).ParseAsync(text, cancellation);
+        foreach (var part in await new RecordedTree(state, store, moment).PartsAsync(cancellation))
+        {
+            if (part.Found is { IsSubstitute: true, Snapshot: var other })
+                await call.Sink.ErrorAsync(
+                    $"warning: {SnapshotFindings.OfSubstitute(other, moment.Time)}",
+                    cancellation
+                );
+        }
+        return moment;
     }
 
     public static SnapshotRow Row(StoredSnapshot stored, HoldfastConfig config)
