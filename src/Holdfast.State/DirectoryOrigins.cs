@@ -20,9 +20,9 @@ internal sealed class DirectoryOrigins(Connection connection, long leg)
     private const string InRange = "leg = ?1 AND key >= ?2 AND key < ?3";
 
     private const string States =
-        $"SELECT key, since, until, kind, inode, btime_ns, size, mtime_ns FROM states WHERE {InRange} "
+        $"{Lasting} FROM baseline WHERE {InRange} AND gone_unix = 0 AND {BaselineRows.IsNewest}"
         + $"UNION ALL {Lasting} FROM baseline_updates WHERE {InRange} AND gone_unix = 0 "
-        + $"UNION ALL {Lasting} FROM baseline WHERE {InRange} AND gone_unix = 0 AND {BaselineRows.IsNewest}";
+        + $"UNION ALL SELECT key, since, until, kind, inode, btime_ns, size, mtime_ns FROM states WHERE {InRange}";
 
     private readonly Dictionary<TreePath, List<Life>> _lives = [];
     private readonly Dictionary<(TreePath, long), PathSpan?> _origins = [];
@@ -32,11 +32,13 @@ internal sealed class DirectoryOrigins(Connection connection, long leg)
     public TreePath? FindPathIn(TreePath path, long snapshot)
     {
         var spans = new Stack<PathSpan>(Above(new PathSpan(path, snapshot + 1, long.MaxValue)));
+        // Bind mounts can make two directories the origins of each other.
+        var seen = new HashSet<PathSpan>();
         while (spans.TryPop(out var span))
         {
             if (span.Since <= snapshot && snapshot < span.Until)
                 return span.Path;
-            foreach (var earlier in Above(span with { Since = Math.Max(span.Since, snapshot + 1) }))
+            foreach (var earlier in Above(span with { Since = Math.Max(span.Since, snapshot + 1) }).Where(seen.Add))
                 spans.Push(earlier);
         }
         return null;
@@ -70,28 +72,21 @@ internal sealed class DirectoryOrigins(Connection connection, long leg)
         {
             if (!_origins.TryGetValue((directory, life.Since), out var origin))
                 _origins[(directory, life.Since)] = origin =
-                    life.Since == 1 ? null : FindByInode(life) ?? FindByFiles(directory, life.Since);
+                    life.Since == 1 ? null : FindByInode(directory, life) ?? FindByFiles(directory, life.Since);
             if (origin is not null)
                 yield return (life.Since, origin);
         }
     }
 
-    // Inode numbers are reused, so the time of birth must be the same too.
-    private PathSpan? FindByInode(Life life) =>
-        connection
-            .Prepare(
-                "SELECT key, until FROM states INDEXED BY states_directories WHERE leg = ?1 AND kind = 2 "
-                    + "AND inode = ?2 AND btime_ns = ?3 AND btime_ns <> 0 AND since < ?4 ORDER BY until DESC LIMIT 1"
-            )
-            .Bind(1, leg)
-            .Bind(2, life.Inode)
-            .Bind(3, life.Btime)
+    private PathSpan? FindByInode(TreePath directory, Life life) =>
+        SelectSame("key, until", life, "since < ?4 AND (key <> ?5 OR until <= ?4) ORDER BY until DESC LIMIT 1")
             .Bind(4, life.Since)
+            .Bind(5, Values.Key(directory, isDirectory: true))
             .FirstOrDefault(row => new PathSpan(Values.Path(row.Bytes(0)), 0, row.Int64(1)))
             is { } last
             ? last with
             {
-                Since = LivesOf(last.Path).Last(one => one.Since < last.Until).Since,
+                Since = LivesOf(last.Path).Last(one => one.Since < Math.Min(last.Until, life.Since)).Since,
             }
             : null;
 
@@ -125,35 +120,79 @@ internal sealed class DirectoryOrigins(Connection connection, long leg)
         return null;
     }
 
-    // Another inode makes another directory, unless files stay in it, as they do after a restore.
     private List<Life> LivesOf(TreePath directory)
     {
         if (_lives.TryGetValue(directory, out var lives))
             return lives;
-        var key = Values.Key(directory, isDirectory: true).ToArray();
-        var states = connection
-            .Prepare($"SELECT since, until, inode, btime_ns FROM ({States}) ORDER BY since")
-            .Bind(1, leg)
-            .Bind(2, key)
-            .Bind(3, ScopeRanges.Behind(key))
-            .All(row => new Life(row.Int64(0), row.Int64(1), row.Int64(2), row.Int64(3)));
         _lives[directory] = lives = [];
+        var (states, sameUntil) = (StatesOf(directory), 0L);
         foreach (var (before, state) in states.Prepend(null).Zip(states))
         {
-            if (before is not null && Continues(directory, before, state))
+            if (before is not null && Continues(before, state))
                 lives[^1] = lives[^1] with { Until = state.Until };
             else
                 lives.Add(state);
         }
         return lives;
+
+        // Another inode makes another directory, unless files stay in it, as they do after a restore.
+        bool Continues(Life before, Life next)
+        {
+            if (before.Until != next.Since && KeptBefore(next.Since) >= before.Until)
+                return false;
+            if (next.Since < sameUntil || (next.Inode != 0 && (before.Inode, before.Btime) == (next.Inode, next.Btime)))
+                return true;
+            sameUntil = FileStaysUntil(directory, next.Since);
+            return sameUntil > 0 || (before.Inode == 0 && next.Inode == 0 && KeepsNames(directory, before, next));
+        }
     }
 
-    private bool Continues(TreePath directory, Life before, Life next) =>
-        (before.Until == next.Since || KeptBefore(next.Since) < before.Until)
-        && (
-            (before.Inode, before.Btime) == (next.Inode, next.Btime)
-            || Select("1", directory, "kind <> 2 AND since < ?4 AND until > ?4").Bind(4, next.Since).Any()
+    // One that takes the place of another with the same time and mode begins no state, but ends its earlier name.
+    private List<Life> StatesOf(TreePath directory)
+    {
+        var key = Values.Key(directory, isDirectory: true).ToArray();
+        var states = new List<Life>();
+        var recorded = connection
+            .Prepare($"SELECT since, until, inode, btime_ns FROM ({States}) ORDER BY since")
+            .Bind(1, leg)
+            .Bind(2, key)
+            .Bind(3, ScopeRanges.Behind(key))
+            .All(row => new Life(row.Int64(0), row.Int64(1), row.Int64(2), row.Int64(3)));
+        foreach (var state in recorded)
+        {
+            var isNew = states is not [.., var last] || (last.Inode, last.Btime) != (state.Inode, state.Btime);
+            var arrival = isNew
+                ? SelectSame("max(until)", state, "key <> ?4 AND until < ?5").Bind(4, key).Bind(5, state.Until).First()
+                : 0;
+            if (arrival > state.Since && FileStaysUntil(directory, arrival) == 0)
+                states.AddRange([new Life(state.Since, arrival, 0, 0), state with { Since = arrival }]);
+            else
+                states.Add(state);
+        }
+        return states;
+    }
+
+    // The end of a state that a snapshot has in a directory, as the one before it has; 0 if there is none.
+    private long FileStaysUntil(TreePath directory, long snapshot) =>
+        Select("until", directory, "kind <> 2 AND since < ?4 AND until > ?4").Bind(4, snapshot).First();
+
+    private bool KeepsNames(TreePath directory, Life before, Life next) =>
+        FilesOf(directory, before.Until - 1) is not [_, ..] files
+        || FilesOf(directory, next.Since) is []
+        || files.Exists(file =>
+            StateRows.Latest(connection, leg, file.Path.Bytes, next.Since)?.Spans(next.Since) == true
         );
+
+    // The ended states of the same directory. Inode numbers are reused, so the time of birth must be the same too.
+    private Statement SelectSame(string columns, Life life, string condition) =>
+        connection
+            .Prepare(
+                $"SELECT {columns} FROM states INDEXED BY states_directories WHERE leg = ?1 AND kind = 2 "
+                    + $"AND inode = ?2 AND btime_ns = ?3 AND ?3 <> 0 AND {condition}"
+            )
+            .Bind(1, leg)
+            .Bind(2, life.Inode)
+            .Bind(3, life.Btime);
 
     private long KeptBefore(long snapshot) =>
         connection

@@ -25,8 +25,42 @@ internal sealed class PurgeTargets(HoldfastConfig config, IStateDb state, SavedN
             var further = names.InJobs(new StorePath(found[i].Store, found[i].Name.Path)).SelectMany(CopiesOf);
             found.AddRange([.. further.Where(one => !found.Exists(known => known.Store == one.Store))]);
         }
-        var sources = names.PlacesOf(path).Select(place => new PurgeTarget(place.Store, place, IsTrash: true));
+        var sources = names
+            .PlacesOf(path)
+            .Concat(await FindEarlierPlacesAsync(found, cancellation))
+            .Distinct()
+            .Select(place => new PurgeTarget(place.Store, place, IsTrash: true));
         return [.. found, .. sources.DefaultIfEmpty(new PurgeTarget(path.Store, path))];
+    }
+
+    // The earlier names under which the trash of a source has files. Only its copies know of renames.
+    private async Task<List<StorePath>> FindEarlierPlacesAsync(List<PurgeTarget> copies, CancellationToken cancellation)
+    {
+        var (found, stores) = (new List<StorePath>(), await state.Stores.ListAsync(cancellation));
+        foreach (var (store, (source, path), _) in copies.Where(copy => !copy.Name.Path.IsRoot))
+        {
+            foreach (var known in stores.Where(one => one.Name == store && !Series.IsRepository(one.Uuid)))
+            {
+                var earlier = await state.Snapshots.FindEarlierNamesAsync(known.Uuid, path, cancellation);
+                var own = earlier.Where(name => !name.IsShared).Select(name => name.Path).ToHashSet();
+                foreach (var name in own.Where(one => !own.Contains(one.Parent)))
+                {
+                    var place = SavedNames.InStore(new StorePath(source, name));
+                    if (!place.Path.IsRoot && await HasTrashAsync(place))
+                        found.Add(place);
+                }
+            }
+        }
+        return found;
+
+        ValueTask<bool> HasTrashAsync(StorePath place) =>
+            stores
+                .Where(one => one.Name == place.Store && !config.IsDestination(one.Name))
+                .ToAsyncEnumerable()
+                .SelectMany(one =>
+                    state.Versions.OfStoreAsync(one.Uuid, Scope.Of([new ScopeItem(place.Path, true)]), cancellation)
+                )
+                .AnyAsync(cancellation);
     }
 
     private IEnumerable<PurgeTarget> CopiesOf(StorePath name) =>

@@ -82,6 +82,50 @@ public sealed class RenamedHistoryTests : IDisposable
         Assert.Equal(["other=stays"], await RestoreAsync("3"));
     }
 
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1)]
+    public async Task A_directory_that_took_the_name_of_another_one_has_its_own_history(int secondsApart)
+    {
+        Configure(Plain, "data");
+        Stage.Write("data/photos/wedding", "of the first");
+        Stage.Write("data/import/secret", "hidden");
+        var time = Directory.GetLastWriteTimeUtc(Stage.Place("data/photos"));
+        Directory.SetLastWriteTimeUtc(Stage.Place("data/photos"), time);
+        Directory.SetLastWriteTimeUtc(Stage.Place("data/import"), time.AddSeconds(secondsApart));
+        await Stage.DayAsync();
+        Move("photos", "old");
+        Move("import", "photos");
+        await Stage.DayAsync();
+        Move("photos", "junk");
+        await Stage.DayAsync();
+
+        await Stage.RunAsync(ExitCode.Done, "restore", "one:junk", "--at", "1", "--to", "./back");
+        await PurgeAsync("one:junk");
+
+        Assert.Equal(["junk/secret=hidden"], Stage.Tree("back"));
+        Assert.Equal(["photos/wedding=of the first"], await RestoreAsync("1"));
+    }
+
+    [Fact]
+    public async Task A_purge_takes_what_a_restore_put_into_the_trash_of_the_source_before_a_rename()
+    {
+        Configure(Plain, "data");
+        await SaveAndDeleteAsync();
+        Stage.Write("data/work/notes", "hidden, and never saved");
+        await Stage.RunAsync(ExitCode.Done, "restore", "data:work/notes", "--force");
+        Move("work", "job");
+        await Stage.DayAsync();
+
+        foreach (var plan in BackupFixture.Rows(await Stage.RunAsync(ExitCode.Refused, "purge", "data:job", "--json")))
+        {
+            if (plan.GetProperty("type").GetString() == "run")
+                await Stage.RunAsync(ExitCode.Done, "approve", plan.GetProperty("id").GetString()!);
+        }
+
+        Assert.Empty(Directory.GetFiles(Stage.Place("data/.holdfast/trash"), "*", SearchOption.AllDirectories));
+    }
+
     [Fact]
     public async Task A_purge_in_a_repository_leaves_the_deleted_file_that_had_an_earlier_name_before()
     {
