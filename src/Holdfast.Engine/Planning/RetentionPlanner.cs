@@ -63,6 +63,7 @@ public sealed class RetentionPlanner(KeepRules rules, SteadyTime now, TimeZoneIn
         var lasting = Enumerable.Range(0, versions.Count).Where(i => !MayBePartial(versions, i));
         foreach (var i in lasting.TakeLast(exists ? rules.Last ?? 0 : 0))
             keeps[i] = true;
+        KeepCompleted(keeps, [.. versions.Select(one => (one.Version.Span, one.Version.Was?.Size ?? 0))]);
         // A deleted file gets here early if its name, or that of its directory, is needed for another kind of entry.
         if (!exists && versions is [.., { Version: { WasDeleted: true, Span: var last } }])
             keeps[^1] |= KeepsDeleted(last);
@@ -119,6 +120,7 @@ public sealed class RetentionPlanner(KeepRules rules, SteadyTime now, TimeZoneIn
                 keeps[i] &= Array.Exists(whole, end => span.From <= end && end < span.Until);
             keeps[i] |= snapshots[i + 1].Removed > 0 && span.Until > seconds - rules.Deleted?.TotalSeconds;
         }
+        KeepCompleted(keeps, [.. spans.Zip(snapshots, (span, one) => (span, one.Bytes))]);
         // What an incomplete snapshot lacks may be in the one before it.
         for (var (i, lacks) = (keeps.Length - 1, false); i >= 0; i--)
         {
@@ -179,6 +181,24 @@ public sealed class RetentionPlanner(KeepRules rules, SteadyTime now, TimeZoneIn
 
     private bool KeepsDeleted(VersionSpan last) =>
         rules.Deleted is not { } time || last.Until > View(last).Now - (long)time.TotalSeconds;
+
+    // An hour or a day can end while a dump is being written. The calendar rules then also keep the last complete one.
+    private void KeepCompleted(bool[] keeps, List<(VersionSpan Span, long Size)> states)
+    {
+        var isWanted = false;
+        for (var i = states.Count - 1; i >= 0; i--)
+        {
+            var (span, size) = states[i];
+            if (
+                span.From > 0
+                && span.Until - span.From < MaxWritingPause
+                && (i + 1 == states.Count || states[i + 1].Size > size)
+            )
+                isWanted |= Array.Exists(View(span).Ends, end => span.From <= end && end < span.Until);
+            else
+                (keeps[i], isWanted) = (keeps[i] || isWanted, false);
+        }
+    }
 
     // It was replaced within minutes, by a larger one.
     private static bool MayBePartial(IReadOnlyList<Verdict> versions, int i) =>

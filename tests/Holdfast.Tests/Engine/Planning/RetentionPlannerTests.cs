@@ -65,6 +65,18 @@ public sealed class RetentionPlannerTests
     }
 
     [Fact]
+    public void An_hour_that_ends_while_a_dump_is_written_keeps_the_complete_one_before()
+    {
+        (string From, string Until, int Size)[] states = [("13:01", "13:58", 900), ("14:01", "14:58", 900), ("14:58", "14:59", 100), ("14:59", "15:01", 200)];
+        var versions = states.Select((one, i) => new Verdict(new TrashedVersion("run", i, TreePath.From("dump"), TreePath.From($"{i}/dump"), new Entry { Path = TreePath.From("dump"), Kind = EntryKind.File, Size = one.Size }, Span($"2026-11-21 {one.From}", $"2026-11-21 {one.Until}")), RetentionReason.None));
+        var planner = new RetentionPlanner(new KeepRules { Hourly = 1 }, At(Now), TimeZoneInfo.Utc);
+        Snapshot[] snapshots = [.. states.Append(("", "", 900)).Select((one, i) => new Snapshot { Number = i + 1, Run = "run", Time = Now, IsComplete = true, Bytes = one.Item3 })];
+
+        Assert.Equal([false, true, false, true], planner.Plan([.. versions], exists: true).Select(one => !one.IsExpired));
+        Assert.Equal([false, true, false, true, true], planner.PlanSnapshots(snapshots, [.. versions.Select(one => one.Version.Span)]));
+    }
+
+    [Fact]
     public void Copies_of_a_dump_that_is_being_written_do_not_use_up_the_last_versions()
     {
         (string From, string Until, int Size)[] states = [("09:00", "10:00", 900), ("10:00", "11:00", 900), ("11:00", "11:01", 100), ("11:01", "11:02", 200), ("11:02", "11:03", 300), ("11:03", "11:04", 400)];
