@@ -32,6 +32,7 @@ internal sealed partial class RcloneStore
     private readonly string _instance;
     private readonly PathLocks _names = new();
     private long _temporaries;
+    private bool _reportsSpace;
 
     private RcloneStore(
         string name,
@@ -83,6 +84,8 @@ internal sealed partial class RcloneStore
             service.Hash = features.Hash;
             var store = new RcloneStore(name, options, line, service, features, server!);
             await store.IdentifyAsync(cancellation);
+            // rclone reports that feature for every WebDAV server.
+            store._reportsSpace = features.ReportsSpace && await store.MayReportSpaceAsync(cancellation);
             return store;
         }
         catch (Exception e)
@@ -140,7 +143,7 @@ internal sealed partial class RcloneStore
     protected override bool HasDisk => !_features.HasObjects;
 
     protected override bool Supports(Type capability) =>
-        (capability != typeof(ICapacityStore) || _features.ReportsSpace)
+        (capability != typeof(ICapacityStore) || _reportsSpace)
         && (capability != typeof(IMovingStore) || _features.Moves);
 
     public async ValueTask<Capacity> CapacityAsync(CancellationToken cancellation)
@@ -149,6 +152,19 @@ internal sealed partial class RcloneStore
         // A remote without a limit has as much space as needed.
         var all = total ?? (free ?? 1L << 60) + (used ?? 0);
         return new Capacity(all, Math.Clamp(free ?? all - (used ?? 0), 0, all), 0, 0);
+    }
+
+    private async Task<bool> MayReportSpaceAsync(CancellationToken cancellation)
+    {
+        try
+        {
+            return await _service.RoomAsync(cancellation) is not (null, null, null);
+        }
+        // Reading needs no room. Whoever asks for it gets the error.
+        catch (StoreException e) when (e.Fault != StoreFault.Unavailable)
+        {
+            return true;
+        }
     }
 
     protected override async ValueTask<RemoteLease?> TryLeaseAsync(CancellationToken cancellation)
