@@ -13,6 +13,7 @@ internal sealed class FirstRun(IStateDb state, RunRequest request, SyncPair pair
     private const string RestoreJob = "restore";
     private const int MaxRestores = 1000;
     private const int ChunkSize = 1000;
+    private const int RecentSnapshots = 100;
 
     // Further files are not examined, and so count as lacking.
     private const int MaxLacking = 100_000;
@@ -52,6 +53,8 @@ internal sealed class FirstRun(IStateDb state, RunRequest request, SyncPair pair
         var movedBack = _hasOlderDirectories ? [] : renamed;
         _undeleted.ExceptWith(movedBack);
         var hasOlderDirectories = _hasOlderDirectories || _hasUndeletedDirectories || undeleted.Except(movedBack).Any();
+        hasOlderDirectories =
+            hasOlderDirectories || (lacking > 0 && await LacksNewestAsync(renamed.Count, cancellation));
         var source = request.Source!.Facts.Name;
         // The copies of other jobs have a list under other names.
         var backup =
@@ -107,6 +110,30 @@ internal sealed class FirstRun(IStateDb state, RunRequest request, SyncPair pair
             else if (age == EntryAge.Older || !OlderStates.IsAsSaved(entry, wanted, _common))
                 _older[path] = wanted;
         }
+    }
+
+    // A new file hides the earlier time of its directory. A restored one that lacks all the last additions is older too.
+    private async Task<bool> LacksNewestAsync(int renamed, CancellationToken cancellation)
+    {
+        var recent = await state.Snapshots.ListAsync(pair, long.MaxValue, RecentSnapshots, cancellation);
+        if (recent.FirstOrDefault(one => one is { Added: > 0, Number: > 1 }) is not { } adding)
+            return false;
+        var newest = await state
+            .Snapshots.ReadAsync(
+                pair,
+                recent[0].Number,
+                Scope.Of(_lacking.Keys.Select(path => new ScopeItem(path, false))),
+                cancellation
+            )
+            .Where(one => one.Since == adding.Number)
+            .ToListAsync(cancellation);
+        return newest.Count - renamed >= adding.Added
+            && await state
+                .Baselines.ReadAsync(pair, Scope.Of([new ScopeItem(newest[0].Row.Path.Parent, false)]), cancellation)
+                .LastOrDefaultAsync(cancellation)
+                is { Btime: not 0 } saved
+            && await request.Source!.StatAsync(saved.Path, cancellation) is { } directory
+            && directory.Btime > saved.Btime;
     }
 
     // The saved file itself has another name, which may be one that it had before.

@@ -40,6 +40,24 @@ public sealed class NewMachineTests : IDisposable
     }
 
     [Fact]
+    public async Task A_source_from_a_copy_that_lacks_the_last_files_is_noticed_in_spite_of_a_new_file()
+    {
+        for (var i = 0; i < 5; i++)
+            _stage.Write($"data/new/old {i}", "old");
+        await _stage.DayAsync();
+        _stage.Write("data/new/recent", "only in the last snapshot");
+        await _stage.DayAsync();
+        Directory.Move(_stage.Place("data/new"), _stage.Place("burnt"));
+        LoseState();
+        await _stage.RunAsync(ExitCode.Done, "restore", "--backup", "one", "--at", "1", "--in-place");
+        _stage.Write("data/new/arrived", "since the restore");
+
+        var refusal = await _stage.RunAsync(ExitCode.Refused, "run");
+
+        Assert.Contains("as if it was restored from an older copy", refusal, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_job_of_another_source_begins_a_history_of_its_own()
     {
         _stage.Write("data/file", "1");
