@@ -85,6 +85,18 @@ internal sealed class RestoredMetadata(IStateDb state, IStore past, IStore to, R
     {
         if (_lists is not null)
             await SetListsAsync(_lists, outcomes, cancellation);
+        foreach (var copy in outcomes.Where(one => one.Kind == OutcomeKind.Done).Select(one => one.Operation))
+        {
+            if (copy is { Kind: OperationKind.Create or OperationKind.Replace, From: { } first })
+                Note(
+                    new Finding(
+                        RestoreElsewhere.Attributes,
+                        Severity.Warning,
+                        copy.Path,
+                        $"it is a copy of {first}, and no hard link: they are on different file systems"
+                    )
+                );
+        }
         foreach (var outcome in _setter is null ? [] : outcomes)
         {
             if (

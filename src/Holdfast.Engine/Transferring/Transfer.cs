@@ -153,6 +153,7 @@ public sealed class Transfer(TransferJob job)
             else if (operation.Kind == OperationKind.MakeDirectory && _directories is not null && !(job.HasOthers && DirectoryParts.IsShared(operation.Path)))
                 await committer.AddAsync(new NewDirectory(operation, await _directories.StageDirectoryAsync(operation.Source!.ForStore(job.Destination.Facts.Fidelity), cancellation)));
             else if (operation.Kind == OperationKind.Check) await AddAsync(await ContentCheck.ApplyAsync(job, operation, cancellation), committer, cancellation);
+            else if (operation.Kind == OperationKind.Link) await LinkAsync(operation, committer, cancellation);
             else await AddAsync(await DirectOperations.ApplyAsync(job, operation, cancellation), committer, cancellation);
         }
         catch (StoreException e) when (e.Fault == StoreFault.Full)
@@ -171,6 +172,16 @@ public sealed class Transfer(TransferJob job)
     {
         var hasVanished = outcome.Kind == OutcomeKind.Changed && await VanishedFile.IsAsync(job, outcome.Operation, cancellation);
         await committer.AddAsync(hasVanished ? outcome with { HasVanished = true } : outcome);
+    }
+
+    // A name on another file system than the file gets a copy.
+    private async ValueTask LinkAsync(Operation link, BatchCommitter committer, CancellationToken cancellation)
+    {
+        try { await AddAsync(await DirectOperations.ApplyAsync(job, link, cancellation), committer, cancellation); }
+        catch (StoreException e) when (e.Fault == StoreFault.Refused && _files is not null)
+        {
+            await StageAsync(link with { Kind = link.Destination is null ? OperationKind.Create : OperationKind.Replace }, committer, cancellation);
+        }
     }
 
     private async ValueTask StageAsync(Operation operation, BatchCommitter committer, CancellationToken cancellation)

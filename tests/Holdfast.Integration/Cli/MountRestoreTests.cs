@@ -55,6 +55,23 @@ public sealed class MountRestoreTests : IDisposable
     }
 
     [Fact]
+    public async Task A_hard_link_into_a_mount_that_is_new_becomes_a_copy()
+    {
+        Assert.SkipUnless(Posix.IsRoot, "needs root, to mount");
+        _lab.Write("first", "linked");
+        Directory.CreateDirectory(Mail);
+        Shell.Run("ln \"$1\" \"$2/second\"", _lab.Source("first"), Mail);
+        (await _lab.RunAsync("run", "mirror")).Ended(0);
+        File.Delete(_lab.Source("first"));
+        Shell.Run("mount -t tmpfs -o mode=755 mail \"$1\"", Mail);
+
+        var restored = (await _lab.RunAsync("restore", "--backup", _lab.Copy(""), "--to", _lab.Source(""))).Ended(1);
+
+        Assert.Equal("linked", File.ReadAllText(Path.Combine(Mail, "second")));
+        Assert.Contains("it is a copy of first, and no hard link", restored.Output, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_mount_of_which_the_backup_has_nothing_is_not_entered()
     {
         await BeginAsync(isMailSaved: false);
