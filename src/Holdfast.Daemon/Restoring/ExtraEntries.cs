@@ -47,7 +47,13 @@ internal sealed class ExtraEntries(
     private readonly HashSet<TreePath> _unprotected = [];
     private readonly List<Finding> _findings = [];
     private TreePath? _kept;
+    private TreePath? _movedIn;
     private long _files;
+
+    // Such a snapshot lacks only what was moved while it was made.
+    private bool IsOnlyChanging { get; } =
+        tree.Parts.All(part => part.Found?.Snapshot is { IsComplete: true, IsDoubtful: false, IsReconstructed: false })
+        && !selections.Exists(one => one.Filters.Rules.Any(rule => rule.File is not null));
 
     /// <summary>What an update changes; null for other restores.</summary>
     public OlderFiles? Older { get; init; }
@@ -117,6 +123,9 @@ internal sealed class ExtraEntries(
             change = change with { Destination = flagged with { IsImmutable = false } };
         if (change is not { Source: null, Destination: { } there } || !IsExtra(there))
             return change;
+        // The entries of a directory keep their times when it is renamed.
+        if (there.IsDirectory && !IsMovedIn(there) && IsOnlyChanging)
+            _movedIn = there.Path;
         // A log has commits of its database, and goes only with it. It comes later in the canonical order.
         if (DatabaseFiles.OwnerOf(there.Path) is { } database && there.IsFile && databases.Contains(database))
             return change;
@@ -162,6 +171,8 @@ internal sealed class ExtraEntries(
             );
     }
 
+    private bool IsMovedIn(Entry there) => _movedIn is { } directory && there.Path.IsBelow(directory);
+
     private bool IsExtra(Entry there)
     {
         if (
@@ -187,7 +198,7 @@ internal sealed class ExtraEntries(
             return false;
         }
         return (there.Kind != EntryKind.Special || SpecialFile.Of(there) is not null || there.Ctime > _olderSocketsStay)
-            && Math.Max(there.Ctime, there.Ctime == 0 ? there.Mtime : 0) > _olderStay;
+            && (Math.Max(there.Ctime, there.Ctime == 0 ? there.Mtime : 0) > _olderStay || IsMovedIn(there));
 
         bool IsSavedBy(IReadOnlyList<Selection> jobs) =>
             jobs.Count == 0 || jobs.Any(job => job.Includes(path, there, at));

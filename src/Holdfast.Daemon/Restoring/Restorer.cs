@@ -57,6 +57,7 @@ public sealed class Restorer(IStateDb state, StoreOpening open, Func<string> nex
         store.GetCapability<IPrivilegeStore>()?.AllowMounts(new HashSet<TreePath>());
         await _catalog.ReadAllAsync(store, cancellation);
         var run = new RunRecord { Id = nextId(), Job = Kind, Kind = Kind, Destination = store.Facts.Name, DestinationUuid = store.Facts.Uuid, Started = time.GetUtcNow(), WasFull = false };
+        if (undone?.Kind == Kind) store.GetCapability<IPrivilegeStore>()?.AllowSpecialFiles();
         var progress = new RunProgress { Phase = "plan" };
         var pairs = await _planner.PairsAsync(undone, store.Facts, cancellation);
         var recorder = new RestoreRecorder(state, store, run.Id, pairs);
@@ -197,7 +198,7 @@ public sealed class Restorer(IStateDb state, StoreOpening open, Func<string> nex
         if (undone is null) return null;
         var created = undone.Tally.Creates + undone.Tally.Directories;
         var hints = new List<string>();
-        if (created > 0) hints.Add($"What run {undone.Id} created stays: {HumanFormat.Of(created, "file or directory", "files and directories")}");
+        if (created > 0 && !UndoPlanner.RemovesCreated(undone)) hints.Add($"What run {undone.Id} created stays: {HumanFormat.Of(created, "file or directory", "files and directories")}");
         if (undone.Kind != Kind && run.Tally.Metadata > 0 && run.Tally.Done > 0)
             hints.Add($"job '{undone.Job}' will set owners and modes again at its next run; to prevent that, run: holdfast pause {undone.Job}");
         return hints.Count == 0 ? null : string.Join('\n', hints);

@@ -3,7 +3,7 @@ using Holdfast.Engine.Model;
 
 namespace Holdfast.Daemon.Restoring;
 
-/// <summary>Plans how what one operation did is undone. What a run only added stays, unless it is in the way: nothing was lost by it.</summary>
+/// <summary>Plans how what one operation did is undone. What a run only added stays, unless it is in the way or <see cref="RemovesCreated"/>: nothing was lost by it.</summary>
 internal sealed class UndoPlanner(IStateDb state, IStore store, IReadOnlyList<SyncPair> pairs, bool force)
 {
     private const int HistoryDepth = 20;
@@ -11,6 +11,10 @@ internal sealed class UndoPlanner(IStateDb state, IStore store, IReadOnlyList<Sy
     private const string ChangedSince = "changed since the run wrote it; to overwrite it, use --force (it moves to the trash)";
     private readonly MissingDirectories _directories = new(state, store, pairs);
     private readonly HashSet<TreePath> _standing = [];
+    private readonly HashSet<TreePath> _removed = [];
+
+    /// <summary>Whether a run is a restore that removed entries too. What it created then has taken their role, as an earlier name or a reference of git.</summary>
+    public static bool RemovesCreated(RunRecord run) => run is { Kind: Restorer.Kind, Tally.Removes: > 0 };
 
     /// <summary>The steps that undo an outcome of a run; none when there is nothing to undo.</summary>
     /// <param name="run">The run it belongs to.</param>
@@ -41,10 +45,18 @@ internal sealed class UndoPlanner(IStateDb state, IStore store, IReadOnlyList<Sy
             if (!force && !await entries.ToAsyncEnumerable().AllAsync((entry, token) => WasLeftByAsync(run, entry, token), cancellation)) break;
             _directories.Clear(name);
             entries.Reverse();
-            return entries.Select(entry => new RestoreStep(
-                Step(entry.IsDirectory ? OperationKind.RemoveDirectory : OperationKind.Remove, entry.Path, null, entry, $"in the way since run {run.Id}")));
+            return [.. entries.Where(entry => _removed.Add(entry.Path)).Select(entry => new RestoreStep(Removal(entry, $"in the way since run {run.Id}")))];
         }
         return [];
+    }
+
+    private async ValueTask<IReadOnlyList<RestoreStep>> RemoveCreatedAsync(RunRecord run, Operation created, CancellationToken cancellation)
+    {
+        if (_removed.Contains(created.Path) || await _directories.StatAsync(created.Path, cancellation) is not { } there || there.Kind != created.Source?.Kind) return [];
+        var removal = Removal(there, $"created by run {run.Id}");
+        if (!force && !await WasLeftByAsync(run, there, cancellation)) return [Refuse(removal, "changed since the run created it; to remove it, use --force (it moves to the trash)")];
+        _removed.Add(there.Path);
+        return [new RestoreStep(removal)];
     }
 
     private async ValueTask<IReadOnlyList<RestoreStep>> ReverseAsync(RunRecord run, Outcome outcome, CancellationToken cancellation)
@@ -56,6 +68,8 @@ internal sealed class UndoPlanner(IStateDb state, IStore store, IReadOnlyList<Sy
             OperationKind.Move => await MoveBackAsync(run, outcome, cancellation),
             OperationKind.Remove or OperationKind.Replace or OperationKind.Link when outcome.TrashPath is { } kept =>
                 await BringBackAsync(operation.Path, kept, was, outcome.Written, Reason(run, operation.Kind), beside => ComesBackAsync(run, beside, cancellation), cancellation),
+            OperationKind.Create or OperationKind.MakeDirectory or OperationKind.Link when operation.Destination is null && RemovesCreated(run) =>
+                await RemoveCreatedAsync(run, operation, cancellation),
             OperationKind.Remove or OperationKind.Replace when was is not null && outcome.Written?.Inode != was.Inode && await _directories.StatAsync(operation.Path, cancellation) is { Inode: not 0 } now && (now.IsStill(was) || IsCopy(now, was, outcome.Written)) => [],
             OperationKind.Remove => [Refuse(Step(OperationKind.Create, operation.Path, was, null, Reason(run, operation.Kind)), NoCopy)],
             OperationKind.Replace when outcome.Written is { } written && was is not null && written.Inode != was.Inode =>
@@ -82,7 +96,7 @@ internal sealed class UndoPlanner(IStateDb state, IStore store, IReadOnlyList<Sy
         var operation = Step(now is null ? OperationKind.Create : OperationKind.Replace, path, was, now, reason) with { From = kept, Baseline = now is null ? null : await RecordedAsync(path, cancellation) };
         if (was is not { IsFile: false } && await new StaleLogs(store).RefuseAsync(path, comesToo, () => OpenKeptAsync(kept, cancellation), cancellation) is { } stale) return [new RestoreStep(operation, stale)];
         if (now is null) return [.. await _directories.AboveAsync(path, isOfWhole ? kept : null, cancellation), new RestoreStep(operation)];
-        if (now.Kind is EntryKind.Directory or EntryKind.Special) return [Refuse(operation, $"a {(now.IsDirectory ? "directory" : "device, socket or FIFO")} exists in its place")];
+        if (now.IsDirectory || (now.Kind == EntryKind.Special && !now.IsStill(left))) return [Refuse(operation, $"a {(now.IsDirectory ? "directory" : "device, socket or FIFO")} exists in its place")];
         if (!force && !now.IsStill(left)) return [Refuse(operation, left is null ? "another file exists in its place; to overwrite it, use --force (it moves to the trash)" : ChangedSince)];
         return [new RestoreStep(operation)];
     }
@@ -195,6 +209,9 @@ internal sealed class UndoPlanner(IStateDb state, IStore store, IReadOnlyList<Sy
 
     private static Operation Step(OperationKind kind, TreePath path, Entry? source, Entry? destination, string reason) =>
         new() { Kind = kind, Path = path, Source = source, Destination = destination, Reason = reason };
+
+    private static Operation Removal(Entry entry, string reason) =>
+        Step(entry.IsDirectory ? OperationKind.RemoveDirectory : OperationKind.Remove, entry.Path, null, entry, reason);
 
     private static RestoreStep Refuse(Operation operation, string why) => new(operation, $"{operation.Path}: {why}");
 }

@@ -1,4 +1,5 @@
 using Holdfast.Contracts;
+using Holdfast.Tests.Adapters.Files;
 
 namespace Holdfast.Tests.Cli;
 
@@ -31,10 +32,31 @@ public sealed class UndoKindChangeTests : IDisposable
         _stage.Write("data/b/added", "since");
 
         await _stage.RunAsync(ExitCode.Failed, "undo", run);
-        Assert.Equal(["a=edited since", "b/added=since", "b/deep/y=saved"], _stage.Tree("data"));
+        Assert.Equal(["a=edited since", "b/added=since"], _stage.Tree("data"));
 
         await _stage.RunAsync(ExitCode.Done, "undo", run, "--force");
         Assert.Equal(Unsaved, _stage.Tree("data"));
+    }
+
+    [Fact]
+    public async Task An_exact_restore_is_undone_with_the_earlier_names_that_it_brought_back()
+    {
+        _stage.Write("data/new/mail", "unread");
+        _stage.Write("data/edited", "saved");
+        Tools.Run("/usr/bin/mkfifo", _stage.Place("data/pipe"));
+        await _stage.DayAsync();
+        Directory.Move(_stage.Place("data/new"), _stage.Place("data/cur"));
+        File.Delete(_stage.Place("data/edited"));
+        File.Delete(_stage.Place("data/pipe"));
+        _stage.Write("data/pipe", "a file");
+        var output = await _stage.RunAsync(ExitCode.Done, "restore", "data:.", "--at", "last", "--exact", "--json");
+        _stage.Write("data/edited", "since the restore");
+
+        await _stage.RunAsync(ExitCode.Failed, "undo", BackupFixture.Rows(output)[0].GetProperty("id").GetString()!);
+
+        Assert.NotEqual(0, new FileInfo(_stage.Place("data/pipe")).Length);
+        Assert.Equal(["cur/mail=unread", "edited=since the restore", "pipe=a file"], _stage.Tree("data"));
+        Assert.False(Directory.Exists(_stage.Place("data/new")));
     }
 
     private async Task<string> RestoreAsync()
