@@ -4,7 +4,11 @@ using Holdfast.State.Sqlite;
 namespace Holdfast.State;
 
 /// <summary>A path, from one snapshot until before another.</summary>
-internal sealed record PathSpan(TreePath Path, long Since, long Until);
+internal sealed record PathSpan(TreePath Path, long Since, long Until)
+{
+    /// <summary>The first snapshot with its next name. The earlier name can last longer, while its removal is held back.</summary>
+    public long Renamed { get; init; } = Until;
+}
 
 /// <summary>
 /// Finds where the directories of a leg were before they got their names. No run records that: a directory is known by
@@ -32,13 +36,11 @@ internal sealed class DirectoryOrigins(Connection connection, long leg)
     public TreePath? FindPathIn(TreePath path, long snapshot)
     {
         var spans = new Stack<PathSpan>(Above(new PathSpan(path, snapshot + 1, long.MaxValue)));
-        // Bind mounts can make two directories the origins of each other.
-        var seen = new HashSet<PathSpan>();
         while (spans.TryPop(out var span))
         {
             if (span.Since <= snapshot && snapshot < span.Until)
                 return span.Path;
-            foreach (var earlier in Above(span with { Since = Math.Max(span.Since, snapshot + 1) }).Where(seen.Add))
+            foreach (var earlier in Above(span with { Since = Math.Max(span.Since, snapshot + 1) }))
                 spans.Push(earlier);
         }
         return null;
@@ -54,6 +56,10 @@ internal sealed class DirectoryOrigins(Connection connection, long leg)
             .DistinctBy(moved => moved.At)
             .Select(moved => moved.From);
 
+    /// <summary>The first snapshot from which a path was in the same directory as at the end of its span.</summary>
+    public long FindStart(PathSpan span) =>
+        span.Path.Parent.IsRoot ? 0 : LivesOf(span.Path.Parent).FindLast(life => life.Since < span.Until)?.Since ?? 0;
+
     /// <summary>Where the directories were that were moved into a path during its span.</summary>
     public IEnumerable<PathSpan> Below(PathSpan span) =>
         Select("DISTINCT key", span.Path, "kind = 2 AND since > 1 AND since >= ?4 AND since < ?5")
@@ -68,27 +74,36 @@ internal sealed class DirectoryOrigins(Connection connection, long leg)
 
     private IEnumerable<(long At, PathSpan From)> OriginsOf(TreePath directory, PathSpan span)
     {
-        foreach (var life in LivesOf(directory).Where(one => one.Since >= span.Since && one.Since < span.Until))
+        foreach (var life in LivesOf(directory).Where(one => one.Since >= span.Since && one.Since < span.Renamed))
         {
             if (!_origins.TryGetValue((directory, life.Since), out var origin))
                 _origins[(directory, life.Since)] = origin =
-                    life.Since == 1 ? null : FindByInode(directory, life) ?? FindByFiles(directory, life.Since);
+                    life.Since == 1 ? null : FindByInode(life) ?? FindByFiles(directory, life.Since);
             if (origin is not null)
-                yield return (life.Since, origin);
+                yield return (life.Since, origin with { Renamed = life.Since });
         }
     }
 
-    private PathSpan? FindByInode(TreePath directory, Life life) =>
-        SelectSame("key, until", life, "since < ?4 AND (key <> ?5 OR until <= ?4) ORDER BY until DESC LIMIT 1")
-            .Bind(4, life.Since)
-            .Bind(5, Values.Key(directory, isDirectory: true))
-            .FirstOrDefault(row => new PathSpan(Values.Path(row.Bytes(0)), 0, row.Int64(1)))
-            is { } last
+    private PathSpan? FindByInode(Life life) =>
+        FindLastName(life) is { } last
             ? last with
             {
                 Since = LivesOf(last.Path).Last(one => one.Since < Math.Min(last.Until, life.Since)).Since,
             }
             : null;
+
+    // Inode numbers are reused, so the time of birth must be the same too.
+    private PathSpan? FindLastName(Life life) =>
+        connection
+            .Prepare(
+                "SELECT key, since, until FROM states INDEXED BY states_directories WHERE leg = ?1 AND kind = 2 "
+                    + "AND inode = ?2 AND btime_ns = ?3 AND ?3 <> 0 AND since < ?4 ORDER BY until DESC LIMIT 1"
+            )
+            .Bind(1, leg)
+            .Bind(2, life.Inode)
+            .Bind(3, life.Btime)
+            .Bind(4, life.Since)
+            .FirstOrDefault(row => new PathSpan(Values.Path(row.Bytes(0)), row.Int64(1), row.Int64(2)));
 
     // For sources without inodes, and those that were restored since: one that vanished has left most of its files here.
     private PathSpan? FindByFiles(TreePath directory, long since)
@@ -135,46 +150,34 @@ internal sealed class DirectoryOrigins(Connection connection, long leg)
         }
         return lives;
 
-        // Another inode makes another directory, unless files stay in it, as they do after a restore.
+        // Another inode makes another directory, unless it is new and files stay in it, as after a restore.
         bool Continues(Life before, Life next)
         {
             if (before.Until != next.Since && KeptBefore(next.Since) >= before.Until)
                 return false;
-            if (next.Since < sameUntil || (next.Inode != 0 && (before.Inode, before.Btime) == (next.Inode, next.Btime)))
+            if (next.Inode != 0 && (before.Inode, before.Btime) == (next.Inode, next.Btime))
                 return true;
-            sameUntil = FileStaysUntil(directory, next.Since);
+            if (next.Btime != 0 && FindLastName(next) is not null)
+                return false;
+            if (next.Since < sameUntil)
+                return true;
+            sameUntil = Select("until", directory, "kind <> 2 AND since < ?4 AND until > ?4")
+                .Bind(4, next.Since)
+                .First();
             return sameUntil > 0 || (before.Inode == 0 && next.Inode == 0 && KeepsNames(directory, before, next));
         }
     }
 
-    // One that takes the place of another with the same time and mode begins no state, but ends its earlier name.
     private List<Life> StatesOf(TreePath directory)
     {
         var key = Values.Key(directory, isDirectory: true).ToArray();
-        var states = new List<Life>();
-        var recorded = connection
+        return connection
             .Prepare($"SELECT since, until, inode, btime_ns FROM ({States}) ORDER BY since")
             .Bind(1, leg)
             .Bind(2, key)
             .Bind(3, ScopeRanges.Behind(key))
             .All(row => new Life(row.Int64(0), row.Int64(1), row.Int64(2), row.Int64(3)));
-        foreach (var state in recorded)
-        {
-            var isNew = states is not [.., var last] || (last.Inode, last.Btime) != (state.Inode, state.Btime);
-            var arrival = isNew
-                ? SelectSame("max(until)", state, "key <> ?4 AND until < ?5").Bind(4, key).Bind(5, state.Until).First()
-                : 0;
-            if (arrival > state.Since && FileStaysUntil(directory, arrival) == 0)
-                states.AddRange([new Life(state.Since, arrival, 0, 0), state with { Since = arrival }]);
-            else
-                states.Add(state);
-        }
-        return states;
     }
-
-    // The end of a state that a snapshot has in a directory, as the one before it has; 0 if there is none.
-    private long FileStaysUntil(TreePath directory, long snapshot) =>
-        Select("until", directory, "kind <> 2 AND since < ?4 AND until > ?4").Bind(4, snapshot).First();
 
     private bool KeepsNames(TreePath directory, Life before, Life next) =>
         FilesOf(directory, before.Until - 1) is not [_, ..] files
@@ -182,17 +185,6 @@ internal sealed class DirectoryOrigins(Connection connection, long leg)
         || files.Exists(file =>
             StateRows.Latest(connection, leg, file.Path.Bytes, next.Since)?.Spans(next.Since) == true
         );
-
-    // The ended states of the same directory. Inode numbers are reused, so the time of birth must be the same too.
-    private Statement SelectSame(string columns, Life life, string condition) =>
-        connection
-            .Prepare(
-                $"SELECT {columns} FROM states INDEXED BY states_directories WHERE leg = ?1 AND kind = 2 "
-                    + $"AND inode = ?2 AND btime_ns = ?3 AND ?3 <> 0 AND {condition}"
-            )
-            .Bind(1, leg)
-            .Bind(2, life.Inode)
-            .Bind(3, life.Btime);
 
     private long KeptBefore(long snapshot) =>
         connection

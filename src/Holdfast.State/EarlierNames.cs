@@ -63,7 +63,8 @@ internal sealed class EarlierNames(Connection connection, string storeUuid, (str
             var states = isOwn ? [] : ranges.SelectMany(range => ReadEnded(leg, range, use.Span)).ToList();
             if (use.IsOneFile)
             {
-                states = LastFile(leg, states);
+                var start = states is [.., var last] ? origins.FindStart(span with { Until = last.Until }) : 0;
+                states = LastFile(leg, states.FindAll(one => one.Until > start));
                 span = span with { Since = states is [var first, ..] ? first.Since : span.Until };
                 found.Add(new Found(span.Path, IsDirectory: false, leg, null));
             }
@@ -97,7 +98,7 @@ internal sealed class EarlierNames(Connection connection, string storeUuid, (str
         var (states, others, copies) = (
             new List<(long, SavedState)>(),
             new List<BaselineEntry>(),
-            new List<(long, BaselineEntry)>()
+            new List<(long Leg, BaselineEntry Row)>()
         );
         var (known, legs) = (
             own.Select(one => (one.Leg, one.State.Since)).ToHashSet(),
@@ -132,7 +133,7 @@ internal sealed class EarlierNames(Connection connection, string storeUuid, (str
             name,
             states,
             versions.FindAll(version => Belongs(row => ContentPlaces.Has(version, row))),
-            copies.FindAll(copy => Belongs(row => SavedState.HasSameContent(row, copy.Item2)))
+            copies.FindAll(copy => Belongs(row => SavedState.HasSameContent(row, copy.Row)))
         )
         {
             IsDirectory = isDirectory,

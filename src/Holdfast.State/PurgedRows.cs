@@ -46,11 +46,11 @@ internal static class PurgedRows
             RecordIndexes.Rebuild(connection, leg);
             connection.Prepare("UPDATE catalogs SET through_run = 0 WHERE leg = ?1").Bind(1, leg).Run();
         }
-        // Purges stay in the history with names and sizes, but attributes can hold secrets.
+        // Purges stay in the history with names and sizes, but attributes and links can hold secrets.
         connection
             .Prepare(
-                "UPDATE operations SET baseline = json_remove(baseline, '$.extra'), "
-                    + "destination = json_remove(destination, '$.xattrs', '$.headers') "
+                "UPDATE operations SET baseline = json_remove(baseline, '$.extra', '$.target', '$.target_b64'), "
+                    + "destination = json_remove(destination, '$.xattrs', '$.headers', '$.target', '$.target_b64') "
                     + "WHERE run IN (SELECT number FROM runs WHERE destination_uuid = ?1 AND kind = 'purge')"
             )
             .Bind(1, storeUuid)

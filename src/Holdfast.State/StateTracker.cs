@@ -53,7 +53,7 @@ internal sealed class StateTracker
             _names.Add(CanonicalOrder.Key(after.Path, after.IsDirectory));
         var ended = before is { Row.GoneAt: 0 } ? before : null;
         var begun = after is { GoneAt: 0 } ? after : null;
-        if (ended is null ? begun is null : begun is not null && SavedState.IsSame(ended.Row, begun))
+        if (ended is null ? begun is null : begun is not null && IsSame(ended.Row, begun))
             return before?.Since ?? Number;
         _hasChanged = true;
         if (ended is not null)
@@ -124,6 +124,16 @@ internal sealed class StateTracker
         };
         SnapshotRows.Put(_connection, _leg, WithTotals(ended));
     }
+
+    // Another directory of the same name begins a state, because that is how renames are found.
+    private static bool IsSame(BaselineEntry before, BaselineEntry after) =>
+        SavedState.IsSame(before, after)
+        && (
+            !before.IsDirectory
+            || before.Btime == 0
+            || after.Btime == 0
+            || (before.Source.Inode, before.Btime) == (after.Source.Inode, after.Btime)
+        );
 
     private bool HasPendingStates() =>
         _connection.Prepare("SELECT 1 FROM states WHERE leg = ?1 AND until = ?2").Bind(1, _leg).Bind(2, Number).First()

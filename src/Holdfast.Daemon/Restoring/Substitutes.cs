@@ -53,7 +53,7 @@ internal sealed class Substitutes(IStore store, IStateDb state, SavedTree tree, 
             if (await tree.FindAsync(then, cancellation) is { Row.IsDirectory: false } saved)
                 found[name] = saved;
         }
-        if (!found.ContainsKey(top) && await tree.FindFormerAsync(top, cancellation) is { Row.Path: var before })
+        if (await tree.FindFormerAsync(top, cancellation) is { Row.Path: var before })
             found = await tree.ReadAsync(Scope.Of([new ScopeItem(before, true)]), cancellation)
                 .ToDictionaryAsync(one => one.Row.Path.Rebase(before, top), null, cancellation);
         // Directories that did not exist then are as they were last saved.

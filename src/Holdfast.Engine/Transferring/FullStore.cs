@@ -5,7 +5,7 @@ namespace Holdfast.Engine.Transferring;
 /// <summary>Remembers that a file did not fit into the destination: larger ones are not tried any more, smaller ones are.</summary>
 internal sealed class FullStore
 {
-    private const string Advice = "free space in the destination or exclude the file, and run it again; 'holdfast run JOB --make-room' deletes old versions for it";
+    private const string Advice = "free space in the destination, or exclude the file, and run it again";
     private long _fits = long.MaxValue;
 
     /// <summary>The outcome of an operation for which there is no room; null when it should be tried.</summary>

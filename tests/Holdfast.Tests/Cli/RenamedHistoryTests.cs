@@ -83,19 +83,25 @@ public sealed class RenamedHistoryTests : IDisposable
     }
 
     [Theory]
-    [InlineData(0)]
-    [InlineData(1)]
-    public async Task A_directory_that_took_the_name_of_another_one_has_its_own_history(int secondsApart)
+    [InlineData("old", "secret", 0)]
+    [InlineData("old", "wedding", 1)]
+    [InlineData("import", "wedding", 0)]
+    public async Task A_directory_that_took_the_name_of_another_one_has_its_own_history(
+        string aside,
+        string file,
+        int secondsApart
+    )
     {
         Configure(Plain, "data");
         Stage.Write("data/photos/wedding", "of the first");
-        Stage.Write("data/import/secret", "hidden");
+        Stage.Write($"data/import/{file}", "hidden");
         var time = Directory.GetLastWriteTimeUtc(Stage.Place("data/photos"));
         Directory.SetLastWriteTimeUtc(Stage.Place("data/photos"), time);
         Directory.SetLastWriteTimeUtc(Stage.Place("data/import"), time.AddSeconds(secondsApart));
         await Stage.DayAsync();
-        Move("photos", "old");
+        Move("photos", "moving");
         Move("import", "photos");
+        Move("moving", aside);
         await Stage.DayAsync();
         Move("photos", "junk");
         await Stage.DayAsync();
@@ -103,7 +109,7 @@ public sealed class RenamedHistoryTests : IDisposable
         await Stage.RunAsync(ExitCode.Done, "restore", "one:junk", "--at", "1", "--to", "./back");
         await PurgeAsync("one:junk");
 
-        Assert.Equal(["junk/secret=hidden"], Stage.Tree("back"));
+        Assert.Equal([$"junk/{file}=hidden"], Stage.Tree("back"));
         Assert.Equal(["photos/wedding=of the first"], await RestoreAsync("1"));
     }
 
