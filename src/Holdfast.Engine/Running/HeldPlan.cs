@@ -74,7 +74,8 @@ internal sealed class HeldPlan
     /// <param name="cancellation">Gives up.</param>
     public async Task FitAsync(bool mayEmptyRecent, CancellationToken cancellation)
     {
-        var store = _request.Destination.GetCapability<ICapacityStore>();
+        // The free space says nothing if a file has just not fitted into it: there is a quota, or a dump has grown.
+        var store = _request is { IsAssumedFull: true, PlanOnly: false } ? null : _request.Destination.GetCapability<ICapacityStore>();
         if (store is null && !_request.IsAssumedFull) return;
         var demand = await DemandAsync(_ => true, cancellation);
         var room = await RoomAsync();

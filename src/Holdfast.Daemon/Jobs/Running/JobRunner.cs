@@ -101,9 +101,18 @@ internal sealed class JobRunner(
             .. runs.Where(run => run.LacksRoom && !run.Reasons.HasFlag(RunReasons.FreeSpace))
                 .Select(run => run.Destination),
         ];
-        return planOnly || full.Length == 0
-            ? runs
-            : await RunAsync(gate, order with { FullStores = full }, cancellation);
+        if (planOnly || full.Length == 0)
+            return runs;
+        var repeated = await RunInParallelAsync(
+            gate,
+            order with
+            {
+                FullStores = full,
+            },
+            [.. full.Distinct()],
+            cancellation
+        );
+        return [.. runs.Where(run => !full.Contains(run.Destination)), .. repeated];
     }
 
     /// <summary>Helps other nodes with the parts of a job.</summary>
