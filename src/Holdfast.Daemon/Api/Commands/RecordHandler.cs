@@ -164,32 +164,48 @@ internal static class RecordHandler
             // The other destinations get their plans.
             catch (StoreException e)
             {
-                var failed = new RunRecord
-                {
-                    Id = id,
-                    Job = RecordEditor.Purge,
-                    Kind = RecordEditor.Purge,
-                    Destination = store,
-                    Started = services.Time.GetUtcNow(),
-                };
-                runs.Add(
-                    failed with
-                    {
-                        Trigger = RunTrigger.Plan,
-                        State = RunState.Failed,
-                        Ended = failed.Started,
-                        StoreAbsent = true,
-                        Message = await NoteAbsentAsync(services, store, path, isDry, cancellation) ?? e.Message,
-                    }
-                );
-                await RunLifecycle.RecordAsync(services.State.Runs, runs[^1], cancellation);
+                var cause = await NoteAbsentAsync(services, store, path, isDry, cancellation) ?? e.Message;
+                await AddFailedAsync(id, store, cause, isAbsent: true);
             }
+        }
+        var (home, inside) = (SavedNames.InStore(where), SourceList.Within(SavedNames.InStore(where).Path));
+        var top = TreePath.FromBytes(home.Path.Top.ToArray());
+        foreach (
+            var (store, copy) in home.Path.IsRoot
+                ? []
+                : await RemovedDirectoryHandler.ListCopiesAsync(services, home.Store, top, cancellation)
+        )
+        {
+            var cause =
+                $"an orphans job has removed {top}, and its copy stays; delete {SourceList.Join(copy, inside)} in each store of that job";
+            await AddFailedAsync(services.Ids.Next(), store, cause, isAbsent: false);
         }
         return runs.Count > 0
             ? runs
             : throw new JobException(
                 $"{where.Store}:{where.Path} is in no snapshot; see: holdfast ls {where.Store}:{where.Path.Parent} --deleted"
             );
+
+        async Task AddFailedAsync(string id, string store, string cause, bool isAbsent)
+        {
+            var now = services.Time.GetUtcNow();
+            runs.Add(
+                new RunRecord
+                {
+                    Id = id,
+                    Job = RecordEditor.Purge,
+                    Kind = RecordEditor.Purge,
+                    Destination = store,
+                    Trigger = RunTrigger.Plan,
+                    State = RunState.Failed,
+                    Started = now,
+                    Ended = now,
+                    StoreAbsent = isAbsent,
+                    Message = cause,
+                }
+            );
+            await RunLifecycle.RecordAsync(services.State.Runs, runs[^1], cancellation);
+        }
     }
 
     private static async Task<StoredSnapshot> FindHeldAsync(

@@ -215,8 +215,8 @@ internal static class RemovedDirectoryHandler
             ? new RemovedDirectory { Directory = directory, Inode = 0, Born = 0, Run = "", Removed = default, Kept = copy, Copy = copy, Stores = [name], IsCopied = true }
             : null;
 
-    // Those of the first store that has any, the oldest first.
-    private static async Task<List<(string Store, TreePath Copy)>> ListCopiesAsync(Services services, string store, TreePath directory, CancellationToken cancellation)
+    /// <summary>The copies of a removed directory in the first store that has any, the oldest first.</summary>
+    public static async Task<List<(string Store, TreePath Copy)>> ListCopiesAsync(Services services, string store, TreePath directory, CancellationToken cancellation)
     {
         foreach (var name in services.Config.Jobs.Where(job => job.KindInfo.Effect == JobEffect.RemovesDirectories && job.Store == store).SelectMany(job => job.To).Distinct(StringComparer.Ordinal))
         {
