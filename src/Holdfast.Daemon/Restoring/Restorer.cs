@@ -66,6 +66,9 @@ public sealed class Restorer(IStateDb state, StoreOpening open, Func<string> nex
             CancelledMessage = "cancelled; completed operations are recorded, and the same restore continues from there",
         };
         var ended = await lifecycle.RunAsync(RestoreAsync, cancellation);
+        // A new machine finds what went to the trash only by the catalogs. Those of parts belong to their nodes.
+        if (ended.Tally.Done > 0 && pairs.Count > 0 && store.Facts.Division is null && !await StoreWriter.IsOthersAsync(state, store, CancellationToken.None))
+            await new CatalogKeeper(state, time).WriteAllAsync(store, CancellationToken.None);
         return new RestoreResult(ended, Hint(undone, ended));
 
         async Task<RunRecord> RestoreAsync()

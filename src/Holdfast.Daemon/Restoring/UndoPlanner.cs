@@ -52,7 +52,9 @@ internal sealed class UndoPlanner(IStateDb state, IStore store, IReadOnlyList<Sy
 
     private async ValueTask<IReadOnlyList<RestoreStep>> RemoveCreatedAsync(RunRecord run, Operation created, CancellationToken cancellation)
     {
-        if (_removed.Contains(created.Path) || await _directories.StatAsync(created.Path, cancellation) is not { } there || there.Kind != created.Source?.Kind) return [];
+        if (_removed.Contains(created.Path) || await _directories.StatAsync(created.Path, cancellation) is not { } there) return [];
+        // The history does not tell a new link from a new FIFO.
+        if (created.Source is not { } made || (there.IsFile, there.IsDirectory) != (made.IsFile, made.IsDirectory)) return [];
         var removal = Removal(there, $"created by run {run.Id}");
         if (!force && !await WasLeftByAsync(run, there, cancellation)) return [Refuse(removal, "changed since the run created it; to remove it, use --force (it moves to the trash)")];
         _removed.Add(there.Path);

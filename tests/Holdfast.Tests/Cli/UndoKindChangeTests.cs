@@ -43,20 +43,38 @@ public sealed class UndoKindChangeTests : IDisposable
     {
         _stage.Write("data/new/mail", "unread");
         _stage.Write("data/edited", "saved");
-        Tools.Run("/usr/bin/mkfifo", _stage.Place("data/pipe"));
+        Tools.Run("/usr/bin/mkfifo", _stage.Place("data/pipe"), _stage.Place("data/deleted pipe"));
         await _stage.DayAsync();
         Directory.Move(_stage.Place("data/new"), _stage.Place("data/cur"));
         File.Delete(_stage.Place("data/edited"));
         File.Delete(_stage.Place("data/pipe"));
+        File.Delete(_stage.Place("data/deleted pipe"));
         _stage.Write("data/pipe", "a file");
         var output = await _stage.RunAsync(ExitCode.Done, "restore", "data:.", "--at", "last", "--exact", "--json");
         _stage.Write("data/edited", "since the restore");
 
         await _stage.RunAsync(ExitCode.Failed, "undo", BackupFixture.Rows(output)[0].GetProperty("id").GetString()!);
 
+        Assert.False(Path.Exists(_stage.Place("data/deleted pipe")));
         Assert.NotEqual(0, new FileInfo(_stage.Place("data/pipe")).Length);
         Assert.Equal(["cur/mail=unread", "edited=since the restore", "pipe=a file"], _stage.Tree("data"));
         Assert.False(Directory.Exists(_stage.Place("data/new")));
+    }
+
+    [Fact]
+    public async Task The_snapshot_of_an_undone_backup_is_restored_without_the_state()
+    {
+        _stage.Write("data/file", "monday");
+        await _stage.DayAsync();
+        _stage.Write("data/file", "tuesday");
+        var run = BackupFixture
+            .Rows(await _stage.RunAsync(ExitCode.Done, "run", "--json"))
+            .First(row => row.GetProperty("destination").GetString() == "one");
+
+        await _stage.RunAsync(ExitCode.Done, "undo", run.GetProperty("id").GetString()!);
+
+        await _stage.RunAsync(ExitCode.Done, "restore", "--backup", "one", "--to", "./back");
+        Assert.Equal(["file=monday", "file=tuesday"], [.. _stage.Tree("one"), .. _stage.Tree("back")]);
     }
 
     private async Task<string> RestoreAsync()
