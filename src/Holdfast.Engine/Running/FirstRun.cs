@@ -128,6 +128,7 @@ internal sealed class FirstRun(IStateDb state, RunRequest request, SyncPair pair
             .Where(one => one.Since == adding.Number)
             .ToListAsync(cancellation);
         return newest.Count - renamed >= adding.Added
+            && await request.Source!.StatAsync(newest[0].Row.Path, cancellation) is null
             && await state
                 .Baselines.ReadAsync(pair, Scope.Of([new ScopeItem(newest[0].Row.Path.Parent, false)]), cancellation)
                 .LastOrDefaultAsync(cancellation)

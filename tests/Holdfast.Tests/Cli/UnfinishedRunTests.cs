@@ -58,6 +58,8 @@ public sealed class UnfinishedRunTests : IDisposable
         Directory.Delete(_stage.Place("data"), true);
         Directory.CreateDirectory(_stage.Place("data"));
         await _stage.RunAsync(ExitCode.Done, "restore", "data:.", "--from", "one", "--at", "1");
+        // Without the target of the later link, the run to the other store would ask whether the source is outdated.
+        _stage.Write("data/22", "22");
         Make(before, "333");
 
         await _stage.DayAsync();
