@@ -10,7 +10,7 @@ internal static class PurgedRows
     private const string Within = "leg = ?1 AND key >= ?2 AND key < ?3";
 
     private const string OfStore = EarlierNames.OfStore;
-    private const string Ended = $"{Within} AND until > ?4 AND until <= ?5";
+    private const string Ended = $"{Within} AND +until > ?4 AND +until <= ?5";
     private const string Lasting = $"{Within} AND ?4 < 0 AND ?5 > 0";
 
     public static void Delete(
