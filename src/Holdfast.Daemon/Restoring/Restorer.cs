@@ -66,10 +66,9 @@ public sealed class Restorer(IStateDb state, StoreOpening open, Func<string> nex
             CancelledMessage = "cancelled; completed operations are recorded, and the same restore continues from there",
         };
         var ended = await lifecycle.RunAsync(RestoreAsync, cancellation);
-        // A new machine finds what went to the trash only by the catalogs. Those of parts belong to their nodes.
-        if (ended.Tally.Done > 0 && pairs.Count > 0 && store.Facts.Division is null && !await StoreWriter.IsOthersAsync(state, store, CancellationToken.None))
-            await new CatalogKeeper(state, time).WriteAllAsync(store, CancellationToken.None);
-        return new RestoreResult(ended, Hint(undone, ended));
+        var unwritten = ended.Tally.Done > 0 && pairs.Count > 0 ? await WriteCatalogsAsync(store) : null;
+        var hint = Hint(undone, ended);
+        return new RestoreResult(ended, hint is null || unwritten is null ? hint ?? unwritten : $"{hint}\n{unwritten}");
 
         async Task<RunRecord> RestoreAsync()
         {
@@ -85,6 +84,16 @@ public sealed class Restorer(IStateDb state, StoreOpening open, Func<string> nex
             var rest = Unfinished(recorder.Tally);
             return lifecycle.Run with { State = rest is null ? RunState.Succeeded : RunState.Partial, Message = rest };
         }
+    }
+
+    // A new machine finds what went to the trash only by the catalogs. Returns a warning if there is no room for them.
+    private async Task<string?> WriteCatalogsAsync(IStore store)
+    {
+        // Those of parts belong to their nodes.
+        if (store.Facts.Division is not null || await StoreWriter.IsOthersAsync(state, store, CancellationToken.None)) return null;
+        try { await _catalog.WriteAllAsync(store, CancellationToken.None); }
+        catch (StoreException e) when (e.Fault == StoreFault.Full) { return $"warning: the catalog lacks this restore until the next run: {e.Message}"; }
+        return null;
     }
 
     private async Task StoreStepsAsync(IAsyncEnumerable<RestoreStep> steps, string run, RestoreRecorder recorder, CancellationToken cancellation)

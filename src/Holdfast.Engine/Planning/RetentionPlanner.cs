@@ -60,10 +60,14 @@ public sealed class RetentionPlanner(KeepRules rules, SteadyTime now, TimeZoneIn
         ArgumentNullException.ThrowIfNull(versions);
         var keeps = Keeps([.. versions.Select(one => one.Version.Span)], exists).ToArray();
         // Copies of a file that was still being written must not push its complete versions out.
-        var lasting = Enumerable.Range(0, versions.Count).Where(i => !MayBePartial(versions, i));
+        List<(VersionSpan Span, long Size)> states =
+        [
+            .. versions.Select(one => (one.Version.Span, one.Version.Was?.Size ?? 0)),
+        ];
+        var lasting = Enumerable.Range(0, states.Count).Where(i => i + 1 == states.Count || !MayBePartial(states, i));
         foreach (var i in lasting.TakeLast(exists ? rules.Last ?? 0 : 0))
             keeps[i] = true;
-        KeepCompleted(keeps, [.. versions.Select(one => (one.Version.Span, one.Version.Was?.Size ?? 0))]);
+        KeepCompleted(keeps, states);
         // A deleted file gets here early if its name, or that of its directory, is needed for another kind of entry.
         if (!exists && versions is [.., { Version: { WasDeleted: true, Span: var last } }])
             keeps[^1] |= KeepsDeleted(last);
@@ -188,24 +192,19 @@ public sealed class RetentionPlanner(KeepRules rules, SteadyTime now, TimeZoneIn
         var isWanted = false;
         for (var i = states.Count - 1; i >= 0; i--)
         {
-            var (span, size) = states[i];
-            if (
-                span.From > 0
-                && span.Until - span.From < MaxWritingPause
-                && (i + 1 == states.Count || states[i + 1].Size > size)
-            )
+            var span = states[i].Span;
+            if (MayBePartial(states, i))
                 isWanted |= Array.Exists(View(span).Ends, end => span.From <= end && end < span.Until);
             else
                 (keeps[i], isWanted) = (keeps[i] || isWanted, false);
         }
     }
 
-    // It was replaced within minutes, by a larger one.
-    private static bool MayBePartial(IReadOnlyList<Verdict> versions, int i) =>
-        versions[i].Version is { Span: { From: > 0 } span, Was.Size: var size }
+    // It was replaced within minutes, by a larger one. The size of what replaced the last one is unknown.
+    private static bool MayBePartial(List<(VersionSpan Span, long Size)> states, int i) =>
+        states[i] is ({ From: > 0 } span, var size)
         && span.Until - span.From < MaxWritingPause
-        && i + 1 < versions.Count
-        && versions[i + 1].Version.Was?.Size > size;
+        && (i + 1 == states.Count || states[i + 1].Size > size);
 
     // One of the two clocks was wrong. If it was the later one, the version may have stood for the rest of its day.
     private bool MayEndItsDay(VersionSpan version)

@@ -170,18 +170,31 @@ internal sealed class ChainIndex(IStore inner, Func<string> newId, TimeProvider 
     {
         var identity = (chain.Id, there.Mtime, there.Inode);
         if (there.Size != chain.Whole.Size || chain.IsRewriting || chain.EndingRun is not null || _foreign.ContainsKey(identity)) return false;
-        var wanted = chain.States[0].Hash;
-        await using var content = await inner.OpenReadAsync(there, cancellation);
-        using var hasher = new ContentHasher(wanted.Kind);
+        try
+        {
+            var wanted = chain.States[0].Hash;
+            if (wanted.Equals(await HashAsync(there, wanted.Kind, cancellation))) return true;
+        }
+        // One file in cold storage, or a damaged one, must not end a listing.
+        catch (StoreException e) when (e.Fault is not (StoreFault.Unavailable or StoreFault.Transient))
+        {
+            note?.Invoke($"the changes of {there.Path} are not applied: {e.Message}");
+        }
+        _foreign[identity] = true;
+        return false;
+    }
+
+    private async ValueTask<ContentHash> HashAsync(Entry file, HashKind kind, CancellationToken cancellation)
+    {
+        await using var content = await inner.OpenReadAsync(file, cancellation);
+        using var hasher = new ContentHasher(kind);
         var buffer = new byte[256 << 10];
         while (await content.ReadAsync(buffer, cancellation) is { IsEnd: false } block)
         {
             hasher.Append(buffer.AsSpan(0, block.Length));
             hasher.AppendHole(block.Hole);
         }
-        if (wanted.Equals(hasher.Finish())) return true;
-        _foreign[identity] = true;
-        return false;
+        return hasher.Finish();
     }
 
     // The file may have been written as a whole since its chain was looked up. Then its changes are deleted.

@@ -160,7 +160,7 @@ internal sealed partial class RcloneStore
         {
             return await _service.RoomAsync(cancellation) is not (null, null, null);
         }
-        // Reading needs no room. Whoever asks for it gets the error.
+        // Restores must work without it. CapacityAsync reports the error to callers that need the free space.
         catch (StoreException e) when (e.Fault != StoreFault.Unavailable)
         {
             return true;

@@ -12,7 +12,7 @@ namespace Holdfast.Adapters.Stores.Sftp;
 internal sealed class SftpDatabases(string store, SftpService service, SftpPaths places, DatabaseSender sender, IDatabaseCapture capture)
 {
     // The header contains the change counter.
-    private const int HeaderSize = 100;
+    private const int HeaderSize = BlankDatabase.HeaderSize;
 
     // The limit of most file systems.
     private const int LongestName = 255;

@@ -168,7 +168,8 @@ internal static class RecordHandler
                 await AddFailedAsync(id, store, cause, isAbsent: true);
             }
         }
-        var (home, inside) = (SavedNames.InStore(where), SourceList.Within(SavedNames.InStore(where).Path));
+        var home = SavedNames.InStore(where);
+        var inside = SourceList.Within(home.Path);
         var top = TreePath.FromBytes(home.Path.Top.ToArray());
         foreach (
             var (store, copy) in home.Path.IsRoot
