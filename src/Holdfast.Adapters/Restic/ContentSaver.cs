@@ -10,8 +10,11 @@ namespace Holdfast.Adapters.Restic;
 /// <summary>A content that was saved.</summary>
 internal sealed record SavedBlobs(IReadOnlyList<ObjectId> Blobs, long Size, ContentHash Hash);
 
+/// <summary>Saves a blob of a file unless the repository has it, and returns its id.</summary>
+internal delegate ValueTask<ObjectId> SaveBlob(ReadOnlyMemory<byte> plain, CancellationToken cancellation);
+
 /// <summary>Cuts files into blobs, and saves the new ones. The blobs of a large file are saved in parallel. Thread-safe.</summary>
-internal sealed class ContentSaver(BlobWriter writer, Chunker chunker) : IDisposable
+internal sealed class ContentSaver(SaveBlob save, Chunker chunker) : IDisposable
 {
     private const int LargeBuffer = 2 * Chunker.MaxSize;
     private static readonly byte[] Zeros = new byte[Chunker.MinSize];
@@ -28,7 +31,7 @@ internal sealed class ContentSaver(BlobWriter writer, Chunker chunker) : IDispos
             return await SaveLargeAsync(window, content.Entry, cancellation);
         if (window.Length == 0)
             return new SavedBlobs([], 0, ContentHash.Empty);
-        var id = await writer.SaveAsync(isTree: false, window.Bytes, cancellation);
+        var id = await save(window.Bytes, cancellation);
         return new SavedBlobs([id], window.Length, new ContentHash(HashKind.Sha256, id.Bytes.ToArray()));
     }
 
@@ -65,9 +68,7 @@ internal sealed class ContentSaver(BlobWriter writer, Chunker chunker) : IDispos
                 // Zeros are cut at the first place where that is allowed.
                 var skipped = piece is null ? window.SkipZeros(Chunker.MinSize) : 0;
                 if (skipped > 0)
-                    blobs.AddRange(
-                        Enumerable.Repeat(await writer.SaveAsync(false, Zeros, cancellation), checked((int)skipped))
-                    );
+                    blobs.AddRange(Enumerable.Repeat(await save(Zeros, cancellation), checked((int)skipped)));
                 hasher.AppendHole(skipped * Chunker.MinSize);
                 size += length + (skipped * Chunker.MinSize);
             }
@@ -96,7 +97,7 @@ internal sealed class ContentSaver(BlobWriter writer, Chunker chunker) : IDispos
             if (length == 0 && !window.HasEnded)
                 break;
             var chunk = length > 0 ? rest[..length] : rest;
-            saves.Add(Task.Run(() => writer.SaveAsync(false, chunk, cancellation).AsTask(), CancellationToken.None));
+            saves.Add(Task.Run(() => save(chunk, cancellation).AsTask(), CancellationToken.None));
             hasher.Append(chunk.Span);
             end += chunk.Length;
         }

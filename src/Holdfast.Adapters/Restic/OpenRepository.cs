@@ -14,7 +14,10 @@ internal sealed class OpenRepository : IAsyncDisposable
     {
         (Repository, Reader, Writer) = (repository, new BlobReader(repository), new BlobWriter(repository));
         (Contents, Snapshots) = (new Contents(repository), new SnapshotFiles(repository));
-        Saver = new ContentSaver(Writer, new Chunker(repository.Config.Polynomial));
+        Saver = new ContentSaver(
+            (plain, token) => Writer.SaveAsync(isTree: false, plain, token),
+            new Chunker(repository.Config.Polynomial)
+        );
     }
 
     public Repository Repository { get; }

@@ -109,7 +109,7 @@ internal sealed class RepositoryHistory(StoreFacts store, RepositoryOptions opti
     public async ValueTask<Finding?> MarkLostAsync(
         IStateDb state,
         SyncPair pair,
-        RunRecord run,
+        string run,
         CancellationToken cancellation
     )
     {
@@ -134,7 +134,7 @@ internal sealed class RepositoryHistory(StoreFacts store, RepositoryOptions opti
                 );
         }
         foreach (var some in changes.Chunk(ChunkSize))
-            await state.Runs.CommitAsync(run.Id, pair, [], some, cancellation);
+            await state.Runs.CommitAsync(run, pair, [], some, cancellation);
         if (lost == 0)
             return null;
         Repository.Note(Notes.CheckedOf(pair), 0);
@@ -232,6 +232,28 @@ internal sealed class RepositoryHistory(StoreFacts store, RepositoryOptions opti
                 $"the data of the path cannot be deleted while the repository is damaged: {e.Message}; see: holdfast verify"
             );
         }
+    }
+
+    public ValueTask<long> MeasureAsync(IContentReader content, CancellationToken cancellation) =>
+        new RoomMeter(Open).MeasureAsync(content, cancellation);
+
+    public async ValueTask<IReadOnlyDictionary<long, long>> MeasureAsync(
+        IStateDb state,
+        SyncPair pair,
+        IReadOnlySet<long> snapshots,
+        bool keepsDeleted,
+        CancellationToken cancellation
+    )
+    {
+        using var turn = await TakeTurnAsync(isFresh: true, cancellation);
+        if (FindObstacles().Any() || await state.Catalogs.FindAsync(pair, cancellation) is not { } catalog)
+            return new Dictionary<long, long>();
+        var own = SnapshotSeries.Of(Open.Snapshots.All).Where(one => one.Id == catalog.Name);
+        return await new RoomMeter(Open).MeasureAsync(
+            [.. own.SelectMany(one => one.Snapshots.SkipLast(1)).Where(one => snapshots.Contains(one.Own!.Number))],
+            state.Baselines.ReadAsync(pair, Scope.All, cancellation).Where(row => keepsDeleted || row.GoneAt == 0),
+            cancellation
+        );
     }
 
     public async ValueTask<bool> LacksRoomAsync(long bytes, CancellationToken cancellation) =>

@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using Holdfast.Daemon.Configuration;
 using Holdfast.Daemon.Jobs.StoreAccess;
+using Holdfast.Daemon.Restoring;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
 using Holdfast.Engine.Planning;
@@ -156,6 +157,12 @@ internal sealed class Deleter(IStateDb state, IStore store, JobConfig job)
         }
     }
 
+    /// <summary>Whether something holds a snapshot of a repository, which was the newest for some time.</summary>
+    public bool IsHeld(Snapshot snapshot, VersionSpan span) =>
+        snapshot.IsPinned
+        || span.From <= _heldUntil
+        || _questions.Exists(asked => span.From <= asked.Began && span.Until >= asked.Began);
+
     /// <summary>Deletes snapshots of a repository, unless something holds them.</summary>
     public async Task ForgetAsync(
         SyncPair pair,
@@ -163,11 +170,7 @@ internal sealed class Deleter(IStateDb state, IStore store, JobConfig job)
         CancellationToken cancellation
     )
     {
-        var free = expired.Where(one =>
-            !one.Snapshot.IsPinned
-            && one.Span.From > _heldUntil
-            && !_questions.Exists(asked => one.Span.From <= asked.Began && one.Span.Until >= asked.Began)
-        );
+        var free = expired.Where(one => !IsHeld(one.Snapshot, one.Span));
         await store
             .GetCapability<IRepository>()!
             .ForgetAsync(
@@ -301,12 +304,15 @@ internal sealed class Deleter(IStateDb state, IStore store, JobConfig job)
     }
 
     /// <summary>Deletes what the plan of a purge lists, whatever holds it. Somebody has approved that.</summary>
-    public async Task PurgeAsync(PurgePlan plan, CancellationToken cancellation)
+    public async Task PurgeAsync(PurgePlan plan, TimeProvider time, CancellationToken cancellation)
     {
         if (store.GetCapability<IInterruptedStore>() is { } interrupted)
             await interrupted.DropPartialFilesAsync(cancellation);
         if (store.GetCapability<IRepository>() is { } repository)
             await repository.PurgeAsync(state, plan.Saved, cancellation);
+        // First, because an interrupted purge is planned again from the files of such a copy.
+        if (plan.IsOfRemoved)
+            await RemovedRecords.PurgeAsync(store, plan.Path, time, cancellation);
         foreach (var place in plan.Places)
             await store.GetCapability<IVersionStore>()!.DropKeptAsync(place, cancellation);
         // Directories after what is in them. One that has files of others stays.
@@ -323,6 +329,8 @@ internal sealed class Deleter(IStateDb state, IStore store, JobConfig job)
                 continue;
             }
         }
+        foreach (var removal in plan.Removals)
+            await RemovedDirectories.DeleteAsync(store, removal, cancellation);
         if (store.GetCapability<ICapacityStore>() is { } room)
             await room.ReleaseSpareAsync(cancellation);
         // Last, so that a purge that was interrupted can be planned again.

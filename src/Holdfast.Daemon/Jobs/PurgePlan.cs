@@ -1,5 +1,6 @@
 using Holdfast.Daemon.Configuration;
 using Holdfast.Daemon.Jobs.StoreAccess;
+using Holdfast.Daemon.Restoring;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
 using Holdfast.Formatting;
@@ -33,6 +34,9 @@ internal sealed class PurgePlan(IStateDb state, IStore store, TreePath path)
     /// <summary>The entries of the store that are deleted, directories before what is in them.</summary>
     public List<(TreePath Path, EntryKind Kind)> Copies { get; } = [];
 
+    /// <summary>The records that an orphans job has removed it from this store.</summary>
+    public List<RemovedDirectory> Removals { get; } = [];
+
     /// <summary>The names that it has in snapshots.</summary>
     public List<SavedPath> Saved { get; } = [];
 
@@ -45,11 +49,15 @@ internal sealed class PurgePlan(IStateDb state, IStore store, TreePath path)
     /// <summary>In a repository that other machines have written to, what to say about them; otherwise null.</summary>
     public string? OfOtherHosts { get; private set; }
 
+    /// <summary>Whether the path is in the copy of a removed directory, which has records of its own.</summary>
+    public bool IsOfRemoved { get; private init; }
+
     private bool HasLostRecords => _snapshots.Values.Any(all => all.Any(one => one.IsDoubtful));
 
     /// <summary>Makes the plan. The store must be open for writing, but is not changed.</summary>
     /// <exception cref="JobException">No source is named, and several have the path in a repository.</exception>
     public static async Task<PurgePlan> ReadAsync(
+        HoldfastConfig config,
         IStateDb state,
         IStore store,
         TreePath path,
@@ -57,7 +65,10 @@ internal sealed class PurgePlan(IStateDb state, IStore store, TreePath path)
         CancellationToken cancellation
     )
     {
-        var plan = new PurgePlan(state, store, path);
+        var plan = new PurgePlan(state, store, path)
+        {
+            IsOfRemoved = RemovedCopies.Contains(config, store.Facts.Name, path),
+        };
         await plan.ReadAsync(source, cancellation);
         return plan;
     }
@@ -151,6 +162,7 @@ internal sealed class PurgePlan(IStateDb state, IStore store, TreePath path)
             );
         var place =
             OfOtherHosts is not null ? "the snapshots of this machine"
+            : IsOfRemoved ? "the copy of a removed directory"
             : _snapshots.Count > 0 ? "all snapshots"
             : "the trash";
         _notes.Add($"removes {path} from {place}{(Elsewhere.Count > 0 ? " on this disk" : "")}; this cannot be undone");
@@ -291,18 +303,29 @@ internal sealed class PurgePlan(IStateDb state, IStore store, TreePath path)
             await foreach (var row in state.Baselines.ReadAsync(pair, _scope, cancellation))
                 AddCopy(row);
         }
+        Removals.AddRange(
+            (await RemovedDirectories.ListAsync(store, cancellation)).Where(one => one.Directory == path)
+        );
+        foreach (var removal in Removals)
+            Add(OperationKind.Forget, path, $"record of its removal by run {removal.Run}");
         // Outside of a backup, files without a record are those of its users.
-        if (Only is not null || !(HasLostRecords || _isBackup))
+        if (Only is not null || !(HasLostRecords || _isBackup || IsOfRemoved))
             return;
         // They can come from a killed run or from another program, so the plan lists them.
         var (recorded, unrecorded) = (Copies.ToHashSet(), new List<string>());
         await foreach (var entry in store.ListAsync(new ListRequest(_scope, FilterSet.Empty), cancellation))
         {
-            if (entry.IsDirectory || !IsWithin(entry.Path) || recorded.Contains((entry.Path, entry.Kind)))
+            if (
+                (entry.IsDirectory && !IsOfRemoved)
+                || !IsWithin(entry.Path)
+                || recorded.Contains((entry.Path, entry.Kind))
+            )
                 continue;
-            Add(OperationKind.Remove, entry.Path, "file without a record", entry);
+            var kind = entry.IsDirectory ? OperationKind.RemoveDirectory : OperationKind.Remove;
+            Add(kind, entry.Path, IsOfRemoved ? "copy" : "file without a record", entry);
             Copies.Add((entry.Path, entry.Kind));
-            unrecorded.Add($"{entry.Path}");
+            if (!IsOfRemoved)
+                unrecorded.Add($"{entry.Path}");
         }
         Note("It also deletes files that are in no snapshot", unrecorded);
     }

@@ -10,7 +10,7 @@ namespace Holdfast.Daemon.Jobs;
 /// <summary>Lists what else can make room in a store whose lock the caller holds.</summary>
 internal delegate ValueTask<IReadOnlyList<Reclaimable>> MakeRoom(IStore store, CancellationToken cancellation);
 
-/// <summary>Offers the trash or the versions of a destination to a run that needs the room.</summary>
+/// <summary>Offers the trash, the versions or the snapshots of a destination to a run that needs the room.</summary>
 internal sealed class RoomMaker(
     HoldfastConfig config,
     IStateDb state,
@@ -29,8 +29,12 @@ internal sealed class RoomMaker(
     /// <inheritdoc/>
     public async ValueTask<IReadOnlyList<Reclaimable>> ListAsync(bool withVersions, CancellationToken cancellation)
     {
-        if (Retention.IsArchive(config, store.Facts.Name) || store.GetCapability<ITrashStore>() is null)
+        if (Retention.IsArchive(config, store.Facts.Name))
             return [];
+        if (store.GetCapability<ITrashStore>() is null)
+            return withVersions
+                ? await new SnapshotRetention(config, state, time).OfferAsync(job, run, store, cancellation)
+                : [];
         var plan = await RetentionPlan.ReadAsync(config, state, job, store, time, cancellation);
         _deleters.Add(plan.Deleter);
         var own = plan.Planner.IsTrash

@@ -1,7 +1,9 @@
 using Holdfast.Daemon.Configuration;
 using Holdfast.Engine.Abstractions;
+using Holdfast.Engine.Guarding;
 using Holdfast.Engine.Model;
 using Holdfast.Engine.Planning;
+using Holdfast.Engine.Running;
 
 namespace Holdfast.Daemon.Jobs;
 
@@ -22,20 +24,78 @@ internal sealed class SnapshotRetention(HoldfastConfig config, IStateDb state, T
         var deleter = await Deleter.OpenAsync(state, store, [job], cancellation);
         if (deleter is not { IsUnconfirmed: false, Pairs: [var pair] })
             return;
-        var expired = await FindExpiredAsync(
-            RetentionPlan.RulesToRecord(config, job, store.Facts.Name),
-            pair,
-            now,
-            cancellation
-        );
+        var (snapshots, spans, planner) = await ReadAsync(job, store, pair, now, cancellation);
+        var keeps = snapshots.Count > 0 ? planner.PlanSnapshots(snapshots, spans) : [];
+        var expired = snapshots.Zip(spans).Where((_, i) => !keeps[i]).ToList();
         if (expired.Count > 0)
             await deleter.WithLockAsync(() => deleter.ForgetAsync(pair, expired, cancellation), time, cancellation);
         await repository.PruneAsync(pair, isFull, cancellation);
         await state.Stores.SaveTrashAsync(store.Facts.Uuid, key, new KnownTrash(now.Clock, 0), cancellation);
     }
 
-    private async Task<List<(Snapshot Snapshot, VersionSpan Span)>> FindExpiredAsync(
-        KeepRules rules,
+    /// <summary>Offers the snapshots that may make room on request to a run with the lock, the oldest first.</summary>
+    public async Task<List<Reclaimable>> OfferAsync(
+        JobConfig job,
+        string run,
+        IStore store,
+        CancellationToken cancellation
+    )
+    {
+        var deleter = await Deleter.OpenAsync(state, store, [job], cancellation);
+        if (
+            store.GetCapability<IRepository>() is not { } repository
+            || deleter is not { IsUnconfirmed: false, Pairs: [var pair] }
+        )
+            return [];
+        var now = await state.Runs.TimeAsync(time.GetUtcNow(), cancellation);
+        var (snapshots, spans, planner) = await ReadAsync(job, store, pair, now, cancellation);
+        // What later, incomplete snapshots lack may be in the last complete one.
+        var offered = snapshots
+            .Zip(spans)
+            .Take(snapshots.FindLastIndex(one => one.IsComplete))
+            .Where(
+                (one, i) => !deleter.IsHeld(one.First, one.Second) && planner.MayMakeRoom(one.Second, snapshots[i + 1])
+            )
+            .ToDictionary(one => one.First.Number);
+        if (offered.Count == 0)
+            return [];
+        var frees = await repository.MeasureAsync(
+            state,
+            pair,
+            offered.Keys.ToHashSet(),
+            job.Keep.Deleted is null,
+            cancellation
+        );
+        Reclaim forget = async (chosen, token) =>
+        {
+            await deleter.ForgetAsync(pair, chosen.Select(one => offered[one.Snapshot!.Value]), token);
+            await repository.PruneAsync(pair, isFull: true, token);
+            // An interrupted run may have recorded files whose data only these snapshots had.
+            if (await repository.MarkLostAsync(state, pair, run, token) is not null)
+                throw new StoreException(
+                    store.Facts.Name,
+                    TreePath.Root,
+                    StoreFault.Unavailable,
+                    "room was made, but some files must be saved again; repeat the run"
+                );
+        };
+        return
+        [
+            .. frees
+                .Keys.Order()
+                .Select(number => new Reclaimable("", new Room(frees[number], 0), forget)
+                {
+                    Snapshot = number,
+                    // Its contents are free only when the older snapshots have gone too.
+                    Chains = [TreePath.Root],
+                }),
+        ];
+    }
+
+    // The snapshots, the oldest first, and for how long each of them but the last was the newest.
+    private async Task<(List<Snapshot> Snapshots, List<VersionSpan> Spans, RetentionPlanner Planner)> ReadAsync(
+        JobConfig job,
+        IStore store,
         SyncPair pair,
         SteadyTime now,
         CancellationToken cancellation
@@ -59,11 +119,11 @@ internal sealed class SnapshotRetention(HoldfastConfig config, IStateDb state, T
                     }
             )
             .ToList();
+        var rules = RetentionPlan.RulesToRecord(config, job, store.Facts.Name);
         var planner = new RetentionPlanner(rules, now, config.TimeZone)
         {
             Bursts = [.. RetentionPlanner.FindBursts(newestFirst, now.Clock)],
         };
-        var keeps = snapshots.Count > 0 ? planner.PlanSnapshots(snapshots, spans) : [];
-        return [.. snapshots.Zip(spans).Where((_, i) => !keeps[i])];
+        return (snapshots, spans, planner);
     }
 }

@@ -8,10 +8,14 @@ namespace Holdfast.Daemon.Restoring;
 /// <param name="Store">Its name.</param>
 /// <param name="Name">The source from which it got the path, and the name that the path has there.</param>
 /// <param name="IsTrash">Whether it is a source, which has the path at most in its trash.</param>
-internal sealed record PurgeTarget(string Store, StorePath Name, bool IsTrash = false);
+internal sealed record PurgeTarget(string Store, StorePath Name, bool IsTrash = false)
+{
+    /// <summary>Why the store could not be searched for the path; null if it could.</summary>
+    public StoreException? Failure { get; init; }
+}
 
 /// <summary>Finds the stores that a purge has to look at.</summary>
-internal sealed class PurgeTargets(HoldfastConfig config, IStateDb state, SavedNames names)
+internal sealed class PurgeTargets(HoldfastConfig config, IStateDb state, SavedNames names, Restorer stores)
 {
     /// <summary>A destination alone; for a source, all its copies, the copies of those, and its trash.</summary>
     public async Task<IReadOnlyList<PurgeTarget>> FindAsync(StorePath path, CancellationToken cancellation)
@@ -20,10 +24,16 @@ internal sealed class PurgeTargets(HoldfastConfig config, IStateDb state, SavedN
             return [new PurgeTarget(path.Store, path)];
         var found = names.Of(path).Concat(names.Below(path).Select(inner => inner.Name)).SelectMany(CopiesOf).ToList();
         found.AddRange(await FindFormerAsync(path, [.. found.Select(one => one.Store)], cancellation));
+        foreach (var place in names.PlacesOf(path).Union([SavedNames.InStore(path)]).Where(one => !one.Path.IsRoot))
+            found.AddRange(await FindRemovedAsync(place, cancellation));
         for (var i = 0; i < found.Count; i++)
         {
             var further = names.InJobs(new StorePath(found[i].Store, found[i].Name.Path)).SelectMany(CopiesOf);
-            found.AddRange([.. further.Where(one => !found.Exists(known => known.Store == one.Store))]);
+            found.AddRange([
+                .. further.Where(one =>
+                    !found.Exists(known => (known.Store, known.Name.Path) == (one.Store, one.Name.Path))
+                ),
+            ]);
         }
         var sources = names
             .PlacesOf(path)
@@ -31,6 +41,30 @@ internal sealed class PurgeTargets(HoldfastConfig config, IStateDb state, SavedN
             .Distinct()
             .Select(place => new PurgeTarget(place.Store, place, IsTrash: true));
         return [.. found, .. sources.DefaultIfEmpty(new PurgeTarget(path.Store, path))];
+    }
+
+    // Orphans jobs copy a directory to a new path each time that they remove it.
+    private async Task<List<PurgeTarget>> FindRemovedAsync(StorePath place, CancellationToken cancellation)
+    {
+        var found = new List<PurgeTarget>();
+        foreach (var name in RemovedCopies.StoresOf(config, place.Store))
+        {
+            IEnumerable<TreePath> paths;
+            try
+            {
+                await using var store = await stores.OpenAsync(name, writable: false, cancellation);
+                paths = (await RemovedCopies.ListAsync(store, cancellation))
+                    .Where(copy => copy.Name.SequenceEqual(place.Path.Top))
+                    .Select(copy => SourceList.Join(copy.Parent, place.Path));
+            }
+            catch (StoreException e)
+            {
+                found.Add(new PurgeTarget(name, place) { Failure = e });
+                continue;
+            }
+            found.AddRange(paths.Select(path => new PurgeTarget(name, new StorePath(name, path))));
+        }
+        return found;
     }
 
     // The earlier names under which the trash of a source has files. Only its copies know of renames.

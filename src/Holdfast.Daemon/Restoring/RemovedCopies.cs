@@ -1,4 +1,5 @@
 using System.Globalization;
+using Holdfast.Daemon.Configuration;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
 
@@ -18,6 +19,13 @@ internal static class RemovedCopies
         FilterRule.Parse("- *", ""),
     ]);
 
+    /// <summary>The stores that get the copies of a store's directories.</summary>
+    public static IEnumerable<string> StoresOf(HoldfastConfig config, string store) =>
+        config
+            .Jobs.Where(job => job.KindInfo.Effect == JobEffect.RemovesDirectories && job.Store == store)
+            .SelectMany(job => job.To)
+            .Distinct(StringComparer.Ordinal);
+
     /// <summary>The copies in a store, the oldest first.</summary>
     public static ValueTask<List<TreePath>> ListAsync(IStore store, CancellationToken cancellation) =>
         store
@@ -32,6 +40,10 @@ internal static class RemovedCopies
 
     /// <summary>Whether a path is the copy of a removed directory, or lies in one.</summary>
     public static bool Contains(TreePath path) => path.Depth >= 2 && TimeOf(path) is not null;
+
+    /// <summary>The same for a path of a store, which must be one that an orphans job copies to.</summary>
+    public static bool Contains(HoldfastConfig config, string store, TreePath path) =>
+        Contains(path) && config.Stores.Any(users => StoresOf(config, users.Name).Contains(store));
 
     /// <summary>The copy that a path is, or lies in; null for none.</summary>
     public static TreePath? Of(TreePath path) =>

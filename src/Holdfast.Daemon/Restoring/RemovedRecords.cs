@@ -45,11 +45,7 @@ internal sealed class RemovedRecords : IAsyncDisposable
         var folder = FolderOf(copy);
         var keeper = new CatalogKeeper(records, time, folder);
         // An interrupted attempt may have left some.
-        if (store.GetCapability<ISystemFileStore>() is { } files)
-        {
-            foreach (var file in await files.ListSystemFilesAsync(folder, cancellation))
-                await files.DeleteSystemFileAsync(folder, file.Name, cancellation);
-        }
+        await DeleteAsync(store, copy, cancellation);
         await keeper.ReadAsync(run.Job, run.Source!, store, cancellation);
         var pair = await records.Baselines.OpenPairAsync(run.Job, store.Facts.Uuid, cancellation);
         await keeper.WriteAsync(pair, run, store, cancellation);
@@ -105,6 +101,23 @@ internal sealed class RemovedRecords : IAsyncDisposable
         CancellationToken cancellation
     ) => RemovedCopies.Of(path) is { } copy ? await ReadAsync(store, copy, time, cancellation) : null;
 
+    /// <summary>Removes a path from the records of the backup that it lies in, if any. Needs the store's lock.</summary>
+    public static async Task PurgeAsync(IStore store, TreePath path, TimeProvider time, CancellationToken cancellation)
+    {
+        if (RemovedCopies.Of(path) is not { } copy)
+            return;
+        if (copy == path)
+        {
+            await DeleteAsync(store, copy, cancellation);
+            return;
+        }
+        await using var records = await ReadAsync(store, copy, time, cancellation);
+        if (records is null)
+            return;
+        await records._state.Snapshots.PurgeAsync(store.Facts.Uuid, path, cancellation);
+        await new CatalogKeeper(records._state, time, FolderOf(copy)).WriteAllAsync(store, cancellation);
+    }
+
     /// <summary>Whether the numbers of its owners stand for the same accounts as when it was removed.</summary>
     public async Task<bool> HasSameOwnersAsync(RestoreRequest request, IStore to, CancellationToken cancellation)
     {
@@ -139,6 +152,14 @@ internal sealed class RemovedRecords : IAsyncDisposable
     {
         await _state.DisposeAsync();
         _place.Dispose();
+    }
+
+    private static async Task DeleteAsync(IStore store, TreePath copy, CancellationToken cancellation)
+    {
+        if (store.GetCapability<ISystemFileStore>() is not { } files)
+            return;
+        foreach (var file in await files.ListSystemFilesAsync(FolderOf(copy), cancellation))
+            await files.DeleteSystemFileAsync(FolderOf(copy), file.Name, cancellation);
     }
 
     private static string FolderOf(TreePath copy) =>

@@ -42,7 +42,7 @@ public interface IRepository
 
     /// <summary>Marks the rows of a pair as damaged whose content is lost, before a run relies on them.</summary>
     /// <returns>The finding if there are any.</returns>
-    ValueTask<Finding?> MarkLostAsync(IStateDb state, SyncPair pair, RunRecord run, CancellationToken cancellation);
+    ValueTask<Finding?> MarkLostAsync(IStateDb state, SyncPair pair, string run, CancellationToken cancellation);
 
     /// <summary>Writes the last snapshot of a pair if it is new, and changed pins. Needs the store's lock.</summary>
     /// <param name="state">The state.</param>
@@ -96,6 +96,19 @@ public interface IRepository
     /// <param name="isFull">Whether the store is full, so that it cannot wait.</param>
     /// <param name="cancellation">Cancels the call.</param>
     ValueTask PruneAsync(SyncPair pair, bool isFull, CancellationToken cancellation);
+
+    /// <summary>Reads a content, and returns the bytes that saving it would add.</summary>
+    ValueTask<long> MeasureAsync(IContentReader content, CancellationToken cancellation);
+
+    /// <summary>The bytes that deleting snapshots of a pair is sure to free, each after the older ones of them.</summary>
+    /// <returns>The bytes by the number of the snapshot; none while nothing can be pruned.</returns>
+    ValueTask<IReadOnlyDictionary<long, long>> MeasureAsync(
+        IStateDb state,
+        SyncPair pair,
+        IReadOnlySet<long> snapshots,
+        bool keepsDeleted,
+        CancellationToken cancellation
+    );
 
     /// <summary>Whether its store is known to have less free space than some bytes.</summary>
     ValueTask<bool> LacksRoomAsync(long bytes, CancellationToken cancellation);

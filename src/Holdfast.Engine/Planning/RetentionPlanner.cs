@@ -122,7 +122,7 @@ public sealed class RetentionPlanner(KeepRules rules, SteadyTime now, TimeZoneIn
             var (seconds, _, whole) = View(span);
             if (rules.MayThin && span.Until <= seconds - Hour)
                 keeps[i] &= Array.Exists(whole, end => span.From <= end && end < span.Until);
-            keeps[i] |= snapshots[i + 1].Removed > 0 && span.Until > seconds - rules.Deleted?.TotalSeconds;
+            keeps[i] |= !MayMakeRoom(span, snapshots[i + 1]);
         }
         KeepCompleted(keeps, [.. spans.Zip(snapshots, (span, one) => (span, one.Bytes))]);
         // What an incomplete snapshot lacks may be in the one before it.
@@ -156,6 +156,12 @@ public sealed class RetentionPlanner(KeepRules rules, SteadyTime now, TimeZoneIn
     /// <summary>Whether a version may make room on request. The last state of a file stays as long as deleted files do.</summary>
     public bool MayMakeRoom(TrashedVersion version) =>
         version is { Was.IsFile: true } && !(version.WasDeleted && KeepsDeleted(version.Span));
+
+    /// <summary>The same for a snapshot of a repository. Without a rule, deleted files are kept apart from it.</summary>
+    /// <param name="span">For how long it was the newest.</param>
+    /// <param name="next">The snapshot after it.</param>
+    public bool MayMakeRoom(VersionSpan span, Snapshot next) =>
+        next.Removed == 0 || rules.Deleted is null || !KeepsDeleted(span);
 
     /// <summary>Which versions of a file the rules keep.</summary>
     /// <param name="versions">All of its versions, the oldest first.</param>

@@ -48,6 +48,8 @@ internal sealed class ChangeInspector(RunRequest request, Fidelity common, TimeP
         {
             var (seen, bytes) = request.IsReadOnly ? (change, 0) : await ReadAsync(change, cancellation);
             seen = WithDamage(MayBeRetimed(seen) ? await AsRetimedAsync(seen, cancellation) : seen);
+            if (request.MayEmptyRecent && seen is { Source.IsFile: true, SourceState: SideState.Added or SideState.Content })
+                seen = seen with { Source = await MeasureAsync(seen.Source, cancellation) };
             return new Inspection(await WithAclAsync(await WithXattrsAsync(seen, cancellation), cancellation), null, bytes);
         }
         catch (StoreException e) when (e.Fault != StoreFault.Unavailable)
@@ -68,6 +70,18 @@ internal sealed class ChangeInspector(RunRequest request, Fidelity common, TimeP
     }
 
     private static bool IsRemote(IStore store) => store.GetCapability<IRemoteStore>() is not null;
+
+    // Versions must not be deleted for a guess: a dump has no size yet, and a repository stores only its new blocks, compressed.
+    private async ValueTask<Entry> MeasureAsync(Entry file, CancellationToken cancellation)
+    {
+        var repository = request.IsAssumedFull ? request.Destination.GetCapability<IRepository>() : null;
+        if (repository is null && !file.IsGenerated) return file;
+        await using var reader = await _source!.OpenReadAsync(file, cancellation);
+        await using var content = new GeneratedContent(reader, null);
+        if (repository is not null) file = file with { Allocated = await repository.MeasureAsync(content, cancellation) };
+        else await ContentComparer.HashAllAsync(content, HashKind.Sha256, request.Progress, cancellation);
+        return file.IsGenerated ? file with { Size = content.Read.Size } : file;
+    }
 
     private bool ReadsSource(Change change) =>
         change is { SourceState: SideState.Suspect or SideState.Metadata, Source.IsFile: true, Destination.IsFile: true, Baseline: { Kind: EntryKind.File } row }

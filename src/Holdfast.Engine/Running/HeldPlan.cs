@@ -74,7 +74,7 @@ internal sealed class HeldPlan
     /// <param name="cancellation">Gives up.</param>
     public async Task FitAsync(bool mayEmptyRecent, CancellationToken cancellation)
     {
-        // The free space says nothing if a file has just not fitted into it: there is a quota, or a dump has grown.
+        // The free space says nothing if a file has just not fitted into it: there is a quota.
         var store = _request is { IsAssumedFull: true, PlanOnly: false } ? null : _request.Destination.GetCapability<ICapacityStore>();
         if (store is null && !_request.IsAssumedFull) return;
         var demand = await DemandAsync(_ => true, cancellation);

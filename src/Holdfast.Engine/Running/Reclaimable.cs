@@ -8,7 +8,7 @@ namespace Holdfast.Engine.Running;
 /// <summary>Deletes versions or trash permanently. The caller holds the lock of the run's destination.</summary>
 public delegate ValueTask Reclaim(IReadOnlyList<Reclaimable> chosen, CancellationToken cancellation);
 
-/// <summary>A version, or the trash of a run, whose deletion makes room.</summary>
+/// <summary>A version, a snapshot of a repository or the trash of a run, whose deletion makes room.</summary>
 /// <param name="Run">The run that put it into the trash.</param>
 /// <param name="Frees">The bytes and inodes that deleting it frees.</param>
 /// <param name="Delete">Deletes it, together with the others that have the same delegate.</param>
@@ -19,6 +19,9 @@ public sealed record Reclaimable(string Run, Room Frees, Reclaim Delete)
 
     /// <summary>The record of a deleted file that is still in its place; null for versions and trash.</summary>
     public BaselineEntry? Gone { get; init; }
+
+    /// <summary>The number of the snapshot; null for all else.</summary>
+    public long? Snapshot { get; init; }
 
     /// <summary>Whether it is trash of the last day.</summary>
     public bool NeedsApproval { get; init; }
@@ -63,9 +66,11 @@ public sealed record Reclaimable(string Run, Room Frees, Reclaim Delete)
     internal static string Describe(IReadOnlyList<Reclaimable> chosen)
     {
         var versions = chosen.Count(one => one.Verdict is not null || one.Gone is not null);
-        var runs = chosen.Count - versions;
+        var snapshots = chosen.Count(one => one.Snapshot is not null);
+        var runs = chosen.Count - versions - snapshots;
         string?[] parts =
         [
+            snapshots > 0 ? HumanFormat.Of(snapshots, "earlier snapshot") : null,
             versions > 0 ? HumanFormat.Of(versions, "earlier version") : null,
             runs > 0 ? $"the trash of {HumanFormat.Of(runs, "run")}" : null,
         ];

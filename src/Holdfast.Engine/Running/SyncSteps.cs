@@ -282,7 +282,7 @@ internal sealed class SyncSteps(
     {
         if (request.PlanOnly || request.IsReadOnly)
             return;
-        var lost = await repository.MarkLostAsync(state, own, _run, cancellation);
+        var lost = await repository.MarkLostAsync(state, own, _run.Id, cancellation);
         if (lost is not null)
             request = request with { Noted = [.. request.Noted, lost] };
         if (

@@ -141,12 +141,15 @@ internal static class RecordHandler
         if (where.Path.IsRoot)
             throw new UsageException("purge: name a file or directory inside the store, not all of it");
         var runs = new List<RunRecord>();
-        var targets = new PurgeTargets(services.Config, services.State, services.Names);
-        foreach (var (store, (named, path), isTrash) in await targets.FindAsync(where, cancellation))
+        var targets = new PurgeTargets(services.Config, services.State, services.Names, services.Restorer);
+        foreach (var target in await targets.FindAsync(where, cancellation))
         {
+            var (store, (named, path), isTrash) = target;
             var id = services.Ids.Next();
             try
             {
+                if (target.Failure is { } failure)
+                    throw failure;
                 if (isTrash && (path.IsRoot || !await EditorOf(services).HasTrashAsync(store, cancellation)))
                     continue;
                 if (path.IsRoot)
@@ -165,21 +168,8 @@ internal static class RecordHandler
             catch (StoreException e)
             {
                 var cause = await NoteAbsentAsync(services, store, path, isDry, cancellation) ?? e.Message;
-                await AddFailedAsync(id, store, cause, isAbsent: true);
+                await AddFailedAsync(id, store, cause);
             }
-        }
-        var home = SavedNames.InStore(where);
-        var inside = SourceList.Within(home.Path);
-        var top = TreePath.FromBytes(home.Path.Top.ToArray());
-        foreach (
-            var (store, copy) in home.Path.IsRoot
-                ? []
-                : await RemovedDirectoryHandler.ListCopiesAsync(services, home.Store, top, cancellation)
-        )
-        {
-            var cause =
-                $"an orphans job has removed {top}, and its copy stays; delete {SourceList.Join(copy, inside)} in each store of that job";
-            await AddFailedAsync(services.Ids.Next(), store, cause, isAbsent: false);
         }
         return runs.Count > 0
             ? runs
@@ -187,7 +177,7 @@ internal static class RecordHandler
                 $"{where.Store}:{where.Path} is in no snapshot; see: holdfast ls {where.Store}:{where.Path.Parent} --deleted"
             );
 
-        async Task AddFailedAsync(string id, string store, string cause, bool isAbsent)
+        async Task AddFailedAsync(string id, string store, string cause)
         {
             var now = services.Time.GetUtcNow();
             runs.Add(
@@ -201,7 +191,7 @@ internal static class RecordHandler
                     State = RunState.Failed,
                     Started = now,
                     Ended = now,
-                    StoreAbsent = isAbsent,
+                    StoreAbsent = true,
                     Message = cause,
                 }
             );

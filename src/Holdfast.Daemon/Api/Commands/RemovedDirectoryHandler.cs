@@ -216,9 +216,9 @@ internal static class RemovedDirectoryHandler
             : null;
 
     /// <summary>The copies of a removed directory in the first store that has any, the oldest first.</summary>
-    public static async Task<List<(string Store, TreePath Copy)>> ListCopiesAsync(Services services, string store, TreePath directory, CancellationToken cancellation)
+    private static async Task<List<(string Store, TreePath Copy)>> ListCopiesAsync(Services services, string store, TreePath directory, CancellationToken cancellation)
     {
-        foreach (var name in services.Config.Jobs.Where(job => job.KindInfo.Effect == JobEffect.RemovesDirectories && job.Store == store).SelectMany(job => job.To).Distinct(StringComparer.Ordinal))
+        foreach (var name in RemovedCopies.StoresOf(services.Config, store))
         {
             try
             {

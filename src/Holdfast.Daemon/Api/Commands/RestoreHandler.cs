@@ -67,7 +67,7 @@ internal static class RestoreHandler
     {
         // A store to which another job saves the directory is named for that job's copy.
         if (from is not null && (new CopyFinder(call.Services.Config, call.Services.State).Destinations(store).Contains(from)
-            || !call.Services.Config.Jobs.Any(job => job.KindInfo.Effect == JobEffect.RemovesDirectories && job.Store == store && job.To.Contains(from)))) return null;
+            || !RemovedCopies.StoresOf(call.Services.Config, store).Contains(from))) return null;
         try { return await RemovedDirectoryHandler.FindAsync(call.Services, store, request.Path, request.At, cancellation); }
         catch (StoreException) when (call.Option("to") is not null)
         {

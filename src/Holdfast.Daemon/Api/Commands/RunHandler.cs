@@ -17,10 +17,11 @@ internal static class RunHandler
         var worst = ExitCode.Done;
         foreach (var name in names)
         {
-            foreach (var run in await OneAsync(call, name, cancellation))
+            var runs = await OneAsync(call, name, cancellation);
+            foreach (var run in runs)
             {
                 await call.RowAsync(await AttentionReader.ReadAsync(services, run, cancellation), RowJson.Default.RunRow, cancellation);
-                worst = Worse(worst, Rows.Exit(run));
+                if (run == runs.Last(one => one.Destination == run.Destination)) worst = Worse(worst, Rows.Exit(run));
             }
             cancellation.ThrowIfCancellationRequested();
         }

@@ -80,6 +80,7 @@ internal sealed class JobRunner(
     /// <summary>
     /// Runs a job by command. Recent trash, or the oldest versions of a backup, make room for new files.
     /// </summary>
+    /// <returns>The runs. The last one to each destination has its result.</returns>
     public async Task<IReadOnlyList<RunRecord>> MakeRoomAsync(
         IJobGate gate,
         string name,
@@ -112,7 +113,8 @@ internal sealed class JobRunner(
             [.. full.Distinct()],
             cancellation
         );
-        return [.. runs.Where(run => !full.Contains(run.Destination)), .. repeated];
+        // A first attempt may have saved files and deleted versions too.
+        return [.. runs, .. repeated];
     }
 
     /// <summary>Helps other nodes with the parts of a job.</summary>

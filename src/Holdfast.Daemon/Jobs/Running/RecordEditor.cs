@@ -34,7 +34,7 @@ internal sealed class RecordEditor(
         await using var held = await OpenAsync(name, null, cancellation);
         var store = held.Store;
         var source = store.Facts.IsRepository && named != name ? named : null;
-        var plan = await PurgePlan.ReadAsync(state, store, path, source, cancellation);
+        var plan = await PurgePlan.ReadAsync(config, state, store, path, source, cancellation);
         if (!isDry)
             await new PendingPurges(state, name, time).UpdateAsync(plan.Elsewhere, cancellation);
         var elsewhere = PendingPurges.Describe(plan.Elsewhere);
@@ -77,11 +77,12 @@ internal sealed class RecordEditor(
         }
     }
 
-    /// <summary>Whether the trash of a source has anything. Restores put there what they replace.</summary>
+    /// <summary>Whether the trash of a source has anything, as after a restore, or had a removed directory.</summary>
     public async Task<bool> HasTrashAsync(string name, CancellationToken cancellation)
     {
         await using var store = await stores.OpenAsync(name, null, writable: false, cancellation);
         return await state.Versions.OfStoreAsync(store.Facts.Uuid, cancellation).AnyAsync(cancellation)
+            || await RemovedDirectories.ListAsync(store, cancellation) is [_, ..]
             || store.GetCapability<IVersionStore>()?.ReadTrash() is { } trash
                 && await trash
                     .ListAsync(ListRequest.Everything, cancellation)
@@ -107,7 +108,9 @@ internal sealed class RecordEditor(
             ?.Operation
             .Path;
         using var digest = new PlanDigest();
-        var plan = path is null ? null : await PurgePlan.ReadAsync(state, store, path.Value, run.Source, cancellation);
+        var plan = path is null
+            ? null
+            : await PurgePlan.ReadAsync(config, state, store, path.Value, run.Source, cancellation);
         foreach (var operation in plan?.Operations ?? [])
             digest.Add(operation);
         if (digest.Finish() != run.PlanDigest)
@@ -116,6 +119,7 @@ internal sealed class RecordEditor(
             );
         await new Deleter(state, store, new JobConfig { Name = Purge, Kind = JobKind.Backup }).PurgeAsync(
             plan!,
+            time,
             cancellation
         );
         await foreach (var some in state.Runs.PendingAsync(run.Id, CancellationToken.None).Chunk(1000))

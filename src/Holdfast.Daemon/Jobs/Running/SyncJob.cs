@@ -166,7 +166,7 @@ internal sealed class SyncJob(Func<RunRequest, RunRequest>? adjust = null) : IJo
         return ended;
     }
 
-    // A repository cannot make room during a run, so it must have it for the next one.
+    // A run cannot tell beforehand what its files take in a repository, so the one before it makes the room.
     private static async Task<bool> IsShortOfRoomAsync(RunRecord run, IStore store, CancellationToken cancellation) =>
         run.Reasons.HasFlag(RunReasons.FreeSpace)
         || (
