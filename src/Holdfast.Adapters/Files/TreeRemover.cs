@@ -59,6 +59,8 @@ internal sealed class TreeRemover(TreeRoot root)
     private List<TreePath> Empty(TreePath path, CancellationToken cancellation)
     {
         using var directory = OpenForListing(path);
+        if (ProtectionOf(directory.Number, ""u8, At.EmptyPath, out _) is not 0 and var flags)
+            SystemCallException.Check(root.Calls.RemoveFlags(directory.Number, flags), "ioctl", path);
         var below = new List<TreePath>();
         while (true)
         {
@@ -69,6 +71,7 @@ internal sealed class TreeRemover(TreeRoot root)
             {
                 cancellation.ThrowIfCancellationRequested();
                 var result = root.Calls.UnlinkAt(directory.Number, name, 0);
+                if (result == -Errno.EPERM) result = UnlinkProtected(directory, path.Child(name));
                 if (result == -Errno.EISDIR) below.Add(path.Child(name));
                 else if (result != -Errno.ENOENT) SystemCallException.Check(result, "unlinkat", path.Child(name));
                 removed |= result >= 0;
@@ -77,6 +80,23 @@ internal sealed class TreeRemover(TreeRoot root)
             SystemCallException.Check(root.Calls.LSeek(directory.Number, 0, Whence.Start), "lseek", path);
         }
     }
+
+    // A directory that went to the trash as a whole can have entries with the flags +i and +a.
+    private int UnlinkProtected(Descriptor directory, TreePath path)
+    {
+        var flags = ProtectionOf(directory.Number, path.Name, At.SymlinkNoFollow, out var stat);
+        if (flags == 0) return -Errno.EPERM;
+        if (stat.Type == FileType.Directory) return -Errno.EISDIR;
+        using var file = root.Open(path, OpenFlags.NonBlocking);
+        if (root.Calls.RemoveFlags(file.Number, flags) < 0) return -Errno.EPERM;
+        var result = root.Calls.UnlinkAt(directory.Number, path.Name, 0);
+        // Its other names keep their protection.
+        if (stat.Links > 1 || result < 0) SystemCallException.Check(root.Calls.AddFlags(file.Number, flags), "ioctl", path);
+        return result;
+    }
+
+    private int ProtectionOf(int directory, ReadOnlySpan<byte> name, int at, out StatX stat) =>
+        root.Calls.StatX(directory, name, at, EntryStat.Mask, out stat) < 0 ? 0 : (int)(EntryStat.FlagsOf(stat) & ~FileFlags.NoDump);
 
     // A directory in the trash bears its users' mode; without root that may keep even us out.
     private Descriptor OpenForListing(TreePath path)

@@ -25,7 +25,8 @@ internal sealed class DirectoryBackup(HoldfastConfig config, IStateDb state, Sto
 
     /// <summary>Records the stores that are new. The first removal is weeks later, when their disk may not be mounted.</summary>
     /// <returns>Why one could not be opened; null if all are known.</returns>
-    public async Task<string?> IdentifyAsync(JobConfig job, CancellationToken cancellation)
+    /// <exception cref="JobException">One cannot keep all that the directories have.</exception>
+    public async Task<string?> IdentifyAsync(JobConfig job, IStore users, CancellationToken cancellation)
     {
         string? problem = null;
         foreach (var destination in job.To.Except((await state.Stores.ListAsync(cancellation)).Select(known => known.Name)))
@@ -34,6 +35,7 @@ internal sealed class DirectoryBackup(HoldfastConfig config, IStateDb state, Sto
             {
                 await using var store = await stores.OpenAsync(destination, job, writable: true, cancellation);
                 await using var held = await StoreLocking.TryLockAsync(store, cancellation);
+                CheckFidelity(job, users, store);
                 await state.Stores.SaveAsync(KnownStore.Of(store.Facts, time.GetUtcNow()), cancellation);
             }
             catch (StoreException e) { problem ??= $"nothing can be removed while a store for the copies is missing: {e.Message}"; }
@@ -41,20 +43,22 @@ internal sealed class DirectoryBackup(HoldfastConfig config, IStateDb state, Sto
         return problem;
     }
 
-    /// <summary>Checks, before anything is removed, that the stores for the copies are there, can keep everything and have room.</summary>
+    /// <summary>Checks, before a directory is removed, that the stores for its copies are there, can keep everything and have room.</summary>
+    /// <returns>What one lacks of room; null if it fits into all.</returns>
     /// <exception cref="StoreException">One is not there.</exception>
-    /// <exception cref="JobException">One cannot take the copies.</exception>
-    public async Task CheckAsync(JobConfig job, IStore users, long bytes, long entries, CancellationToken cancellation)
+    /// <exception cref="JobException">One cannot keep all that the directories have.</exception>
+    public async Task<string?> CheckAsync(JobConfig job, IStore users, long bytes, long entries, CancellationToken cancellation)
     {
         var before = await StoresBefore.ReadAsync(state.Stores, cancellation);
         foreach (var destination in job.To)
         {
             await using var store = await stores.OpenAsync(destination, job, writable: true, cancellation);
             StorePresence.Check(before, store.Facts);
-            if (Lost(users.Facts.Fidelity, store.Facts.Fidelity) is { } lost) throw new JobException($"job '{job.Name}': {destination} cannot keep {lost}; choose another store for 'to'");
+            CheckFidelity(job, users, store);
             var room = store.GetCapability<ICapacityStore>() is { } capacity ? await capacity.CapacityAsync(cancellation) : null;
-            if (room is not null && PlanGuard.CheckSpace(bytes, entries, room, job.Guards) is [var refusal, ..]) throw new JobException($"job '{job.Name}': {destination}: {refusal.Message}");
+            if (room is not null && PlanGuard.CheckSpace(bytes, entries, room, job.Guards) is [var refusal, ..]) return $"{destination}: {refusal.Message}";
         }
+        return null;
     }
 
     /// <summary>Copies it.</summary>
@@ -137,6 +141,12 @@ internal sealed class DirectoryBackup(HoldfastConfig config, IStateDb state, Sto
         Pairs = true,
         Progress = progress,
     };
+
+    private static void CheckFidelity(JobConfig job, IStore users, IStore store)
+    {
+        if (Lost(users.Facts.Fidelity, store.Facts.Fidelity) is { } lost)
+            throw new JobException($"job '{job.Name}': {store.Facts.Name} cannot keep {lost}; choose another store for 'to'");
+    }
 
     private static string? Lost(Fidelity source, Fidelity destination) =>
         source.Owner && !destination.Owner ? "owners" : source.Mode && !destination.Mode ? "modes" : source.Symlinks && !destination.Symlinks ? "symbolic links"

@@ -65,7 +65,7 @@ internal sealed class OrphansJob(
         var removal = new DirectoryRemoval(job, store, survey, backup, AskAsync, config.TimeZone, time);
         await removal.SettleAsync(back => ForgetAsync(job, back, cancellation), cancellation);
         var absence = job.OptionsOf<OrphansOptions>().Rules.IsAutomatic
-            ? await backup.IdentifyAsync(job, cancellation)
+            ? await backup.IdentifyAsync(job, store, cancellation)
             : null;
         var resumed = await removal.ResumeAsync(progress, cancellation);
         var check = await AskAsync(cancellation);
@@ -112,19 +112,20 @@ internal sealed class OrphansJob(
                 Reasons = refusal.Reason,
                 Message = refusal.Text,
             };
-        var contents = verdicts
-            .Where(verdict => due.Exists(operation => operation.Path == verdict.Directory.Path))
-            .Select(verdict => verdict.Contents!)
-            .ToList();
-        if (due.Count > 0)
-            await backup.CheckAsync(
-                job,
-                store,
-                contents.Sum(one => one.Bytes),
-                contents.Sum(one => one.Entries),
-                cancellation
-            );
-        var outcomes = await RemoveAsync(record, removal, due, progress, cancellation);
+        var outcomes = new List<Outcome>();
+        foreach (var operation in due)
+        {
+            var contents = verdicts.First(verdict => verdict.Directory.Path == operation.Path).Contents!;
+            var lack = await backup.CheckAsync(job, store, contents.Bytes, contents.Entries, cancellation);
+            var outcome = lack is null
+                ? await DirectoryRemoval.GuardedAsync(
+                    operation,
+                    () => removal.RemoveAsync(record, operation, progress, cancellation)
+                )
+                : new Outcome(operation, OutcomeKind.Failed, $"not removed: {lack}");
+            await state.Runs.CommitAsync(record.Id, null, [outcome], [], CancellationToken.None);
+            outcomes.Add(outcome);
+        }
         await ForgetAsync(
             job,
             [
@@ -169,27 +170,6 @@ internal sealed class OrphansJob(
             Reasons = refusal?.Reason ?? RunReasons.None,
             Message = refusal?.Text,
         };
-    }
-
-    private async Task<IReadOnlyList<Outcome>> RemoveAsync(
-        RunRecord run,
-        DirectoryRemoval removal,
-        List<Operation> due,
-        RunProgress progress,
-        CancellationToken cancellation
-    )
-    {
-        var outcomes = new List<Outcome>();
-        foreach (var operation in due)
-        {
-            var outcome = await DirectoryRemoval.GuardedAsync(
-                operation,
-                () => removal.RemoveAsync(run, operation, progress, cancellation)
-            );
-            await state.Runs.CommitAsync(run.Id, null, [outcome], [], CancellationToken.None);
-            outcomes.Add(outcome);
-        }
-        return outcomes;
     }
 
     private async Task<(int Directories, IReadOnlyList<DirectoryVerdict> Verdicts)> CheckAsync(
