@@ -7,6 +7,9 @@ namespace Holdfast.Daemon.Restoring;
 /// <summary>Applies single steps of a restore. What makes way goes to the trash of the restoring run first.</summary>
 internal sealed class RestoreApplier(IStateDb state, IStore store, string run)
 {
+    /// <summary>Whether files with the flags +i and +a make way too, as they did for the restore that is undone.</summary>
+    public bool Unprotects { get; init; }
+
     /// <summary>Applies an operation. One name's failure is its outcome; a store that is gone or full ends the run.</summary>
     public async ValueTask<Outcome> ApplyAsync(Operation operation, CancellationToken cancellation)
     {
@@ -18,7 +21,7 @@ internal sealed class RestoreApplier(IStateDb state, IStore store, string run)
                     new Outcome(operation, OutcomeKind.Done, Written: await Need<IDirectoryTrashStore>(operation).RecoverWholeAsync(operation.From!.Value, operation.Path, cancellation)),
                 OperationKind.Create or OperationKind.Replace => await RecoverAsync(operation, cancellation),
                 OperationKind.Remove or OperationKind.RemoveDirectory => new Outcome(
-                    operation, OutcomeKind.Done, TrashPath: await Need<ITrashStore>(operation).DiscardAsync(operation.Destination!, run, cancellation)) { Before = operation.Destination },
+                    operation, OutcomeKind.Done, TrashPath: await DiscardAsync(operation, operation.Destination!, cancellation)) { Before = operation.Destination },
                 OperationKind.MakeDirectory => await MakeAsync(operation, cancellation),
                 OperationKind.Move => await MoveAsync(operation, cancellation),
                 OperationKind.SetMetadata => await SetAsync(operation, operation.Destination!, cancellation),
@@ -42,11 +45,19 @@ internal sealed class RestoreApplier(IStateDb state, IStore store, string run)
         return version is null ? null : await new RecordedHashes(state, store).CheckAsync(version, cancellation);
     }
 
+    private async ValueTask<TreePath> DiscardAsync(Operation operation, Entry expected, CancellationToken cancellation)
+    {
+        if (Unprotects && store.GetCapability<IPrivilegeStore>() is { } flags
+            && await store.StatAsync(expected.Path, cancellation) is { IsImmutable: true })
+            expected = await flags.UnprotectAsync(expected, cancellation);
+        return await Need<ITrashStore>(operation).DiscardAsync(expected, run, cancellation);
+    }
+
     private async ValueTask<Outcome> RecoverAsync(Operation operation, CancellationToken cancellation)
     {
         var hash = await CheckContentAsync(operation, cancellation);
         var (trash, replaced) = (Need<ITrashStore>(operation), operation.Destination);
-        TreePath? aside = replaced is null ? null : await trash.DiscardAsync(replaced, run, cancellation);
+        TreePath? aside = replaced is null ? null : await DiscardAsync(operation, replaced, cancellation);
         Entry written;
         try { written = await trash.RecoverAsync(operation.From!.Value, operation.Path, cancellation); }
         catch (Exception) when (aside is not null)

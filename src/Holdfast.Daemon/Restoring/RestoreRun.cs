@@ -220,6 +220,13 @@ internal sealed class RestoreRun(IStateDb state, IStateDb record, Func<string> n
                     above = above.Parent;
             // A store that lists a database and its log as one file does not know the size of that file.
             var database = there.IsSizeUnknown ? there.Path : DatabaseFiles.OwnerOf(there.Path);
+            if (
+                database is null
+                && await stale.IsOpenDatabaseAsync(there, cancellation)
+                && await past.StatAsync(there.Path, cancellation) is { } saved
+                && (saved.Size, saved.Mtime) != (there.Size, there.Mtime)
+            )
+                database = there.Path;
             if (!there.IsFile || database is not { } path)
                 continue;
             if (await stale.HasDatabaseAsync(path, cancellation))

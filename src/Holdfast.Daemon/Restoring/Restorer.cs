@@ -78,7 +78,8 @@ public sealed class Restorer(IStateDb state, StoreOpening open, Func<string> nex
             {
                 var steps = _planner.PlanAsync(request, store, undone, pairs, cancellation);
                 await StoreStepsAsync(steps, run.Id, recorder, cancellation);
-                await ApplyAsync(store, run.Id, recorder, progress, cancellation);
+                var applier = new RestoreApplier(state, store, run.Id) { Unprotects = undone?.Kind == Kind };
+                await ApplyAsync(applier, run.Id, recorder, progress, cancellation);
             }
             finally { lifecycle.Run = run with { Tally = recorder.Tally }; }
             var rest = Unfinished(recorder.Tally);
@@ -117,10 +118,9 @@ public sealed class Restorer(IStateDb state, StoreOpening open, Func<string> nex
         await recorder.RecordAsync();
     }
 
-    private async Task ApplyAsync(IStore store, string run, RestoreRecorder recorder, RunProgress progress, CancellationToken cancellation)
+    private async Task ApplyAsync(RestoreApplier applier, string run, RestoreRecorder recorder, RunProgress progress, CancellationToken cancellation)
     {
         (progress.Phase, progress.TotalOperations) = ("transfer", recorder.Tally.Touching);
-        var applier = new RestoreApplier(state, store, run);
         try
         {
             await foreach (var operation in state.Runs.PendingAsync(run, cancellation))

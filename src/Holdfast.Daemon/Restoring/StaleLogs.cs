@@ -42,8 +42,18 @@ internal sealed class StaleLogs(IStore store)
             if (await IsDatabaseAsync(path, open, cancellation))
                 return $"{beside} belongs to the previous database and would damage the restored one; stop the application and move it away";
         }
-        return null;
+        return await store.StatAsync(path, cancellation) is { } there && await IsOpenDatabaseAsync(there, cancellation)
+            ? "a program has this database open, and would go on with the replaced file; stop it first"
+            : null;
     }
+
+    /// <summary>Whether a program can write to a database. With a rollback journal, no file beside it shows that.</summary>
+    public async ValueTask<bool> IsOpenDatabaseAsync(Entry file, CancellationToken cancellation) =>
+        file is { IsFile: true, Size: > 0 }
+        && file.Size % DatabaseFiles.SmallestPage == 0
+        && store.GetCapability<IUnusedFileStore>() is { } local
+        && await local.HasWritersAsync(file.Path, cancellation)
+        && await HasDatabaseAsync(file.Path, cancellation);
 
     /// <summary>The logs of a restore that would damage a database which stays in the store, with the reasons.</summary>
     /// <param name="past">What is restored.</param>

@@ -46,6 +46,26 @@ public sealed class StaleLogTests
     }
 
     [Fact]
+    public async Task An_open_database_without_a_log_is_replaced_only_after_it_was_closed()
+    {
+        using var lab = new CliFixture();
+        Shell.Run("sqlite3 \"$1\" 'CREATE TABLE work (text)'", lab.Source("a.db"));
+        (await lab.RunAsync("run")).Ended(0);
+        Shell.Run("sqlite3 \"$1\" \"INSERT INTO work VALUES ('new')\"", lab.Source("a.db"));
+        string Rows() => Shell.Run("sqlite3 \"$1\" 'SELECT count(*) FROM work'", lab.Source("a.db")).Trim();
+
+        using (File.Open(lab.Source("a.db"), FileMode.Open, FileAccess.ReadWrite, FileShare.ReadWrite))
+        {
+            var refused = (await lab.RunAsync("restore", "lab:a.db", "--force")).Ended(1);
+            Assert.Contains("has this database open", refused.Output, StringComparison.Ordinal);
+            Assert.Equal("1", Rows());
+        }
+
+        (await lab.RunAsync("restore", "lab:a.db", "--force")).Ended(0);
+        Assert.Equal("0", Rows());
+    }
+
+    [Fact]
     public async Task A_log_is_restored_with_its_database_and_beside_no_other()
     {
         using var lab = new CliFixture();

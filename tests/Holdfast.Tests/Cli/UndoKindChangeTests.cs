@@ -1,4 +1,5 @@
 using Holdfast.Contracts;
+using Holdfast.TestKit;
 using Holdfast.Tests.Adapters.Files;
 
 namespace Holdfast.Tests.Cli;
@@ -75,6 +76,28 @@ public sealed class UndoKindChangeTests : IDisposable
 
         await _stage.RunAsync(ExitCode.Done, "restore", "--backup", "one", "--to", "./back");
         Assert.Equal(["file=monday", "file=tuesday"], [.. _stage.Tree("one"), .. _stage.Tree("back")]);
+    }
+
+    [Fact]
+    public async Task An_exact_restore_of_an_append_only_file_is_undone()
+    {
+        Assert.SkipUnless(Posix.IsRoot, "only root can set the flag");
+        _stage.Write("data/log", "saved");
+        Tools.Run("chattr", "+a", _stage.Place("data/log"));
+        try
+        {
+            await _stage.DayAsync();
+            Tools.Run("sh", "-c", "printf ' and unsaved' >> \"$0\"", _stage.Place("data/log"));
+            var output = await _stage.RunAsync(ExitCode.Done, "restore", "data:.", "--at", "last", "--exact", "--json");
+
+            await _stage.RunAsync(ExitCode.Done, "undo", BackupFixture.Rows(output)[0].GetProperty("id").GetString()!);
+
+            Assert.Equal(["log=saved and unsaved"], _stage.Tree("data"));
+        }
+        finally
+        {
+            Tools.Run("chattr", "-a", _stage.Place("data/log"));
+        }
     }
 
     private async Task<string> RestoreAsync()
