@@ -106,6 +106,7 @@ internal sealed partial class RcloneProcess : IAsyncDisposable
     }
 
     // What rclone logs at its start differs between versions, so it is asked until it answers or has ended.
+    // The question makes it read its configuration, which ends it if that cannot be decrypted.
     private async Task<bool> WaitUntilReadyAsync(CancellationToken cancellation)
     {
         using var limit = new CancellationTokenSource(Patience, _time);
@@ -117,7 +118,7 @@ internal sealed partial class RcloneProcess : IAsyncDisposable
             {
                 try
                 {
-                    using var answer = await Client.PostAsync(new Uri("rc/noop", UriKind.Relative), null, both.Token);
+                    using var answer = await Client.PostAsync(new Uri("config/listremotes", UriKind.Relative), null, both.Token);
                     answer.EnsureSuccessStatusCode();
                     return true;
                 }
