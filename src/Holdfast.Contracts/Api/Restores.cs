@@ -97,4 +97,7 @@ public sealed record RestoreReport
 
     /// <summary>What was not restored, and why; at most 100 messages.</summary>
     public IReadOnlyList<string> Problems { get => field ?? []; init; } = [];
+
+    /// <summary>What else to know, such as files that stay in an archive; at most 100 messages.</summary>
+    public IReadOnlyList<string> Notes { get => field ?? []; init; } = [];
 }

@@ -289,8 +289,15 @@ internal sealed class FilesApi(ApiContext parts)
             return await RestoresApi.InPlaceAsync(parts, request, where.Store, asked.DryRun, cancellation);
         if (parts.Services.Config.FindStore(to) is null)
             throw ProblemDetailsException.NotFound("store not found");
-        if (to == where.Store && asked.Snapshot is not null)
-            throw ProblemDetailsException.Wrong("to must be another store than the one with the snapshot");
+        if (to == where.Store && asked.Snapshot is { } name)
+        {
+            var holder = (await SnapshotsApi.FindAsync(parts, to, name, cancellation)).Copy.Destination;
+            if (holder == to)
+                throw ProblemDetailsException.Wrong("to must be another store than the one with the snapshot");
+            // As with the command, the last one is chosen among all copies.
+            request =
+                name == SnapshotNames.Last ? request with { WantsLatest = true } : request with { Store = holder };
+        }
         if (to == where.Store && !new CopyFinder(parts.Services.Config, parts.Services.State).Destinations(to).Any())
             throw ProblemDetailsException.Wrong("to must be another store, unless a job saves it");
         return await RestoresApi.ToStoreAsync(

@@ -202,21 +202,16 @@ internal static class RestoresApi
     )
     {
         var (runs, problems, left, isDone) = (new List<RunRecord>(), new List<string>(), new List<Finding>(), true);
+        var notes = new List<string>();
         var saved = await FindSavedAsync(services, request, to, WarnAsync, cancellation);
         foreach (var (part, store) in request.ForStoresOf(to))
         {
-            var ((made, hasSucceeded, told), found) = await CopyToStoreAsync(
-                services,
-                part,
-                store,
-                saved,
-                begun,
-                cancellation
-            );
-            runs.AddRange(made);
-            problems.AddRange(told);
+            var (ended, found) = await CopyToStoreAsync(services, part, store, saved, begun, cancellation);
+            runs.AddRange(ended.Runs);
+            problems.AddRange(ended.Problems);
+            notes.AddRange(ended.Notes);
             left.AddRange(found);
-            isDone &= hasSucceeded;
+            isDone &= ended.IsComplete;
         }
         var copy = saved is [var best, ..] ? best.Store : request.Store!;
         foreach (
@@ -225,7 +220,7 @@ internal static class RestoresApi
                 : await RestoreToOriginHandler.JoinAsync(services, request, to, copy, cancellation)
         )
             await WarnAsync(separate);
-        return (new Ended(runs, isDone, problems), left);
+        return (new Ended(runs, isDone, problems) { Notes = notes }, left);
 
         Task WarnAsync(string warning)
         {
@@ -277,7 +272,8 @@ internal static class RestoresApi
     {
         List<RunRecord> runs = [];
         List<Finding> left = [];
-        List<string> notes = [];
+        List<string> told = [],
+            notes = [];
         var others = new CopyFinder(services.Config, services.State)
             .Siblings(request.Store!)
             .Where(other => other != to);
@@ -287,13 +283,15 @@ internal static class RestoresApi
             CommandFor = (holder, path) => IntactVersions.ToOrigin(to, holder, path, request.Force),
         };
         var exit = await restore.RunAsync(request, saved ?? copies, isChosen: saved is null, cancellation);
-        var problems = left.Select(finding => $"{finding.Path}: {finding.Message}").Concat(notes);
-        return (new Ended(runs, exit == ExitCode.Done, [.. problems.Take(MaxProblems)]), left);
+        var problems = left.Select(finding => $"{finding.Path}: {finding.Message}").Concat(told);
+        if (exit == ExitCode.Done)
+            notes.AddRange(told);
+        return (new Ended(runs, exit == ExitCode.Done, [.. problems.Take(MaxProblems)]) { Notes = notes }, left);
 
         Task NoteAsync(string message)
         {
             services.Log.Warn("api", message);
-            notes.Add(message);
+            told.Add(message);
             return Task.CompletedTask;
         }
 
@@ -312,6 +310,7 @@ internal static class RestoresApi
             var retried = wanted.Only?.Except(result.Failed).ToHashSet() ?? [];
             left.RemoveAll(finding => retried.Contains(finding.Path));
             left.AddRange(result.Left.Where(RestoreElsewhereHandler.IsIncomplete));
+            notes.AddRange(result.Left.Except(left).Select(finding => $"{finding.Path}: {finding.Message}"));
             runs.Add(result.Run);
             return result;
         }
@@ -390,6 +389,7 @@ internal static class RestoresApi
             Removed = removed,
             Corrected = corrected,
             Problems = ended.IsComplete ? [] : problems,
+            Notes = [.. ended.Notes.Distinct().Take(MaxProblems)],
         };
     }
 
@@ -415,5 +415,8 @@ internal static class RestoresApi
             Message = why,
         };
 
-    private sealed record Ended(IReadOnlyList<RunRecord> Runs, bool IsComplete, IReadOnlyList<string> Problems);
+    private sealed record Ended(IReadOnlyList<RunRecord> Runs, bool IsComplete, IReadOnlyList<string> Problems)
+    {
+        public IReadOnlyList<string> Notes { get; init; } = [];
+    }
 }

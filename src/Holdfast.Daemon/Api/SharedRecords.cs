@@ -6,7 +6,7 @@ using Holdfast.Engine.Abstractions;
 namespace Holdfast.Daemon.Api;
 
 /// <summary>
-/// What stores tell of the parts of jobs that other nodes did. Reading it can take minutes, so it is kept while somebody looks at files, and read again in the background when other nodes have
+/// What only stores tell: the parts of jobs that other nodes did, and all on a new machine. Reading it can take minutes, so it is kept while somebody looks at files, and read again in the background when other nodes have
 /// written more.
 /// </summary>
 internal sealed class SharedRecords(Services services) : IAsyncDisposable
@@ -21,7 +21,7 @@ internal sealed class SharedRecords(Services services) : IAsyncDisposable
     /// <summary>Opens the records of a store and its copies, which the caller disposes. The first request waits until they are read, but not for long: then it gets what this node knows itself.</summary>
     public async ValueTask<Lease> OpenAsync(string store, CancellationToken cancellation)
     {
-        if (!services.IsDivided(store)) return new Lease(services.State, null);
+        if (!services.IsDivided(store) && await services.State.Versions.CopiesAsync(store, cancellation) is [_, ..]) return new Lease(services.State, null);
         while (true)
         {
             Task<Reading> latest;

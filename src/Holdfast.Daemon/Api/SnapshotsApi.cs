@@ -85,10 +85,21 @@ internal sealed class SnapshotsApi(ApiContext parts)
             return at is { } time ? new Moment(time) : null;
         if (at is not null)
             throw ProblemDetailsException.Wrong("pass either at or snapshot, not both");
+        return (await FindAsync(parts, store, snapshot, cancellation)).Moment;
+    }
+
+    /// <summary>The snapshot with a name, of a store or of its copies.</summary>
+    public static async Task<StoredSnapshot> FindAsync(
+        ApiContext parts,
+        string store,
+        string snapshot,
+        CancellationToken cancellation
+    )
+    {
         await using var records = await parts.Records.OpenAsync(store, cancellation);
         try
         {
-            return (await new SnapshotNames(records.State, store).FindAsync(snapshot, cancellation)).Moment;
+            return await new SnapshotNames(records.State, store).FindAsync(snapshot, cancellation);
         }
         // On a new machine only the store knows its snapshots, or those made since its catalog was read.
         catch (RestoreException)
@@ -96,7 +107,7 @@ internal sealed class SnapshotsApi(ApiContext parts)
             await using var catalogs = await parts.Services.CatalogsOfAsync(store, cancellation);
             if (catalogs is null)
                 throw;
-            return (await new SnapshotNames(catalogs.State, store).FindAsync(snapshot, cancellation)).Moment;
+            return await new SnapshotNames(catalogs.State, store).FindAsync(snapshot, cancellation);
         }
     }
 

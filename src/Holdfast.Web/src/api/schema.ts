@@ -2854,6 +2854,7 @@ export interface components {
             /** Format: int64 */
             corrected: number;
             problems: string[];
+            notes: string[];
         };
         RunAccepted: {
             job: string;

@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
 import { restoreResult } from "./restores";
 
-const nothing = { state: "succeeded", added: 0, replaced: 0, removed: 0, corrected: 0, problems: [] };
+const nothing = { state: "succeeded", added: 0, replaced: 0, removed: 0, corrected: 0, problems: [], notes: [] };
 
 it("the changes of several restores are added up", () => {
   const reports = [
@@ -9,6 +9,11 @@ it("the changes of several restores are added up", () => {
     { ...nothing, added: 1, replaced: 1 },
   ];
   expect(restoreResult(reports)).toEqual({ isComplete: true, text: "Restored: 3 added, 1 replaced." });
+});
+
+it("a note of several restores is shown once", () => {
+  const report = { ...nothing, added: 1, notes: ["archived files stay in attic"] };
+  expect(restoreResult([report, report]).text).toBe("Restored: 2 added. Note: archived files stay in attic");
 });
 
 it("a file that was left out is named, and the restore is no success", () => {

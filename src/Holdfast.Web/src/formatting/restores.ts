@@ -1,7 +1,7 @@
 import type { RestoreReport } from "../api/model";
 import { count } from "./amounts";
 
-const problemsShown = 3;
+const messagesShown = 3;
 
 /** What restores did, and what they did not, as one message. */
 export function restoreResult(reports: readonly RestoreReport[]): { isComplete: boolean; text: string } {
@@ -10,14 +10,15 @@ export function restoreResult(reports: readonly RestoreReport[]): { isComplete: 
     .filter(({ total }) => total > 0)
     .map(({ what, total }) => `${count(total)} ${what === "removed" ? "moved to the trash" : what}`)
     .join(", ");
-  if (reports.every(({ state }) => state === "succeeded"))
-    return {
-      isComplete: true,
-      text: done === "" ? "Nothing to restore: the files are the same." : `Restored: ${done}.`,
-    };
-  const problems = reports.flatMap((report) => report.problems);
-  const named = problems.slice(0, problemsShown).join("; ");
-  const more = problems.length > problemsShown ? "; and more" : "";
+  if (reports.every(({ state }) => state === "succeeded")) {
+    const notes = [...new Set(reports.flatMap((report) => report.notes))];
+    const result = done === "" ? "Nothing to restore: the files are the same." : `Restored: ${done}.`;
+    return { isComplete: true, text: notes.length === 0 ? result : `${result} Note: ${some(notes)}` };
+  }
   const start = done === "" ? "Nothing was restored" : `Restored in part: ${done}`;
-  return { isComplete: false, text: `${start}. Left out: ${named}${more}` };
+  return { isComplete: false, text: `${start}. Left out: ${some(reports.flatMap((report) => report.problems))}` };
+}
+
+function some(messages: readonly string[]): string {
+  return messages.slice(0, messagesShown).join("; ") + (messages.length > messagesShown ? "; and more" : "");
 }

@@ -124,6 +124,32 @@ public sealed class RestoresTests
         static FilterSet Without(string name) => new([FilterRule.Parse($"- {name}", "")]);
     }
 
+    [Fact]
+    public async Task A_source_goes_back_to_a_snapshot_and_the_report_names_what_came_later()
+    {
+        await using var stage = await ApiFixture.OpenAsync();
+        await stage.WriteAsync("thesis", "good");
+        await MirrorAsync(stage);
+        await stage.WriteAsync("thesis", "spoilt");
+        await stage.WriteAsync("planted", "later");
+        await MirrorAsync(stage);
+        var source = stage.Config.Stores[0].Name;
+
+        var (_, report) = await RestoreAsync(
+            stage,
+            new FileRestore
+            {
+                Store = source,
+                Path = "",
+                Snapshot = "1",
+                Force = true,
+            }
+        );
+
+        Assert.Equal(("succeeded", "good"), (report.State, await stage.ReadAsync(source, "thesis")));
+        Assert.Contains(report.Notes, note => note.Contains("1 file", StringComparison.Ordinal));
+    }
+
     private static FileRestore ToSource(ApiFixture stage, string path) =>
         new()
         {
