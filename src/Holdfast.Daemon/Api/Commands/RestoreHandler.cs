@@ -1,7 +1,6 @@
 using System.Globalization;
 using Holdfast.Contracts;
 using Holdfast.Contracts.Commands;
-using Holdfast.Daemon.Configuration;
 using Holdfast.Daemon.Jobs;
 using Holdfast.Daemon.Jobs.Running;
 using Holdfast.Daemon.Restoring;
