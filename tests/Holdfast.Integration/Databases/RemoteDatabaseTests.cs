@@ -61,6 +61,22 @@ public sealed class RemoteDatabaseTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task A_large_database_with_a_journal_is_copied_although_writers_interrupt_that()
+    {
+        await _server.StartAsync();
+        using var lab = await LabAsync("direct");
+        var path = Path.Combine(_server.Root, "bank.db");
+        using var bank = Bank.Make(path, "delete");
+        Shell.Run("sqlite3 \"$1\" 'CREATE TABLE ballast AS SELECT zeroblob(40000000)'", path);
+        bank.Work(1);
+
+        (await lab.RunAsync("run")).Ended(0);
+
+        var (number, said) = Bank.Check(lab.Copy("bank.db"));
+        Assert.True(number is not null, said);
+    }
+
+    [Fact]
     public async Task Where_no_commands_may_be_run_a_database_in_use_is_left_out_and_others_are_copied()
     {
         await _server.StartAsync();

@@ -246,25 +246,24 @@ def send_beside_journal(file):
             source = connect()
         except sqlite3.OperationalError as e:
             fail("Busy", "%s; %s" % (e, problem))
-    copy = make_copy(os.fstat(file).st_size)
-    for _ in range(3):
-        if os.fstat(file).st_size <= SMALL:
-            break
-        before = os.pread(file, 100, 0)
+    copy = None
+    for _ in range(3 if os.fstat(file).st_size > SMALL else 0):
+        before = os.pread(file, 4, 24)
         source.execute("COMMIT")
-        is_done = fill(source, copy, None)
+        copy = make_copy(source, file, None)
         begin(source)
-        if is_done and os.pread(file, 100, 0)[24:28] == before[24:28]:
+        if copy and os.pread(file, 4, 24) == before:
             break
-    else:
-        before = None
-    if os.fstat(file).st_size <= SMALL or before is None:
-        if not fill(source, copy, HELD):
-            fail("Busy", "it changes constantly, and copying it would lock it for more than %d s" % HELD)
+        if copy:
+            copy.close()
+        copy = None
+    copy = copy or make_copy(source, file, HELD)
+    if not copy:
+        fail("Busy", "it changes constantly, and copying it would lock it for more than %d s" % HELD)
     # The copying notes things of its own in the header, which would make each copy another one.
-    os.pwrite(copy[1], os.pread(file, 100, 0), 0)
+    os.pwrite(copy.fileno(), os.pread(file, 100, 0), 0)
     source.execute("COMMIT")
-    send_all(copy[1])
+    send_all(copy.fileno())
 
 
 # Some bytes of the log or journal, on which SQLite takes no locks; None if the file does not exist.
@@ -370,23 +369,13 @@ def find_room(length):
     fail("Full", "copying it needs %d bytes in /var/tmp on the server" % length)
 
 
-def make_copy(length):
-    number, name = tempfile.mkstemp(dir=find_room(length))
-    try:
-        copy = sqlite3.connect(name, isolation_level=None)
-    finally:
-        os.unlink(name)
-    copy.execute("PRAGMA journal_mode = OFF")
-    copy.execute("PRAGMA synchronous = OFF")
-    return copy, number
-
-
 class Enough(Exception):
     pass
 
 
-# False when writers made it begin again too often, or when it held them for too long.
-def fill(source, copy, held):
+# A new file without a name, since a copy that was given up is no database any more.
+# None when writers made it begin again too often, or when it held them for too long.
+def make_copy(source, file, held):
     start, steps = time.monotonic(), [0, time.monotonic()]
 
     def step(status, remaining, total):
@@ -401,11 +390,21 @@ def fill(source, copy, held):
         if not held:
             time.sleep(0.001)
 
+    number, name = tempfile.mkstemp(dir=find_room(os.fstat(file).st_size))
     try:
-        source.backup(copy[0], pages=1000, progress=step)
-        return True
+        copy = sqlite3.connect(name, isolation_level=None)
+    finally:
+        os.unlink(name)
+    try:
+        copy.execute("PRAGMA journal_mode = OFF")
+        copy.execute("PRAGMA synchronous = OFF")
+        source.backup(copy, pages=1000, progress=step)
+        return open(number, "rb", 0)
     except Enough:
-        return False
+        os.close(number)
+        return None
+    finally:
+        copy.close()
 
 
 def groups_of(file):
