@@ -14,6 +14,8 @@ internal sealed class FirstRun(IStateDb state, RunRequest request, SyncPair pair
     private const int MaxRestores = 1000;
     private const int ChunkSize = 1000;
     private const int RecentSnapshots = 100;
+    private const int MaxFindings = 100;
+    private const string OlderCode = "older-than-backup";
 
     // Further files are not examined, and so count as lacking.
     private const int MaxLacking = 100_000;
@@ -23,8 +25,13 @@ internal sealed class FirstRun(IStateDb state, RunRequest request, SyncPair pair
     private readonly Dictionary<TreePath, BaselineEntry> _older = [];
     private readonly HashSet<TreePath> _withOlderMetadata = [];
     private readonly HashSet<TreePath> _undeleted = [];
+    private readonly HashSet<TreePath> _writtenSince = [];
+    private HashSet<TreePath> _wereOlder = [];
     private bool _hasOlderDirectories;
     private bool _hasUndeletedDirectories;
+
+    /// <summary>Files that show the source to be older. The next run knows them by these, whatever was written since.</summary>
+    public IReadOnlyList<Finding> Findings { get; private set; } = [];
 
     /// <param name="vanished">Number of files of the backup that the source does not have under their names.</param>
     /// <param name="plan">Reads the operations of the run.</param>
@@ -39,6 +46,13 @@ internal sealed class FirstRun(IStateDb state, RunRequest request, SyncPair pair
         var later = await LaterBackups.FindAsync(state, pair, cancellation);
         if (later is { IsConfirmed: true })
             return null;
+        _wereOlder =
+        [
+            .. (await state.Findings.OpenAsync(request.FindingsJob, int.MaxValue, cancellation))
+                .Select(open => open.Finding)
+                .Where(one => one.Code == OlderCode && one.Store == request.Destination.Facts.Name)
+                .Select(one => one.Path),
+        ];
         var last = await state.Snapshots.ListAsync(pair, long.MaxValue, 1, cancellation);
         var states = new OlderStates(state, request.Source!, [.. last.Select(snapshot => (pair, snapshot))]);
         await foreach (var operations in plan(cancellation).Chunk(ChunkSize).WithCancellation(cancellation))
@@ -55,6 +69,15 @@ internal sealed class FirstRun(IStateDb state, RunRequest request, SyncPair pair
         var hasOlderDirectories = _hasOlderDirectories || _hasUndeletedDirectories || undeleted.Except(movedBack).Any();
         hasOlderDirectories =
             hasOlderDirectories || (lacking > 0 && await LacksNewestAsync(renamed.Count, cancellation));
+        hasOlderDirectories |= _wereOlder.Overlaps(_lacking.Keys);
+        Findings =
+        [
+            .. _older
+                .Keys.Concat(_lacking.Keys.Where(_ => lacking > 0 && (hasOlderDirectories || _older.Count > 0)))
+                .OrderByDescending(_wereOlder.Contains)
+                .Take(MaxFindings)
+                .Select(path => new Finding(OlderCode, Severity.Info, path, "the backup has a later state of it")),
+        ];
         var source = request.Source!.Facts.Name;
         // The copies of other jobs have a list under other names.
         var backup =
@@ -63,6 +86,8 @@ internal sealed class FirstRun(IStateDb state, RunRequest request, SyncPair pair
                 : request.Destination.Facts.Name;
         var path = SourceList.Is(source) ? $"'{source}:.'" : $"{source}:.";
         var restore = $"holdfast restore {path} --from {backup} --at last --update";
+        if (_writtenSince.Overlaps(_older.Keys))
+            restore += "; those that were written since need --force, see: holdfast findings";
         var older = _older.Count + _withOlderMetadata.Count + _undeleted.Count;
         return new FirstRunFacts(restore, Math.Min(lacking + unexamined, vanished), older, hasOlderDirectories);
     }
@@ -97,6 +122,11 @@ internal sealed class FirstRun(IStateDb state, RunRequest request, SyncPair pair
         {
             if (entry.IsDirectory && wanted is not null)
                 _hasOlderDirectories |= OlderStates.HasEarlierTime(entry, wanted, _common);
+            if (age == EntryAge.Newer && wanted is not null && _wereOlder.Contains(path))
+            {
+                _older[path] = wanted;
+                _writtenSince.Add(path);
+            }
             if (age is EntryAge.Same or EntryAge.Newer || (entry.IsDirectory && age == EntryAge.EarlierTime))
                 continue;
             // A deleted directory may have to stay for newer files, so it is no reason to ask by itself.

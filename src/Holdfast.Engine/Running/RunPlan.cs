@@ -36,6 +36,9 @@ internal sealed class RunPlan(IStateDb state, RunRequest request, SyncPair? pair
     /// <summary>What the planner reported.</summary>
     public IReadOnlyList<Finding> Findings => _predecessor is var (host, _) ? [NewHistory(host), .. _builder?.Findings ?? []] : _builder?.Findings ?? [];
 
+    /// <summary>The comparison with a backup that the state knows only from its catalog; null for other runs.</summary>
+    public FirstRun? FirstRun { get; private set; }
+
     /// <summary>Directories of either store that could not be listed.</summary>
     public long Unlisted => _builder?.Counts.Unlisted ?? 0;
 
@@ -178,8 +181,8 @@ internal sealed class RunPlan(IStateDb state, RunRequest request, SyncPair? pair
             Capacity = room is null ? null : await room.CapacityAsync(cancellation),
         };
         if (!facts.IsFull || !await IsFirstToBackupAsync(cancellation)) return facts;
-        var first = new FirstRun(state, request, pair!);
-        return facts with { FirstRun = await first.ExamineAsync(facts.VanishedFiles, PendingAsync, cancellation) };
+        FirstRun = new FirstRun(state, request, pair!);
+        return facts with { FirstRun = await FirstRun.ExamineAsync(facts.VanishedFiles, PendingAsync, cancellation) };
     }
 
     private Finding NewHistory(string host) => new(

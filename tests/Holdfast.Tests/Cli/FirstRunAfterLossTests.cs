@@ -65,6 +65,34 @@ public sealed partial class FirstRunAfterLossTests : IDisposable
     }
 
     [Theory]
+    [InlineData("f0")]
+    [InlineData("new")]
+    public async Task Work_in_a_source_from_an_older_copy_does_not_end_the_question(string later)
+    {
+        var then = _stage.Time.GetUtcNow().UtcDateTime;
+        WriteFiles(20);
+        Directory.SetLastWriteTimeUtc(_stage.Place("data"), then);
+        await _stage.DayAsync();
+        await _stage.RunAsync(ExitCode.Done, "restore", "one:.", "--at", "last", "--to", "./older");
+        _stage.Write($"data/{later}", "newer work");
+        Directory.SetLastWriteTimeUtc(_stage.Place("data"), then.AddDays(1));
+        await _stage.DayAsync();
+        Directory.Delete(_stage.Place("data"), true);
+        Directory.Move(_stage.Place("older"), _stage.Place("data"));
+        LoseState();
+        await _stage.RunAsync(ExitCode.Refused, "run");
+
+        _stage.Write(later == "f0" ? "data/f0" : "data/another", "since the start");
+        Directory.SetLastWriteTimeUtc(_stage.Place("data"), then.AddDays(3));
+
+        await _stage.RunAsync(ExitCode.Refused, "run");
+        await _stage.RunAsync(ExitCode.Refused, "run");
+        await _stage.RunAsync(ExitCode.Done, "restore", $"data:{later}", "--force");
+        await _stage.DayAsync();
+        Assert.Equal("newer work", _stage.Read($"one/{later}"));
+    }
+
+    [Theory]
     [InlineData(3, ExitCode.Done)]
     [InlineData(11, ExitCode.Refused)]
     public async Task Ordinary_changes_need_no_approval_unless_many_files_are_missing(int deleted, ExitCode expected)
