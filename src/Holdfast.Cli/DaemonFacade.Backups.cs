@@ -3,6 +3,7 @@ using Holdfast.Cli.Host;
 using Holdfast.Contracts;
 using Holdfast.Contracts.Control;
 using Holdfast.Daemon.Configuration;
+using Holdfast.Daemon.Jobs.StoreAccess;
 using Holdfast.Daemon.Restoring;
 using Holdfast.State.Sqlite;
 

@@ -256,8 +256,8 @@ internal sealed class RepositoryHistory(StoreFacts store, RepositoryOptions opti
         );
     }
 
-    public async ValueTask<bool> LacksRoomAsync(long bytes, CancellationToken cancellation) =>
-        bytes > 0 && disk is not null && (await disk.CapacityAsync(cancellation)).FreeBytes < bytes;
+    public async ValueTask<long?> FindRoomAsync(CancellationToken cancellation) =>
+        disk is null ? null : IObjectStore.RoomForBulk(await disk.CapacityAsync(cancellation));
 
     public async ValueTask PruneAsync(SyncPair pair, bool isFull, CancellationToken cancellation)
     {

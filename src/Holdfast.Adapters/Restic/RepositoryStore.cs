@@ -61,7 +61,6 @@ internal sealed class RepositoryStore
             IsRepository = true,
             HasOnlyFiles = false,
             HasTrustedCatalogs = true,
-            MayRot = false,
         };
         _history = new RepositoryHistory(Facts, _options, inner.GetCapability<ICapacityStore>());
     }

@@ -8,6 +8,8 @@ namespace Holdfast.Adapters.Restic;
 /// <summary>Measures what new contents take in a repository, and what deleting snapshots frees. Changes nothing.</summary>
 internal sealed class RoomMeter(OpenRepository open)
 {
+    // At most so much of the header of a pack is due to one blob.
+    private const int HeaderBytes = 80;
     private readonly Repository _repository = open.Repository;
 
     /// <summary>The bytes of the blobs of a content that the repository lacks, as they would be stored.</summary>
@@ -17,7 +19,7 @@ internal sealed class RoomMeter(OpenRepository open)
         var added = new ConcurrentDictionary<ObjectId, int>();
         using var saver = new ContentSaver(Count, new Chunker(_repository.Config.Polynomial));
         await saver.SaveAsync(content, cancellation);
-        return added.Values.Sum(length => (long)length);
+        return added.Values.Sum(length => (long)length + HeaderBytes);
 
         ValueTask<ObjectId> Count(ReadOnlyMemory<byte> plain, CancellationToken token)
         {

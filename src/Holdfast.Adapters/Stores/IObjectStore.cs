@@ -24,6 +24,10 @@ internal interface IObjectStore
     /// <summary>What the name of a file has after its final name while it is written.</summary>
     const string Temporary = "-tmp-";
 
+    /// <summary>The room for <see cref="NewObject.IsBulk"/> files; null if unknown. Deleting data needs the rest, for a lock and an index.</summary>
+    static long? RoomForBulk(Capacity disk) =>
+        disk.TotalBytes > 0 ? disk.FreeBytes - Math.Min(64 << 20, disk.TotalBytes / 20) : null;
+
     /// <summary>The content of a folder; nothing if it does not exist.</summary>
     ValueTask<IReadOnlyList<StoredObject>> ListObjectsAsync(TreePath folder, CancellationToken cancellation);
 

@@ -2,8 +2,8 @@ using Holdfast.Contracts.Api;
 using Holdfast.Contracts.Commands;
 using Holdfast.Daemon.Api.Commands;
 using Holdfast.Daemon.Configuration;
+using Holdfast.Daemon.Jobs.StoreAccess;
 using Holdfast.Daemon.Monitoring.Health;
-using Holdfast.Daemon.Restoring;
 using Holdfast.State;
 
 namespace Holdfast.Daemon.Api;

@@ -110,6 +110,6 @@ public interface IRepository
         CancellationToken cancellation
     );
 
-    /// <summary>Whether its store is known to have less free space than some bytes.</summary>
-    ValueTask<bool> LacksRoomAsync(long bytes, CancellationToken cancellation);
+    /// <summary>The bytes that new contents may take: negative if less is free than pruning needs, null if unknown.</summary>
+    ValueTask<long?> FindRoomAsync(CancellationToken cancellation);
 }

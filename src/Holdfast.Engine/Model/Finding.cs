@@ -30,6 +30,9 @@ public sealed record Finding(string Code, Severity Severity, TreePath Path, stri
     /// <summary>The code of directories that could not be listed. What changed in them is not known.</summary>
     public const string Unlisted = "unlisted";
 
+    /// <summary>Copies may give more access than their originals, because a store can neither read nor set that.</summary>
+    public const string OpenAccess = "open-access";
+
     /// <summary>The code of mount points whose file systems are left out.</summary>
     public const string MountSkipped = "mount-skipped";
 

@@ -184,6 +184,9 @@ public sealed record RunRecord
     public RunRecord Approved() =>
         this with { ApprovedDigest = PlanDigest, Reasons = RunReasons.None, Message = null, Ended = null };
 
+    /// <summary>What it has deleted to make room, for people; null for nothing. Stored only as part of its message.</summary>
+    public string? Reclaimed { get; init; }
+
     /// <summary>The run with a text added to its message; null adds nothing.</summary>
     public RunRecord WithNote(string? note) =>
         note is null ? this : this with { Message = Message is null ? note : $"{Message}; {note}" };

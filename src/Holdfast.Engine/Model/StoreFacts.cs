@@ -61,8 +61,8 @@ public sealed record StoreFacts(string Name, string Kind, string Uuid, string Fi
     /// <summary>Whether its catalogs are authenticated, or only root of this machine can write them.</summary>
     public bool HasTrustedCatalogs { get; init; }
 
-    /// <summary>Whether it may be a single disk, on which nothing repairs a damaged file.</summary>
-    public bool MayRot { get; init; }
+    /// <summary>Why copies from or to it, as it was opened, may give more access than their originals; null if they cannot.</summary>
+    public Finding? OpenAccess { get; init; }
 
     /// <summary>How long a written file may stay in the write cache of a store that has no flush operation.</summary>
     public TimeSpan FlushWait { get; init; }

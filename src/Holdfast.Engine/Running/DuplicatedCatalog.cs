@@ -13,7 +13,7 @@ internal sealed class DuplicatedCatalog(ISystemFileStore inner) : ISystemFileSto
     public const string Copies = "catalog-copy";
 
     /// <summary>Whether a store keeps copies. Parts reuse the names of files, so a copy could be outdated.</summary>
-    public static bool IsIn(IStore store) => store.Facts is { MayRot: true, Division: null };
+    public static bool IsIn(IStore store) => store.Facts.Division is null;
 
     public async ValueTask<IReadOnlyList<SystemFile>> ListSystemFilesAsync(
         string folder,

@@ -74,11 +74,13 @@ internal sealed class HeldPlan
     /// <param name="cancellation">Gives up.</param>
     public async Task FitAsync(bool mayEmptyRecent, CancellationToken cancellation)
     {
-        // The free space says nothing if a file has just not fitted into it: there is a quota.
-        var store = _request is { IsAssumedFull: true, PlanOnly: false } ? null : _request.Destination.GetCapability<ICapacityStore>();
+        var store = _request.Destination.GetCapability<ICapacityStore>();
         if (store is null && !_request.IsAssumedFull) return;
         var demand = await DemandAsync(_ => true, cancellation);
-        var room = await RoomAsync();
+        var reported = await FindRoomAsync(cancellation);
+        // The free space says nothing if files that fit into it have just been refused: there is a quota.
+        var isKnown = reported is not null && !(_request is { IsAssumedFull: true, PlanOnly: false } && demand.FitsIn(reported));
+        var room = isKnown ? reported! : new Room(0, long.MaxValue);
         if (!demand.FitsIn(room) && !_request.PlanOnly) room = await ReclaimAsync([]);
         if (demand.FitsIn(room)) return;
         var offered = _request.Room is null ? [] : await _request.Room.ListAsync(mayEmptyRecent, cancellation);
@@ -114,15 +116,11 @@ internal sealed class HeldPlan
             Shortage = Shortage with { Message = $"{Shortage.Message}; the backup keeps {kept} until keep.deleted is set" };
         }
 
-        async ValueTask<Room> RoomAsync() =>
-            store is null ? new Room(0, long.MaxValue) : PlanGuard.RoomOf(await store.CapacityAsync(cancellation), _request.Guards);
-
         async ValueTask<Room> ReclaimAsync(IReadOnlyList<Reclaimable> deleted)
         {
             foreach (var same in deleted.GroupBy(one => one.Delete)) await same.Key([.. same], cancellation);
-            if (store is null) return Reclaimable.After(deleted, await RoomAsync());
-            await store.ReleaseSpareAsync(cancellation);
-            return await RoomAsync();
+            if (store is not null) await store.ReleaseSpareAsync(cancellation);
+            return (isKnown ? await FindRoomAsync(cancellation) : null) ?? Reclaimable.After(deleted, room);
         }
 
         ValueTask<HashSet<TreePath>> UpdatesAsync(IEnumerable<Reclaimable> deleted, bool fits)
@@ -131,6 +129,13 @@ internal sealed class HeldPlan
             return RestAsync(cancellation).Where(operation => budget.Takes(operation) == fits && operation.Kind == OperationKind.Replace)
                 .Select(operation => operation.Path).ToHashSetAsync(null, cancellation);
         }
+    }
+
+    private async ValueTask<Room?> FindRoomAsync(CancellationToken cancellation)
+    {
+        if (_request.Destination.GetCapability<IRepository>() is { } repository)
+            return await repository.FindRoomAsync(cancellation) is { } bytes ? new Room(bytes, long.MaxValue) : null;
+        return _request.Destination.GetCapability<ICapacityStore>() is { } store ? PlanGuard.RoomOf(await store.CapacityAsync(cancellation), _request.Guards) : null;
     }
 
     private async Task<RoomDemand> DemandAsync(Func<Operation, bool> counts, CancellationToken cancellation)

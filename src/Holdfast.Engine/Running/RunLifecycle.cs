@@ -103,9 +103,20 @@ public sealed class RunLifecycle(IStateDb state, RunRecord run, TimeProvider tim
     {
         var ended = Run with { Ended = time.GetUtcNow() };
         if (error is OperationCanceledException && cancellation.IsCancellationRequested)
-            return HasEnded ? Run : ended with { State = RunState.Cancelled, Message = CancelledMessage };
+            return HasEnded
+                ? Run
+                : ended with
+                {
+                    State = RunState.Cancelled,
+                    Message = RunResults.Join(CancelledMessage, Run.Reclaimed),
+                };
         var reasons = StoreException.ReasonsOf(Run, error);
-        return ended with { State = RunState.Failed, Reasons = reasons, Message = ErrorText.Of(error) };
+        return ended with
+        {
+            State = RunState.Failed,
+            Reasons = reasons,
+            Message = RunResults.Join(ErrorText.Of(error), Run.Reclaimed),
+        };
     }
 
     // A run that could do none of its work has not succeeded. Directories without their files are no work done.

@@ -134,7 +134,8 @@ internal sealed class SyncSteps(
     public async Task<RunRecord> HoldAllAsync(RunPlan plan, HeldPlan held, CancellationToken cancellation)
     {
         // One question about an emptied source is enough.
-        await ReportAsync(request.Scope, plan.Findings.Where(one => one.Code != EmptySource.Code), cancellation);
+        var findings = plan.Findings.Where(one => one.Code != EmptySource.Code).Concat(plan.FirstRun?.Findings ?? []);
+        await ReportAsync(request.Scope, findings, cancellation);
         return _run.Counted(Recorder.Tally).Waiting(held.Refusals, held.Digest);
     }
 
@@ -149,7 +150,7 @@ internal sealed class SyncSteps(
         progress.Phase = "transfer";
         progress.TotalOperations = Math.Max(0, planned - tally.Done - (held?.Count ?? 0));
         progress.TotalBytes = tally.Bytes;
-        await lifecycle.SaveAsync(_run, cancellation);
+        await lifecycle.SaveAsync(_run = _run with { Reclaimed = held?.Reclaimed }, cancellation);
 
         var pending = held?.RestAsync(cancellation) ?? plan!.PendingAsync(cancellation);
         var stale = pair is not null && StaleCopies.AppliesTo(request) ? new StaleCopies(state, request, pair) : null;
@@ -388,7 +389,7 @@ internal sealed class SyncSteps(
             .Lacking(Recorder.Lacking, unlisted)
             .Again([.. unread, .. Recorder.Failing], unread.Count > 0 || Recorder.MayPass)
             .Missing([.. plan?.MissedNames ?? [], .. Recorder.Missed], unlisted);
-        run = run.WithNote(held?.Reclaimed);
+        run = run.WithNote(run.Reclaimed);
         // A mirror gives way to others' files, and waits for a missing mount. A backup that does so has failed.
         var isBackup = request is { KeepsVersions: true, EmptiesSource: false };
         var unsaved = plan?.Findings.FirstOrDefault(one =>

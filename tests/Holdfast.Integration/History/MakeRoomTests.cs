@@ -68,6 +68,21 @@ public sealed class MakeRoomTests : IDisposable
         Assert.Equal([2, 3, 4], await RestorableAsync());
     }
 
+    [Fact]
+    public async Task A_repository_also_gets_back_the_room_that_it_needs_for_pruning()
+    {
+        await FillAsync(Repository);
+        Shell.Run(
+            "head -c $(($(df -B1 --output=avail \"$1\" | tail -1) - 50000)) /dev/zero > \"$1/other\"",
+            _lab.Copy("")
+        );
+
+        Dump(950_000);
+        (await _lab.RunAsync("run", "--make-room")).Ended(0);
+
+        Assert.Equal([3, 4], await RestorableAsync());
+    }
+
     private async Task FillAsync(string format)
     {
         Assert.SkipUnless(Posix.IsRoot, "needs root, to mount a small disk");

@@ -68,6 +68,15 @@ public sealed class RcloneProgramTests : IDisposable
     }
 
     [Fact]
+    public async Task Copies_on_a_local_disk_are_private()
+    {
+        await using var store = await _place.OpenAsync("box:");
+        await TreeBuilder.BuildAsync(store, "secret = text", Cancellation);
+        var copy = Assert.Single(Directory.GetFiles(_place.Root, "secret", SearchOption.AllDirectories));
+        Assert.Equal(UnixFileMode.UserRead | UnixFileMode.UserWrite, File.GetUnixFileMode(copy));
+    }
+
+    [Fact]
     public async Task Options_in_the_environment_hide_no_file_and_stop_no_write()
     {
         foreach (var (name, value) in new[] { ("RCLONE_EXCLUDE", "*"), ("RCLONE_DRY_RUN", "true"), ("RCLONE_MAX_DEPTH", "1"), ("RCLONE_IMMUTABLE", "true") }) _place.Environment[name] = value;

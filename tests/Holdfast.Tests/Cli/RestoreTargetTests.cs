@@ -45,6 +45,20 @@ public sealed class RestoreTargetTests
     }
 
     [Fact]
+    public async Task A_backup_is_not_restored_into_itself()
+    {
+        using var stage = new BackupFixture("");
+        stage.Write("data/file", "1");
+        await stage.DayAsync();
+        stage.Write("data/file", "22");
+        await stage.DayAsync();
+
+        await stage.RunAsync(ExitCode.Usage, "restore", "--backup", "one", "--at", "1", "--exact", "--to", "./one");
+
+        Assert.Equal(["file=22"], stage.Tree("one"));
+    }
+
+    [Fact]
     public async Task A_restore_that_was_interrupted_is_finished_with_its_top_directory_and_hard_links()
     {
         using var stage = new BackupFixture("");

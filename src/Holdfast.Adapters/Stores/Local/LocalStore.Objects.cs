@@ -8,9 +8,6 @@ namespace Holdfast.Adapters.Stores.Local;
 /// <content>Files in the format of another program.</content>
 public sealed partial class LocalStore : IObjectStore
 {
-    // Deleting data begins with writing a lock and an index.
-    private const long MaxReserve = 64 << 20;
-
     ValueTask<IReadOnlyList<StoredObject>> IObjectStore.ListObjectsAsync(
         TreePath folder,
         CancellationToken cancellation
@@ -25,11 +22,7 @@ public sealed partial class LocalStore : IObjectStore
 
     async ValueTask IObjectStore.WriteObjectAsync(NewObject file, CancellationToken cancellation)
     {
-        var room = file.IsBulk ? await CapacityAsync(cancellation) : null;
-        if (
-            room is { TotalBytes: > 0 }
-            && room.FreeBytes - file.Content.Count < Math.Min(MaxReserve, room.TotalBytes / 20)
-        )
+        if (file.IsBulk && IObjectStore.RoomForBulk(await CapacityAsync(cancellation)) < file.Content.Count)
             throw new StoreException(_tree.Name, file.Path, StoreFault.Full, "no space left on the disk");
         Do(file.Path, () => WriteObject(file), cancellation);
     }

@@ -109,7 +109,6 @@ public sealed partial class LocalStore
                 HasOnlyFiles = marked is null && HasOnlyFiles(root),
                 HasCompressed = marked?.HasCompressed == true,
                 HasTrustedCatalogs = marked is not null && !own.IsForeign && IsOwnedByRoot(tree),
-                MayRot = true,
                 Division = marked?.Division,
                 Label = FileSystemIdentity.Label(root),
                 Lineage = FileSystemIdentity.Lineage(root),

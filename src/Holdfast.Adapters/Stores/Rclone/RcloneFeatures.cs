@@ -28,7 +28,7 @@ internal sealed record RcloneFeatures
     /// <summary>Whether it accepts content of unknown size. Otherwise rclone first writes it to a temporary file.</summary>
     public bool Streams { get; init; }
 
-    /// <summary>Whether it is a file system that has other users, to whom new files are usually readable.</summary>
+    /// <summary>Whether it is a server that has other users, to whom new files are usually readable.</summary>
     public bool HasOtherUsers { get; init; }
 
     /// <summary>Precision of its times in nanoseconds; 0 if it stores none.</summary>
@@ -55,8 +55,7 @@ internal sealed record RcloneFeatures
             ReportsSpace = Has("About"),
             IgnoresCase = Has("CaseInsensitive"),
             Streams = Has("PutStream"),
-            HasOtherUsers = Has("IsLocal")
-                || (answer.TryGetProperty("String", out var place) && place.GetString()?.Split("://")[0] is "sftp" or "ftp"),
+            HasOtherUsers = answer.TryGetProperty("String", out var place) && place.GetString()?.Split("://")[0] is "sftp" or "ftp",
             // Times are sent to rclone in whole seconds.
             Grain = precision >= NoTimes ? 0 : Math.Max(Second, precision),
             Hash = Has("SlowHash") ? null : RcloneHashes.Known.FirstOrDefault(hashes.Contains) ?? hashes.FirstOrDefault(hash => hash.Length > 0 && hash != "none"),

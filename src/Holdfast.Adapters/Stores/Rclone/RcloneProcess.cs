@@ -168,7 +168,9 @@ internal sealed partial class RcloneProcess : IAsyncDisposable
     {
         var start = new ProcessStartInfo(SetPriv) { RedirectStandardInput = true,
             RedirectStandardOutput = true, RedirectStandardError = true, UseShellExecute = false, WorkingDirectory = "/" };
-        foreach (var word in (string[])["--pdeathsig", "KILL", "--no-new-privs", "--inh-caps=-all", "--ambient-caps=-all", "--", launch.Program, "rcd"])
+        // rclone copies no modes, so what it writes to this machine's disks must be private.
+        string[] privately = ["/bin/sh", "-c", "umask 077 && exec \"$0\" rcd", launch.Program];
+        foreach (var word in (string[])["--pdeathsig", "KILL", "--no-new-privs", "--inh-caps=-all", "--ambient-caps=-all", "--", .. privately])
             start.ArgumentList.Add(word);
         start.Environment.Clear();
         foreach (var (name, value) in launch.Inherited()) start.Environment[name] = value;
@@ -212,7 +214,7 @@ internal sealed partial class RcloneProcess : IAsyncDisposable
 
     private static bool IsFinal(string why) =>
         why.Contains("decrypt", StringComparison.OrdinalIgnoreCase) || why.Contains("password", StringComparison.OrdinalIgnoreCase)
-            || why.Contains("config file", StringComparison.OrdinalIgnoreCase) || why.StartsWith("setpriv:", StringComparison.Ordinal);
+            || why.Contains("config file", StringComparison.OrdinalIgnoreCase) || why.StartsWith("setpriv:", StringComparison.Ordinal) || why.Contains(": exec: ", StringComparison.Ordinal);
 
     [GeneratedRegex(@"^\d{4}/\d\d/\d\d \d\d:\d\d:\d\d ", RegexOptions.CultureInvariant)]
     private static partial Regex Stamp();

@@ -46,12 +46,8 @@ internal sealed partial class RcloneStore
                 "directories",
                 $"does not keep empty directories: each one gets an object {RclonePaths.Placeholder}"
             );
-        if (_features.HasOtherUsers && Options.ClientEncryption is null)
-            yield return Lacks(
-                "modes",
-                "rclone sets no modes, so other users of that machine may be able to read the copies of private files",
-                "close the folder with 'chmod 700', encrypt the store, or use the kind 'sftp' or 'local'"
-            );
+        if (OpenAccess is { } open)
+            yield return Lacks("modes", open.Message, open.Advice!);
         if (_features.IgnoresCase)
             yield return Fine("case", "file names are not case-sensitive");
     }

@@ -231,9 +231,22 @@ internal sealed partial class RcloneStore
         Identify("rclone", $"rclone-{remote}", "", Options.Location, _features.Fidelity, marker);
         if (HasDisk)
             Facts = Facts with { FlushWait = Options.FlushWait };
+        if (Options.Writable && OpenAccess is { } open)
+            Facts = Facts with { OpenAccess = open };
         if (Options.Writable || marker is not null)
             await DetectCaseAsync(hasMarker: marker is not null, cancellation);
     }
+
+    private Finding? OpenAccess =>
+        _features.HasOtherUsers && Options.ClientEncryption is null
+            ? new Finding(
+                Finding.OpenAccess,
+                Severity.Warning,
+                TreePath.Root,
+                "rclone sets no modes, so other users of that machine may be able to read the copies of private files",
+                "close the folder with 'chmod 700' and acknowledge this, encrypt the store, or use the kind 'sftp'"
+            )
+            : null;
 
     // rclone does not know whether a server for WebDAV, FTP or SFTP ignores case.
     private async Task DetectCaseAsync(bool hasMarker, CancellationToken cancellation) =>

@@ -310,7 +310,18 @@ internal sealed partial class SftpStore
             ReportsSpace = room is not null,
         };
         store.Identify("sftp", id, TreePath.Show(places.Root), location, fidelity, marker);
-        store.Facts = store.Facts with { MayRot = true, ListsOwners = true };
+        store.Facts = store.Facts with { ListsOwners = true };
+        if (options is { IsSource: true, Writable: false, ClientEncryption: null, Command: null })
+            store.Facts = store.Facts with
+            {
+                OpenAccess = new Finding(
+                    Finding.OpenAccess,
+                    Severity.Info,
+                    TreePath.Root,
+                    $"access control lists in {name} are not seen without commands, so copies and restores give the group what their mask allows",
+                    "if its files have such lists, allow commands"
+                ),
+            };
         return store;
     }
 

@@ -1,6 +1,7 @@
 using Holdfast.Adapters.Files;
 using Holdfast.Contracts;
 using Holdfast.Contracts.Commands;
+using Holdfast.Daemon.Jobs.StoreAccess;
 using Holdfast.Daemon.Restoring;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
@@ -31,6 +32,9 @@ internal static class RestoreElsewhereHandler
         if (call.Services.Gate.Daemon is not null) throw new UsageException("restore: the daemon only writes to configured stores. To restore to a directory, run 'holdfast restore' on the machine itself");
         if (new StorePaths(call.Services.Config, call.Services.Paths).Around(place).FirstOrDefault(store => store.Encrypt is not null) is { } encrypted)
             throw new UsageException($"restore: {place} is inside the encrypted store {encrypted.Name}, where the files would be readable; choose another directory");
+        if (request.IsOfBackup && call.Services.Config.FindStore(request.Store!) is { IsLocal: true, Path: { } backup }
+            && call.Services.Paths.Resolve(backup).Path == call.Services.Paths.Resolve(place).Path)
+            throw new UsageException($"restore: {place} is the backup itself, whose later snapshots would be damaged; choose another directory");
         return await ToDirectoryAsync(call, request, request.Store!, place, cancellation);
     }
 

@@ -1,5 +1,6 @@
 using Holdfast.Daemon.Jobs;
 using Holdfast.Daemon.Jobs.Running;
+using Holdfast.Daemon.Jobs.StoreAccess;
 using Holdfast.Daemon.Restoring;
 using Holdfast.Engine.Model;
 using Holdfast.Engine.Running;

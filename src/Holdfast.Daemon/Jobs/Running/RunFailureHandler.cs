@@ -69,6 +69,7 @@ internal sealed class RunFailureHandler(
                 && StorePresence.IsAbsence(error)
                 && !((error.IsMissing || error.InnerException is SecretException) && run.Trigger == RunTrigger.Command),
         };
+        failed = failed.WithNote(run.Reclaimed);
         await (
             isRecorded
                 ? RunLifecycle.AmendAsync(state.Runs, failed)

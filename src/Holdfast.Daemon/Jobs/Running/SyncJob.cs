@@ -98,6 +98,10 @@ internal sealed class SyncJob(Func<RunRequest, RunRequest>? adjust = null) : IJo
                     : await Questions.FindLatestAsync(state, job.Name, stores.Destination.Facts, cancellation),
             Noted =
             [
+                .. new[] { stores.Source, stores.Destination }
+                    .Select(store => job.WritesDestinations ? store?.Facts.OpenAccess : null)
+                    .OfType<Finding>()
+                    .TakeLast(1),
                 .. ClockFinding.Of(await state.Runs.TimeAsync(record.Started, cancellation)),
                 .. await WholeFileRenewal.FindAsync(job, stores.Destination, record.Started, cancellation),
             ],
@@ -171,7 +175,8 @@ internal sealed class SyncJob(Func<RunRequest, RunRequest>? adjust = null) : IJo
         run.Reasons.HasFlag(RunReasons.FreeSpace)
         || (
             store.GetCapability<IRepository>() is { } repository
-            && await repository.LacksRoomAsync(2 * run.Tally.Bytes, cancellation)
+            && run.Tally.Bytes > 0
+            && await repository.FindRoomAsync(cancellation) < 2 * run.Tally.Bytes
         );
 
     private static async Task<RunRecord> ApplyPlanAsync(JobRun run, CancellationToken cancellation)

@@ -3,7 +3,7 @@ using Holdfast.Daemon.Configuration;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
 
-namespace Holdfast.Daemon.Restoring;
+namespace Holdfast.Daemon.Jobs.StoreAccess;
 
 /// <summary>Names the directories in which an <c>orphans</c> job keeps the copies of what it removes.</summary>
 internal static class RemovedCopies

@@ -4,7 +4,7 @@ using Holdfast.Engine.Model;
 using Holdfast.Engine.Running;
 using Holdfast.State;
 
-namespace Holdfast.Daemon.Restoring;
+namespace Holdfast.Daemon.Jobs.StoreAccess;
 
 /// <summary>
 /// The records of the backup of a removed directory. They are a catalog in a folder of its own, in each store
@@ -14,10 +14,14 @@ internal sealed class RemovedRecords : IAsyncDisposable
 {
     private readonly ScratchDirectory _place = ScratchDirectory.Make();
     private readonly SqliteStateDb _state;
-    private readonly TreePath _above;
-    private SyncPair? _pair;
 
-    private RemovedRecords(TreePath copy) => (_state, _above) = (SqliteStateDb.Open(_place.Path), copy.Parent);
+    private RemovedRecords(TreePath copy) => (_state, Above) = (SqliteStateDb.Open(_place.Path), copy.Parent);
+
+    /// <summary>The directory that the backup lies in.</summary>
+    public TreePath Above { get; }
+
+    /// <summary>The pair that has the records; null if none could be read.</summary>
+    public SyncPair? Pair { get; private set; }
 
     /// <summary>The records, as a state of their own.</summary>
     public IStateDb State => _state;
@@ -72,8 +76,8 @@ internal sealed class RemovedRecords : IAsyncDisposable
             var keeper = new CatalogKeeper(records._state, time, folder);
             var problems = await keeper.ReadAllAsync(store, cancellation);
             if (await records._state.Runs.ListAsync(null, 1, cancellation) is [var run])
-                records._pair = await records._state.Baselines.FindPairAsync(run.Job, store.Facts.Uuid, cancellation);
-            if (problems.Count > 0 || records._pair is null)
+                records.Pair = await records._state.Baselines.FindPairAsync(run.Job, store.Facts.Uuid, cancellation);
+            if (problems.Count > 0 || records.Pair is null)
                 records.Findings =
                 [
                     new(
@@ -116,35 +120,6 @@ internal sealed class RemovedRecords : IAsyncDisposable
             return;
         await records._state.Snapshots.PurgeAsync(store.Facts.Uuid, path, cancellation);
         await new CatalogKeeper(records._state, time, FolderOf(copy)).WriteAllAsync(store, cancellation);
-    }
-
-    /// <summary>Whether the numbers of its owners stand for the same accounts as when it was removed.</summary>
-    public async Task<bool> HasSameOwnersAsync(RestoreRequest request, IStore to, CancellationToken cancellation)
-    {
-        var copies = _pair is null ? [] : await _state.Versions.CopiesToAsync(_pair.DestinationUuid, cancellation);
-        var tree = await SavedTree.OpenAsync(_state, "", copies, null, cancellation);
-        var names = await RecordedNames.ReadAsync(_state, tree, cancellation);
-        request = request with { Path = SourceList.Join(_above, request.Path), Top = _above, KeepsPath = true };
-        return await OwnerMap.OpenAsync(names, tree, request, to, cancellation) is null;
-    }
-
-    /// <summary>Whether the trash has everything at and below a path, without damage.</summary>
-    /// <param name="trash">The directory in the trash, under the path that it had.</param>
-    /// <param name="path">The path.</param>
-    /// <param name="cancellation">Cancels the call.</param>
-    public async Task<bool> IsIntactAsync(IStore trash, TreePath path, CancellationToken cancellation)
-    {
-        if (_pair is null)
-            return true;
-        var scope = Scope.Of([new ScopeItem(SourceList.Join(_above, path), true)]);
-        await foreach (var row in _state.Baselines.ReadAsync(_pair, scope, cancellation))
-        {
-            if (await trash.StatAsync(SourceList.Within(row.Path), cancellation) is not { } entry)
-                return false;
-            if (!await CheckedReader.IsIntactAsync(trash, entry, row.Hash, cancellation))
-                return false;
-        }
-        return true;
     }
 
     /// <inheritdoc/>

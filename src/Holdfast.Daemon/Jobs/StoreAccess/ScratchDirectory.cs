@@ -1,6 +1,6 @@
 using Holdfast.Adapters.Files;
 
-namespace Holdfast.Daemon.Restoring;
+namespace Holdfast.Daemon.Jobs.StoreAccess;
 
 /// <summary>A directory for what is needed for a while, for its owner alone; gone, with all in it, when disposed.</summary>
 internal sealed class ScratchDirectory : IDisposable
@@ -8,7 +8,8 @@ internal sealed class ScratchDirectory : IDisposable
     private const UnixFileMode Owner = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute;
     private readonly string _above;
 
-    private ScratchDirectory(string above, string name) => (_above, Path) = (above, System.IO.Path.Combine(above, name));
+    private ScratchDirectory(string above, string name) =>
+        (_above, Path) = (above, System.IO.Path.Combine(above, name));
 
     /// <summary>Where it is.</summary>
     public string Path { get; }
@@ -24,8 +25,10 @@ internal sealed class ScratchDirectory : IDisposable
     public static ScratchDirectory Make(string above, string name)
     {
         var scratch = new ScratchDirectory(above, name);
-        if (OperatingSystem.IsWindows()) Directory.CreateDirectory(scratch.Path);
-        else Directory.CreateDirectory(scratch.Path, Owner);
+        if (OperatingSystem.IsWindows())
+            Directory.CreateDirectory(scratch.Path);
+        else
+            Directory.CreateDirectory(scratch.Path, Owner);
         return scratch;
     }
 

@@ -1,7 +1,6 @@
 using Holdfast.Daemon.Configuration;
 using Holdfast.Daemon.Environments;
 using Holdfast.Daemon.Jobs.StoreAccess;
-using Holdfast.Daemon.Restoring;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
 

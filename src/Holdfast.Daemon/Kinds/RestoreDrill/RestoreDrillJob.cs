@@ -2,6 +2,7 @@ using System.Security.Cryptography;
 using Holdfast.Daemon.Cluster.Archiving;
 using Holdfast.Daemon.Configuration;
 using Holdfast.Daemon.Jobs.Running;
+using Holdfast.Daemon.Jobs.StoreAccess;
 using Holdfast.Daemon.Restoring;
 using Holdfast.Engine;
 using Holdfast.Engine.Abstractions;

@@ -4,7 +4,7 @@ using Holdfast.Adapters.Secrets;
 using Holdfast.Daemon.Configuration;
 using Holdfast.Daemon.Configuration.Loading;
 using Holdfast.Daemon.Jobs.Running;
-using Holdfast.Daemon.Restoring;
+using Holdfast.Daemon.Jobs.StoreAccess;
 using Holdfast.Daemon.Restoring.SelfBackup;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;

@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using Holdfast.Adapters;
 using Holdfast.Daemon.Jobs.Running;
+using Holdfast.Daemon.Jobs.StoreAccess;
 using Holdfast.Daemon.Restoring;
 using Holdfast.Engine;
 using Holdfast.Engine.Abstractions;

@@ -2,6 +2,7 @@ using System.Globalization;
 using Holdfast.Adapters.Encryption;
 using Holdfast.Adapters.Files;
 using Holdfast.Daemon.Configuration;
+using Holdfast.Daemon.Jobs.StoreAccess;
 using Holdfast.Engine.Model;
 using Holdfast.State;
 using Holdfast.State.Sqlite;
