@@ -319,6 +319,7 @@ public sealed class CatalogTests : IAsyncDisposable
         Assert.Equal(2, files.Count);
         var first = (await _lab.Files.ReadSystemFileAsync(CatalogKeeper.Folder, files[0].Name, Cancellation))!.Value;
         await _lab.Files.WriteSystemFileAsync(CatalogKeeper.Folder, files[0].Name, first[..(first.Length / 2)], Cancellation);
+        await _lab.Files.DeleteSystemFileAsync("catalog-copy", files[0].Name, Cancellation);
         await _lab.LoseStateAsync();
         await _lab.PutAsync("f000", "changed once more");
 
@@ -334,12 +335,29 @@ public sealed class CatalogTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task One_lost_file_costs_nothing()
+    {
+        await _lab.PutAsync("f", "first");
+        await _lab.RunAsync();
+        await _lab.PutAsync("f", "the second");
+        await _lab.RunAsync();
+        await _lab.Files.DeleteSystemFileAsync(CatalogKeeper.Folder, (await FilesAsync())[0].Name, Cancellation);
+        await _lab.LoseStateAsync();
+
+        Assert.Equal(0, (await _lab.RunAsync()).Tally.Done);
+
+        Assert.Empty(await _lab.State.Findings.OpenAsync("backup", 10, Cancellation));
+        Assert.Equal(["f=first"], await _lab.VersionsAsync());
+    }
+
+    [Fact]
     public async Task A_segment_that_is_missing_is_said()
     {
         await _lab.PutAsync("f", "first");
         await _lab.RunAsync();
         var file = Assert.Single(await FilesAsync());
         await _lab.Files.DeleteSystemFileAsync(CatalogKeeper.Folder, file.Name, Cancellation);
+        await _lab.Files.DeleteSystemFileAsync("catalog-copy", file.Name, Cancellation);
         var later = file.Name.Replace("00000001-00000001", "00000003-00000003", StringComparison.Ordinal);
         await _lab.Files.WriteSystemFileAsync(CatalogKeeper.Folder, later, Compressed("""{"format":"holdfast-catalog","version":1,"job":"backup","source":"source","source_file_system":"","destination_file_system":"","run":"r","written":"2026-01-01T00:00:00.0000000Z","mounts":[]}"""), Cancellation);
         await _lab.LoseStateAsync();
