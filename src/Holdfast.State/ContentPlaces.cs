@@ -114,7 +114,11 @@ internal sealed class ContentPlaces(Connection connection, string storeUuid)
                         rows.Add(current.Row);
                 }
                 needed.UnionWith(
-                    file.Where(version => rows.Exists(row => Has(version, row) && IsFirstPlace(version, row)))
+                    file.Where(version =>
+                        rows.Exists(row =>
+                            Has(version, row) ? IsFirstPlace(version, row) : MayBeOnlyPlace(version, row)
+                        )
+                    )
                 );
             }
         }
@@ -124,6 +128,10 @@ internal sealed class ContentPlaces(Connection connection, string storeUuid)
     // A content that comes back again and again is kept once: as the copy that the state had, or else as the oldest.
     private bool IsFirstPlace(TrashedVersion version, BaselineEntry row) =>
         version.Span.From == row.PlacedAt || Find(row) is [.., var oldest] && oldest.Path == version.Place;
+
+    // A version without a hash may be the content that is found nowhere else.
+    private bool MayBeOnlyPlace(TrashedVersion version, BaselineEntry row) =>
+        version is { Hash: null, Was: { IsFile: true } was } && was.Size == row.Size && Find(row) is [];
 
     private List<TrashedVersion> VersionsOf(byte[] name)
     {

@@ -350,7 +350,13 @@ internal sealed class Deleter(IStateDb state, IStore store, JobConfig job)
                 )
             )
                 return new Outcome(operation, OutcomeKind.Changed, "it was changed since it was backed up");
-            var done = new Outcome(operation with { Destination = there }, OutcomeKind.Done) { Before = there };
+            // In a backup that was copied to another disk it has another inode, and must keep its hash as a version.
+            operation = operation with
+            {
+                Destination = there,
+                Baseline = row with { Destination = Stamp.Of(there) },
+            };
+            var done = new Outcome(operation, OutcomeKind.Done) { Before = there };
             if (!row.IsDirectory)
                 return done with
                 {

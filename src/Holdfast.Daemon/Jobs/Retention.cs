@@ -132,10 +132,11 @@ internal sealed class Retention(HoldfastConfig config, IStateDb state, Func<stri
                 await using var run = new RetentionRun(state, store.Facts, nextId, time);
                 if (job.KindInfo.KeepsVersions)
                     await RemoveStaleLogsAsync(plan, run, cancellation);
+                var age = await plan.FindDeletedAgeAsync(job.Keep.Deleted, cancellation);
                 // What could not be removed may be due again at once.
                 for (
                     IReadOnlyList<BaselineEntry> tried = [];
-                    await plan.ListGoneAsync(job.Keep.Deleted, 500, cancellation) is var gone
+                    await plan.ListGoneAsync(age, 500, cancellation) is var gone
                         && gone.ExceptBy(tried.Select(row => row.Path), row => row.Path).Any();
                     tried = gone
                 )

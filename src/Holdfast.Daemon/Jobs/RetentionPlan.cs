@@ -157,7 +157,22 @@ internal sealed record RetentionPlan(
                 cancellation
             );
 
-    /// <summary>Those files among them that would expire at once as versions, and that a run does not work on.</summary>
+    /// <summary>
+    /// How long deleted files stay now. Those of the last complete snapshot stay while later ones are incomplete: what
+    /// has taken their place, such as a newer dump, may not be saved.
+    /// </summary>
+    public async Task<TimeSpan?> FindDeletedAgeAsync(TimeSpan? rule, CancellationToken cancellation)
+    {
+        if (rule is null || Deleter.Own is not { } pair)
+            return rule;
+        if (await State.Snapshots.ListAsync(pair, long.MaxValue, 1, cancellation) is not [{ IsComplete: false }])
+            return rule;
+        var all = await State.Snapshots.ListAsync(pair, long.MaxValue, int.MaxValue, cancellation);
+        var age = Now.Clock - all.FirstOrDefault(one => one.IsComplete)?.Time;
+        return age > rule ? age : rule;
+    }
+
+    /// <summary>The deleted files that would expire at once as versions, and that a run does not work on.</summary>
     public async Task<List<BaselineEntry>> ListExpiredGoneAsync(
         TimeSpan? time,
         string run,

@@ -29,12 +29,11 @@ internal sealed class RoomMaker(
     /// <inheritdoc/>
     public async ValueTask<IReadOnlyList<Reclaimable>> ListAsync(bool withVersions, CancellationToken cancellation)
     {
-        if (Retention.IsArchive(config, store.Facts.Name))
+        // In a repository each job has snapshots of its own.
+        if (store.Facts.IsRepository && withVersions && !job.KindInfo.RemovesSource)
+            return await new SnapshotRetention(config, state, time).OfferAsync(job, run, store, cancellation);
+        if (Retention.IsArchive(config, store.Facts.Name) || store.GetCapability<ITrashStore>() is null)
             return [];
-        if (store.GetCapability<ITrashStore>() is null)
-            return withVersions
-                ? await new SnapshotRetention(config, state, time).OfferAsync(job, run, store, cancellation)
-                : [];
         var plan = await RetentionPlan.ReadAsync(config, state, job, store, time, cancellation);
         _deleters.Add(plan.Deleter);
         var own = plan.Planner.IsTrash

@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using Holdfast.Adapters.Programs;
+using Holdfast.Daemon.Configuration;
 using Holdfast.Daemon.Jobs.StoreAccess;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Guarding;
@@ -56,6 +57,7 @@ public sealed class Restorer(IStateDb state, StoreOpening open, Func<string> nex
         await using var held = await StoreLocking.LockAsync(store, cancellation);
         store.GetCapability<IPrivilegeStore>()?.AllowMounts(new HashSet<TreePath>());
         await _catalog.ReadAllAsync(store, cancellation);
+        if (request is { Run: null, Kept: null, At: null, Force: false }) await CheckIsRecordedAsync(request, store, cancellation);
         var run = new RunRecord { Id = nextId(), Job = Kind, Kind = Kind, Destination = store.Facts.Name, DestinationUuid = store.Facts.Uuid, Started = time.GetUtcNow(), WasFull = false };
         if (undone?.Kind == Kind) store.GetCapability<IPrivilegeStore>()?.AllowSpecialFiles();
         var progress = new RunProgress { Phase = "plan" };
@@ -85,6 +87,16 @@ public sealed class Restorer(IStateDb state, StoreOpening open, Func<string> nex
             var rest = Unfinished(recorder.Tally);
             return lifecycle.Run with { State = rest is null ? RunState.Succeeded : RunState.Partial, Message = rest };
         }
+    }
+
+    // Only the state that wrote last can add to the catalogs, without which the latest snapshot would lose the replaced copies.
+    private async Task CheckIsRecordedAsync(RestoreRequest request, IStore store, CancellationToken cancellation)
+    {
+        if (await store.StatAsync(request.Path, cancellation) is not { IsDirectory: true }) return;
+        var copies = await state.Versions.CopiesToAsync(store.Facts.Uuid, cancellation);
+        if (copies.Any(copy => JobKinds.Find(copy.Kind) is { KeepsVersions: true }) && await StoreWriter.IsOthersAsync(state, store, cancellation))
+            throw new RestoreException($"this would put earlier versions in the place of the copies in the backup {request.Store}, which another installation wrote last. "
+                + "To get files back, name their source, or add: --to DIR. To change the backup all the same, add --force");
     }
 
     // A new machine finds what went to the trash only by the catalogs. Returns a warning if there is no room for them.

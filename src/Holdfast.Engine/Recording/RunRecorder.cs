@@ -15,6 +15,10 @@ public sealed class RunRecorder(IStateDb state, RunRecord run, SyncPair? pair, b
     /// <summary>The most findings that are kept.</summary>
     public const int KeptMessages = 1000;
 
+    /// <summary>Whether the source is a server that cannot give one state of an SQLite database.</summary>
+    public bool TearsDatabases { get; init; }
+
+    private const int InUseSeconds = 300;
     private readonly long _began = run.Started.ToUnixTimeSeconds();
     private const int KeptFailing = 10_000;
     private const int DirectorySize = 4096;
@@ -185,6 +189,7 @@ public sealed class RunRecorder(IStateDb state, RunRecord run, SyncPair? pair, b
         if (outcome.Kind is OutcomeKind.Failed or OutcomeKind.Changed && _missed.Count < KeptFailing) _missed.Add(outcome.Operation.Path);
         if (outcome.Kind != OutcomeKind.Done && _unsaved.Count < KeptFailing) _unsaved.AddRange(MissedName.Of(outcome));
         if (WithoutAcl(outcome) is { } limited && _findings.Count < KeptMessages) _findings.Add(limited);
+        if (OfUsedDatabase(outcome) is { } torn && _findings.Count < KeptMessages) _findings.Add(torn);
         if (Reduced(outcome) is { } reduced && _findings.Count < KeptMessages) _findings.Add(reduced);
         if (WithoutHeaders(outcome) is { } headless && _findings.Count < KeptMessages) _findings.Add(headless);
         if (outcome.Kind is OutcomeKind.Done or OutcomeKind.Planned || outcome.IsToldAbove || _findings.Count >= KeptMessages) return;
@@ -211,6 +216,13 @@ public sealed class RunRecorder(IStateDb state, RunRecord run, SyncPair? pair, b
         var was = outcome.Before ?? outcome.Operation.Destination;
         return Math.Max(was?.Size ?? 0, was?.Allocated ?? 0) + (DirectorySize * (1 + trash.Bytes.Count((byte)'/')));
     }
+
+    private Finding? OfUsedDatabase(Outcome outcome) =>
+        !TearsDatabases || outcome is not { Kind: OutcomeKind.Done, SourceRead: { IsFile: true, Size: > 0 } log }
+        || !log.Path.Bytes.EndsWith("-wal"u8) || log.Mtime / 1_000_000_000 < _began - InUseSeconds ? null : new Finding(
+            "database-in-use", Severity.Warning, log.Path,
+            "it is the log of a database in use, whose files are copied one by one and may not match each other",
+            "back up a dump of it, or read it through a store of the kind 'local' or 'sftp'");
 
     private static Finding? WithoutAcl(Outcome outcome) =>
         outcome is not { Kind: OutcomeKind.Done, Written.Xattrs.IsAclUnknown: true } ? null : new Finding(

@@ -33,6 +33,7 @@ internal sealed class SyncSteps(
             Recorded = log.Recorded,
             FrozenAt = request.FrozenAt,
             ListsOnlyProblems = request.IsReadOnly,
+            TearsDatabases = request is { HasBaseline: true, IsReadOnly: false, Source.Facts.Kind: "rclone" },
             HasTrash = !request.Destination.Facts.IsRepository,
             Top = request.IsReadOnly
                 ? null

@@ -32,7 +32,7 @@ public sealed class MakeRoomTests : IDisposable
         Assert.Equal([1, 2, 3, 4], await RestorableAsync());
 
         Dump(1_900_000);
-        (await _lab.RunAsync("run")).Ended(1);
+        Assert.Contains("--make-room", (await _lab.RunAsync("run")).Ended(1).Error, StringComparison.Ordinal);
         var planned = (await _lab.RunAsync("run", "--make-room", "-n")).Output;
         var made = (await _lab.RunAsync("run", "--make-room")).Ended(0);
 

@@ -33,6 +33,52 @@ public sealed class DeletedFilesTests : IDisposable
         Assert.False(Directory.Exists(_stage.Place("one", "cache")));
     }
 
+    [Fact]
+    public async Task The_last_saved_dump_stays_until_a_later_one_is_saved()
+    {
+        _stage.Write("data/doc", "text");
+        _stage.Write("data/dump-1", "good");
+        await _stage.DayAsync();
+        File.Delete(_stage.Place("data/dump-1"));
+        _stage.Write("data/dump-2", "later");
+        _stage.Write("one/dump-2/other", "in the way");
+        for (var day = 0; day < 6; day++)
+        {
+            await _stage.RunAsync(ExitCode.Failed, "run");
+            _stage.Time.Advance(TimeSpan.FromDays(1));
+        }
+        Assert.Contains("dump-1=good", _stage.Tree("one"));
+        Assert.DoesNotContain("dump-1=good", _stage.Tree("two"));
+
+        Directory.Delete(_stage.Place("one/dump-2"), recursive: true);
+        await _stage.DayAsync();
+
+        Assert.Equal(["doc=text", "dump-2=later"], _stage.Tree("one"));
+    }
+
+    [Fact]
+    public async Task A_pinned_file_outlives_its_deletion_in_a_backup_that_was_copied_to_another_disk()
+    {
+        _stage.Write("data/doc", "text");
+        _stage.Write("data/contract", "signed");
+        await _stage.DayAsync();
+        await _stage.RunAsync(ExitCode.Done, "pin", "one", "1");
+        _stage.Write("data/contract", "signed");
+        await _stage.DayAsync();
+        File.Delete(_stage.Place("data/contract"));
+        await _stage.DayAsync();
+        Directory.Move(_stage.Place("one"), _stage.Place("old"));
+        Adapters.Files.Tools.Run("cp", "-a", _stage.Place("old"), _stage.Place("one"));
+        Directory.Delete(_stage.Place("state"), recursive: true);
+
+        for (var day = 0; day < 5; day++)
+            await _stage.DayAsync();
+
+        await _stage.RunAsync(ExitCode.Done, "restore", "one:.", "--at", "1", "--to", "./back");
+        Assert.Equal(["doc=text"], _stage.Tree("one"));
+        Assert.Equal(["contract=signed", "doc=text"], _stage.Tree("back"));
+    }
+
     [Theory]
     [InlineData("notes/x.log")]
     [InlineData("notes/deep.log/x")]

@@ -54,6 +54,8 @@ public sealed class RestoreTargetTests
         await stage.DayAsync();
 
         await stage.RunAsync(ExitCode.Usage, "restore", "--backup", "one", "--at", "1", "--exact", "--to", "./one");
+        Directory.Delete(stage.Place("state"), recursive: true);
+        Assert.Contains("--to DIR", await stage.RunAsync(ExitCode.Usage, "restore", "one:."), StringComparison.Ordinal);
 
         Assert.Equal(["file=22"], stage.Tree("one"));
     }

@@ -23,6 +23,8 @@ internal static class RunHandler
                 await call.RowAsync(await AttentionReader.ReadAsync(services, run, cancellation), RowJson.Default.RunRow, cancellation);
                 if (run == runs.Last(one => one.Destination == run.Destination)) worst = Worse(worst, Rows.Exit(run));
             }
+            if (!call.Has("make-room") && runs.Any(run => run.LacksRoom) && services.Runner.Find(name).KindInfo is { KeepsVersions: true, RemovesSource: false })
+                await call.Sink.ErrorAsync($"To delete old versions for what does not fit, run: holdfast run {name} --make-room", cancellation);
             cancellation.ThrowIfCancellationRequested();
         }
         if (call.Has("report")) await call.Sink.OutputAsync($"Saved the daily report to {(await services.Reports.WriteDailyAsync(cancellation)).File}", cancellation);
