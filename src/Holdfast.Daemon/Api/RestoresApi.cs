@@ -272,7 +272,7 @@ internal static class RestoresApi
     {
         List<RunRecord> runs = [];
         List<Finding> left = [];
-        List<string> told = [],
+        List<string> messages = [],
             notes = [];
         var others = new CopyFinder(services.Config, services.State)
             .Siblings(request.Store!)
@@ -283,15 +283,15 @@ internal static class RestoresApi
             CommandFor = (holder, path) => IntactVersions.ToOrigin(to, holder, path, request.Force),
         };
         var exit = await restore.RunAsync(request, saved ?? copies, isChosen: saved is null, cancellation);
-        var problems = left.Select(finding => $"{finding.Path}: {finding.Message}").Concat(told);
+        var problems = left.Select(finding => $"{finding.Path}: {finding.Message}").Concat(messages);
         if (exit == ExitCode.Done)
-            notes.AddRange(told);
+            notes.AddRange(messages);
         return (new Ended(runs, exit == ExitCode.Done, [.. problems.Take(MaxProblems)]) { Notes = notes }, left);
 
         Task NoteAsync(string message)
         {
             services.Log.Warn("api", message);
-            told.Add(message);
+            messages.Add(message);
             return Task.CompletedTask;
         }
 

@@ -6,8 +6,8 @@ using Holdfast.Engine.Abstractions;
 namespace Holdfast.Daemon.Api;
 
 /// <summary>
-/// What only stores tell: the parts of jobs that other nodes did, and all on a new machine. Reading it can take minutes, so it is kept while somebody looks at files, and read again in the background when other nodes have
-/// written more.
+/// Records that the state lacks, read from catalogs: those of parts that other nodes did, or all of them on a new machine.
+/// Reading can take minutes, so they are cached while somebody looks at files, and read again in the background when the catalogs have grown.
 /// </summary>
 internal sealed class SharedRecords(Services services) : IAsyncDisposable
 {
