@@ -8,6 +8,9 @@ internal sealed record PathSpan(TreePath Path, long Since, long Until)
 {
     /// <summary>The first snapshot with its next name. The earlier name can last longer, while its removal is held back.</summary>
     public long Renamed { get; init; } = Until;
+
+    /// <summary>Its next name, if only files suggest the rename: they may as well have been moved one by one.</summary>
+    public TreePath? GuessedName { get; init; }
 }
 
 /// <summary>
@@ -51,7 +54,12 @@ internal sealed class DirectoryOrigins(Connection connection, long leg)
         (
             from directory in span.Path.AndAbove().Append(TreePath.Root)
             from moved in OriginsOf(directory, span)
-            select (moved.At, From: moved.From with { Path = Rebase(span.Path, directory, moved.From.Path) })
+            let earlier = moved.From with
+            {
+                Path = Rebase(span.Path, directory, moved.From.Path),
+                GuessedName = moved.From.GuessedName is null ? null : span.Path,
+            }
+            select (moved.At, From: earlier)
         )
             .DistinctBy(moved => moved.At)
             .Select(moved => moved.From);
@@ -69,6 +77,17 @@ internal sealed class DirectoryOrigins(Connection connection, long leg)
             .SelectMany(directory => OriginsOf(directory, span))
             .Select(moved => moved.From);
 
+    /// <summary>Whether a path was ever that of a directory.</summary>
+    public bool IsDirectory(TreePath path) => LivesOf(path).Count > 0;
+
+    /// <summary>Whether a file at the end of a span is under the guessed name afterwards, with the same content.</summary>
+    public bool HasArrived(SavedState file, PathSpan span) =>
+        file.Until == span.Until
+        && span.GuessedName is { } name
+        && StateRows.Latest(connection, leg, Rebase(file.Row.Path, span.Path, name).Bytes, span.Renamed) is { } later
+        && later.Spans(span.Renamed)
+        && SavedState.HasSameContent(file.Row, later.Row);
+
     private static TreePath Rebase(TreePath path, TreePath from, TreePath to) =>
         SourceList.Join(to, path.Rebase(from, TreePath.Root));
 
@@ -78,7 +97,7 @@ internal sealed class DirectoryOrigins(Connection connection, long leg)
         {
             if (!_origins.TryGetValue((directory, life.Since), out var origin))
                 _origins[(directory, life.Since)] = origin =
-                    life.Since == 1 ? null : FindByInode(life) ?? FindByFiles(directory, life.Since);
+                    life.Since == 1 ? null : FindByInode(life) ?? FindByFiles(directory, life);
             if (origin is not null)
                 yield return (life.Since, origin with { Renamed = life.Since });
         }
@@ -106,8 +125,9 @@ internal sealed class DirectoryOrigins(Connection connection, long leg)
             .FirstOrDefault(row => new PathSpan(Values.Path(row.Bytes(0)), row.Int64(1), row.Int64(2)));
 
     // For sources without inodes, and those that were restored since: one that vanished has left most of its files here.
-    private PathSpan? FindByFiles(TreePath directory, long since)
+    private PathSpan? FindByFiles(TreePath directory, Life next)
     {
+        var since = next.Since;
         var (before, first) = (KeptBefore(since), SnapshotRows.From(connection, leg, since)?.Number ?? since);
         var candidates =
             from file in FilesOf(directory, first)
@@ -129,8 +149,12 @@ internal sealed class DirectoryOrigins(Connection connection, long leg)
                 && StateRows.Latest(connection, leg, file.Path.Bytes, life.Until - 1) is { } earlier
                 && SavedState.HasSameContent(earlier.Row, later.Row)
             );
+            // A repository records inodes, but no times of birth.
+            var isSame =
+                next is { Inode: not 0, Btime: 0 }
+                && StatesOf(origin).Exists(one => one.Until == life.Until && one.Inode == next.Inode);
             if (2 * moved > files.Count)
-                return new PathSpan(origin, life.Since, life.Until);
+                return new PathSpan(origin, life.Since, life.Until) { GuessedName = isSame ? null : directory };
         }
         return null;
     }

@@ -31,10 +31,12 @@ internal sealed class EarlierNames(Connection connection, string storeUuid, (str
         + $"AND key = o.from_path AND run < o.run AND {OfStore}), 0)), run FROM operations o INDEXED BY operations_renamed "
         + $"WHERE {IsRename} AND key >= ?2 AND key < ?3 AND run >= ?4 AND run < ?5 ORDER BY key, run";
 
+    private readonly HashSet<TreePath> _guessed = [];
+
     /// <summary>The legs that are searched.</summary>
     public long[] Legs { get; } = only?.Pairs ?? [.. ContentPlaces.ReadLegs(connection, storeUuid)];
 
-    /// <summary>The names outside of a path, in canonical order.</summary>
+    /// <summary>The names outside of a path in canonical order, and then the guessed ones.</summary>
     public List<EarlierName> Find(TreePath path) =>
         [
             .. Legs.SelectMany(leg => Follow(leg, path))
@@ -45,6 +47,14 @@ internal sealed class EarlierNames(Connection connection, string storeUuid, (str
                     Comparer<byte[]>.Create((left, right) => left.AsSpan().SequenceCompareTo(right))
                 )
                 .Select(same => Describe(same.Key.Name, same.Key.IsDirectory, [.. same])),
+            .. _guessed
+                .OrderBy(name => $"{name}", StringComparer.Ordinal)
+                .Select(name => new EarlierName(name, [], [], [])
+                {
+                    IsDirectory = true,
+                    IsShared = true,
+                    IsGuessed = true,
+                }),
         ];
 
     private static IReadOnlyList<KeyRange> RangesOf(TreePath path, bool isDeep) =>
@@ -73,15 +83,40 @@ internal sealed class EarlierNames(Connection connection, string storeUuid, (str
                 Add(new Use(new PathSpan(name, SnapshotOf(leg, first), SnapshotOf(leg, end)), true, first, end));
             foreach (var former in origins.Above(span).Concat(use.IsOneFile ? [] : origins.Below(span)))
             {
+                if (!use.IsOneFile && former.GuessedName is not null && origins.IsDirectory(former.Path))
+                    AddArrived(former);
                 // A file that was not in its directory until the rename is another one.
-                if (
+                else if (
                     !use.IsOneFile
                     || StateRows.Latest(connection, leg, former.Path.Bytes, former.Until - 1)?.Until == former.Until
                 )
-                    Add(new Use(former, use.IsOneFile, RunBefore(leg, former.Since) + 1, RunOf(leg, former.Until)));
+                    AddSpan(former, use.IsOneFile);
             }
         }
         return found;
+
+        // The rest of that directory may never have been in this one.
+        void AddArrived(PathSpan former)
+        {
+            var files = RangesOf(former.Path, isDeep: true)
+                .SelectMany(range => ReadEnded(leg, range, former))
+                .Where(one => !one.Row.IsDirectory)
+                .ToList();
+            var arrived = files.Where(one => origins.HasArrived(one, former)).Select(one => one.Row.Path).ToHashSet();
+            foreach (var file in arrived)
+                AddSpan(former with { Path = file, GuessedName = null }, isOneFile: true);
+            AddGuessed(former);
+        }
+
+        void AddGuessed(PathSpan span)
+        {
+            _guessed.Add(span.Path);
+            foreach (var earlier in origins.Above(span))
+                AddGuessed(earlier);
+        }
+
+        void AddSpan(PathSpan span, bool isOneFile) =>
+            Add(new Use(span, isOneFile, RunBefore(leg, span.Since) + 1, RunOf(leg, span.Until)));
 
         void Add(Use use)
         {

@@ -122,7 +122,8 @@ internal sealed class PurgePlan(IStateDb state, IStore store, TreePath path)
             await foreach (var saved in state.Snapshots.ReadAllAsync(copy.Pair, _scope, cancellation))
                 own.Add((copy.Pair.Id, saved));
         }
-        var earlier = await state.Snapshots.FindEarlierNamesAsync(store.Facts.Uuid, path, cancellation, Only);
+        var found = await state.Snapshots.FindEarlierNamesAsync(store.Facts.Uuid, path, cancellation, Only);
+        var earlier = found.Where(name => !name.IsGuessed).ToList();
         Saved.AddRange(_snapshots.Keys.Select(pair => new SavedPath(pair, path)));
         Saved.AddRange(
             from name in earlier
@@ -172,6 +173,10 @@ internal sealed class PurgePlan(IStateDb state, IStore store, TreePath path)
         Note(
             "It is also removed under its earlier names",
             earlier.Where(name => !directories.Contains(name.Path.Parent)).Select(name => $"{name.Path}")
+        );
+        Note(
+            "Its files seem to have come from other directories, of which the rest stays until you purge them",
+            found.Where(name => name.IsGuessed).Select(name => $"{name.Path}")
         );
         AddPins([.. own, .. earlier.SelectMany(name => name.States)]);
         Note("The same content stays under other names", await FindOtherNamesAsync(earlier, cancellation));

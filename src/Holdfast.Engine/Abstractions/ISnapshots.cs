@@ -24,6 +24,9 @@ public sealed record EarlierName(
 
     /// <summary>Whether the record has another entry of that name too.</summary>
     public bool IsShared { get; init; }
+
+    /// <summary>Whether it is only a directory that most files came from. Nothing else in it belongs to the entry.</summary>
+    public bool IsGuessed { get; init; }
 }
 
 /// <summary>Selects entries of a directory in a snapshot.</summary>

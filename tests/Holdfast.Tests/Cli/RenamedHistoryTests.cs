@@ -21,7 +21,6 @@ public sealed class RenamedHistoryTests : IDisposable
     [InlineData(Plain, "keep: { days: 30, deleted: 1d }", false)]
     [InlineData(Plain, "keep: { days: 30 }", true)]
     [InlineData(Restic, "keep: { days: 30 }", false)]
-    [InlineData(Restic, "keep: { days: 30 }", true)]
     public async Task A_purge_takes_what_was_deleted_before_a_rename(string store, string job, bool burns)
     {
         Configure(store, "data", job);
@@ -40,6 +39,27 @@ public sealed class RenamedHistoryTests : IDisposable
             Assert.Equal(["other=stays"], await RestoreAsync(snapshot));
         Assert.Equal(["other=stays", "work/secret=of a successor"], await RestoreAsync("4"));
         Assert.DoesNotContain(StoredTexts(), text => text.StartsWith("hidden", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public async Task A_purge_names_the_earlier_directories_that_a_repository_no_longer_knows_for_sure()
+    {
+        Configure(Restic, "data");
+        await SaveAndDeleteAsync();
+        Move("work", "job");
+        await Stage.DayAsync();
+        Move("job", "done");
+        await Stage.DayAsync();
+        await BurnAsync();
+
+        var plan = await Stage.RunAsync(ExitCode.Refused, "purge", "one:done", "--json");
+        await ApproveAsync(plan);
+
+        Assert.Contains("the rest stays until you purge them: job, work", plan, StringComparison.Ordinal);
+        Assert.Equal(["other=stays", "work/secret=hidden and deleted"], await RestoreAsync("1"));
+        Directory.Delete(Stage.Place("back-1"), recursive: true);
+        await PurgeAsync("one:work");
+        Assert.Equal(["other=stays"], await RestoreAsync("1"));
     }
 
     [Theory]
@@ -80,6 +100,29 @@ public sealed class RenamedHistoryTests : IDisposable
 
         Assert.Equal(["other=stays", "work/secret=hidden and deleted"], await RestoreAsync("1"));
         Assert.Equal(["other=stays"], await RestoreAsync("3"));
+    }
+
+    [Theory]
+    [InlineData(Plain)]
+    [InlineData(Restic)]
+    public async Task A_purge_leaves_the_rest_of_a_directory_that_was_emptied_into_a_new_one(string store)
+    {
+        Configure(store, "data");
+        Stage.Write("data/other", "stays");
+        Stage.Write("data/inbox/thesis", "never junk");
+        string[] scans = ["a", "b", "c"];
+        Array.ForEach(scans, name => Stage.Write($"data/inbox/{name}", $"hidden {name}"));
+        await Stage.DayAsync();
+        Directory.CreateDirectory(Stage.Place("data/junk"));
+        Array.ForEach(scans, name => File.Move(Stage.Place("data/inbox", name), Stage.Place("data/junk", name)));
+        Directory.Delete(Stage.Place("data/inbox"), recursive: true);
+        await Stage.DayAsync();
+
+        var plan = await Stage.RunAsync(ExitCode.Refused, "purge", "one:junk", "--json");
+        await ApproveAsync(plan);
+
+        Assert.Contains("the rest stays until you purge them: inbox", plan, StringComparison.Ordinal);
+        Assert.Equal(["inbox/thesis=never junk", "other=stays"], await RestoreAsync("1"));
     }
 
     [Theory]
