@@ -393,11 +393,13 @@ internal sealed class SyncSteps(
         run = run.WithNote(run.Reclaimed);
         // A mirror gives way to others' files, and waits for a missing mount. A backup that does so has failed.
         var isBackup = request is { KeepsVersions: true, EmptiesSource: false };
-        var unsaved = plan?.Findings.FirstOrDefault(one =>
-            isBackup
-                ? one.IsUnsaved || one.Code == MissingMounts.Finding
-                : one.IsUnsaved && one.Code != Finding.Conflict
-        );
+        var unsaved = (plan?.Findings ?? [])
+            .Concat(Recorder.Findings)
+            .FirstOrDefault(one =>
+                isBackup
+                    ? one.IsUnsaved || one.Code is Finding.Conflict or MissingMounts.Finding
+                    : one.IsUnsaved && one.Code != Finding.Conflict
+            );
         var undone = run.Tally.Failed + run.Tally.Changed + run.Tally.Skipped;
         run = run with { HasOtherFaults = unsaved is not null || unlisted > 0 || undone > (run.Failing?.Count ?? 0) };
         if (unsaved is not null)

@@ -39,6 +39,45 @@ public sealed class NewMachineTests : IDisposable
         Assert.Equal(["e/file=1", "kept=2", "other=3"], _stage.Tree("last"));
     }
 
+    [Theory]
+    [InlineData("one:.")]
+    [InlineData("one:file", "--force")]
+    [InlineData("one:.", "--at", "1", "--force")]
+    public async Task A_restore_into_the_backup_of_another_installation_costs_no_snapshot(params string[] words)
+    {
+        foreach (var text in new[] { "old", "newest" })
+        {
+            _stage.Write("data/file", text);
+            await _stage.DayAsync();
+        }
+        LoseState();
+
+        var refused = await _stage.TryAsync(["restore", .. words]);
+        Assert.NotEqual(ExitCode.Done, refused.Code);
+        Assert.Contains("holdfast stores take-over one", refused.Told, StringComparison.Ordinal);
+        Assert.Equal(["file=newest"], _stage.Tree("one"));
+
+        await _stage.RunAsync(ExitCode.Done, "stores", "take-over", "one");
+        await _stage.RunAsync(ExitCode.Done, ["restore", .. words]);
+        await _stage.RunAsync(ExitCode.Done, "restore", "--backup", "one", "--to", "./last");
+        Assert.Equal(["file=old"], _stage.Tree("one"));
+        Assert.Equal(["file=newest"], _stage.Tree("last"));
+    }
+
+    [Fact]
+    public async Task A_backup_fails_as_long_as_another_file_of_the_same_size_is_in_the_place_of_a_copy()
+    {
+        foreach (var text in new[] { "old", "new" })
+        {
+            _stage.Write("data/file", text);
+            await _stage.DayAsync();
+        }
+        await _stage.RunAsync(ExitCode.Done, "restore", "one:file");
+
+        for (var run = 0; run < 2; run++)
+            Assert.Contains("same size", await _stage.RunAsync(ExitCode.Failed, "run"), StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task A_source_from_a_copy_that_lacks_the_last_files_is_noticed_in_spite_of_a_new_file()
     {
