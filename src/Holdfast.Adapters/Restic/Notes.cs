@@ -1,3 +1,4 @@
+using Holdfast.Adapters.Restic.Format;
 using Holdfast.Engine.Abstractions;
 
 namespace Holdfast.Adapters.Restic;
@@ -34,6 +35,12 @@ internal static class Notes
 
     /// <summary>When the index was last compared with the list of packs.</summary>
     public const string Listed = "listed";
+
+    /// <summary>The size of the reserve that this machine has created; 0 if there may be none.</summary>
+    public const string Reserve = "reserve";
+
+    /// <summary>The steady time since which a rule limits the age of a snapshot of deleted files.</summary>
+    public static string LimitedOf(SnapshotFile snapshot) => $"limited/{snapshot.Id}";
 
     /// <summary>The generation of the index in which the rows and the last tree of a pair were found complete.</summary>
     public static string CheckedOf(SyncPair pair) => $"checked/{pair.Job}";

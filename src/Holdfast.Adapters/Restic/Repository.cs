@@ -105,8 +105,19 @@ internal sealed class Repository(
     }
 
     /// <summary>Writes an index, a snapshot or a lock.</summary>
-    public Task<ObjectId> WriteAsync(string folder, ReadOnlyMemory<byte> json, CancellationToken cancellation) =>
-        files.WriteAsync(folder, key.SealFile(json.Span, config.Compresses), cancellation);
+    public async Task<ObjectId> WriteAsync(string folder, ReadOnlyMemory<byte> json, CancellationToken cancellation)
+    {
+        var content = key.SealFile(json.Span, config.Compresses);
+        try
+        {
+            return await files.WriteAsync(folder, content, cancellation);
+        }
+        catch (StoreException e) when (e.Fault == StoreFault.Full)
+        {
+            await new RepositoryReserve(this).DeleteAsync(cancellation);
+            return await files.WriteAsync(folder, content, cancellation);
+        }
+    }
 
     /// <summary>Reads the index files, unless that was done since the repository was opened.</summary>
     public ValueTask LoadAsync(CancellationToken cancellation) =>

@@ -57,6 +57,8 @@ internal sealed class RepositoryHistory(StoreFacts store, RepositoryOptions opti
         _isListed = false;
         await Repository.RefreshAsync(cancellation);
         await Repository.CheckUnlistedAsync(cancellation);
+        if (disk is not null)
+            await new RepositoryReserve(Repository).KeepAsync(disk, cancellation);
         return new Held(this);
     }
 
@@ -205,6 +207,30 @@ internal sealed class RepositoryHistory(StoreFacts store, RepositoryOptions opti
             await ReaderOf(state).ReadAsync(pair.Job, cancellation);
     }
 
+    public async ValueTask<long?> LimitDeletedFilesAsync(
+        IStateDb state,
+        SyncPair pair,
+        long now,
+        CancellationToken cancellation
+    )
+    {
+        using var turn = await TakeTurnAsync(isFresh: false, cancellation);
+        var notes = (await FindDeletedFilesAsync(state, pair, cancellation)).ConvertAll(Notes.LimitedOf);
+        foreach (var note in notes.Where(note => Repository.Note(note) == 0))
+            Repository.Note(note, now);
+        return notes.Count > 0 ? notes.Max(Repository.Note) : null;
+    }
+
+    public async ValueTask ForgetDeletedFilesAsync(IStateDb state, SyncPair pair, CancellationToken cancellation)
+    {
+        using var turn = await TakeTurnAsync(isFresh: false, cancellation);
+        var limited = (await FindDeletedFilesAsync(state, pair, cancellation)).FindAll(one =>
+            Repository.Note(Notes.LimitedOf(one)) != 0
+        );
+        if (await Open.Snapshots.DeleteAsync(limited, cancellation))
+            await ReaderOf(state).ReadAsync(pair.Job, cancellation);
+    }
+
     public async ValueTask PurgeAsync(IStateDb state, IReadOnlyList<SavedPath> paths, CancellationToken cancellation)
     {
         using var turn = await TakeTurnAsync(isFresh: true, cancellation);
@@ -323,6 +349,32 @@ internal sealed class RepositoryHistory(StoreFacts store, RepositoryOptions opti
     {
         if (Interlocked.Exchange(ref _lock, null) is { } held)
             await held.DisposeAsync();
+    }
+
+    // Jobs with the same source share such a snapshot, and each has rules of its own.
+    private async Task<List<SnapshotFile>> FindDeletedFilesAsync(
+        IStateDb state,
+        SyncPair pair,
+        CancellationToken cancellation
+    )
+    {
+        var name = (await state.Catalogs.FindAsync(pair, cancellation))?.Name;
+        var sources = SnapshotSeries
+            .Of(Open.Snapshots.All)
+            .SelectMany(series =>
+                series
+                    .Snapshots.Where(one => one.Own is not null)
+                    .Select(one => (Source: (one.Host, one.Paths[0]), IsOwn: series.Id == name))
+            )
+            .ToLookup(one => one.Source, one => one.IsOwn);
+        return
+        [
+            .. Open.Snapshots.All.Where(one =>
+                one.HasDeletedFiles
+                && !one.Tags.Contains(SnapshotFile.PinnedTag)
+                && sources[(one.Host, one.Paths[0])].Distinct().SequenceEqual([true])
+            ),
+        ];
     }
 
     private IEnumerable<Finding> FindObstacles()

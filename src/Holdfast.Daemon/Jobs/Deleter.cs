@@ -181,6 +181,13 @@ internal sealed class Deleter(IStateDb state, IStore store, JobConfig job)
             );
     }
 
+    /// <summary>Deletes the snapshot in which a repository has kept deleted files, unless something holds them.</summary>
+    public async Task ForgetDeletedFilesAsync(CancellationToken cancellation)
+    {
+        if (Own is { } pair && _heldUntil == long.MinValue)
+            await store.GetCapability<IRepository>()!.ForgetDeletedFilesAsync(state, pair, cancellation);
+    }
+
     /// <summary>The runs in the trash, the oldest first. Directories of users that are not backed up yet are left out.</summary>
     public async Task<IReadOnlyList<TrashedRun>> ListTrashAsync(DateTimeOffset now, CancellationToken cancellation)
     {

@@ -29,6 +29,12 @@ internal sealed class SnapshotRetention(HoldfastConfig config, IStateDb state, T
         var expired = snapshots.Zip(spans).Where((_, i) => !keeps[i]).ToList();
         if (expired.Count > 0)
             await deleter.WithLockAsync(() => deleter.ForgetAsync(pair, expired, cancellation), time, cancellation);
+        if (
+            job.Keep.Deleted is { } age
+            && now.Seconds - await repository.LimitDeletedFilesAsync(state, pair, now.Seconds, cancellation)
+                >= age.TotalSeconds
+        )
+            await deleter.WithLockAsync(() => deleter.ForgetDeletedFilesAsync(cancellation), time, cancellation);
         await repository.PruneAsync(pair, isFull, cancellation);
         await state.Stores.SaveTrashAsync(store.Facts.Uuid, key, new KnownTrash(now.Clock, 0), cancellation);
     }

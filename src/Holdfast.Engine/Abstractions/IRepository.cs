@@ -85,6 +85,13 @@ public interface IRepository
         CancellationToken cancellation
     );
 
+    /// <summary>Notes that a rule limits the age of the deleted files that were kept for a pair without one.</summary>
+    /// <returns>Since when it does, in <see cref="SteadyTime.Seconds"/> like <paramref name="now"/>; null if there are none.</returns>
+    ValueTask<long?> LimitDeletedFilesAsync(IStateDb state, SyncPair pair, long now, CancellationToken cancellation);
+
+    /// <summary>Deletes the snapshot of those files. Needs the store's lock.</summary>
+    ValueTask ForgetDeletedFilesAsync(IStateDb state, SyncPair pair, CancellationToken cancellation);
+
     /// <summary>Removes paths from snapshots, and deletes their data. Needs the store's lock.</summary>
     ValueTask PurgeAsync(IStateDb state, IReadOnlyList<SavedPath> paths, CancellationToken cancellation);
 

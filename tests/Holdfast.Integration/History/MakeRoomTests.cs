@@ -68,12 +68,14 @@ public sealed class MakeRoomTests : IDisposable
         Assert.Equal([2, 3, 4], await RestorableAsync());
     }
 
-    [Fact]
-    public async Task A_repository_also_gets_back_the_room_that_it_needs_for_pruning()
+    [Theory]
+    [InlineData(50_000)]
+    [InlineData(0)]
+    public async Task A_repository_also_gets_back_the_room_that_it_needs_for_pruning(int free)
     {
         await FillAsync(Repository);
         Shell.Run(
-            "head -c $(($(df -B1 --output=avail \"$1\" | tail -1) - 50000)) /dev/zero > \"$1/other\"",
+            $"head -c $(($(df -B1 --output=avail \"$1\" | tail -1) - {free})) /dev/zero > \"$1/other\"",
             _lab.Copy("")
         );
 

@@ -198,6 +198,34 @@ public sealed class RepositoryHistoryTests : IDisposable
     }
 
     [Fact]
+    public async Task Deleted_files_that_were_kept_without_a_rule_go_when_a_new_one_has_run_out()
+    {
+        _repository.Configure("keep: { days: 1 }");
+        Stage.Write("data/gone", "last version");
+        await DaysAsync(1);
+        File.Delete(_repository.Place("data/gone"));
+        await DaysAsync(3);
+
+        _repository.Configure("keep: { days: 1, deleted: 3d }");
+        await DaysAsync(2);
+        Assert.Contains("/gone", await _repository.ResticAsync("find", "*"), StringComparison.Ordinal);
+        await DaysAsync(2);
+
+        Assert.DoesNotContain("/gone", await _repository.ResticAsync("find", "*"), StringComparison.Ordinal);
+        Assert.NotEqual(ExitCode.Done, (await Stage.TryAsync("find", "gone")).Code);
+        await _repository.AssertSavedAsync();
+
+        async Task DaysAsync(int days)
+        {
+            for (var day = 0; day < days; day++)
+            {
+                Stage.Write("data/busy", $"{Stage.Time.GetUtcNow()}");
+                await Stage.DayAsync();
+            }
+        }
+    }
+
+    [Fact]
     public async Task Earlier_and_deleted_versions_are_listed_and_restored()
     {
         Stage.Write("data/stays", "stays");
