@@ -40,6 +40,12 @@ if [ -n "${FAILED_CHECKS:-}" ] && ! grep -qvE "$failure" <<<"$FAILED_CHECKS"; th
     exit
 fi
 
+# Plain ./test leaves the other pages to ./test full.
+if [ "${TEST_MODE:-}" = all ]; then
+    browser size.test.ts newcomer.test.ts files.test.ts
+    exit
+fi
+
 # Tests that only read run beside those that change data. Both parts have a daemon and a browser of their own.
 reading=(pages.test.ts environments.test.ts cluster.test.ts keyboard.test.ts size.test.ts broken.test.ts)
 results=$(mktemp)

@@ -13,6 +13,7 @@ public sealed class ClusterChangeTests : IDisposable
     public void Dispose() => _scene.Dispose();
 
     [Fact]
+    [Trait("lane", "slow")]
     public async Task Another_coordinator_takes_over_when_it_is_promoted()
     {
         var hub = Make("hub", Job);

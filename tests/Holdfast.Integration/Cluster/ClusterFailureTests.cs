@@ -19,6 +19,7 @@ public sealed class ClusterFailureTests(PostgresServer server) : IClassFixture<P
     public void Dispose() => _scene.Dispose();
 
     [Fact]
+    [Trait("lane", "slow")]
     public async Task Copying_goes_on_without_the_database_and_any_coordinator_answers()
     {
         var address = await server.CreateAsync("cluster");
@@ -54,6 +55,7 @@ public sealed class ClusterFailureTests(PostgresServer server) : IClassFixture<P
     }
 
     [Fact]
+    [Trait("lane", "slow")]
     public async Task A_full_disk_takes_only_what_may_vanish_and_other_copies_go_elsewhere()
     {
         var hub = await InitAsync(copies: 1, holdsCopies: false);

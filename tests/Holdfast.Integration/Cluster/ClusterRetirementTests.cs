@@ -13,6 +13,7 @@ public sealed class ClusterRetirementTests : IDisposable
     public void Dispose() => _scene.Dispose();
 
     [Fact]
+    [Trait("lane", "slow")]
     public async Task The_last_files_are_copied_before_a_machine_ends()
     {
         var hub = await InitAsync(Copies);
@@ -33,6 +34,7 @@ public sealed class ClusterRetirementTests : IDisposable
     }
 
     [Fact]
+    [Trait("lane", "slow")]
     public async Task A_node_is_retired_only_when_nothing_is_unique_to_it()
     {
         var hub = await InitAsync("""data: { kind: local, path: "{data}" }""");

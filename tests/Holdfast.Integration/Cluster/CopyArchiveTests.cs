@@ -28,6 +28,7 @@ public sealed class CopyArchiveTests : IDisposable
     public void Dispose() => _scene.Dispose();
 
     [Fact]
+    [Trait("lane", "slow")]
     public async Task Copies_end_only_when_they_are_merged_and_archived_although_the_daemon_is_killed()
     {
         var hub = _scene.Make("hub", $$"""

@@ -12,6 +12,7 @@ public sealed class CopyVersionsTests : IDisposable
     public void Dispose() => _scene.Dispose();
 
     [Fact]
+    [Trait("lane", "slow")]
     public async Task What_was_damaged_or_deleted_at_the_origin_can_be_restored_from_the_copies()
     {
         var hub = _scene.Make("hub", $$"""

@@ -18,6 +18,7 @@ public sealed class HostsFileTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("lane", "slow")]
     public async Task Hosts_are_copied_as_the_file_changes_and_keep_their_copies_when_they_leave_it()
     {
         // SSH reads the settings of its user, not those of a test: they are put in their place for this node alone.

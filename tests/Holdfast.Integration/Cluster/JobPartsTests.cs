@@ -20,6 +20,7 @@ public sealed class JobPartsTests(PostgresServer server) : IClassFixture<Postgre
     [Theory]
     [InlineData(false)]
     [InlineData(true, Traits = ["lane", "long"])]
+    [Trait("lane", "slow")]
     public async Task What_a_lost_node_began_is_completed_and_one_that_wakes_changes_nothing(bool isShared)
     {
         var registry = isShared ? $", registry: \"{await server.CreateAsync("parts")}\"" : "";

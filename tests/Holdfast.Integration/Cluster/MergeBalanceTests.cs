@@ -17,6 +17,7 @@ public sealed class MergeBalanceTests : IDisposable
     public void Dispose() => _scene.Dispose();
 
     [Fact]
+    [Trait("lane", "slow")]
     public async Task Games_of_a_replaced_database_are_merged_from_its_version_and_those_that_wait_are_named()
     {
         var hub = await StartHubAsync("target-full: 98%", "copies");

@@ -102,6 +102,7 @@ public sealed class SharedRegistryTests(PostgresServer server) : RegistryContrac
     [Theory]
     [InlineData("extra_float_digits")]
     [InlineData("search_path")]
+    [Trait("lane", "slow")]
     public async Task A_pooler_that_changes_connections_between_transactions_can_be_used(string ignoredSettings)
     {
         await using var own = new PostgresServer();

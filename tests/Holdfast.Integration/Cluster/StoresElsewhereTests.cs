@@ -23,6 +23,7 @@ public sealed class StoresElsewhereTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("lane", "slow")]
     public async Task A_share_is_copied_to_a_drive_elsewhere_and_to_a_bucket_and_restored_and_forgotten()
     {
         await using var server = await HandlerServer.StartAsync(_bucket);

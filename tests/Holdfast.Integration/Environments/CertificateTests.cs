@@ -25,6 +25,7 @@ public sealed class CertificateTests : IDisposable
     }
 
     [Fact]
+    [Trait("lane", "slow")]
     public async Task Another_certificate_is_refused_and_so_is_any_on_a_port_that_every_user_can_have()
     {
         await using var server = await HandlerServer.StartAsync(_lab, _own);

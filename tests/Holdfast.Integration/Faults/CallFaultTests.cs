@@ -13,7 +13,6 @@ public sealed class CallFaultTests(ITestOutputHelper output)
     [InlineData(true, false)]
     [InlineData(false, true)]
     [InlineData(false, false)]
-    [Trait("lane", "slow")]
     [Trait("row", "N7")]
     public Task Some_failing_calls_lose_nothing(bool isFirst, bool isDestination) => FailAsync(isFirst, isDestination, 6);
 

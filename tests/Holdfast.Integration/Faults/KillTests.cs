@@ -10,7 +10,6 @@ namespace Holdfast.Integration.Faults;
 public sealed class KillTests(ITestOutputHelper output)
 {
     [Fact]
-    [Trait("lane", "slow")]
     [Trait("row", "N7")]
     [Trait("row", "L12")]
     public Task Ten_kills_lose_nothing() => KillAsync(10, isLong: false);

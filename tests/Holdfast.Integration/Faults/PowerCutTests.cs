@@ -9,7 +9,6 @@ public sealed class PowerCutTests(ITestOutputHelper output)
     [Theory]
     [InlineData("ext4")]
     [InlineData("xfs", Traits = ["lane", "long"])]
-    [Trait("lane", "slow")]
     [Trait("row", "N7")]
     public Task A_few_power_cuts_lose_nothing(string kind) => CutAsync(kind, 5, isLong: false);
 

@@ -14,7 +14,6 @@ namespace Holdfast.Integration.History;
 /// Runs the model test of <c>tests/model</c> against each kind of destination. In the long lane, each gets
 /// HOLDFAST_MODEL_SECONDS of new seeds.
 /// </summary>
-[Trait("lane", "slow")]
 [Trait("row", "L13")]
 [Trait("row", "N21")]
 public sealed class ModelTests(NewCeph bucket) : IClassFixture<NewCeph>, IDisposable
@@ -38,12 +37,14 @@ public sealed class ModelTests(NewCeph bucket) : IClassFixture<NewCeph>, IDispos
     [InlineData("12")]
     [InlineData("14")]
     [InlineData("1300")]
+    [Trait("lane", "slow")]
     public void Histories_that_found_faults_are_restored_as_they_were(string seed) =>
         Check($"kind: local, path: {_directory.Path}/NAME", _directory.Path, "--seed", seed, "--seconds", "0");
 
     [Theory]
     [InlineData("exfat", "--untrusted")]
     [InlineData("btrfs", Traits = ["lane", "long"])]
+    [Trait("lane", "slow")]
     public void Snapshots_on_other_file_systems_are_restored_as_they_were(string kind, params string[] options)
     {
         using var disk = new MountedDisk(kind);
@@ -64,6 +65,7 @@ public sealed class ModelTests(NewCeph bucket) : IClassFixture<NewCeph>, IDispos
     }
 
     [Fact]
+    [Trait("lane", "slow")]
     public async Task Snapshots_in_a_bucket_are_restored_as_they_were()
     {
         await using var empty = await new S3Place(bucket).OpenAsync();
@@ -73,6 +75,7 @@ public sealed class ModelTests(NewCeph bucket) : IClassFixture<NewCeph>, IDispos
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
+    [Trait("lane", "slow")]
     public async Task Snapshots_in_a_repository_are_restored_as_they_were_by_restic_too(bool isCurrent)
     {
         var (restic, place) = (
@@ -83,6 +86,7 @@ public sealed class ModelTests(NewCeph bucket) : IClassFixture<NewCeph>, IDispos
     }
 
     [Fact]
+    [Trait("lane", "slow")]
     public async Task Snapshots_in_a_repository_on_an_SSH_server_are_restored_as_they_were()
     {
         await using var server = new SshServer();
@@ -98,6 +102,7 @@ public sealed class ModelTests(NewCeph bucket) : IClassFixture<NewCeph>, IDispos
     }
 
     [Fact]
+    [Trait("lane", "slow")]
     public async Task Snapshots_in_a_repository_in_a_bucket_are_restored_as_they_were()
     {
         // Ceph refuses restic's uploads.
@@ -112,6 +117,7 @@ public sealed class ModelTests(NewCeph bucket) : IClassFixture<NewCeph>, IDispos
     [InlineData("302")]
     [InlineData("13")]
     [InlineData(null, Traits = ["lane", "long"])]
+    [Trait("lane", "slow")]
     public void A_source_is_restored_from_the_right_one_of_several_copies(string? seed) =>
         Run("copies.py", seed is null ? [] : ["--seed", seed, "--seconds", "0"]);
 

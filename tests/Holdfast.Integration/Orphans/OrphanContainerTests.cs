@@ -13,6 +13,7 @@ public sealed class OrphanContainerTests(Podman podman) : IClassFixture<Podman>
     private static readonly DateTimeOffset Start = new(DateTimeOffset.UtcNow.UtcDateTime.Date.AddDays(100), TimeSpan.Zero);
 
     [Fact]
+    [Trait("lane", "slow")]
     public async Task A_directory_stays_while_a_container_in_any_state_mounts_it_and_goes_when_that_is_removed()
     {
         podman.Need();

@@ -14,6 +14,7 @@ public sealed class RsyncFilterTests
         ["a", "b", "A", "1", ".", " ", "-", "]", "é", "/", "/", "*", "*", "**", "?", "[ab]", "[!a]", "[^b]", "[a-z]", "[]a]", "[a\\]]", "[[:upper:]]", "[![:alpha:]1]", "[a-]", "\\*", "\\[", "\\b", "/***", "**/", "/**"];
 
     [Fact]
+    [Trait("lane", "slow")]
     public void They_select_what_rsync_selects()
     {
         Assert.SkipUnless(File.Exists("/usr/bin/rsync"), "rsync is not installed");

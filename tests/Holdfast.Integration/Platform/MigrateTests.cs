@@ -49,6 +49,7 @@ public sealed class MigrateTests : IDisposable
     public void Dispose() => _directory.Dispose();
 
     [Fact]
+    [Trait("lane", "slow")]
     public async Task Killed_at_any_moment_and_run_again_it_ends_the_same()
     {
         Assert.SkipUnless(Environment.IsPrivilegedProcess, "needs root, to give files to several users");

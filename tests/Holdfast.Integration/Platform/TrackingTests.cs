@@ -62,6 +62,7 @@ public sealed class TrackingTests(Podman podman) : IClassFixture<Podman>, IAsync
     [InlineData("Backed up", Traits = ["lane", "long"])]
     [InlineData("Stopping")]
     [InlineData("Started", Traits = ["lane", "long"])]
+    [Trait("lane", "slow")]
     public async Task Killed_at_any_step_it_leaves_a_running_backend_and_a_whole_file(string step)
     {
         podman.Need();

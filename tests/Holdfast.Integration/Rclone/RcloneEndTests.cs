@@ -42,6 +42,7 @@ public sealed class RcloneEndTests : IDisposable
     }
 
     [Fact]
+    [Trait("lane", "slow")]
     public async Task In_the_middle_of_many_small_writes_each_that_was_told_done_stands()
     {
         await using var store = await _place.OpenAsync("box:");

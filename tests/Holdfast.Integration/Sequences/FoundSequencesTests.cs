@@ -456,6 +456,7 @@ public sealed class FoundSequencesTests
 
     [Theory]
     [MemberData(nameof(Names))]
+    [Trait("lane", "slow")]
     public async Task Arrives(string name)
     {
         var steps = All[name];

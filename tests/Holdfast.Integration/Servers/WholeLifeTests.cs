@@ -78,6 +78,7 @@ public sealed class WholeLifeTests : IAsyncDisposable
     [Theory]
     [InlineData("rclone-webdav", "caf\u00e9", "cafe\u0301")]
     [InlineData("rclone-anycase", "Photo", "photo")]
+    [Trait("lane", "slow")]
     public async Task Names_that_a_server_takes_for_the_same_are_kept_apart(string server, string one, string other)
     {
         await _server.StartAsync(server);

@@ -26,6 +26,7 @@ public sealed class LostConnectionTests : IDisposable
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
+    [Trait("lane", "slow")]
     public async Task A_file_arrives_whole_wherever_its_connections_end(bool whileSending)
     {
         var content = RandomNumberGenerator.GetBytes(Size);
@@ -68,6 +69,7 @@ public sealed class LostConnectionTests : IDisposable
 
     [Fact]
     [Trait("row", "D2")]
+    [Trait("lane", "slow")]
     public async Task What_the_trash_keeps_is_read_whole_and_let_go_wherever_connections_end()
     {
         var content = RandomNumberGenerator.GetBytes(60_000);

@@ -175,6 +175,7 @@ public sealed class ServerRestoreTests : IAsyncLifetime
     [InlineData("server", "yes | head -c 512 | dd of=a.db conv=notrunc status=none")]
     [InlineData("server", ": > a.db")]
     [InlineData("server", "dd if=/dev/zero of=a.db bs=4096 count=1 conv=notrunc status=none")]
+    [Trait("lane", "slow")]
     public async Task A_database_that_has_lost_its_header_does_not_replace_its_copy(string source, string damage)
     {
         Configure($"from: {source}, to: copy, retries: 1");

@@ -75,6 +75,7 @@ public sealed class AttentionTests : IDisposable
     }
 
     [Fact]
+    [Trait("lane", "slow")]
     public async Task A_plan_that_was_applied_is_called_applied()
     {
         Configure("kind: mirror");

@@ -33,6 +33,7 @@ public sealed class DamagedCopyTests : IDisposable
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
+    [Trait("lane", "slow")]
     public async Task A_damaged_version_does_not_hide_an_intact_copy_that_lost_its_time(bool wasRepaired)
     {
         _stage.Write("data/a", "content");

@@ -62,6 +62,7 @@ public sealed class DumpTests : IDisposable
     }
 
     [Fact]
+    [Trait("lane", "slow")]
     public async Task PostgreSQL_is_dumped_drilled_and_loaded()
     {
         var server = StartPostgres();
@@ -331,6 +332,7 @@ public sealed class DumpTests : IDisposable
     }
 
     [Fact]
+    [Trait("lane", "slow")]
     public async Task Rows_are_loaded_in_spite_of_a_view_that_cannot_be_refreshed()
     {
         var server = StartPostgres();
@@ -362,6 +364,7 @@ public sealed class DumpTests : IDisposable
     }
 
     [Fact]
+    [Trait("lane", "slow")]
     public async Task A_dump_that_the_last_run_could_not_make_is_loaded_as_a_failure()
     {
         var server = StartPostgres();
@@ -389,6 +392,7 @@ public sealed class DumpTests : IDisposable
     [Theory]
     [InlineData("")]
     [InlineData(Repository)]
+    [Trait("lane", "slow")]
     public async Task A_drill_loads_the_dumps_of_one_snapshot_while_a_backup_replaces_them(string format)
     {
         var server = StartPostgres();
@@ -429,6 +433,7 @@ public sealed class DumpTests : IDisposable
     [InlineData("", ", keep: { daily: 1 }")]
     [InlineData(Repository, "")]
     [InlineData(Repository, ", keep: { daily: 1 }")]
+    [Trait("lane", "slow")]
     public async Task A_drill_restores_its_sample_although_a_backup_replaces_it(string format, string keep)
     {
         Configure($"kind: command, command: [/bin/cat, {Place("dump")}], file: out", format: format, keep: keep);

@@ -14,6 +14,7 @@ public sealed class EncryptedBackupTests : IDisposable
     [InlineData("off", false)]
     [InlineData("on", true)]
     [InlineData("off", true)]
+    [Trait("lane", "slow")]
     public async Task A_restore_needs_only_the_keys_in_any_order(string names, bool areMarkersLost)
     {
         await _stage.RunAsync(ExitCode.Done, "key", "create", _stage.Place("old"));

@@ -34,6 +34,7 @@ public sealed partial class FirstRunAfterLossTests : IDisposable
     [InlineData("an ended state")]
     [InlineData("a state that only another disk has")]
     [InlineData("a missing file")]
+    [Trait("lane", "slow")]
     public async Task A_source_from_an_older_copy_changes_nothing_until_it_is_restored(string sign)
     {
         var then = _stage.Time.GetUtcNow().UtcDateTime;
@@ -112,6 +113,7 @@ public sealed partial class FirstRunAfterLossTests : IDisposable
     [InlineData(true, true)]
     [InlineData(true, false)]
     [InlineData(false, true)]
+    [Trait("lane", "slow")]
     public async Task What_happens_to_restored_files_needs_no_approval(bool isInPlace, bool renames)
     {
         WriteFiles(30);
@@ -169,6 +171,7 @@ public sealed partial class FirstRunAfterLossTests : IDisposable
     [InlineData("rm f; mkdir f; echo 1 > f/in")]
     [InlineData("rm -r d; echo 1 > d")]
     [InlineData("chmod 600 f; ln shared second")]
+    [Trait("lane", "slow")]
     public async Task Any_earlier_state_stops_the_first_run_and_the_advised_restore_ends_it(string change)
     {
         await RestoreOlderCopyAsync(change);
@@ -418,6 +421,7 @@ public sealed partial class FirstRunAfterLossTests : IDisposable
     [InlineData("kind: backup, keep: { days: 2 }", "renamed")]
     [InlineData("kind: backup, keep: { last: 1 }", "backup")]
     [InlineData("kind: mirror", "backup")]
+    [Trait("lane", "slow")]
     public async Task Rules_that_keep_less_delete_no_inherited_version_until_that_is_confirmed(string job, string name)
     {
         await SaveVersionsAsync("kind: backup, keep: { days: 400 }");
@@ -443,6 +447,7 @@ public sealed partial class FirstRunAfterLossTests : IDisposable
     [InlineData("kind: backup", "kind: backup")]
     [InlineData("kind: mirror", "kind: mirror")]
     [InlineData("kind: backup, keep: { daily: 2 }", "kind: backup, keep: { days: 5 }")]
+    [Trait("lane", "slow")]
     public async Task Rules_that_keep_as_much_apply_at_once(string before, string after)
     {
         await SaveVersionsAsync(before);
@@ -523,6 +528,7 @@ public sealed partial class FirstRunAfterLossTests : IDisposable
     [InlineData("catalog", true, "")]
     [InlineData("catalog-copy", false, "")]
     [InlineData("catalog", false, "encrypt: { key: \"file:key\" }")]
+    [Trait("lane", "slow")]
     public async Task One_damaged_file_of_a_catalog_costs_no_snapshot(string folder, bool isMissing, string store)
     {
         await _stage.RunAsync(ExitCode.Done, "key", "create", _stage.Place("key"));

@@ -25,6 +25,7 @@ public sealed class KeptCheckTests : IDisposable
     [InlineData(false, "verify", "backup", "--read")]
     [InlineData(false, "run", "check")]
     [InlineData(false, "run", "drill")]
+    [Trait("lane", "slow")]
     public async Task A_version_without_an_intact_copy_is_named_with_its_snapshots(
         bool isMissing,
         params string[] command

@@ -15,6 +15,7 @@ public sealed class LostRenameTests : IDisposable
     [Theory]
     [InlineData(false, false)]
     [InlineData(true, true)]
+    [Trait("lane", "slow")]
     public async Task The_snapshot_before_it_stays_whole_through_later_runs_and_retention(
         bool renamesFiles,
         bool isNextKilled

@@ -15,6 +15,7 @@ public sealed class NewMachineTests : IDisposable
     [InlineData(true, "data", "data")]
     [InlineData(true, "files", "data")]
     [InlineData(true, "files", "moved")]
+    [Trait("lane", "slow")]
     public async Task A_renamed_job_continues_its_history(bool isStateLost, string source, string place)
     {
         _stage.Write("data/d/file", "1");
@@ -194,6 +195,7 @@ public sealed class NewMachineTests : IDisposable
     [Theory]
     [InlineData("one", "two")]
     [InlineData("two", "one")]
+    [Trait("lane", "slow")]
     public async Task A_state_that_has_read_one_copy_still_sees_the_snapshots_of_the_other(string behind, string ahead)
     {
         await MissRunAsync(behind);
@@ -213,6 +215,7 @@ public sealed class NewMachineTests : IDisposable
     [Theory]
     [InlineData("[one, two]")]
     [InlineData("[two, one]")]
+    [Trait("lane", "slow")]
     public async Task The_last_snapshot_of_each_copy_is_found_after_the_clock_was_set_back(string to)
     {
         var began = _stage.Time.GetUtcNow();

@@ -34,6 +34,7 @@ public sealed class OverlappingSourcesTests : IDisposable
 
     [Theory]
     [MemberData(nameof(Sources))]
+    [Trait("lane", "slow")]
     public async Task A_restore_takes_the_job_with_the_latest_snapshot(string first, string second)
     {
         await SaveAsync(first, second);
@@ -57,6 +58,7 @@ public sealed class OverlappingSourcesTests : IDisposable
 
     [Theory]
     [MemberData(nameof(Sources))]
+    [Trait("lane", "slow")]
     public async Task The_snapshots_and_copies_of_each_job_can_be_named(string first, string second)
     {
         await SaveAsync(first, second);
@@ -88,6 +90,7 @@ public sealed class OverlappingSourcesTests : IDisposable
 
     [Theory]
     [MemberData(nameof(Sources))]
+    [Trait("lane", "slow")]
     public async Task A_purge_reaches_the_copies_of_all_jobs(string first, string second)
     {
         await SaveAsync(first, second);
@@ -100,6 +103,7 @@ public sealed class OverlappingSourcesTests : IDisposable
     [InlineData("docs", "[one]", "[one]")]
     [InlineData("docs", "data", "other")]
     [InlineData("docs", "[docs, other]", "[other]")]
+    [Trait("lane", "slow")]
     public async Task A_purge_reaches_copies_of_copies_and_those_of_former_jobs(
         string first,
         string second,
@@ -189,6 +193,7 @@ public sealed class OverlappingSourcesTests : IDisposable
     [InlineData("docs", "[docs, other]")]
     [InlineData("[data, other]", "[data, docs]")]
     [InlineData("[docs, other]", "[docs]")]
+    [Trait("lane", "slow")]
     public async Task A_snapshot_from_before_the_sources_changed_goes_to_their_places(string before, string after)
     {
         Configure(before, "other");
@@ -223,6 +228,7 @@ public sealed class OverlappingSourcesTests : IDisposable
     [Theory]
     [InlineData("data")]
     [InlineData("[other, docs]")]
+    [Trait("lane", "slow")]
     public async Task A_backup_is_read_by_the_paths_of_its_machine(string from)
     {
         Configure(from, "other");

@@ -14,6 +14,7 @@ public sealed class PartRecordTests : IDisposable
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
+    [Trait("lane", "slow")]
     public async Task A_pin_keeps_all_parts_of_a_moment_until_it_is_removed(bool isOfOtherNode)
     {
         var first = await SaveAsync("first");

@@ -25,6 +25,7 @@ public sealed class RepeatedRestoreTests : IDisposable
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
+    [Trait("lane", "slow")]
     public async Task Nothing_is_lost_while_a_restore_waits_for_a_run_that_was_killed(bool hasConflict)
     {
         await BackUpLinksAsync();

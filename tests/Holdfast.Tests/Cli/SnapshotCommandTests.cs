@@ -173,6 +173,7 @@ public sealed class SnapshotCommandTests : IDisposable
     [Theory]
     [InlineData("data", "files")]
     [InlineData("backup", "save")]
+    [Trait("lane", "slow")]
     public async Task Pins_and_snapshots_outlast_a_new_installation_with_other_names(string name, string other)
     {
         _stage.Configure("keep: { days: 2 }");
@@ -404,6 +405,7 @@ public sealed class SnapshotCommandTests : IDisposable
     [Theory]
     [InlineData("")]
     [InlineData("encrypt: { key: \"file:key\" }")]
+    [Trait("lane", "slow")]
     public async Task The_last_snapshot_is_whole_although_the_machine_was_lost_before_a_run_wrote_its_catalog(
         string store
     )

@@ -46,6 +46,7 @@ public sealed class UnfinishedRunTests : IDisposable
     [InlineData("link", "file")]
     [InlineData("file", "link")]
     [InlineData("link", "directory")]
+    [Trait("lane", "slow")]
     public async Task What_a_lost_run_put_in_the_place_of_an_entry_is_no_conflict(string before, string after)
     {
         _stage.Write("data/a", "stays");

@@ -22,6 +22,7 @@ public sealed class WrongClockModelTests
 
     [Theory]
     [InlineData(43)]
+    [Trait("lane", "slow")]
     public async Task A_wrong_clock_expires_nothing_weeks_early(int seed)
     {
         var (chance, rules) = (new Random(seed), Rules[seed % Rules.Length]);

@@ -109,6 +109,7 @@ public sealed class HeldPlanTests
     [InlineData(6)]
     [InlineData(7)]
     [InlineData(8)]
+    [Trait("lane", "slow")]
     public async Task Nothing_fails_because_something_else_waits_and_approval_completes_it(int seed)
     {
         await using var lab = new EngineFixture();

@@ -16,6 +16,7 @@ public sealed class NarrowRunTests
     [InlineData(true, 33)]
     [InlineData(true, 34)]
     [InlineData(true, 35)]
+    [Trait("lane", "slow")]
     public async Task A_run_over_what_changed_does_what_a_full_run_would(bool local, int seed)
     {
         await using var lab = new EngineFixture(local);

@@ -22,6 +22,7 @@ public sealed class PermissionRunTests
     [Trait("row", "L2")]
     [InlineData(false)]
     [InlineData(true)]
+    [Trait("lane", "slow")]
     public async Task A_run_that_is_cut_off_has_recorded_what_it_changed_and_the_next_one_completes_it(bool local)
     {
         Assert.SkipUnless(!local || Posix.IsRoot, "other users plan everything first");

@@ -18,7 +18,6 @@ public sealed class RaceTests(ITestOutputHelper output)
     [Theory]
     [MemberData(nameof(Names))]
     [Trait("row", "N6")]
-    [Trait("lane", "slow")]
     public async Task A_race_for_names_never_leads_outside(string family) => await RaceAsync(Find(family), TimeSpan.FromSeconds(0.25));
 
     [Theory]

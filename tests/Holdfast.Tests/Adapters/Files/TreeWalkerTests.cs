@@ -70,6 +70,7 @@ public sealed class TreeWalkerTests : IDisposable
     }
 
     [Fact]
+    [Trait("lane", "slow")]
     public async Task A_depth_of_a_thousand_long_names_is_listed_read_and_changed()
     {
         const int Depth = 1000;

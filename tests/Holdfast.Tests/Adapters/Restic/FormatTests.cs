@@ -102,6 +102,7 @@ public sealed class FormatTests
     [InlineData("header")]
     [InlineData("snapshot")]
     [InlineData("compressed")]
+    [Trait("lane", "slow")]
     public void Mutated_input_is_read_or_is_damage(string kind)
     {
         var (sample, read) = ReaderOf(kind);

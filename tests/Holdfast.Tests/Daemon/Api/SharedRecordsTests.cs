@@ -18,6 +18,7 @@ public sealed class SharedRecordsTests : IDisposable
     public void Dispose() => _place.Dispose();
 
     [Fact]
+    [Trait("lane", "slow")]
     public async Task Files_and_versions_of_parts_that_another_node_did_are_shown()
     {
         foreach (var name in new[] { "lab", "safe" }) _place.Make(name);

@@ -27,6 +27,7 @@ public sealed class DirectoryNamesTests
     public void The_lab_names_directories_after_cleaned_ids(string user, string directory) => Assert.Equal([directory], DirectoryNames.Parse(["ai-lab"]).Of(user));
 
     [Fact]
+    [Trait("lane", "slow")]
     public void Every_character_is_cleaned_as_Python_does_it()
     {
         var names = DirectoryNames.Parse(["ai-lab"]);

@@ -287,6 +287,7 @@ public sealed class DriveCheckpointTests : IDisposable
     }
 
     [Fact]
+    [Trait("lane", "slow")]
     public async Task A_disk_that_fails_spoils_nothing()
     {
         Server.Add("f", "1");

@@ -47,6 +47,7 @@ public sealed class ResumedDownloadTests : IDisposable
     [InlineData("s3")]
     [InlineData("encrypted")]
     [InlineData("sftp")]
+    [Trait("lane", "slow")]
     public async Task What_was_received_is_not_requested_again(string kind)
     {
         await using var server = await FillAsync(kind);

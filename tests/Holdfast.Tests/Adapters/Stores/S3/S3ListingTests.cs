@@ -15,6 +15,7 @@ public sealed class S3ListingTests
 
     [Theory]
     [MemberData(nameof(Seeds))]
+    [Trait("lane", "slow")]
     public async Task Whatever_is_known_the_same_names_are_listed(int seed)
     {
         var random = new Random(seed);

@@ -28,6 +28,7 @@ public sealed class LegacyBackupApiTests
     [InlineData("drive/tree", """{"success":true,"tree":[{"id":"Work","name":"Work","type":"folder","mimeType":"application/vnd.google-apps.folder","modifiedTime":"2025-12-30T09:15:00.000Z","hasChildren":true,"childrenLoaded":false},{"id":"root.txt","name":"root.txt","type":"file","mimeType":"application/octet-stream","modifiedTime":null,"size":4,"sizeFormatted":"4 B","fileType":"file"}]}""")]
     [InlineData("sync/config", """{"success":true,"items":[],"count":0}""")]
     [InlineData("folders/policies", """{"success":true,"policies":[],"count":0}""")]
+    [Trait("lane", "slow")]
     public async Task A_path_answers_what_its_clients_read(string path, string answer)
     {
         await using var stage = await ApiFixture.OpenAsync();
