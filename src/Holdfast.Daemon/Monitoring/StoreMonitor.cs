@@ -7,7 +7,6 @@ using Holdfast.Daemon.Monitoring.Status;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
 using Holdfast.Engine.Running;
-using Holdfast.Formatting;
 
 namespace Holdfast.Daemon.Monitoring;
 
@@ -30,7 +29,6 @@ internal sealed class StoreMonitor(
 )
 {
     private static readonly TimeSpan Every = TimeSpan.FromSeconds(30);
-    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
     private readonly Dictionary<string, Task<Capacity?>> _pending = new(StringComparer.Ordinal);
     private readonly Dictionary<string, Severity?> _shortages = new(StringComparer.Ordinal);
     private readonly HashSet<string> _away = new(StringComparer.Ordinal);
@@ -62,7 +60,7 @@ internal sealed class StoreMonitor(
             // One that still has not answered is not asked a second time.
             if (!_pending.TryGetValue(store.Name, out var answer) || answer.IsCompleted)
                 _pending[store.Name] = answer = Task.Run(() => AskAsync(store.Name), cancellation);
-            return new(store, null, null, await answer.WaitAsync(Timeout, time, cancellation));
+            return new(store, null, null, await answer.WaitAsync(StorePresence.Timeout, time, cancellation));
         }
         catch (StoreException e)
         {
@@ -74,12 +72,7 @@ internal sealed class StoreMonitor(
         }
         catch (TimeoutException)
         {
-            error = new(
-                store.Name,
-                TreePath.Root,
-                StoreFault.Unavailable,
-                $"no response within {HumanFormat.Time(Timeout)}"
-            );
+            error = StorePresence.Silent(store.Name);
         }
         var isAbsent = StorePresence.IsAbsence(error);
         if (isAbsent && !store.Removable)

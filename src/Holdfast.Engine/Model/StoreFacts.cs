@@ -64,6 +64,9 @@ public sealed record StoreFacts(string Name, string Kind, string Uuid, string Fi
     /// <summary>Why copies from or to it, as it was opened, may give more access than their originals; null if they cannot.</summary>
     public Finding? OpenAccess { get; init; }
 
+    /// <summary>Whether it has no way to read one state of an SQLite database in use.</summary>
+    public bool TearsDatabases { get; init; }
+
     /// <summary>How long a written file may stay in the write cache of a store that has no flush operation.</summary>
     public TimeSpan FlushWait { get; init; }
 

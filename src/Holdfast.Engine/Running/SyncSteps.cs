@@ -33,7 +33,7 @@ internal sealed class SyncSteps(
             Recorded = log.Recorded,
             FrozenAt = request.FrozenAt,
             ListsOnlyProblems = request.IsReadOnly,
-            TearsDatabases = request is { HasBaseline: true, IsReadOnly: false, Source.Facts.Kind: "rclone" },
+            TearsDatabases = request is { ReportsLimits: true, Source.Facts.TearsDatabases: true },
             HasTrash = !request.Destination.Facts.IsRepository,
             Top = request.IsReadOnly
                 ? null
@@ -426,8 +426,19 @@ internal sealed class SyncSteps(
         await state.Findings.ReplaceAsync(job, store, scope, WithNoted(findings), time.GetUtcNow(), cancellation);
     }
 
-    private IReadOnlyList<Finding> WithNoted(IEnumerable<Finding> findings) =>
-        [.. request.Noted.Concat(findings).Select(finding => finding with { Store = request.Destination.Facts.Name })];
+    private IReadOnlyList<Finding> WithNoted(IEnumerable<Finding> findings)
+    {
+        // A source finds that out while it is listed.
+        var open = request.Destination.Facts.OpenAccess ?? request.Source?.Facts.OpenAccess;
+        Finding[] limits = request.ReportsLimits && open is not null ? [open] : [];
+        return
+        [
+            .. limits
+                .Concat(request.Noted)
+                .Concat(findings)
+                .Select(finding => finding with { Store = request.Destination.Facts.Name }),
+        ];
+    }
 
     private static Finding UnknownPins(string store) =>
         new(

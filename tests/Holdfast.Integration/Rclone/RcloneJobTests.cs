@@ -65,6 +65,19 @@ public sealed class RcloneJobTests : IDisposable
     }
 
     [Fact]
+    public async Task A_database_in_use_on_a_remote_is_named()
+    {
+        await ConfigureAsync("back: { kind: backup, from: box, to: [copy] }");
+        _lab.Write("app.db", "pages");
+        _lab.Write("app.db-wal", "frames");
+        await _place.RunAsync("copy", _lab.Source(""), "box:");
+
+        (await _lab.RunAsync("run")).Ended(0);
+
+        Assert.Contains("log of a database in use", (await _lab.RunAsync("findings")).Output, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_backup_keeps_versions_there_and_a_copy_comes_back()
     {
         await ConfigureAsync("backup: { kind: backup, from: lab, to: [box], max-overwrite: none }\n  back: { kind: copy, from: box, to: [copy] }");

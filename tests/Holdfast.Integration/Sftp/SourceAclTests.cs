@@ -62,16 +62,20 @@ public sealed class SourceAclTests : IDisposable
     }
 
     [Theory]
-    [InlineData("getfacl() { return 127; }", "700 600 664")]
-    [InlineData("exit 1", "750 660 664")]
+    [InlineData("getfacl() { return 127; }", "700 600 664", false)]
+    [InlineData("exit 1", "750 660 664", true)]
     public async Task Without_getfacl_only_the_owner_gets_access_and_without_a_shell_files_are_still_copied(
         string profile,
-        string modes
+        string modes,
+        bool isReported
     )
     {
         await MirrorAsync(profile);
 
         Assert.Equal($"{modes}\n", Shell($"{_directory.Path}/copy", $"echo $(stat -c %a 'pay roll' {File} plain)"));
+        await using var state = SqliteStateDb.Open($"{_directory.Path}/state");
+        var findings = await state.Findings.OpenAsync("job", 10, Cancellation);
+        Assert.Equal(isReported, findings.Any(one => one.Finding.Code == Finding.OpenAccess));
     }
 
     [Fact]
@@ -132,6 +136,7 @@ public sealed class SourceAclTests : IDisposable
             Destination = copy,
             Before = await StoresBefore.ReadAsync(state.Stores, Cancellation),
             Planner = new MirrorPlanner(new MirrorRules(), Fidelity.Common(source.Facts.Fidelity, copy.Facts.Fidelity)),
+            ReportsLimits = true,
             Guards = new GuardRules { MaxOverwrite = MassLimit.None },
         };
         var run = await new SyncEngine(state, time).RunAsync(request, Cancellation);

@@ -231,8 +231,7 @@ internal sealed partial class RcloneStore
         Identify("rclone", $"rclone-{remote}", "", Options.Location, _features.Fidelity, marker);
         if (HasDisk)
             Facts = Facts with { FlushWait = Options.FlushWait };
-        if (Options.Writable && OpenAccess is { } open)
-            Facts = Facts with { OpenAccess = open };
+        Facts = Facts with { OpenAccess = Options.Writable ? OpenAccess : null, TearsDatabases = true };
         if (Options.Writable || marker is not null)
             await DetectCaseAsync(hasMarker: marker is not null, cancellation);
     }

@@ -9,7 +9,8 @@ namespace Holdfast.Adapters.Stores.Sftp;
 /// Reads and sets access control lists with commands on the server. SFTP does not show them, and reports their mask as
 /// the access of the group.
 /// </summary>
-internal sealed class SftpAcls(string store, SftpPaths places, SftpStoreOptions options) : IAsyncDisposable
+internal sealed class SftpAcls(string store, SftpPaths places, SftpStoreOptions options, Action noteHidden)
+    : IAsyncDisposable
 {
     private const int KeptDirectories = 256;
     private const int NamesAtOnce = 4000;
@@ -208,6 +209,8 @@ internal sealed class SftpAcls(string store, SftpPaths places, SftpStoreOptions 
         }
 
         _shell = await options.Account.TakeAsync(StartAsync, cancellation);
+        if (!_shell.RunsCommands)
+            noteHidden();
         return await _shell.RunAsync(command, cancellation);
     }
 

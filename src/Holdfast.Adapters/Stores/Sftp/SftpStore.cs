@@ -62,7 +62,7 @@ internal sealed partial class SftpStore
         _bandwidth = new Bandwidth(options.Bandwidth, options.Time);
         _instance = options.NewId().ToString("N")[..12];
         if (options is { ClientEncryption: null, Command: not null })
-            _acls = new SftpAcls(name, places, options);
+            _acls = new SftpAcls(name, places, options, NoteHiddenAcls);
         if (options is { Writable: false, ClientEncryption: null, Databases: { } capture })
             _databases = new SftpDatabases(
                 name,
@@ -311,18 +311,25 @@ internal sealed partial class SftpStore
         };
         store.Identify("sftp", id, TreePath.Show(places.Root), location, fidelity, marker);
         store.Facts = store.Facts with { ListsOwners = true };
-        if (options is { IsSource: true, Writable: false, ClientEncryption: null, Command: null })
-            store.Facts = store.Facts with
-            {
-                OpenAccess = new Finding(
-                    Finding.OpenAccess,
-                    Severity.Info,
-                    TreePath.Root,
-                    $"access control lists in {name} are not seen without commands, so copies and restores give the group what their mask allows",
-                    "if its files have such lists, allow commands"
-                ),
-            };
+        if (options.Command is null)
+            store.NoteHiddenAcls();
         return store;
+    }
+
+    private void NoteHiddenAcls()
+    {
+        if (Options is not { IsSource: true, Writable: false, ClientEncryption: null })
+            return;
+        Facts = Facts with
+        {
+            OpenAccess = new Finding(
+                Finding.OpenAccess,
+                Severity.Info,
+                TreePath.Root,
+                $"access control lists in {Name} are not seen without commands, so copies and restores give the group what their mask allows",
+                "if its files have such lists, allow commands"
+            ),
+        };
     }
 
     private static async ValueTask<bool> IgnoresCaseAsync(

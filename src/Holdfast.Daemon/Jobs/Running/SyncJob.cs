@@ -96,12 +96,9 @@ internal sealed class SyncJob(Func<RunRequest, RunRequest>? adjust = null) : IJo
                 order.IsPlanOnly || job.IsReadOnly
                     ? null
                     : await Questions.FindLatestAsync(state, job.Name, stores.Destination.Facts, cancellation),
+            ReportsLimits = job.WritesDestinations,
             Noted =
             [
-                .. new[] { stores.Source, stores.Destination }
-                    .Select(store => job.WritesDestinations ? store?.Facts.OpenAccess : null)
-                    .OfType<Finding>()
-                    .TakeLast(1),
                 .. ClockFinding.Of(await state.Runs.TimeAsync(record.Started, cancellation)),
                 .. await WholeFileRenewal.FindAsync(job, stores.Destination, record.Started, cancellation),
             ],

@@ -3,12 +3,20 @@ using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Guarding;
 using Holdfast.Engine.Model;
 using Holdfast.Engine.Running;
+using Holdfast.Formatting;
 
 namespace Holdfast.Daemon.Jobs.StoreAccess;
 
 /// <summary>Whether what lies at a store's place is that store. A directory whose disk is not mounted is there, and is not the store.</summary>
 internal static class StorePresence
 {
+    /// <summary>How long those who only look at a store wait for it.</summary>
+    public static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
+
+    /// <summary>The error of a store that has not answered in that time.</summary>
+    public static StoreException Silent(string store) =>
+        new(store, TreePath.Root, StoreFault.Unavailable, $"no response within {HumanFormat.Time(Timeout)}");
+
     /// <summary>Judges an open store by what was recorded of it before it was opened.</summary>
     /// <exception cref="StoreException">
     /// <see cref="StoreFault.Unavailable"/>: nothing of ours is there, as when a disk is not mounted; <see cref="StoreFault.Refused"/>: another store is.

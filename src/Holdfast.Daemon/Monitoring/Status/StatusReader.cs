@@ -57,7 +57,7 @@ internal sealed class StatusReader(
         // The checks read hundreds of small files, so they run beside the queries.
         var machine =
             daemon is null && CheckMachine is { } check ? Task.Run(() => check(cancellation), cancellation) : null;
-        await using var stores = new OpenStores(open, state.Stores);
+        await using var stores = new OpenStores(OpenInTimeAsync, state.Stores);
         var (problems, jobs, examined, findings, _) = await _collector.CollectAsync(
             daemon,
             isHeld,
@@ -141,6 +141,23 @@ internal sealed class StatusReader(
                 Summary = one.LastEnded?.Message ?? one.Status.Problem ?? one.Status.Summary,
             },
         ];
+
+    // A run tries a stalled line again for minutes.
+    private async ValueTask<IStore> OpenInTimeAsync(string name, bool writable, CancellationToken cancellation)
+    {
+        if (config.FindStore(name) is not { IsRemote: true })
+            return await open(name, writable, cancellation);
+        using var limit = new CancellationTokenSource(StorePresence.Timeout, time);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(limit.Token, cancellation);
+        try
+        {
+            return await open(name, writable, either.Token);
+        }
+        catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
+        {
+            throw StorePresence.Silent(name);
+        }
+    }
 
     private static ProblemRow RowOf(HealthProblem problem) =>
         new(

@@ -362,6 +362,23 @@ public sealed class StatusReaderTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task A_stalled_server_is_waited_for_half_a_minute()
+    {
+        _config.Config = _config.Config with { Stores = [_config.Config.Stores[0], _config.Config.Stores[1] with { Kind = "s3" }] };
+        _config.Open = (name, writable, cancellation) =>
+        {
+            if (name != "legacy") return _lab.OpenAsync(name, writable, cancellation);
+            _lab.Time.Advance(TimeSpan.FromSeconds(30));
+            cancellation.ThrowIfCancellationRequested();
+            return _lab.OpenAsync(name, writable, cancellation);
+        };
+
+        var status = await new StatusReader(_config.Config, _lab.State, _config.Open, _lab.Time).ReadAsync(null, false, DaemonFixture.None);
+
+        Assert.Equal(("failing", "no response within 30 s"), (status.Row.Stores[1].State, status.Row.Stores[1].Message));
+    }
+
+    [Fact]
     public async Task A_run_whose_process_is_gone_was_cut_off_and_one_whose_process_lives_is_running()
     {
         await _lab.MirrorAsync();
