@@ -7,7 +7,7 @@ using Holdfast.Engine.Model;
 namespace Holdfast.Adapters.Stores;
 
 /// <summary>
-/// Reads the chains of versions of a store that was written as a local directory, and is now reached through a
+/// Reads and deletes from the chains of versions of a store that was written as a local directory, and is now reached through a
 /// server or was copied to one.
 /// </summary>
 /// <param name="store">Name of the store.</param>
@@ -16,11 +16,13 @@ namespace Holdfast.Adapters.Stores;
 /// of them are enough. It gets the version that is looked for, for messages.
 /// </param>
 /// <param name="open">Opens a file below <c>.holdfast</c>, whose entry gets the path of the version.</param>
+/// <param name="move">Renames a file below <c>.holdfast</c>, or deletes it if it gets no name. It may be missing then.</param>
 /// <param name="temporary">The directory for changes that do not fit into memory.</param>
 internal sealed class RemoteChains(
     string store,
     Func<string, TreePath, CancellationToken, Task<IEnumerable<string>>> list,
     Func<string, TreePath, CancellationToken, Task<IContentReader>> open,
+    Func<string, string?, TreePath, CancellationToken, Task> move,
     string temporary
 )
 {
@@ -32,26 +34,18 @@ internal sealed class RemoteChains(
 
     // Most stores have none, and each request can cost money.
     private volatile bool _hasNone;
+    private readonly Lock _gate = new();
+    private Task _lastDrop = Task.CompletedTask;
 
     /// <summary>Opens a version that is not in the trash itself.</summary>
     /// <exception cref="StoreException">No chain has it, or it is damaged.</exception>
     public async ValueTask<IContentReader> OpenAsync(TreePath place, CancellationToken cancellation)
     {
         var (run, path) = ChainPaths.Split(place);
-        if (path.IsRoot || _hasNone)
-            throw StoreErrors.NotInTrash(store, place);
-        var chain = $"{Folder}/{ChainPaths.IdOf(path)}";
-        var links = (await list(chain, place, cancellation))
-            .Select(name => ChainLink.Parse(Encoding.UTF8.GetBytes(name)))
-            .OfType<ChainLink>()
-            .ToList();
-        if (links.Count == 0)
-            _hasNone = !(await list(Folder, place, cancellation)).Any();
+        var links = await ListAsync(path, place, cancellation);
         try
         {
-            var needed = ChainLink
-                .Needed(ChainLink.InOrder(links), run)
-                .ConvertAll(link => $"{chain}/{Encoding.UTF8.GetString(link.Name)}");
+            var needed = ChainLink.Needed(ChainLink.InOrder(links), run).ConvertAll(link => NameOf(path, link));
             return needed switch
             {
                 [] => throw StoreErrors.NotInTrash(store, place),
@@ -63,6 +57,59 @@ internal sealed class RemoteChains(
         {
             throw Translate(e, place);
         }
+    }
+
+    /// <summary>Removes a version, if a chain has it. Its file stays without its run while an older version needs it.</summary>
+    public Task DropAsync(TreePath place, CancellationToken cancellation)
+    {
+        lock (_gate)
+            return _hasNone ? Task.CompletedTask : _lastDrop = DropAfterAsync(_lastDrop, place, cancellation);
+    }
+
+    private static string NameOf(TreePath path, ChainLink link) =>
+        $"{Folder}/{ChainPaths.IdOf(path)}/{Encoding.UTF8.GetString(link.Name)}";
+
+    private async Task DropAfterAsync(Task before, TreePath place, CancellationToken cancellation)
+    {
+        await before.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ForceYielding);
+        var (run, path) = ChainPaths.Split(place);
+        var files = await ListAsync(path, place, cancellation);
+        if (files.Count > 0)
+            await move($"spare/{ChainPaths.IdOf(path)}", null, place, cancellation);
+        var isNeeded = false;
+        foreach (var link in ChainLink.InOrder(files))
+        {
+            var stays = isNeeded || (link.Run is not null && link.Run != run);
+            // The whole file of a version counts, so it goes last.
+            foreach (
+                var file in files
+                    .Where(one => (one.Number, one.Run) == (link.Number, link.Run))
+                    .OrderByDescending(one => one.Form)
+            )
+            {
+                if (!stays || link.Run == run)
+                    await move(
+                        NameOf(path, file),
+                        stays ? NameOf(path, file with { Run = null }) : null,
+                        place,
+                        cancellation
+                    );
+            }
+            isNeeded = stays && !link.IsWhole;
+        }
+    }
+
+    private async Task<List<ChainLink>> ListAsync(TreePath path, TreePath place, CancellationToken cancellation)
+    {
+        if (path.IsRoot || _hasNone)
+            return [];
+        var links = (await list($"{Folder}/{ChainPaths.IdOf(path)}", place, cancellation))
+            .Select(name => ChainLink.Parse(Encoding.UTF8.GetBytes(name)))
+            .OfType<ChainLink>()
+            .ToList();
+        if (links.Count == 0)
+            _hasNone = !(await list(Folder, place, cancellation)).Any();
+        return links;
     }
 
     // Hundreds of changes files can apply at once, so they are fetched first. The whole file is streamed.

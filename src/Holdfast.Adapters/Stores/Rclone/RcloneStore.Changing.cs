@@ -92,6 +92,7 @@ internal sealed partial class RcloneStore
     {
         CheckWritable(trashPath);
         await _trash.DropAsync(trashPath, cancellation);
+        await Chains.DropAsync(trashPath, cancellation);
     }
 
     public async ValueTask<long> MeasureAsync(string run, CancellationToken cancellation) =>

@@ -9,6 +9,12 @@ internal sealed partial class RcloneStore
 {
     private RemoteChains? _chains;
 
+    private RemoteChains Chains =>
+        LazyInitializer.EnsureInitialized(
+            ref _chains,
+            () => new RemoteChains(Name, ListChainAsync, OpenChainFileAsync, MoveChainFileAsync, Options.SpillDirectory)
+        );
+
     public async IAsyncEnumerable<Entry> ListAsync(
         ListRequest request,
         [EnumeratorCancellation] CancellationToken cancellation
@@ -66,8 +72,16 @@ internal sealed partial class RcloneStore
         var name = RclonePaths.InTrash(trashPath);
         if (await _service.LookAsync(name, trashPath, cancellation) is { } item)
             return Reader(name, item, trashPath);
-        _chains ??= new RemoteChains(Name, ListChainAsync, OpenChainFileAsync, Options.SpillDirectory);
-        return await _chains.OpenAsync(trashPath, cancellation);
+        return await Chains.OpenAsync(trashPath, cancellation);
+    }
+
+    private async Task MoveChainFileAsync(string file, string? to, TreePath version, CancellationToken cancellation)
+    {
+        var name = RclonePaths.Below(RclonePaths.Own, file);
+        if (to is null)
+            await _service.RemoveAsync(name, version, cancellation);
+        else if (await _service.LookAsync(name, version, cancellation) is { } item)
+            await _service.MoveAsync(name, RclonePaths.Below(RclonePaths.Own, to), item.Size, version, cancellation);
     }
 
     private async Task<IEnumerable<string>> ListChainAsync(

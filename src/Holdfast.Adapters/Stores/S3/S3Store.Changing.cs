@@ -177,6 +177,7 @@ internal sealed partial class S3Store
     {
         CheckWritable(trashPath);
         await _trash.DropAsync(trashPath, cancellation);
+        await Chains.DropAsync(trashPath, cancellation);
     }
 
     public ValueTask<long> MeasureAsync(string run, CancellationToken cancellation) =>

@@ -8,14 +8,28 @@ internal sealed partial class S3Store
 {
     private RemoteChains? _chains;
 
+    private RemoteChains Chains =>
+        LazyInitializer.EnsureInitialized(
+            ref _chains,
+            () => new RemoteChains(Name, ListChainAsync, OpenChainFileAsync, MoveChainFileAsync, Options.SpillDirectory)
+        );
+
     public int ParallelDrops => Parallel;
 
     public async ValueTask<IContentReader> OpenKeptAsync(TreePath trashPath, CancellationToken cancellation)
     {
         if (await _trash.OpenAsync(trashPath, cancellation) is var (head, content))
             return VersionReader(head, content, trashPath);
-        _chains ??= new RemoteChains(Name, ListChainAsync, OpenChainFileAsync, Options.SpillDirectory);
-        return await _chains.OpenAsync(trashPath, cancellation);
+        return await Chains.OpenAsync(trashPath, cancellation);
+    }
+
+    private async Task MoveChainFileAsync(string file, string? to, TreePath version, CancellationToken cancellation)
+    {
+        if (await _service.HeadAsync(_keys.InOwn(file), version, cancellation) is not { } head)
+            return;
+        if (to is not null)
+            await _service.CopyAsync(head, _keys.InOwn(to), version, ObjectMetadata.ForCopy(head), null, cancellation);
+        await _service.DeleteAsync(head.Key, version, null, cancellation);
     }
 
     private async Task<IEnumerable<string>> ListChainAsync(

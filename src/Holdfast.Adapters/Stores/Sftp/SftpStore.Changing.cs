@@ -228,6 +228,7 @@ internal sealed partial class SftpStore
             async (session, _, token) => await _trash.DropAsync(session, trashPath, token),
             cancellation
         );
+        await Chains.DropAsync(trashPath, cancellation);
     }
 
     public async ValueTask<long> MeasureAsync(string run, CancellationToken cancellation) =>

@@ -9,6 +9,12 @@ internal sealed partial class SftpStore
 {
     private RemoteChains? _chains;
 
+    private RemoteChains Chains =>
+        LazyInitializer.EnsureInitialized(
+            ref _chains,
+            () => new RemoteChains(Name, ListChainAsync, OpenChainFileAsync, MoveChainFileAsync, Options.SpillDirectory)
+        );
+
     public async ValueTask<IContentReader> OpenKeptAsync(TreePath trashPath, CancellationToken cancellation)
     {
         try
@@ -17,9 +23,28 @@ internal sealed partial class SftpStore
         }
         catch (StoreException e) when (e.Fault == StoreFault.NotFound)
         {
-            _chains ??= new RemoteChains(Name, ListChainAsync, OpenChainFileAsync, Options.SpillDirectory);
-            return await _chains.OpenAsync(trashPath, cancellation);
+            return await Chains.OpenAsync(trashPath, cancellation);
         }
+    }
+
+    private async Task MoveChainFileAsync(string file, string? to, TreePath version, CancellationToken cancellation)
+    {
+        var from = _places.InOwn(Encoding.UTF8.GetBytes(file));
+        await _service.CallAsync(
+            "let go of",
+            version,
+            async (session, _, token) =>
+            {
+                if (await session.LStatAsync(from, token) is null)
+                    return;
+                await (
+                    to is null
+                        ? session.RemoveAsync(from, token)
+                        : session.RenameAsync(from, _places.InOwn(Encoding.UTF8.GetBytes(to)), token)
+                );
+            },
+            cancellation
+        );
     }
 
     private async Task<IEnumerable<string>> ListChainAsync(

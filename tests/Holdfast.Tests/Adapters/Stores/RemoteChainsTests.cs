@@ -14,6 +14,7 @@ public sealed class RemoteChainsTests : IDisposable
 {
     private readonly BackupFixture _stage = new("keep: { days: 300 }");
     private readonly RcloneFixture _rclone = new(isBucket: false);
+    private Func<IEnumerable<byte[]>> _contents = () => [];
 
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
@@ -44,6 +45,30 @@ public sealed class RemoteChainsTests : IDisposable
     }
 
     [Theory]
+    [InlineData("sftp")]
+    [InlineData("s3")]
+    [InlineData("rclone")]
+    public async Task Versions_are_deleted_on_the_server_and_leave_nothing_when_the_oldest_goes(string kind)
+    {
+        var contents = await BackUpAsync();
+        var chain = Chain();
+        await using var store = await CopyAsync(kind);
+        var stored = chain.Select(File.ReadAllBytes).ToList();
+        var versions = store.GetCapability<IVersionStore>()!;
+
+        foreach (var file in chain[1..])
+        {
+            await versions.DropKeptAsync(PlaceOf(file), Cancellation);
+            await Assert.ThrowsAsync<StoreException>(() => ReadAsync(store, file));
+            Assert.Equal(contents[0], await ReadAsync(store, chain[0]));
+        }
+        Assert.All(stored, content => Assert.Contains(content, _contents()));
+        await versions.DropKeptAsync(PlaceOf(chain[0]), Cancellation);
+
+        Assert.All(stored, content => Assert.DoesNotContain(content, _contents()));
+    }
+
+    [Theory]
     [InlineData(0)]
     [InlineData(2)]
     public async Task Damage_to_a_file_that_a_version_is_made_from_is_an_error(int damaged)
@@ -60,10 +85,12 @@ public sealed class RemoteChainsTests : IDisposable
         Assert.Contains("damaged", error.Message, StringComparison.Ordinal);
     }
 
+    private static TreePath PlaceOf(string file) =>
+        TreePath.From($"{ChainLink.Parse(System.Text.Encoding.UTF8.GetBytes(Path.GetFileName(file)))!.Value.Run}/f");
+
     private static async Task<string> ReadAsync(IStore store, string file)
     {
-        var run = ChainLink.Parse(System.Text.Encoding.UTF8.GetBytes(Path.GetFileName(file)))!.Value.Run;
-        var reader = await store.GetCapability<IVersionStore>()!.OpenKeptAsync(TreePath.From($"{run}/f"), Cancellation);
+        var reader = await store.GetCapability<IVersionStore>()!.OpenKeptAsync(PlaceOf(file), Cancellation);
         return System.Text.Encoding.UTF8.GetString(await S3Fixture.ReadAsync(reader));
     }
 
@@ -102,6 +129,12 @@ public sealed class RemoteChainsTests : IDisposable
             bucket.Server.Plant(name, content);
             _rclone.Server.Plant(name["lab/".Length..], content);
         }
+        _contents = kind switch
+        {
+            "sftp" => () => server.Server.Disk.Files.Select(node => node.Data.ToArray()),
+            "s3" => () => bucket.Server.Contents.Values,
+            _ => () => _rclone.Server.Contents,
+        };
         return kind switch
         {
             "sftp" => await server.OpenAsync(),
