@@ -243,6 +243,8 @@ internal sealed class FileTransfer(TransferJob job)
                 // A file in an archive can be neither read nor changed. It has the content already, and keeps its own metadata.
                 return new Outcome(operation, OutcomeKind.Done, null, operation.Destination, hash) { SourceRead = read, Before = operation.Destination, HadContent = true };
             }
+            // An encrypted or compressed copy shows its damage by an error.
+            catch (StoreException e) when (e.IsDamage && operation.Kind == OperationKind.Replace) { return null; }
             if (!hash.Equals(theirs)) return null;
         }
         return await KeepAsync(operation, read, hash, cancellation);

@@ -40,6 +40,27 @@ public sealed class EncryptedBackupTests : IDisposable
     }
 
     [Fact]
+    public async Task A_rotten_copy_does_not_keep_a_new_machine_from_saving_the_file()
+    {
+        await _stage.RunAsync(ExitCode.Done, "key", "create", _stage.Place("key"));
+        _stage.Configure("", "encrypt: { key: \"file:key\" }");
+        _stage.Write("data/file", "content");
+        await _stage.DayAsync();
+        var copy = Assert.Single(Directory.GetFiles(_stage.Place("one")));
+        var (bytes, time) = (File.ReadAllBytes(copy), File.GetLastWriteTimeUtc(copy));
+        bytes[^1] ^= 1;
+        File.WriteAllBytes(copy, bytes);
+        File.SetLastWriteTimeUtc(copy, time);
+        Directory.Delete(_stage.Place("state"), recursive: true);
+        _stage.Write("data/file", "later work");
+
+        await _stage.RunAsync(ExitCode.Done, "run");
+
+        await _stage.RunAsync(ExitCode.Done, "restore", "--backup", "one", "--key", "key", "--to", "./back");
+        Assert.Equal(["file=later work"], _stage.Tree("back"));
+    }
+
+    [Fact]
     public async Task A_copy_of_an_impossible_size_fails_its_restore_and_is_replaced_by_the_next_run()
     {
         await _stage.RunAsync(ExitCode.Done, "key", "create", _stage.Place("key"));

@@ -66,7 +66,7 @@ internal sealed class DecryptingReader : IContentReader
                 await FillAsync(EncryptionFormat.EncryptedChunkSize, cancellation);
                 written += Open(buffer.Span[written..]);
             }
-            catch (EncryptionException e) { throw new StoreException(_store, Entry.Path, StoreFault.Other, e.Message, e); }
+            catch (EncryptionException e) { throw new StoreException(_store, Entry.Path, StoreFault.Other, e.Message, e) { IsDamage = true }; }
             catch (StoreException e) { throw EncryptedStoreErrors.Named(e, _store, Entry.Path); }
         }
         return new ContentBlock(written, 0);
