@@ -76,6 +76,8 @@ public sealed class SyncEngine(IStateDb state, TimeProvider time)
                 return lifecycle.Run.Refused(doubt);
             if (lifecycle.IsApproved && CheckPlannedDisk(request) is { } otherDisk)
                 return lifecycle.Run.Refused(otherDisk);
+            if (await UnopenedRepository.CheckAsync(request, cancellation) is { } repository)
+                return lifecycle.Run.Refused(repository);
 
             var isChanging = !request.PlanOnly && !request.IsReadOnly;
             await using var held = isChanging ? await StoreLocking.LockAsync(request.Destination, cancellation) : null;

@@ -77,6 +77,36 @@ internal sealed class DirectoryOrigins(Connection connection, long leg)
             .SelectMany(directory => OriginsOf(directory, span))
             .Select(moved => moved.From);
 
+    /// <summary>
+    /// Where files were until they got their names during a span, as far as their states tell: just one other file
+    /// with their content and time has vanished at that moment. A repository records no renames.
+    /// </summary>
+    public IEnumerable<PathSpan> OfFiles(KeyRange names, PathSpan span)
+    {
+        var files = connection
+            .Prepare(
+                $"SELECT key, since, size, mtime_ns FROM ({States}) WHERE kind = 1 AND size > 0 AND since > 1 AND since >= ?4 AND since < ?5 ORDER BY since"
+            )
+            .Bind(1, leg)
+            .Bind(2, names.First)
+            .Bind(3, names.End!)
+            .Bind(4, span.Since)
+            .Bind(5, span.Until)
+            .All(row => (Path: row.Path(0), Since: row.Int64(1), Likeness: (row.Int64(2), row.Int64(3))));
+        foreach (var (path, since, likeness) in files)
+        {
+            if (
+                EndedAfter(KeptBefore(since), since)[likeness].ToList() is [var name]
+                && name != path
+                && StateRows.Latest(connection, leg, name.Bytes, since) is { } earlier
+                && !earlier.Spans(since)
+                && StateRows.Latest(connection, leg, path.Bytes, since) is { } later
+                && SavedState.HasSameContent(earlier.Row, later.Row)
+            )
+                yield return new PathSpan(name, 0, earlier.Until);
+        }
+    }
+
     /// <summary>Whether a path was ever that of a directory.</summary>
     public bool IsDirectory(TreePath path) => LivesOf(path).Count > 0;
 

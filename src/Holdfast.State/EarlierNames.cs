@@ -81,6 +81,8 @@ internal sealed class EarlierNames(Connection connection, string storeUuid, (str
             found.AddRange(states.Select(one => new Found(one.Row.Path, one.Row.IsDirectory, leg, one)));
             foreach (var (name, first, end) in ranges.SelectMany(range => ReadRenames(range, use)))
                 Add(new Use(new PathSpan(name, SnapshotOf(leg, first), SnapshotOf(leg, end)), true, first, end));
+            foreach (var file in only is null ? [] : ranges.SelectMany(range => origins.OfFiles(range, span)).ToList())
+                AddSpan(file, isOneFile: true);
             foreach (var former in origins.Above(span).Concat(use.IsOneFile ? [] : origins.Below(span)))
             {
                 if (!use.IsOneFile && former.GuessedName is not null && origins.IsDirectory(former.Path))

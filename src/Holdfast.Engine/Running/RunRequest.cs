@@ -93,8 +93,8 @@ public sealed record RunRequest
     /// <summary>Findings from before the run started, which are reported with its own.</summary>
     public IReadOnlyList<Finding> Noted { get; init; } = [];
 
-    /// <summary>Whether the run reports what its stores cannot keep or read safely.</summary>
-    public bool ReportsLimits { get; init; }
+    /// <summary>Whether it copies for a job that people have configured, whose choice of stores is examined.</summary>
+    public bool IsOfJob { get; init; }
 
     /// <summary>Makes room in the destination; null when nothing can be deleted there.</summary>
     public IRoomMaker? Room { get; init; }

@@ -33,7 +33,7 @@ internal sealed class SyncSteps(
             Recorded = log.Recorded,
             FrozenAt = request.FrozenAt,
             ListsOnlyProblems = request.IsReadOnly,
-            TearsDatabases = request is { ReportsLimits: true, Source.Facts.TearsDatabases: true },
+            TearsDatabases = request is { IsOfJob: true, Source.Facts.TearsDatabases: true },
             HasTrash = !request.Destination.Facts.IsRepository,
             Top = request.IsReadOnly
                 ? null
@@ -430,7 +430,7 @@ internal sealed class SyncSteps(
     {
         // A source finds that out while it is listed.
         var open = request.Destination.Facts.OpenAccess ?? request.Source?.Facts.OpenAccess;
-        Finding[] limits = request.ReportsLimits && open is not null ? [open] : [];
+        Finding[] limits = request.IsOfJob && open is not null ? [open] : [];
         return
         [
             .. limits

@@ -136,7 +136,7 @@ public sealed class SourceAclTests : IDisposable
             Destination = copy,
             Before = await StoresBefore.ReadAsync(state.Stores, Cancellation),
             Planner = new MirrorPlanner(new MirrorRules(), Fidelity.Common(source.Facts.Fidelity, copy.Facts.Fidelity)),
-            ReportsLimits = true,
+            IsOfJob = true,
             Guards = new GuardRules { MaxOverwrite = MassLimit.None },
         };
         var run = await new SyncEngine(state, time).RunAsync(request, Cancellation);

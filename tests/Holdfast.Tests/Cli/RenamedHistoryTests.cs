@@ -62,6 +62,20 @@ public sealed class RenamedHistoryTests : IDisposable
         Assert.Equal(["other=stays"], await RestoreAsync("1"));
     }
 
+    [Fact]
+    public async Task A_purge_on_a_new_machine_follows_a_file_that_was_renamed_in_a_repository()
+    {
+        Configure(Restic, "data");
+        await SaveAndDeleteAsync();
+        File.Move(Stage.Place("data/work/notes"), Stage.Place("data/read"));
+        await Stage.DayAsync();
+        await BurnAsync();
+
+        await PurgeAsync("one:read");
+
+        Assert.Equal(["other=stays", "work/secret=hidden and deleted"], await RestoreAsync("1"));
+    }
+
     [Theory]
     [InlineData("data", "[data, two]", "data:work", "")]
     [InlineData("[data, two]", "[renamed, two]", "renamed:work", "data/")]

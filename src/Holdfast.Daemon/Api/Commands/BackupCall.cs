@@ -5,6 +5,7 @@ using Holdfast.Daemon.Jobs.StoreAccess;
 using Holdfast.Daemon.Restoring;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
+using Holdfast.Engine.Running;
 
 namespace Holdfast.Daemon.Api.Commands;
 
@@ -90,12 +91,8 @@ internal static class BackupCall
         }
     }
 
-    // One that was opened without its password shows its own files.
     private static async Task<bool> IsRepositoryAsync(IStore store, CancellationToken cancellation) =>
-        !StoreFacts.IsMarker(store.Facts.Uuid)
-        && await store.StatAsync(TreePath.From("config"), cancellation) is { IsFile: true }
-        && await store.StatAsync(TreePath.From("keys"), cancellation) is { IsDirectory: true }
-        && await store.StatAsync(TreePath.From("snapshots"), cancellation) is { IsDirectory: true };
+        !StoreFacts.IsMarker(store.Facts.Uuid) && await UnopenedRepository.IsAtAsync(store, cancellation);
 
     private static async Task<bool> ReadAsync(CommandCall call, CancellationToken cancellation)
     {

@@ -96,7 +96,7 @@ internal sealed class SyncJob(Func<RunRequest, RunRequest>? adjust = null) : IJo
                 order.IsPlanOnly || job.IsReadOnly
                     ? null
                     : await Questions.FindLatestAsync(state, job.Name, stores.Destination.Facts, cancellation),
-            ReportsLimits = job.WritesDestinations,
+            IsOfJob = job.WritesDestinations,
             Noted =
             [
                 .. ClockFinding.Of(await state.Runs.TimeAsync(record.Started, cancellation)),

@@ -226,6 +226,27 @@ public sealed class RepositoryHistoryTests : IDisposable
     }
 
     [Fact]
+    public async Task A_new_machine_without_the_format_writes_no_readable_file_into_the_repository()
+    {
+        Stage.Write("data/secret", "readable");
+        await Stage.DayAsync();
+        _repository.LoseState();
+        Stage.Write(
+            "holdfast.yaml",
+            """
+            stores: { data: { kind: local, path: data }, one: { kind: local, path: one } }
+            jobs: { backup: { kind: backup, from: data, to: one } }
+            """
+        );
+        var before = Directory.GetFileSystemEntries(Stage.Place("one"));
+
+        for (var run = 0; run < 2; run++)
+            Assert.Contains("add 'format: restic'", (await Stage.TryAsync("run")).Told, StringComparison.Ordinal);
+
+        Assert.Equal(before, Directory.GetFileSystemEntries(Stage.Place("one")));
+    }
+
+    [Fact]
     public async Task Earlier_and_deleted_versions_are_listed_and_restored()
     {
         Stage.Write("data/stays", "stays");
