@@ -37,6 +37,12 @@ public sealed record FileRow
 
     /// <summary>Why it failed; null otherwise.</summary>
     public string? Message { get; init; }
+
+    /// <summary>Its path in the copy, if that differs: a source of a list has a directory there.</summary>
+    public string? CopyPath { get; init; }
+
+    /// <summary>The bytes of that path in base 64; null when it is UTF-8.</summary>
+    public string? CopyPathB64 { get; init; }
 }
 
 /// <summary>Explanation of one file.</summary>

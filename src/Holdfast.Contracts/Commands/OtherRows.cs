@@ -53,6 +53,12 @@ public sealed record EntryRow
 
     /// <summary>Name of the store it was copied from.</summary>
     public required string Origin { get; init; }
+
+    /// <summary>Its path in the copy, if that differs: a source of a list has a directory there.</summary>
+    public string? CopyPath { get; init; }
+
+    /// <summary>The bytes of that path in base 64; null when it is UTF-8.</summary>
+    public string? CopyPathB64 { get; init; }
 }
 
 /// <summary>Where one copy of a path is, or was.</summary>

@@ -162,7 +162,7 @@ internal sealed class FilesApi(ApiContext parts)
         EntryRow Row(ListedEntry listed)
         {
             var row = where.Store == store ? Rows.Of(listed) : InSource(listed);
-            return own is null ? row : row with { Copy = store, Origin = store };
+            return own is null ? row : row with { Copy = store, Origin = store, CopyPath = null, CopyPathB64 = null };
         }
 
         IAsyncEnumerable<ListedEntry> List(byte[]? key)
@@ -174,8 +174,15 @@ internal sealed class FilesApi(ApiContext parts)
         // One source of a list was asked for.
         EntryRow InSource(ListedEntry listed)
         {
-            var path = SourceList.Within(listed.Entry.Path);
-            return Rows.Of(listed) with { Path = Rows.Text(path), PathB64 = Rows.Base64(path), Origin = store };
+            var (row, path) = (Rows.Of(listed), SourceList.Within(listed.Entry.Path));
+            return row with
+            {
+                Path = Rows.Text(path),
+                PathB64 = Rows.Base64(path),
+                Origin = store,
+                CopyPath = row.Path,
+                CopyPathB64 = row.PathB64,
+            };
         }
     }
 
@@ -245,8 +252,10 @@ internal sealed class FilesApi(ApiContext parts)
     private async Task<RestoreAnswer> RestoreAsync(FileRestore asked, CancellationToken cancellation)
     {
         var where = Find(parts, asked.Path, asked.PathB64, asked.Store);
+        asked = asked with { To = ListOf(asked.To, where) ?? asked.To };
         var request = new RestoreRequest
         {
+            Top = where.Store == asked.Store ? TreePath.Root : TreePath.From(asked.Store),
             Store = where.Store,
             Path = where.Path,
             At = asked.At,
@@ -312,6 +321,18 @@ internal sealed class FilesApi(ApiContext parts)
             cancellation
         );
     }
+
+    // What a list has of one of its sources goes to the top of that source, not to a directory of its name there.
+    private string? ListOf(string? source, StorePath where) =>
+        source is null || where.Path.IsRoot || TreePath.Show(where.Path.Top) != source
+            ? null
+            : parts
+                .Services.Config.Jobs.FirstOrDefault(job =>
+                    SourceList.Is(job.From)
+                    && job.Sources.Contains(source)
+                    && (job.From == where.Store || job.To.Contains(where.Store))
+                )
+                ?.From;
 
     // A path of a source comes from its backups, unless its own trash has it.
     private async Task<string?> OriginAsync(RestoreRequest request, CancellationToken cancellation)

@@ -72,6 +72,7 @@ internal static class RestoresApi
         CancellationToken cancellation
     )
     {
+        request = request.InOwnStore();
         var (services, store) = (parts.Services, request.Store!);
         if (
             !services.Config.Jobs.Any(job => job.KindInfo.Effect == JobEffect.RemovesDirectories && job.Store == store)

@@ -102,7 +102,9 @@ internal sealed class SearchApi(ApiContext parts)
             var row = Row(isBack ? file with { Deleted = null } : file, hasPath && query.Store != store, store);
             // A limited account knows only its source.
             if (!(isBack && query.OnlyDeleted))
-                rows.Add(own is null ? row : row with { Store = store!, Origin = store });
+                rows.Add(
+                    own is null ? row : row with { Store = store!, Origin = store, CopyPath = null, CopyPathB64 = null }
+                );
         }
         return new Listing<FileRow> { Items = rows, Next = found.Count > most ? found[most - 1].Cursor : null };
     }
@@ -124,6 +126,8 @@ internal sealed class SearchApi(ApiContext parts)
             Origin = isInList ? store : parts.Services.Config.FindJob(file.Job)?.From,
             State = file.Failure is null ? "kept" : "failed",
             Message = file.Failure,
+            CopyPath = isInList ? Rows.Text(file.Path) : null,
+            CopyPathB64 = isInList ? Rows.Base64(file.Path) : null,
         };
     }
 }

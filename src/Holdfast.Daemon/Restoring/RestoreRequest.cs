@@ -49,6 +49,12 @@ public sealed record RestoreRequest
         return this with { Path = path, Top = top };
     }
 
+    /// <summary>A request for a path of a list as one for the store that has it; any other as it is.</summary>
+    internal RestoreRequest InOwnStore() =>
+        Store is not null && SavedNames.InStore(new StorePath(Store, Path)) is var own && own.Store != Store
+            ? this with { Store = own.Store, Origin = own.Store, Path = own.Path, Top = SourceList.Within(Top) }
+            : this;
+
     /// <summary>The name that the file <see cref="Path"/> gets in its directory; null for its own.</summary>
     internal ReadOnlyMemory<byte>? NewName { get; init; }
 

@@ -1,6 +1,7 @@
 using Holdfast.Contracts;
 using Holdfast.Contracts.Commands;
 using Holdfast.Daemon.Restoring;
+using Holdfast.Engine.Model;
 
 namespace Holdfast.Daemon.Api.Commands;
 
@@ -13,13 +14,23 @@ internal static class ListHandler
         var isEmpty = true;
         await using var catalogs = await call.Services.CatalogsOfAsync(where.Store, cancellation);
         var state = catalogs?.State ?? call.Services.State;
-        where = await SnapshotNames.ChooseAsync(state, call.Services.Names.Around(where), call.Option("at"), cancellation);
+        var names = call.Services.Names.Around(where);
+        where = await SnapshotNames.ChooseAsync(state, names, call.Option("at"), cancellation);
         var at = call.Option("at") is { } text ? await SnapshotsHandler.FindMomentAsync(call, state, where.Store, text, cancellation) : Moment.Latest;
         await using var returned = call.Option("at") is null ? call.Services.ReturnedTo(where.Store) : null;
-        await foreach (var listed in new RecordedTree(state, where.Store, at, returned).ListAsync(where.Path, call.Has("deleted"), null, cancellation))
+        // An archive job has one source, which a backup can have in a list.
+        var archived = names.Where(name => call.Option("at") is null && name != where
+            && call.Services.Config.Jobs.Any(job => job.From == name.Store && job.KindInfo.RemovesSource)).ToList();
+        var shown = new HashSet<TreePath>();
+        foreach (var name in archived.Prepend(where))
         {
-            await call.RowAsync(Rows.Of(listed), RowJson.Default.EntryRow, cancellation);
-            isEmpty = false;
+            await foreach (var listed in new RecordedTree(state, name.Store, at, name == where ? returned : null).ListAsync(name.Path, call.Has("deleted"), null, cancellation))
+            {
+                var path = listed.Entry.Path.Rebase(name.Path, where.Path);
+                if (archived.Count > 0 && !shown.Add(path)) continue;
+                await call.RowAsync(Rows.Of(listed) with { Path = Rows.Text(path), PathB64 = Rows.Base64(path) }, RowJson.Default.EntryRow, cancellation);
+                isEmpty = false;
+            }
         }
         // Copies of other nodes' data are stores of their own.
         var below = where.Path.IsRoot ? $"{where.Store}/" : $"{where.Store}/{where.Path}/";

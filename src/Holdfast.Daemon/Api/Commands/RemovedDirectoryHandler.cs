@@ -38,7 +38,7 @@ internal static class RemovedDirectoryHandler
     public static async Task<bool> HadAsync(Services services, RestoreRequest request, RemovedDirectory removed, CancellationToken cancellation)
     {
         if (request.Path == removed.Directory) return true;
-        if (await new CopyFinder(services.Config, services.State).FindAsync(request.Store!, request.Path, request.At, cancellation) is []) return true;
+        if (await FindSavedAsync(services, request, request.At, cancellation) is []) return true;
         foreach (var name in removed.IsCopied ? removed.Stores.Where(name => services.Config.FindStore(name) is not null) : [request.Store!])
         {
             try
@@ -81,13 +81,21 @@ internal static class RemovedDirectoryHandler
         return new Finding(Finding.LostCopy, Severity.Error, copy, "the copy of a removed directory is damaged", advice);
     }
 
+    private static Task<IReadOnlyList<FoundCopy>> FindSavedAsync(Services services, RestoreRequest request, DateTimeOffset? at, CancellationToken cancellation) =>
+        new CopyFinder(services.Config, services.State) { Names = services.Names.Around(new StorePath(request.Store!, request.Path)) }
+            .FindAsync(request.Store!, request.Path, at, cancellation);
+
     // The user has come back, and a job has saved the directory since.
     private static async Task<bool> IsSavedSinceAsync(Services services, string store, TreePath directory, TreePath copy, CancellationToken cancellation)
     {
         if (RemovedCopies.TimeOf(copy) is not { } local) return false;
         var removed = new DateTimeOffset(local, services.Config.TimeZone.GetUtcOffset(local)).ToUnixTimeSeconds();
-        var saved = await SavedTree.OpenAsync(services.State, store, await RecordedTree.CopiesAsync(services.State, store, cancellation), null, cancellation);
-        return await saved.ReadAsync(Scope.Of([new ScopeItem(directory, true)]), cancellation).AnyAsync(one => !one.Row.IsDirectory && one.Row.PlacedAt > removed, cancellation);
+        foreach (var (source, path) in services.Names.Around(new StorePath(store, directory)))
+        {
+            var saved = await SavedTree.OpenAsync(services.State, source, await RecordedTree.CopiesAsync(services.State, source, cancellation), null, cancellation);
+            if (await saved.ReadAsync(Scope.Of([new ScopeItem(path, true)]), cancellation).AnyAsync(one => !one.Row.IsDirectory && one.Row.PlacedAt > removed, cancellation)) return true;
+        }
+        return false;
     }
 
     /// <summary>Restores it, to its place or to that of <c>--to</c>, and shows what was done.</summary>
@@ -96,7 +104,7 @@ internal static class RemovedDirectoryHandler
         var exit = await RestoreAsync(call, request, removed, cancellation);
         foreach (var (holder, other) in (await ListCopiesAsync(call.Services, request.Store!, removed.Directory, cancellation)).Where(one => one.Copy != removed.Copy))
             await call.Sink.OutputAsync($"{removed.Directory} was also removed on {RemovedCopies.TimeOf(other):yyyy-MM-dd}; for its files of then, run: {IntactVersions.ToPlace("./back", holder, other, false)}", cancellation);
-        var copies = await new CopyFinder(call.Services.Config, call.Services.State).FindAsync(request.Store!, request.Path, null, cancellation);
+        var copies = await FindSavedAsync(call.Services, request, null, cancellation);
         foreach (var archive in FoundCopy.Archives(copies))
         {
             var command = call.Option("to") is { } place ? IntactVersions.ToPlace(place, archive, request.Path, false) : IntactVersions.ToOrigin(request.Store!, archive, request.Path, false);

@@ -42,9 +42,9 @@ internal static class RestoreHandler
         var services = call.Services;
         await using var lost = to is null && request.Store is { } where ? await services.CreateLostAsync(where, cancellation) : null;
         if (lost is not null) request = request with { IsNewPlace = true };
-        if (request.Store is { } holder && await FindRemovedAsync(call, holder, request, from, cancellation) is { } removed
-            && (from is not null || await RemovedDirectoryHandler.HadAsync(services, request, removed, cancellation)))
-            return await RemovedDirectoryHandler.RunAsync(call, request, from is null ? removed : removed with { Stores = [from] }, cancellation);
+        if (request.InOwnStore() is { Store: { } holder } inStore && await FindRemovedAsync(call, holder, inStore, from, cancellation) is { } removed
+            && (from is not null || await RemovedDirectoryHandler.HadAsync(services, inStore, removed, cancellation)))
+            return await RemovedDirectoryHandler.RunAsync(call, inStore, from is null ? removed : removed with { Stores = [from] }, cancellation);
         if (from is not null)
         {
             if (request.Store is null) throw new UsageException("restore: --from requires a path; it cannot be combined with --run");

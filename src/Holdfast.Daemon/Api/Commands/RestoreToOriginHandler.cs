@@ -86,9 +86,15 @@ internal static class RestoreToOriginHandler
             new RestoreFromCopies(call.Services, message => call.Sink.OutputAsync(message, cancellation).AsTask(), wanted => RestoreElsewhereHandler.RunAsync(call, wanted, place, cancellation)) { CommandFor = Command }
                 .RunAsync(request, copies, isChosen, cancellation);
 
-        string Command(string holder, TreePath path) => call.Option("backup-arguments") is { } arguments
-            ? IntactVersions.FromBackup(arguments, place, path, request.Force)
-            : IntactVersions.ToPlace(place, holder, path, request.Force);
+        string Command(string holder, TreePath path)
+        {
+            // A single file goes directly into the directory that is named.
+            var isInside = RestoreElsewhereHandler.IsDirectory(place) && path != request.Path && (request.Base.IsRoot || path.IsBelow(request.Base));
+            var directory = isInside && request.Outside(path).Parent is { IsRoot: false } parent ? $"{place}/{parent}" : place;
+            return call.Option("backup-arguments") is { } arguments
+                ? IntactVersions.FromBackup(arguments, directory, path, request.Force)
+                : IntactVersions.ToPlace(directory, holder, path, request.Force);
+        }
     }
 
     // A directory that is still there may have lost the files or contents that are wanted. Those that were archived come with it.

@@ -21,6 +21,7 @@ internal static class VersionsHandler
         }
         foreach (var row in rows) await call.RowAsync(row, RowJson.Default.CopyRow, cancellation);
         if (rows.Count > 0) return ExitCode.Done;
+        where = SavedNames.InStore(where);
         if (!where.Path.IsRoot && await RemovedDirectoryHandler.FindCopyAsync(call.Services, where.Store, TreePath.FromBytes(where.Path.Top.ToArray()), cancellation) is { } removed)
         {
             await call.Sink.OutputAsync($"{removed.Directory} was removed as orphaned, and its copy is {removed.Stores[0]}:{removed.Copy}; 'holdfast restore' brings it back", cancellation);

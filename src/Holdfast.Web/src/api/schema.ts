@@ -2280,6 +2280,8 @@ export interface components {
             deleted?: null | string;
             copy: string;
             origin: string;
+            copy_path?: null | string;
+            copy_path_b64?: null | string;
         };
         EnvironmentMountRow: {
             store: string;
@@ -2384,6 +2386,8 @@ export interface components {
             deleted?: null | string;
             origin?: null | string;
             message?: null | string;
+            copy_path?: null | string;
+            copy_path_b64?: null | string;
         };
         FileVersions: {
             items: components["schemas"]["VersionRow"][];

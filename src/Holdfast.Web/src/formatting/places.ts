@@ -1,3 +1,5 @@
+import type { Entry } from "../api/model";
+
 /** A file or directory in a store at some time. */
 export interface Place {
   readonly store: string;
@@ -18,6 +20,11 @@ export interface Place {
 /** How requests name a path: by its bytes when it is not UTF-8. */
 export function pathQuery({ path, bytes }: Pick<Place, "path" | "bytes">): { path: string } | { path_b64: string } {
   return bytes === undefined ? { path } : { path_b64: bytes };
+}
+
+/** The path of a row in its copy, where a source of a list has a directory. */
+export function pathInCopy(row: Pick<Entry, "path" | "path_b64" | "copy_path" | "copy_path_b64">): Pick<Place, "path" | "bytes"> {
+  return row.copy_path === undefined ? { path: row.path, bytes: row.path_b64 } : { path: row.copy_path, bytes: row.copy_path_b64 };
 }
 
 /** How requests name a path at a time. */

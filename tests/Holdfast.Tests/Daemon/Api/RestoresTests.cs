@@ -150,6 +150,49 @@ public sealed class RestoresTests
         Assert.Contains(report.Notes, note => note.Contains("1 file", StringComparison.Ordinal));
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_file_of_one_of_several_sources_goes_back_to_its_place(bool isOfCopy)
+    {
+        await using var stage = await ApiFixture.OpenAsync(configure: config =>
+        {
+            var other = config.Stores[0] with { Name = $"other-{config.Stores[0].Name}" };
+            var list = SourceList.NameOf([config.Stores[0].Name, other.Name]);
+            return config with
+            {
+                Stores = [.. config.Stores, other],
+                Jobs = [config.Jobs[0] with { Kind = Holdfast.Daemon.Configuration.JobKind.Backup, From = list }],
+            };
+        });
+        var source = stage.Config.Stores[0].Name;
+        await stage.WriteAsync("ada/thesis", "good");
+        await MirrorAsync(stage);
+        await stage.WriteAsync("ada/thesis", "spoilt");
+        var client = await stage.TokenAsync(Role.Operator);
+        var listing = await client.GetFromJsonAsync(
+            $"/api/v1/files/browse?store={source}&path=ada",
+            ApiJson.Default.ListingEntryRow,
+            Cancellation
+        );
+        var row = Assert.Single(listing!.Items);
+
+        var (store, path) = isOfCopy ? (row.Copy, row.CopyPath!) : (source, row.Path);
+        var (_, report) = await RestoreAsync(
+            stage,
+            new FileRestore
+            {
+                Store = store,
+                Path = path,
+                To = row.Origin,
+                Force = true,
+            }
+        );
+
+        Assert.Equal(("succeeded", 0, 1), (report.State, report.Added, report.Replaced));
+        Assert.Equal("good", await stage.ReadAsync(source, "ada/thesis"));
+    }
+
     private static FileRestore ToSource(ApiFixture stage, string path) =>
         new()
         {

@@ -41,6 +41,7 @@ internal sealed class OrphanFixture : IDisposable
         _place.Make("users/zoe_at_example_com");
         _place.Make("attic");
         _place.Make("disk");
+        File.WriteAllText(Path.Combine(_place.Make("shared"), "data"), "shared");
         _config = ConfigLoader.Load(new ConfigSources
         {
             File = "/etc/holdfast/holdfast.yaml",
@@ -49,6 +50,7 @@ internal sealed class OrphanFixture : IDisposable
                   users: { kind: local, path: {{Users}}, watch: false }
                   attic: { kind: local, path: {{Attic}}, watch: false }
                   disk: { kind: local, path: {{_place.Path}}/disk, watch: false }
+                  shared: { kind: local, path: {{_place.Path}}/shared, watch: false }
                 environments: { docker: { kind: docker }, portal: { kind: ai-lab } }
                 jobs:
                   orphans: { kind: orphans, store: users, alive: [docker, portal], directory-names: ai-lab, protect: [default], to: attic, {{words}} }

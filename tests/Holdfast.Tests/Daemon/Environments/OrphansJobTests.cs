@@ -404,10 +404,12 @@ public sealed class OrphansJobTests
         Assert.All([configured.Text, alone.Told], text => Assert.Contains(isDamaged ? "notes.txt" : "each has its recorded hash", text, StringComparison.Ordinal));
     }
 
-    [Fact]
-    public async Task A_directory_that_was_saved_again_after_its_removal_comes_from_that_backup()
+    [Theory]
+    [InlineData("users")]
+    [InlineData("[users, shared]")]
+    public async Task A_directory_that_was_saved_again_after_its_removal_comes_from_that_backup(string from)
     {
-        using var bench = new OrphanFixture(otherJob: "backup: { kind: backup, from: users, to: disk }");
+        using var bench = new OrphanFixture(otherJob: $"backup: {{ kind: backup, from: {from}, to: disk }}");
         bench.MakeHome(Ada);
         await bench.DaysAsync(Grace);
         bench.Time.Advance(TimeSpan.FromDays(1));
@@ -422,10 +424,12 @@ public sealed class OrphansJobTests
         Assert.Equal([thesis], Directory.GetFileSystemEntries(Path.Combine(bench.Users, Ada)));
     }
 
-    [Fact]
-    public async Task A_file_that_was_deleted_before_its_directory_was_removed_comes_from_the_backup()
+    [Theory]
+    [InlineData("users")]
+    [InlineData("[users, shared]")]
+    public async Task A_file_that_was_deleted_before_its_directory_was_removed_comes_from_the_backup(string from)
     {
-        using var bench = new OrphanFixture(otherJob: "backup: { kind: backup, from: users, to: disk }");
+        using var bench = new OrphanFixture(otherJob: $"backup: {{ kind: backup, from: {from}, to: disk }}");
         bench.MakeHome(Ada);
         Assert.Equal(0, (await bench.CommandAsync(CommandNames.Run, ["backup"])).Code);
         var file = Path.Combine(bench.Users, Ada, "notebooks/one.ipynb");
@@ -437,6 +441,22 @@ public sealed class OrphansJobTests
 
         Assert.True(code == 0, text);
         Assert.Equal("{}", await File.ReadAllTextAsync(file, CancellationToken.None));
+    }
+
+    [Fact]
+    public async Task A_removed_directory_comes_back_whole_although_a_backup_of_several_sources_has_a_part_of_it()
+    {
+        using var bench = new OrphanFixture(otherJob: "backup: { kind: backup, from: [users, shared], to: disk, exclude: [noise] }");
+        bench.MakeHome(Ada);
+        var before = bench.Snapshot(Path.Combine(bench.Users, Ada));
+        Assert.Equal(0, (await bench.CommandAsync(CommandNames.Run, ["backup"])).Code);
+        await bench.DaysAsync(Grace);
+        Directory.Delete(Path.Combine(bench.Users, ".holdfast/trash"), recursive: true);
+
+        var (code, text) = await bench.CommandAsync(CommandNames.Restore, [$"users:{Ada}"]);
+
+        Assert.True(code == 0, text);
+        Assert.Equal(before, bench.Snapshot(Path.Combine(bench.Users, Ada)));
     }
 
     [Fact]

@@ -8,7 +8,7 @@ import { FileLink } from "../../components/links";
 import { DateTime, RelativeTime } from "../../components/RelativeTime";
 import { Table, type Column } from "../../components/Table";
 import { bytes } from "../../formatting/amounts";
-import { before, directoryAddress, nameOf, restoreTime, type Place } from "../../formatting/places";
+import { before, directoryAddress, nameOf, pathInCopy, restoreTime, type Place } from "../../formatting/places";
 import css from "./DirectoryTable.module.css";
 import { DownloadButton } from "./DownloadButton";
 import { FileRestore } from "./FileRestore";
@@ -27,7 +27,7 @@ export function DirectoryTable({ directory, entries }: Props): ReactNode {
     { name: "Size", kind: "number", cell: (entry) => (entry.bytes === undefined ? "" : bytes(entry.bytes)) },
     { name: "Modified", kind: "number", cell: (entry) => entry.modified !== undefined && <DateTime at={entry.modified} /> },
     { name: "Versions", kind: "number", cell: (entry) => entry.versions !== undefined && <span className={css.versions}>{entry.versions}</span> },
-    { name: "Actions", kind: "actions", cell: (entry) => <Actions place={{ ...placeOfEntry(entry, directory), store: entry.copy }} entry={entry} directory={directory} /> },
+    { name: "Actions", kind: "actions", cell: (entry) => <Actions place={{ ...placeOfEntry(entry, directory), ...pathInCopy(entry), store: entry.copy }} entry={entry} directory={directory} /> },
   ];
   return <Table label="Files" isDense columns={columns} rows={entries} rowKey={(entry) => `${entry.kind} ${entry.path_b64 ?? entry.path}`} isFaint={(entry) => entry.deleted !== undefined} />;
 }
@@ -68,7 +68,7 @@ function Actions({ place, entry, directory }: { readonly place: Place; readonly 
   return (
     <span className={css.actions}>
       <DownloadButton place={place} isDirectory={entry.kind === "directory"} size="xs" />
-      <FileRestore place={restored} origin={entry.origin} isOfOrigin={entry.origin === directory.store} isDirectory={entry.kind === "directory"} size="xs" />
+      <FileRestore place={restored} origin={entry.origin} inOrigin={entry.origin === directory.store ? { path: entry.path, bytes: entry.path_b64 } : undefined} isDirectory={entry.kind === "directory"} size="xs" />
     </span>
   );
 }

@@ -18,13 +18,13 @@ interface Props {
   /** The store that it was copied from; undefined when that is not known. */
   readonly origin: string | undefined;
   readonly isDirectory?: boolean;
-  /** Whether it was found in its origin, so that no single copy is meant. */
-  readonly isOfOrigin?: boolean;
+  /** Its path in its origin, if it was found there, so that no single copy is meant. */
+  readonly inOrigin?: Pick<Place, "path" | "bytes"> | undefined;
   readonly size?: string;
 }
 
 /** Restores a file or directory to where it was copied from, to another store or directory, or an older version of the copy itself. */
-export function FileRestore({ place, origin, isDirectory = false, isOfOrigin = false, size = "sm" }: Props): ReactNode {
+export function FileRestore({ place, origin, isDirectory = false, inOrigin, size = "sm" }: Props): ReactNode {
   const [isOpen, window] = useDisclosure(false);
   const role = useFileRole();
   return (
@@ -33,14 +33,14 @@ export function FileRestore({ place, origin, isDirectory = false, isOfOrigin = f
         Restore…
       </ActionButton>
       {isOpen && role === "limited" && <OwnRestoreDialog place={place} isDirectory={isDirectory} close={window.close} />}
-      {isOpen && role !== "limited" && <Dialog place={place} origin={origin} isDirectory={isDirectory} isOfOrigin={isOfOrigin} close={window.close} />}
+      {isOpen && role !== "limited" && <Dialog place={place} origin={origin} isDirectory={isDirectory} inOrigin={inOrigin} close={window.close} />}
     </>
   );
 }
 
 type Target = "origin" | "copy" | "store" | "directory";
 
-function Dialog({ place, origin, isDirectory, isOfOrigin, close }: Required<Omit<Props, "size">> & { readonly close: () => void }): ReactNode {
+function Dialog({ place, origin, isDirectory, inOrigin, close }: Required<Omit<Props, "size" | "inOrigin">> & Pick<Props, "inOrigin"> & { readonly close: () => void }): ReactNode {
   const stores = useQuery({ queryKey: ["stores"], queryFn: ({ signal }) => holdfast.stores.list(signal) });
   const [target, setTarget] = useState<Target>(origin === undefined ? "copy" : "origin");
   const [moment, setMoment] = useState(() => fieldValue(place.at));
@@ -57,7 +57,7 @@ function Dialog({ place, origin, isDirectory, isOfOrigin, close }: Required<Omit
   const isForced = force ?? (target === "origin" && !isDirectory);
   const isOfSnapshot = place.snapshot !== undefined && isAsShown;
   const version = isOfSnapshot ? { snapshot: place.snapshot } : versionAt(at);
-  const from = isOfOrigin && target === "origin" && !isOfSnapshot ? (origin ?? store) : store;
+  const from = inOrigin !== undefined && target === "origin" && !isOfSnapshot ? { ...inOrigin, store: origin ?? store } : place;
   const name = place.path === "" ? store : place.path;
   return (
     <RestoreDialog
@@ -66,7 +66,7 @@ function Dialog({ place, origin, isDirectory, isOfOrigin, close }: Required<Omit
       close={close}
       isBlocked={target === "directory"}
       nothing={to === undefined ? "Nothing to restore: there is no older version in the trash." : `Nothing to restore: ${to} has these files.`}
-      restore={(isDry) => holdfast.files.restore({ ...pathQuery(place), store: from, dry_run: isDry, force: isForced, ...version, ...(to === undefined ? { with_deleted: false } : { to }) })}
+      restore={(isDry) => holdfast.files.restore({ ...pathQuery(from), store: from.store, dry_run: isDry, force: isForced, ...version, ...(to === undefined ? { with_deleted: false } : { to }) })}
     >
       <Stack gap="sm" mb="md">
         <Radio.Group label="Restore" value={target} onChange={(value) => setTarget(value)}>

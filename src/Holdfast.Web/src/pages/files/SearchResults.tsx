@@ -11,7 +11,7 @@ import { PagedList } from "../../components/PagedList";
 import { DateTime, RelativeTime } from "../../components/RelativeTime";
 import { Table, type Column } from "../../components/Table";
 import { bytes } from "../../formatting/amounts";
-import { before, directoryAddress, type Place } from "../../formatting/places";
+import { before, directoryAddress, pathInCopy, type Place } from "../../formatting/places";
 import css from "./DirectoryTable.module.css";
 import { DownloadButton } from "./DownloadButton";
 import { FileRestore } from "./FileRestore";
@@ -84,6 +84,6 @@ function Actions({ file }: { readonly file: FileRow }): ReactNode {
 }
 
 // What was deleted is shown as it was last.
-function placeOfFile({ store, path, path_b64: bytes, deleted }: FileRow): Place {
-  return { store, path, bytes, at: deleted === undefined ? undefined : before(deleted) };
+function placeOfFile(file: FileRow): Place {
+  return { store: file.store, ...pathInCopy(file), at: file.deleted === undefined ? undefined : before(file.deleted) };
 }
