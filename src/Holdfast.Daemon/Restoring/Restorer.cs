@@ -39,7 +39,7 @@ public sealed class Restorer(IStateDb state, StoreOpening open, Func<string> nex
         await CheckIsOfAsync(undone, store.Facts, cancellation);
         await _catalog.ReadAllAsync(store, cancellation);
         var pairs = await _planner.PairsAsync(undone, store.Facts, cancellation);
-        await foreach (var step in StepsAsync(request, store, undone, pairs, cancellation)) yield return step;
+        await foreach (var step in _planner.PlanAsync(request, store, undone, pairs, cancellation)) yield return step;
     }
 
     /// <summary>Restores. One name's failure or refusal is an outcome of the run, which is then partial.</summary>
@@ -57,6 +57,7 @@ public sealed class Restorer(IStateDb state, StoreOpening open, Func<string> nex
         await using var held = await StoreLocking.LockAsync(store, cancellation);
         store.GetCapability<IPrivilegeStore>()?.AllowMounts(new HashSet<TreePath>());
         await _catalog.ReadAllAsync(store, cancellation);
+        if (request is { Run: null, Kept: null, At: null, Force: false }) await CheckIsRecordedAsync(request, store, cancellation);
         var run = new RunRecord { Id = nextId(), Job = Kind, Kind = Kind, Destination = store.Facts.Name, DestinationUuid = store.Facts.Uuid, Started = time.GetUtcNow(), WasFull = false };
         if (undone?.Kind == Kind) store.GetCapability<IPrivilegeStore>()?.AllowSpecialFiles();
         var progress = new RunProgress { Phase = "plan" };
@@ -77,7 +78,7 @@ public sealed class Restorer(IStateDb state, StoreOpening open, Func<string> nex
             begun?.Invoke(run, progress);
             try
             {
-                var steps = StepsAsync(request, store, undone, pairs, cancellation);
+                var steps = _planner.PlanAsync(request, store, undone, pairs, cancellation);
                 await StoreStepsAsync(steps, run.Id, recorder, cancellation);
                 var applier = new RestoreApplier(state, store, run.Id) { Unprotects = undone?.Kind == Kind };
                 await ApplyAsync(applier, run.Id, recorder, progress, cancellation);
@@ -89,18 +90,13 @@ public sealed class Restorer(IStateDb state, StoreOpening open, Func<string> nex
     }
 
     // Only the state that wrote last can add to the catalogs, without which the latest snapshot would lose the replaced copies.
-    private async IAsyncEnumerable<RestoreStep> StepsAsync(
-        RestoreRequest request, IStore store, RunRecord? undone, IReadOnlyList<SyncPair> pairs, [EnumeratorCancellation] CancellationToken cancellation)
+    private async Task CheckIsRecordedAsync(RestoreRequest request, IStore store, CancellationToken cancellation)
     {
+        if (await store.StatAsync(request.Path, cancellation) is not { IsDirectory: true }) return;
         var copies = await state.Versions.CopiesToAsync(store.Facts.Uuid, cancellation);
-        var isOthers = copies.Any(copy => JobKinds.Find(copy.Kind) is { KeepsVersions: true }) && await StoreWriter.IsOthersAsync(state, store, cancellation);
-        var refusal = "it is a copy in a backup that another installation wrote last. To get it back, name its source or add --to DIR; "
-            + $"to change the backup, first run: holdfast stores take-over {store.Facts.Name}";
-        await foreach (var step in _planner.PlanAsync(request, store, undone, pairs, cancellation))
-        {
-            var displaces = step.Operation.Kind is OperationKind.Replace or OperationKind.Remove or OperationKind.Move;
-            yield return isOthers && displaces ? step with { Refusal = step.Refusal ?? refusal } : step;
-        }
+        if (copies.Any(copy => JobKinds.Find(copy.Kind) is { KeepsVersions: true }) && await StoreWriter.IsOthersAsync(state, store, cancellation))
+            throw new RestoreException($"this would put earlier versions in the place of the copies in the backup {request.Store}, which another installation wrote last. "
+                + "To get files back, name their source, or add: --to DIR. To change the backup all the same, add --force");
     }
 
     // A new machine finds what went to the trash only by the catalogs. Returns a warning if there is no room for them.
