@@ -82,7 +82,7 @@ internal abstract class TransformingStore(IStore inner) : IStore, ILockingStore
         Inside<ITrashStore>().MeasureAsync(run, cancellation);
 
     public virtual ValueTask<IReadOnlyList<TrashedRun>> ListTrashAsync(CancellationToken cancellation) =>
-        Inside<ITrashStore>().ListTrashAsync(cancellation);
+        Inside<IVersionStore>().ListTrashAsync(cancellation);
 
     public virtual ValueTask EmptyTrashAsync(string run, CancellationToken cancellation) =>
         Inside<ITrashStore>().EmptyTrashAsync(run, cancellation);

@@ -89,7 +89,7 @@ public sealed class Restorer(IStateDb state, StoreOpening open, Func<string> nex
         }
     }
 
-    // Only the state that wrote last can add to the catalogs, without which the latest snapshot would lose the replaced copies.
+    // On a new machine, whoever names a directory of a backup almost always wants its files.
     private async Task CheckIsRecordedAsync(RestoreRequest request, IStore store, CancellationToken cancellation)
     {
         if (await store.StatAsync(request.Path, cancellation) is not { IsDirectory: true }) return;

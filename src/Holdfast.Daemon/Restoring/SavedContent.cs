@@ -81,7 +81,11 @@ internal sealed class SavedContent(IStore store, IStateDb state)
             return Checked(content, row, isChanged: false);
         if (MayReadAgain && await _unrecorded.HasRunNowAsync(cancellation))
             throw Replaced(row);
-        return await OpenChangedAsync(copies, row, cancellation);
+        return await OpenFirstIntactAsync(
+                await _unrecorded.FindInUnknownRunsAsync(row, cancellation),
+                row,
+                cancellation
+            ) ?? await OpenChangedAsync(copies, row, cancellation);
     }
 
     /// <summary>Compares a file that is read with the row of its path.</summary>

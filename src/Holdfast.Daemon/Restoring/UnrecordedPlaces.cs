@@ -6,13 +6,15 @@ using Holdfast.Engine.Running;
 namespace Holdfast.Daemon.Restoring;
 
 /// <summary>
-/// Finds contents that a run has moved without recording it: it was interrupted, or its machine was lost before it
-/// wrote the catalog. What it replaced is in its trash, and what it renamed is a file that no record knows.
+/// Finds contents that a run has moved without recording it: it was interrupted, its machine was lost before it wrote
+/// the catalog, or it was a restore by another installation. What it replaced is in its trash, and what it renamed is a file that no record knows.
 /// </summary>
 internal sealed class UnrecordedPlaces(IStore store, IStateDb state)
 {
+    private const int MaxUnknownRuns = 10;
     private readonly Lock _gate = new();
     private Task<string?>? _run;
+    private Task<List<string>>? _unknownRuns;
     private Task<MovedCopies>? _files;
     private Task _lastSearch = Task.CompletedTask;
 
@@ -45,10 +47,7 @@ internal sealed class UnrecordedPlaces(IStore store, IStateDb state)
         Task<string?> search;
         lock (_gate)
             search = _run ??= FindRunAsync(cancellation);
-        if (await search is not { } run)
-            return null;
-        var name = store.GetCapability<IEncryptedStore>()?.StoredPath(path) ?? path;
-        return new ContentPlace(TreePath.From(run).Child(name.Bytes), null);
+        return await search is { } run ? PlaceOf(run, path) : null;
     }
 
     /// <summary>Whether the records lack a run by now. There may be several, and only the last one is known here.</summary>
@@ -68,6 +67,20 @@ internal sealed class UnrecordedPlaces(IStore store, IStateDb state)
         foreach (var name in names.Where(name => name != row.Path))
             places.Add((await FindReplacedAsync(name, cancellation))!);
         return places;
+    }
+
+    /// <summary>The same for the newest runs in the trash that no record knows.</summary>
+    public async ValueTask<IEnumerable<ContentPlace>> FindInUnknownRunsAsync(
+        BaselineEntry row,
+        CancellationToken cancellation
+    )
+    {
+        if (row.Hash is null)
+            return [];
+        Task<List<string>> search;
+        lock (_gate)
+            search = _unknownRuns ??= ListUnknownRunsAsync(cancellation);
+        return (await search).Select(run => PlaceOf(run, row.Path));
     }
 
     /// <summary>The file with a content that has another name by now; null if there is none.</summary>
@@ -97,6 +110,30 @@ internal sealed class UnrecordedPlaces(IStore store, IStateDb state)
             && store.GetCapability<IRemoteStore>() is null
             && await store.StatAsync(row.Path, cancellation) is null
         );
+
+    private ContentPlace PlaceOf(string run, TreePath path) =>
+        new(TreePath.From(run).Child((store.GetCapability<IEncryptedStore>()?.StoredPath(path) ?? path).Bytes), null);
+
+    private async Task<List<string>> ListUnknownRunsAsync(CancellationToken cancellation)
+    {
+        try
+        {
+            var runs = store.GetCapability<IVersionStore>() is { } trash
+                ? await trash.ListTrashAsync(cancellation)
+                : [];
+            return await runs.Select(one => one.Run)
+                .OrderDescending(StringComparer.Ordinal)
+                .ToAsyncEnumerable()
+                .Where(async (run, token) => await state.Runs.FindAsync(run, token) is null)
+                .Take(MaxUnknownRuns)
+                .ToListAsync(cancellation);
+        }
+        // Who may not list the trash may not read it either.
+        catch (StoreException e) when (e.Fault == StoreFault.Denied)
+        {
+            return [];
+        }
+    }
 
     private async Task<string?> FindRunAsync(CancellationToken cancellation)
     {

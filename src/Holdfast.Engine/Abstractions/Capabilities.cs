@@ -251,6 +251,9 @@ public interface IVersionStore
     /// <summary>The trash as a read-only store; null if it is missing or cannot be listed. It is closed with this store.</summary>
     IStore? ReadTrash() => null;
 
+    /// <inheritdoc cref="ITrashStore.ListTrashAsync"/>
+    ValueTask<IReadOnlyList<TrashedRun>> ListTrashAsync(CancellationToken cancellation);
+
     /// <summary>Opens a file in the trash.</summary>
     /// <param name="trashPath">Its path in the trash.</param>
     /// <param name="cancellation">Cancels the call.</param>

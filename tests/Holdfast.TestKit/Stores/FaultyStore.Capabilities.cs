@@ -62,7 +62,7 @@ public sealed partial class FaultyStore
     public async ValueTask DropKeptAsync(TreePath trashPath, CancellationToken cancellation) => await Inner<IVersionStore>().DropKeptAsync(trashPath, cancellation);
 
     public ValueTask<IReadOnlyList<TrashedRun>> ListTrashAsync(CancellationToken cancellation) =>
-        CallAsync(StoreCall.Sweep, TreePath.Root, () => Inner<ITrashStore>().ListTrashAsync(cancellation), cancellation);
+        CallAsync(StoreCall.Sweep, TreePath.Root, () => Inner<IVersionStore>().ListTrashAsync(cancellation), cancellation);
 
     public async ValueTask EmptyTrashAsync(string run, CancellationToken cancellation) => await CallAsync(StoreCall.EmptyTrash, TreePath.Root, async () =>
     {

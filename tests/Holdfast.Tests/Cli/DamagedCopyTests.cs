@@ -99,7 +99,7 @@ public sealed class DamagedCopyTests : IDisposable
         }
         Directory.Delete(_stage.Place("data", "d"), true);
 
-        foreach (var (place, restore) in new[] { ("data/d/a b", new[] { "restore", "data:d" }), ("back/a b", ["restore", "one:d", "--to", "./back"]) })
+        foreach (var (place, restore) in new[] { ("data/d/a b", new[] { "restore", "data:d" }), ("back/d/a b", ["restore", "one:d", "--to", "./back"]) })
         {
             var told = await _stage.RunAsync(ExitCode.Failed, restore);
             var line = told.Split('\n').Single(line => line.Contains("d/a b: no intact copy in one, two. The newest intact earlier version", StringComparison.Ordinal));

@@ -41,7 +41,7 @@ public sealed class NewMachineTests : IDisposable
     }
 
     [Theory]
-    [InlineData("one:.")]
+    [InlineData("one:.", "--force")]
     [InlineData("one:file", "--force")]
     [InlineData("one:.", "--at", "1", "--force")]
     public async Task A_restore_into_the_backup_of_another_installation_costs_no_snapshot(params string[] words)
@@ -53,12 +53,6 @@ public sealed class NewMachineTests : IDisposable
         }
         LoseState();
 
-        var refused = await _stage.TryAsync(["restore", .. words]);
-        Assert.NotEqual(ExitCode.Done, refused.Code);
-        Assert.Contains("holdfast stores take-over one", refused.Told, StringComparison.Ordinal);
-        Assert.Equal(["file=newest"], _stage.Tree("one"));
-
-        await _stage.RunAsync(ExitCode.Done, "stores", "take-over", "one");
         await _stage.RunAsync(ExitCode.Done, ["restore", .. words]);
         await _stage.RunAsync(ExitCode.Done, "restore", "--backup", "one", "--to", "./last");
         Assert.Equal(["file=old"], _stage.Tree("one"));

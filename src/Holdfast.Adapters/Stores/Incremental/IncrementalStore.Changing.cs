@@ -170,7 +170,7 @@ internal sealed partial class IncrementalStore : IMetadataStore, IMovingStore, I
 
     public override async ValueTask<IReadOnlyList<TrashedRun>> ListTrashAsync(CancellationToken cancellation)
     {
-        var runs = (await Inside<ITrashStore>().ListTrashAsync(cancellation))
+        var runs = (await Inside<IVersionStore>().ListTrashAsync(cancellation))
             .Where(run => !FileChain.IsTrashRun(run.Run))
             .ToDictionary(run => run.Run, StringComparer.Ordinal);
         foreach (var (run, since, bytes) in Kept(await _chains.AllAsync(cancellation)))

@@ -141,7 +141,7 @@ public sealed partial class LocalStore
 
     /// <inheritdoc/>
     public ValueTask<IReadOnlyList<TrashedRun>> ListTrashAsync(CancellationToken cancellation) =>
-        Change<IReadOnlyList<TrashedRun>>(TreePath.Root, () => new TrashSweeper(_tree).List(cancellation), cancellation);
+        new(Do(TreePath.Root, () => new TrashSweeper(_tree).List(cancellation), cancellation));
 
     /// <inheritdoc/>
     public async ValueTask EmptyTrashAsync(string run, CancellationToken cancellation) =>

@@ -11,15 +11,15 @@ internal sealed class TrashSweeper(LocalTree tree)
     /// <summary>The runs with files in the trash. Creates nothing: without <c>.holdfast</c> there is no trash.</summary>
     public IReadOnlyList<TrashedRun> List(CancellationToken cancellation)
     {
-        if (tree.Own.TryOpen() is null) return [];
-        var remover = new TreeRemover(tree.Own.TrashTree);
+        // Opening the trash would create it, also in a store that is only read.
+        using var trash = tree.Own.TryOpenFolder("trash"u8);
         var chained = new Dictionary<string, (long Bytes, long Since)>(_chains.Measure(cancellation), StringComparer.Ordinal);
         var runs = new List<TrashedRun>();
-        foreach (var run in Runs())
+        foreach (var run in trash is null ? [] : Runs())
         {
             var name = System.Text.Encoding.UTF8.GetString(run.Path.Name);
             chained.Remove(name, out var more);
-            runs.Add(new TrashedRun(name, TimeOf(run.Mtime), remover.Measure(run.Path, cancellation) + more.Bytes));
+            runs.Add(new TrashedRun(name, TimeOf(run.Mtime), new TreeRemover(tree.Own.TrashTree).Measure(run.Path, cancellation) + more.Bytes));
         }
         runs.AddRange(chained.Where(run => run.Key.Length > 0).Select(run => new TrashedRun(run.Key, TimeOf(run.Value.Since), run.Value.Bytes)));
         return runs;
