@@ -189,7 +189,11 @@ internal static class RestoresApi
                 var (ended, _) = await CopyAsync(parts.Services, request.Of(moment!.Value), source, begun, token);
                 if (ended.IsComplete)
                     await then(token);
-                return ended;
+                var archives =
+                    from job in parts.Services.Config.Jobs
+                    where job.KindInfo.RemovesSource && job.Sources.Intersect(SourceList.StoresOf(source)).Any()
+                    select $"Files that the job {job.Name} has archived are in no snapshot, and stay in {string.Join(", ", job.To)}";
+                return ended with { Notes = [.. ended.Notes, .. archives] };
             }
         );
 

@@ -145,7 +145,7 @@ internal sealed class CopyBackPlanner(
         )
             return false;
         // Made by a restore to this directory that was interrupted before it set the mode.
-        if (!request.KeepsPath && !change.Path.IsRoot && change.Destination!.Mode == UnfinishedDirectories.NewMode)
+        if (request.IsResumed && !change.Path.IsRoot && change.Destination!.Mode == UnfinishedDirectories.NewMode)
             return false;
         // One that is as it was saved stays so when files are added, as by a second try after a full disk.
         if (IsAsSaved(change.Source!, change.Destination!))

@@ -58,6 +58,9 @@ public sealed record RestoreRequest
     /// <summary>The name that the file <see cref="Path"/> gets in its directory; null for its own.</summary>
     internal ReadOnlyMemory<byte>? NewName { get; init; }
 
+    /// <summary>Whether an interrupted restore has left its mark in the directory that is restored to.</summary>
+    internal bool IsResumed { get; init; }
+
     /// <summary>Whether nothing of the store is left out.</summary>
     internal bool IsEverything => Path.IsRoot && Chosen is null;
 

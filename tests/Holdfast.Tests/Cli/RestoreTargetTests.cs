@@ -45,6 +45,22 @@ public sealed class RestoreTargetTests
     }
 
     [Fact]
+    public async Task A_private_directory_in_the_target_stays_private()
+    {
+        using var stage = new BackupFixture("");
+        stage.Write("data/bob/a", "saved");
+        await stage.DayAsync();
+        stage.Write("homes/bob/new", "private");
+        const UnixFileMode Private = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute;
+        File.SetUnixFileMode(stage.Place("homes/bob"), Private);
+
+        await stage.TryAsync("restore", "one:bob", "--at", "1", "--to", "./homes");
+
+        Assert.Equal(["bob/a=saved", "bob/new=private"], stage.Tree("homes"));
+        Assert.Equal(Private, File.GetUnixFileMode(stage.Place("homes/bob")));
+    }
+
+    [Fact]
     public async Task A_backup_is_not_restored_into_itself()
     {
         using var stage = new BackupFixture("");

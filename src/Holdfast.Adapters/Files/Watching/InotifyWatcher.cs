@@ -15,6 +15,7 @@ internal sealed class InotifyWatcher : IStoreWatcher
     private static readonly TimeSpan BetweenRebuilds = TimeSpan.FromSeconds(10);
     private readonly TreeRoot _root;
     private readonly FilterSet _filters;
+    private readonly Func<TreePath, TreePath?>? _ownerOf;
     private readonly TimeProvider _time;
     private readonly DirtyNames _dirty = new();
     private readonly OpenFiles _open = new();
@@ -24,9 +25,9 @@ internal sealed class InotifyWatcher : IStoreWatcher
     private volatile string? _trouble;
     private int _disposed;
 
-    private InotifyWatcher(TreeRoot root, FilterSet filters, TimeProvider time)
+    private InotifyWatcher(TreeRoot root, FilterSet filters, TimeProvider time, Func<TreePath, TreePath?>? ownerOf)
     {
-        (_root, _filters, _time) = (root, filters, time);
+        (_root, _filters, _time, _ownerOf) = (root, filters, time, ownerOf);
         _stop = new Descriptor(root.Calls, SystemCallException.Check(root.Calls.EventFd(0, InotifyFlags.CloseOnExecNonBlocking), "eventfd", TreePath.Root));
     }
 
@@ -41,9 +42,9 @@ internal sealed class InotifyWatcher : IStoreWatcher
 
     /// <summary>Watches a tree; everything below the root is watched when this returns. To be disposed before the root is.</summary>
     /// <exception cref="SystemCallException">There can be no more inotify instances: <c>fs.inotify.max_user_instances</c>.</exception>
-    public static async Task<InotifyWatcher> StartAsync(TreeRoot root, FilterSet filters, TimeProvider time, CancellationToken cancellation)
+    public static async Task<InotifyWatcher> StartAsync(TreeRoot root, FilterSet filters, TimeProvider time, Func<TreePath, TreePath?>? ownerOf, CancellationToken cancellation)
     {
-        var watcher = new InotifyWatcher(root, filters, time);
+        var watcher = new InotifyWatcher(root, filters, time, ownerOf);
         new Thread(watcher.Run, 512 << 10) { IsBackground = true, Name = "watcher" }.Start();
         try
         {
@@ -121,7 +122,7 @@ internal sealed class InotifyWatcher : IStoreWatcher
     // False when it is to stop, true when events were lost.
     private bool WatchUntilLost()
     {
-        using var tree = new WatchedTree(_root, _filters, _dirty, _open);
+        using var tree = new WatchedTree(_root, _filters, _dirty, _open) { OwnerOf = _ownerOf };
         tree.Begin();
         UpdateStatus(tree);
         if (!_ready.TrySetResult()) _dirty.Lose("events were lost (the kernel's queue ran over: fs.inotify.max_queued_events)");

@@ -34,6 +34,9 @@ internal sealed class WatchedTree : IDisposable
         _inotify = new Descriptor(root.Calls, SystemCallException.Check(root.Calls.InotifyInit(InotifyFlags.CloseOnExecNonBlocking), "inotify_init1", TreePath.Root));
     }
 
+    /// <summary>The file that changes with another one, which is then watched whatever the filters say of its own name.</summary>
+    public Func<TreePath, TreePath?>? OwnerOf { get; init; }
+
     /// <summary>The descriptor that can be read when there are events.</summary>
     public int Number => _inotify.Number;
 
@@ -216,7 +219,8 @@ internal sealed class WatchedTree : IDisposable
     }
 
     private bool IsOurs(WatchedDirectory node, ReadOnlySpan<byte> name, TreePath path, bool isDirectory) =>
-        !(name.SequenceEqual(TreeNames.Own) && (node.IsRoot || _root.IsOfInnerStore(path))) && (_filters.Rules.Count == 0 || _filters.DecideFromRoot(path, isDirectory).Included);
+        !(name.SequenceEqual(TreeNames.Own) && (node.IsRoot || _root.IsOfInnerStore(path))) && (_filters.Rules.Count == 0 || _filters.DecideFromRoot(path, isDirectory).Included
+            || (!isDirectory && OwnerOf?.Invoke(path) is { } owner && _filters.DecideFromRoot(owner, false).Included));
 
     private void Forget(WatchedDirectory top, int keep = -1)
     {

@@ -1,3 +1,4 @@
+using Holdfast.Adapters.Captures;
 using Holdfast.Adapters.Files;
 using Holdfast.Adapters.Files.Watching;
 using Holdfast.Engine.Abstractions;
@@ -13,7 +14,7 @@ public sealed partial class LocalStore : IWatchingStore
     {
         try
         {
-            return new DatabaseWatcher(await InotifyWatcher.StartAsync(_tree.Root, filters, _tree.Time, cancellation), new DatabasePairing(_tree), _tree.Time);
+            return new DatabaseWatcher(await InotifyWatcher.StartAsync(_tree.Root, filters, _tree.Time, DatabaseFiles.OwnerOf, cancellation), new DatabasePairing(_tree), _tree.Time);
         }
         catch (SystemCallException failure)
         {

@@ -62,7 +62,7 @@ internal static class RestoreElsewhereHandler
         Directory.CreateDirectory(place);
         var (hasRestored, mark) = (false, FindMark(call, place));
         var wasStore = mark is null && Path.Exists(Path.Combine(place, Own));
-        request = request with { IsNewPlace = request.IsNewPlace || made.Count > 0 || mark == MarkOfNew || (request.IsWhole && IsUnused(place)) };
+        request = request with { IsResumed = mark is not null, IsNewPlace = request.IsNewPlace || made.Count > 0 || mark == MarkOfNew || (request.IsWhole && IsUnused(place)) };
         try
         {
             var result = await CopyToDirectoryAsync(call, request, store, place, marks: !wasStore, cancellation);

@@ -323,7 +323,7 @@ public sealed class InotifyWatcherTests : IAsyncDisposable
     {
         _root = TreeRoot.Open(_calls, Encoding.UTF8.GetBytes(Tree), MountRule.Skip);
         var filters = new FilterSet(rules.OfType<string>().Select(rule => FilterRule.Parse(rule, "test")));
-        _watcher = await InotifyWatcher.StartAsync(_root, filters, TimeProvider.System, TestContext.Current.CancellationToken);
+        _watcher = await InotifyWatcher.StartAsync(_root, filters, TimeProvider.System, null, TestContext.Current.CancellationToken);
     }
 
     // Takes what is reported until all these were: a name alone, or with /** behind it for all below.

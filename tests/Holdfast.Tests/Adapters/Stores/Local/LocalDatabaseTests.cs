@@ -221,14 +221,16 @@ public sealed class LocalDatabaseTests : IDisposable
     }
 
     // Who reads a database as root sets the owner of its log and shared memory to what it is: each copy would be the reason for the next one.
-    [Fact]
-    public async Task A_log_that_was_only_touched_is_no_change()
+    [Theory]
+    [InlineData("- other")]
+    [InlineData("- *-wal")]
+    public async Task A_log_that_was_only_touched_is_no_change(string rule)
     {
         foreach (var name in new[] { "game", "game-wal", "game-shm" }) Write(name, Database);
         var (log, shared) = (Path.Combine(_directory.Path, "game-wal"), Path.Combine(_directory.Path, "game-shm"));
         File.SetLastWriteTimeUtc(log, DateTime.UnixEpoch);
         await using var store = Open();
-        await using var watcher = await store.WatchAsync(FilterSet.Empty, Cancellation);
+        await using var watcher = await store.WatchAsync(new FilterSet([FilterRule.Parse(rule, "test")]), Cancellation);
         Assert.Contains("game", await TakeAsync(() => Touch(log, shared)));
         Assert.DoesNotContain("game", await TakeAsync(() => Touch(log, shared)));
         Assert.Contains("game", await TakeAsync(() => Write("game-wal", "one"u8)));
