@@ -7,8 +7,8 @@ using Holdfast.Engine.Model;
 namespace Holdfast.Adapters.Stores;
 
 /// <summary>
-/// Reads and deletes from the chains of versions of a store that was written as a local directory, and is now reached through a
-/// server or was copied to one.
+/// Reads and deletes versions in the chains of a store that was written as a local directory, and is now reached
+/// through a server or was copied to one.
 /// </summary>
 /// <param name="store">Name of the store.</param>
 /// <param name="list">

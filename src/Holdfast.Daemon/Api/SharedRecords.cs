@@ -7,7 +7,7 @@ namespace Holdfast.Daemon.Api;
 
 /// <summary>
 /// Records that the state lacks, read from catalogs: those of parts that other nodes did, or all of them on a new machine.
-/// Reading can take minutes, so they are cached while somebody looks at files, and read again in the background when the catalogs have grown.
+/// Reading can take minutes, so they are cached while in use, and refreshed in the background when the catalogs grow.
 /// </summary>
 internal sealed class SharedRecords(Services services) : IAsyncDisposable
 {

@@ -89,7 +89,7 @@ public sealed class Restorer(IStateDb state, StoreOpening open, Func<string> nex
         }
     }
 
-    // On a new machine, whoever names a directory of a backup almost always wants its files.
+    // On a new machine this usually means that --to was forgotten, and would roll the backup back.
     private async Task CheckIsRecordedAsync(RestoreRequest request, IStore store, CancellationToken cancellation)
     {
         if (await store.StatAsync(request.Path, cancellation) is not { IsDirectory: true }) return;

@@ -31,7 +31,7 @@ internal sealed partial class SftpStore
     {
         var from = _places.InOwn(Encoding.UTF8.GetBytes(file));
         await _service.CallAsync(
-            "let go of",
+            "delete",
             version,
             async (session, _, token) =>
             {
