@@ -11,6 +11,9 @@ internal sealed class DeletedFileKeeper(OpenRepository open, IStateDb state, Syn
 {
     private TreePath _top;
 
+    /// <summary>Whether a tree that cannot be read counts as empty.</summary>
+    public bool SkipsDamage { get; init; }
+
     /// <summary>Saves the files that expired snapshots have and their successors lack.</summary>
     /// <param name="expired">The snapshots with their successors, the oldest first.</param>
     /// <param name="cancellation">Cancels the call.</param>
@@ -31,7 +34,14 @@ internal sealed class DeletedFileKeeper(OpenRepository open, IStateDb state, Syn
             var tree = last?.Tree;
             foreach (var (file, next) in same)
             {
-                _top = (await SnapshotTop.FindAsync(open.Reader, file, cancellation)).Path;
+                try
+                {
+                    _top = (await SnapshotTop.FindAsync(open.Reader, file, cancellation)).Path;
+                }
+                catch (DamageException) when (SkipsDamage)
+                {
+                    continue;
+                }
                 tree = await AddAsync(TreePath.Root, tree, file.Tree, next.Tree, cancellation);
             }
             if (tree is null || tree == last?.Tree)
@@ -82,10 +92,18 @@ internal sealed class DeletedFileKeeper(OpenRepository open, IStateDb state, Syn
             ? await new TreeEditor(open.Reader, open.Writer, new Node()).SaveAsync(nodes.Values, cancellation)
             : kept;
 
-        async Task<Dictionary<TreePath, Node>> ReadAsync(ObjectId? tree) =>
-            (tree is { } id ? await open.Reader.ReadTreeAsync(id, cancellation) : []).ToDictionary(one =>
-                TreePath.Trusted(one.Name)
-            );
+        async Task<Dictionary<TreePath, Node>> ReadAsync(ObjectId? tree)
+        {
+            try
+            {
+                var read = tree is { } id ? await open.Reader.ReadTreeAsync(id, cancellation) : [];
+                return read.ToDictionary(one => TreePath.Trusted(one.Name));
+            }
+            catch (DamageException) when (SkipsDamage)
+            {
+                return [];
+            }
+        }
     }
 
     // A snapshot that the rules keep longer has an earlier version.

@@ -27,6 +27,9 @@ internal static class Notes
     /// <summary>Whether pruning last stopped because snapshots lack data.</summary>
     public const string PruningBlocked = "blocked";
 
+    /// <summary>Since when damaged trees keep expired snapshots from being deleted; 0 if none do.</summary>
+    public const string AwaitsRepair = "awaits-repair";
+
     /// <summary>When a lock could last not be deleted; 0 if the last one could.</summary>
     public const string LeftLock = "left-lock";
 

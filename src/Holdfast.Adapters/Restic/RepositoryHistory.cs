@@ -393,7 +393,7 @@ internal sealed class RepositoryHistory(StoreFacts store, RepositoryOptions opti
                 Severity.Warning,
                 TreePath.Root,
                 "no data is deleted from the repository while snapshots in it are damaged",
-                "'holdfast verify --read' names them"
+                "'holdfast verify --read' names them; they go when they have expired, and 'restic repair snapshots --forget' gives up their lost files now"
             );
         if (Repository.Note(Notes.DeletionDenied) != 0)
             yield return new Finding(

@@ -16,6 +16,9 @@ internal sealed class SeriesWriter(
 )
 {
     private const int MaxGaps = 1000;
+
+    // So long an expired snapshot waits for its damaged trees to be restored from a copy of the repository.
+    private const long RepairTime = 7 * Notes.Day;
     private readonly Repository _repository = open.Repository;
 
     private SnapshotSeries Series =>
@@ -183,20 +186,25 @@ internal sealed class SeriesWriter(
         CancellationToken cancellation
     )
     {
+        var waitsSince = _repository.Note(Notes.AwaitsRepair);
+        var keeper = new DeletedFileKeeper(open, state, pair)
+        {
+            SkipsDamage = waitsSince != 0 && _repository.Now - waitsSince > RepairTime,
+        };
         try
         {
-            foreach (
-                var (file, old) in await new DeletedFileKeeper(open, state, pair).CollectAsync(expired, cancellation)
-            )
+            foreach (var (file, old) in await keeper.CollectAsync(expired, cancellation))
             {
                 await WriteIndexAsync(cancellation);
                 await open.Snapshots.WriteAsync(file, cancellation);
                 await open.Snapshots.DeleteAsync(old, cancellation);
             }
+            _repository.Note(Notes.AwaitsRepair, 0);
             return true;
         }
         catch (DamageException)
         {
+            _repository.Note(Notes.AwaitsRepair, waitsSince != 0 ? waitsSince : _repository.Now);
             _repository.Note(Notes.PruningBlocked, 1);
             return false;
         }

@@ -118,13 +118,16 @@ internal static class BackupCall
                 cancellation
             );
         }
+        var isOfSnapshot = call.Request.Command == CommandNames.Restore && !call.Has("everything");
         var lacksCatalog =
-            call.Request.Command == CommandNames.Restore
-            && !call.Has("everything")
-            && (await services.State.Versions.CopiesToAsync(store.Facts.Uuid, cancellation)).Count == 0;
+            isOfSnapshot && (await services.State.Versions.CopiesToAsync(store.Facts.Uuid, cancellation)).Count == 0;
         await using var removed = lacksCatalog
             ? await RemovedRecords.OfPathAsync(store, call.Path().Path, services.Time, cancellation)
             : null;
-        return problems.Count == 0 && (!lacksCatalog || removed is not null);
+        // Snapshots of a repository do not depend on each other, and the restore of a damaged one fails by itself.
+        var costly = problems.Where(one =>
+            !isOfSnapshot || !store.Facts.IsRepository || one.Severity == Severity.Error
+        );
+        return !costly.Any() && (!lacksCatalog || removed is not null);
     }
 }

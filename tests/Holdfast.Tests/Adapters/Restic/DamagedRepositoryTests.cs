@@ -133,6 +133,31 @@ public sealed class DamagedRepositoryTests : IDisposable
     }
 
     [Fact]
+    public async Task A_damaged_tree_costs_no_later_snapshot_and_goes_a_week_after_its_own_has_expired()
+    {
+        Stage.Write("data/file", "first");
+        await Stage.DayAsync();
+        var damaged = _repository.Files("data")[0];
+        Stage.Write("data/file", "second");
+        await Stage.DayAsync();
+        foreach (var offset in Enumerable.Range(1, 3))
+            RepositoryFixture.Damage(damaged, offset * 20);
+        _repository.LoseState();
+
+        await _repository.RunAsync("restore", "--backup", "./one", "--password-file", "password", "--to", "./all");
+        Assert.Equal(["file=second"], Stage.Tree("all"));
+        for (var day = 0; day < 12; day++)
+        {
+            Stage.Write("data/file", $"day {day}");
+            await Stage.DayAsync();
+            Assert.True(day > 5 || File.Exists(damaged));
+        }
+
+        Assert.False(File.Exists(damaged));
+        await _repository.AssertSavedAsync();
+    }
+
+    [Fact]
     public async Task Nothing_is_pruned_while_a_snapshot_cannot_be_read()
     {
         _repository.WriteNoise("file", 100_000);
