@@ -55,6 +55,9 @@ public sealed record PlanFacts
     /// <summary>Bytes of these files.</summary>
     public long VanishedBytes { get; init; }
 
+    /// <summary>Bytes that the source still has; only known when many have vanished.</summary>
+    public long? LeftBytes { get; init; }
+
     /// <summary>For the first run to a backup that the state knows only from its catalog; otherwise null.</summary>
     public FirstRunFacts? FirstRun { get; init; }
 
@@ -86,6 +89,7 @@ public static class PlanGuard
 
     // Backups of which the oldest is deleted every day are usual: a deletion of single files is doubtful only from this share of all bytes on.
     private const double LargeShare = 50;
+    private const double WholeShare = 90;
 
     // A whole directory is doubted earlier.
     private const double DirectoryShare = 10;
@@ -147,7 +151,7 @@ public static class PlanGuard
         var net = plan with { RemovedBytes = plan.VanishedBytes - plan.NewBytes, Capacity = null };
         var message = files > 0 && Exceeds(rules.MaxDelete, files + before, plan.DestinationEntries)
             ? Message("delete", files, plan.DestinationEntries, rules.MaxDelete, "the source lost", before)
-            : TooManyBytes(net, rules, "the source lost");
+            : TooManyBytes(net, rules, "the source lost") ?? NearlyAllBytes(net, rules);
         return message is null ? null : new Refusal(RunReasons.MaxDelete, message, true);
     }
 
@@ -231,6 +235,12 @@ public static class PlanGuard
         var trash = (long)(room.TotalBytes * percent / 100);
         return plan.RemovedBytes > trash ? $"would delete {HumanFormat.Bytes(plan.RemovedBytes)}, more than the trash may take ({HumanFormat.Bytes(trash)})" : null;
     }
+
+    // Copies of files that were deleted earlier make each loss look small, as when the last good dump follows broken ones.
+    private static string? NearlyAllBytes(PlanFacts plan, GuardRules rules) =>
+        !rules.MaxDelete.IsNone && plan is { RemovedBytes: > FewBytes, LeftBytes: { } left }
+            && plan.RemovedBytes > (plan.RemovedBytes + left) * Math.Max(WholeShare, rules.MaxDelete.Percent ?? 0) / 100
+            ? $"the source lost {HumanFormat.Bytes(plan.VanishedBytes)}, and has only {HumanFormat.Bytes(left)} left" : null;
 
     private static bool IsLarge(EmptiedDirectory directory, PlanFacts plan, MassLimit limit) =>
         !limit.IsNone && (directory.Files > (limit.Files ?? ManyFiles) || (directory.Bytes > FewBytes && directory.Bytes > plan.DestinationBytes * DirectoryShare / 100));

@@ -108,12 +108,12 @@ internal sealed class HeldPlan
         var approved = recent is { Bytes: 0, Files: 0 } ? room : Reclaimable.After(left, room.Plus(removed));
         _room = new RoomShare(demand, room, approved, recent.Bytes);
         await CountAsync(cancellation);
-        if (Shortage is not null && _request is { KeepsVersions: true, ExpiresDeleted: false, EmptiesSource: false }
+        if (Shortage is not null && _request is { KeepsVersions: true, EmptiesSource: false }
             && await _state.Baselines.FindPairAsync(_request.BaselineJob, _request.Destination.Facts.Uuid, cancellation) is { } pair
             && await _state.Baselines.GoneAsync(pair, DateTimeOffset.FromUnixTimeSeconds(1), cancellation) is { } gone)
         {
             var kept = $"{HumanFormat.Of(gone.Files, "deleted file")} with {HumanFormat.Bytes(gone.Bytes)}";
-            Shortage = Shortage with { Message = $"{Shortage.Message}; the backup keeps {kept} until keep.deleted is set" };
+            Shortage = Shortage with { Message = $"{Shortage.Message}; the backup keeps {kept} until keep.deleted {(_request.ExpiresDeleted ? "has passed" : "is set")}" };
         }
 
         async ValueTask<Room> ReclaimAsync(IReadOnlyList<Reclaimable> deleted)

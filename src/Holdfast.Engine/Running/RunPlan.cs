@@ -158,6 +158,8 @@ internal sealed class RunPlan(IStateDb state, RunRequest request, SyncPair? pair
         var lost = request.ExpiresDeleted ? (Files: removed.Files + vanished.Files, Bytes: removed.Bytes + vanished.Bytes) : removed;
         var removesMuch = lost.Bytes > PlanGuard.FewBytes;
         var room = sum.NewBytes > 0 || sum.NewFiles > 0 || removesMuch ? request.Destination.GetCapability<ICapacityStore>() : null;
+        var present = removesMuch && request.ExpiresDeleted && pair is not null
+            ? await state.Baselines.GoneAsync(pair, DateTimeOffset.FromUnixTimeSeconds(1), cancellation) : null;
         var facts = new PlanFacts
         {
             Tally = PlanSum.Whole(PlanSum.Total(pending, _streamed.ToTally())) with { Entries = counts.DestinationEntries, Failed = _builder.Missed.Failed, Changed = _builder.Missed.Changed },
@@ -176,6 +178,7 @@ internal sealed class RunPlan(IStateDb state, RunRequest request, SyncPair? pair
             RemovedBytes = removed.Bytes,
             VanishedFiles = vanished.Files,
             VanishedBytes = vanished.Bytes,
+            LeftBytes = present?.LeftBytes - vanished.Bytes + sum.NewBytes + _streamed.ToTally().Bytes,
             DestinationBytes = removesMuch && pair is not null ? await state.Baselines.BytesAsync(pair, cancellation) : 0,
             EmptiedTopLevels = _stored.TopLevels.Emptied(),
             Capacity = room is null ? null : await room.CapacityAsync(cancellation),

@@ -46,15 +46,16 @@ internal sealed class VersionQuestion(IStateDb state, RunRequest request)
         if (open.Count == 0 || open.Any(one => (one.First.Reasons & ~Results) != (RunReasons.MaxDelete | RunReasons.Overwritten))) return false;
         var since = (open.Min(one => one.First.Started) - RunPlan.Together).ToUnixTimeSeconds();
         var asked = open.Min(one => one.First.Started).ToUnixTimeSeconds();
-        var (files, bytes, older) = (0L, 0L, 0L);
+        var (files, bytes, older, olderBytes, left) = (0L, 0L, 0L, 0L, 0L);
         await foreach (var row in state.Baselines.ReadAsync(pair, Scope.All, cancellation))
         {
             if (row.IsDirectory) continue;
             if (row.GoneAt >= since) (files, bytes) = (files + 1, bytes + row.Size);
             // What was added since makes the loss no smaller.
-            if (row.PlacedAt < asked) older++;
+            if (row.PlacedAt < asked) (older, olderBytes) = (older + 1, olderBytes + row.Size);
+            if (row.GoneAt == 0) left += row.Size;
         }
-        var lost = facts with { VanishedFiles = files, VanishedBytes = bytes, NewBytes = 0, DestinationEntries = older };
+        var lost = facts with { VanishedFiles = files, VanishedBytes = bytes, NewBytes = 0, DestinationEntries = older, DestinationBytes = olderBytes, LeftBytes = left };
         return PlanGuard.CheckVanished(lost, request.Guards) is null;
     }
 

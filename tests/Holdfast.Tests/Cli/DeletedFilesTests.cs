@@ -150,6 +150,46 @@ public sealed class DeletedFilesTests : IDisposable
     }
 
     [Fact]
+    public async Task The_last_good_dump_does_not_expire_after_broken_ones_without_approval()
+    {
+        await RotateDumpsAsync();
+        _stage.Write("data/dump4", "error");
+        File.Delete(_stage.Place("data/dump3"));
+
+        for (var day = 0; day < 2; day++)
+        {
+            var asked = await _stage.RunAsync(ExitCode.Refused, "run", "backup");
+            Assert.Contains("and has only 12 B left", asked, StringComparison.Ordinal);
+            _stage.Time.Advance(TimeSpan.FromDays(40));
+        }
+
+        Assert.True(File.Exists(_stage.Place("one/dump3")));
+    }
+
+    [Fact]
+    public async Task The_question_about_a_deleted_dump_ends_when_the_next_one_is_there()
+    {
+        await RotateDumpsAsync();
+        File.Delete(_stage.Place("data/dump3"));
+        await _stage.RunAsync(ExitCode.Refused, "run", "backup");
+        _stage.Write("data/dump4", new string('4', 11_000_000));
+
+        await _stage.RunAsync(ExitCode.Done, "run", "backup");
+    }
+
+    private async Task RotateDumpsAsync()
+    {
+        _stage.Configure("keep: { days: 1, deleted: 30d }");
+        _stage.Write("data/README", "nightly");
+        for (var day = 1; day <= 3; day++)
+        {
+            _stage.Write($"data/dump{day}", new string((char)('0' + day), 11_000_000));
+            File.Delete(_stage.Place($"data/dump{day - 1}"));
+            await _stage.DayAsync();
+        }
+    }
+
+    [Fact]
     public async Task Many_vanished_files_expire_only_after_approval()
     {
         await LoseHomesAsync();
