@@ -110,6 +110,11 @@ internal sealed class StaleCopies(IStateDb state, RunRequest request, SyncPair p
             yield break;
         }
 
+        if (request.EmptiesSource)
+        {
+            await FindVanishedAsync(cancellation);
+        }
+
         foreach (var (path, known) in _vanished.Where(one => one.Value.Source.Uid != 0 && !one.Key.IsRoot))
         {
             var parent = _vanished.TryGetValue(path.Parent, out var above)
@@ -120,7 +125,8 @@ internal sealed class StaleCopies(IStateDb state, RunRequest request, SyncPair p
                 || parent.Uid == known.Source.Uid
                 || (parent.Mode & Modes.O22) != 0
                 || await LookAsync(request.Destination, path, cancellation) is not { IsDirectory: true } copy
-                || await FindAsync(path, cancellation, isDirectory: true) is not { GoneAt: not 0 } row
+                || await FindAsync(path, cancellation, isDirectory: true) is not { } row
+                || (row.GoneAt == 0 && !request.EmptiesSource)
             )
             {
                 continue;
@@ -142,6 +148,21 @@ internal sealed class StaleCopies(IStateDb state, RunRequest request, SyncPair p
                 Metadata = Metadata.Of(closed, copy.Xattrs is { HasAcl: true } ? parts | MetadataParts.Acl : parts),
                 Reason = "access: deleted, and not by its owner",
             };
+        }
+    }
+
+    // An archive records no deletions. Directories that were given to root before are left out.
+    private async Task FindVanishedAsync(CancellationToken cancellation)
+    {
+        var owned = state
+            .Baselines.ReadAsync(pair, request.Scope, cancellation)
+            .Where(row => row is { IsDirectory: true, Source.Uid: not 0, Destination.Uid: not 0 });
+        await foreach (var row in owned)
+        {
+            if (await LinkedNames.LookAsync(request.Source!, row.Path, cancellation) is null)
+            {
+                _vanished[row.Path] = row;
+            }
         }
     }
 

@@ -62,6 +62,19 @@ public sealed class ArchivedRestoreTests : IDisposable
     }
 
     [Fact]
+    public async Task A_file_of_others_under_the_name_of_an_archived_one_is_named_and_stays()
+    {
+        WriteOld("march", "archived");
+        _stage.Write("one/march.archived.gz", "of somebody else");
+
+        await _stage.RunAsync(ExitCode.Failed, "run", "old");
+
+        Assert.Contains("march.archived.gz is in the way", await _stage.RunAsync(null, "findings"), StringComparison.Ordinal);
+        Assert.Equal(["march=archived"], _stage.Tree("data"));
+        Assert.Equal(["march.archived.gz=of somebody else"], _stage.Tree("one"));
+    }
+
+    [Fact]
     public async Task The_name_of_a_store_lists_it_unless_a_file_here_has_that_name()
     {
         WriteOld("march", "archived");

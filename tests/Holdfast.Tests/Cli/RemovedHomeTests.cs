@@ -47,6 +47,30 @@ public sealed class RemovedHomeTests : IDisposable
         Assert.Equal([Open, Open], [Access("one/kim"), Access("one/kim/notes")]);
     }
 
+    [Fact]
+    public async Task It_is_closed_in_an_archive_too()
+    {
+        _stage.Time.Advance(DateTimeOffset.UtcNow.AddDays(2) - _stage.Time.GetUtcNow());
+        _stage.Write(
+            "holdfast.yaml",
+            """
+            stores: { data: { kind: local, path: data }, one: { kind: local, path: one } }
+            jobs: { backup: { kind: archive, from: data, to: one, min-age: 1s } }
+            """
+        );
+        await SaveAsync();
+        Assert.Equal(Open, Access("one/kim"));
+        Directory.Delete(_stage.Place("data/kim"), recursive: true);
+
+        await _stage.DayAsync();
+        await _stage.DayAsync();
+
+        Assert.Equal((0, Modes.O700), Access("one/kim"));
+        await _stage.RunAsync(ExitCode.Done, "restore", "data:kim");
+        Assert.Equal(Open, Access("data/kim"));
+        Assert.Equal("call", _stage.Read("data/kim/notes/todo"));
+    }
+
     private async Task SaveAsync()
     {
         Assert.SkipUnless(Posix.IsRoot, "only root can give a directory away");

@@ -56,6 +56,11 @@ internal sealed partial class CompressedStore : IStagingStore
                 "a compressed file can only be replaced by another file"
             );
         }
+        if (replaces is null && await Inner.StatAsync(name, cancellation) is not null)
+            throw new StoreException(Name, path, StoreFault.Refused, $"{name} is in the way, and is no archived file")
+            {
+                Advice = "rename that one in the archive, or the file in the source",
+            };
         var wanted = request.Wanted with { Path = name };
         var content = await CompressingReader.OpenAsync(Name, request.Content, wanted, cancellation);
         return (request with { Wanted = wanted, Content = content, Replaces = replaces }, content);
