@@ -12,7 +12,7 @@ internal sealed class Reconstruction
     private const string OfLeg = "r.destination_uuid = ?1 AND r.trigger <> 'plan' AND r.state <> 'planned'";
 
     private const string SelectRuns =
-        $"SELECT r.number, r.id, r.started, r.state = 'succeeded' FROM runs r WHERE {OfLeg} AND r.job = ?2 "
+        $"SELECT r.number, r.id, r.started, r.state = 'succeeded', r.kind = 'archive' FROM runs r WHERE {OfLeg} AND r.job = ?2 "
         + "AND r.kind NOT IN ('restore', 'retention', 'verify') AND (r.done + r.skipped > 0 "
         + "OR EXISTS (SELECT 1 FROM operations WHERE run = r.number AND outcome = 1) "
         + "OR r.number = (SELECT min(number) FROM runs WHERE job = ?2 AND destination_uuid = ?1 AND trigger <> 'plan')) "
@@ -87,12 +87,12 @@ internal sealed class Reconstruction
     private void ReadRuns()
     {
         for (var row = _connection.Prepare(SelectRuns).Bind(1, _store).Bind(2, _job); row.Step(); )
-            Add(row.Int64(0), row.Text(1), row.Moment(2), row.Int64(3) != 0);
+            Add(row.Int64(0), row.Text(1), row.Moment(2), row.Int64(3) != 0, row.Int64(4) != 0);
         var placed = _connection.Prepare("SELECT max(placed_unix) + 1 FROM baseline WHERE leg = ?1").Bind(1, _leg);
         if (_snapshots.Count == 0 && placed.First() is > 0 and var behind)
-            Add(long.MaxValue, "", DateTimeOffset.FromUnixTimeSeconds(behind - 1), false);
+            Add(long.MaxValue, "", DateTimeOffset.FromUnixTimeSeconds(behind - 1), false, false);
 
-        void Add(long run, string id, DateTimeOffset time, bool isComplete)
+        void Add(long run, string id, DateTimeOffset time, bool isComplete, bool isArchive)
         {
             _runs.Add(run);
             _snapshots.Add(
@@ -103,6 +103,7 @@ internal sealed class Reconstruction
                     Time = time,
                     IsComplete = isComplete,
                     IsReconstructed = true,
+                    IsPinned = isArchive,
                 }
             );
             _byTime.TryAdd(time.ToUnixTimeSeconds(), _runs.Count);

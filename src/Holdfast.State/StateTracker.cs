@@ -150,7 +150,7 @@ internal sealed class StateTracker
     {
         var row = _connection
             .Prepare(
-                "SELECT started, number < (SELECT number FROM runs WHERE id = ?2) FROM runs "
+                "SELECT started, number < (SELECT number FROM runs WHERE id = ?2), kind = 'archive' FROM runs "
                     + "WHERE id = ?1 AND kind NOT IN ('restore', 'retention')"
             )
             .Bind(1, run)
@@ -161,6 +161,8 @@ internal sealed class StateTracker
         var time = row.Moment(0);
         if (row.Int64(1) != 0 && last!.Time > time)
             time = last.Time;
+        // An archive has only copies, which must outlast the rules of any job that writes there later.
+        var isArchive = row.Int64(2) != 0;
         row.Reset();
         return new Snapshot
         {
@@ -168,6 +170,7 @@ internal sealed class StateTracker
             Run = run,
             Time = time,
             IsDoubtful = last is { IsDoubtful: true },
+            IsPinned = isArchive,
         };
     }
 }

@@ -23,6 +23,13 @@ internal sealed class Versions(Gate writer, Gate reader) : IVersions
     // The rowid parts one name's rows.
     private const string Page = Select + "(o.key, o.rowid) > (?1, ?2) AND o.key < ?3 AND r.destination_uuid = ?4 ORDER BY o.key, o.rowid LIMIT ?5";
 
+    // Whether no pinned snapshot has the copy of a deleted entry: none of its job, and none of another job that writes to the store ?6.
+    private const string IsUnpinned =
+        "AND NOT EXISTS (SELECT 1 FROM states t CROSS JOIN snapshots s INDEXED BY snapshots_pinned WHERE t.leg = ?1 AND t.key = baseline.key AND t.hash IS baseline.hash "
+        + "AND s.leg = ?1 AND s.pinned = 1 AND s.number >= t.since AND s.number < t.until) "
+        + "AND NOT EXISTS (SELECT 1 FROM legs l CROSS JOIN baseline b CROSS JOIN snapshots s INDEXED BY snapshots_pinned WHERE l.destination_uuid = ?6 AND l.id <> ?1 "
+        + "AND b.leg = l.id AND b.key = baseline.key AND b.gone_unix = 0 AND b.hash IS baseline.hash AND s.leg = l.id AND s.pinned = 1 AND s.number >= b.since) ";
+
     // The latest run of a job that was more than a plan, by the index of its runs.
     private const string AllCopies =
         "SELECT l.id, l.job, l.destination_uuid, l.source_file_system, l.destination_file_system, l.entries, r.source, r.destination, r.started, "
@@ -136,8 +143,8 @@ internal sealed class Versions(Gate writer, Gate reader) : IVersions
     public ValueTask<IReadOnlyList<BaselineEntry>> GoneAsync(SyncPair pair, long before, long ahead, int limit, CancellationToken cancellation) =>
         reader.ListAsync(
             connection => connection.Prepare(BaselineRows.Select + "INDEXED BY baseline_gone WHERE leg = ?1 AND gone_unix > 0 AND gone_steady <= ?2 AND "
-                + "(gone_steady - gone_unix <= ?4 OR gone_steady <= ?2 - ?5) AND " + BaselineRows.IsNewest + "ORDER BY key LIMIT ?3")
-                .Bind(1, pair.Id).Bind(2, before).Bind(3, limit).Bind(4, ahead).Bind(5, (long)SteadyTime.Longest.TotalSeconds),
+                + "(gone_steady - gone_unix <= ?4 OR gone_steady <= ?2 - ?5) AND " + BaselineRows.IsNewest + IsUnpinned + "ORDER BY key LIMIT ?3")
+                .Bind(6, pair.DestinationUuid).Bind(1, pair.Id).Bind(2, before).Bind(3, limit).Bind(4, ahead).Bind(5, (long)SteadyTime.Longest.TotalSeconds),
             BaselineRows.Read,
             cancellation);
 

@@ -192,10 +192,10 @@ internal sealed class CopyFinder(HoldfastConfig config, IStateDb state)
             .Where(copy => !IsAbsent(copy.Pair) && !Series.IsForeign(copy.Pair.Job))
             .FirstOrDefault(copy => copy.Destination == destination && config.FindJob(copy.Pair.Job) is null)?.Pair;
 
-    // A repository can also have it among the deleted files of the source, or in what restic saved of that.
+    // A repository can also have it among the deleted files of the source, in what restic saved of that, or in an earlier archive.
     private static async ValueTask<bool> IsInOtherSeriesAsync(IStateDb records, SyncPair pair, string store, TreePath path, CancellationToken cancellation) =>
         await (await records.Versions.CopiesToAsync(pair.DestinationUuid, cancellation)).ToAsyncEnumerable()
-            .Where(copy => copy.Source == store && Series.IsForeign(copy.Pair.Job))
+            .Where(copy => copy.Source == store && (Series.IsForeign(copy.Pair.Job) || JobKinds.Find(copy.Kind) is { RemovesSource: true }))
             .AnyAsync(async (copy, token) => await ContentAsync(records, copy.Pair, path, null, token) is not null, cancellation);
 
     private bool IsAbsent(SyncPair pair) => AbsentDisks.Any(disk => disk.Store.Uuid == pair.DestinationUuid);

@@ -63,7 +63,7 @@ public interface IVersions
     /// <summary>Files that were renamed in the store with this marker by runs that began after a moment, the newest first.</summary>
     ValueTask<IReadOnlyList<Renamed>> RenamedAsync(string storeUuid, long after, CancellationToken cancellation);
 
-    /// <summary>Files that were missing in the source of a pair at a given time, in order.</summary>
+    /// <summary>Files that were missing in the source of a pair at a given time, and that no pinned snapshot has, in order.</summary>
     /// <param name="pair">The pair of stores.</param>
     /// <param name="before">The moment, as <see cref="SteadyTime.Seconds"/>.</param>
     /// <param name="ahead"><see cref="SteadyTime.AheadSinceJump"/>: that jump adds nothing to the time.</param>

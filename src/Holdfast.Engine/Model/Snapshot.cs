@@ -33,7 +33,7 @@ public sealed record Snapshot
     /// <summary>Whether the content of one of its files is no longer kept.</summary>
     public bool IsExpired { get; init; }
 
-    /// <summary>Whether its contents are kept whatever the rules say.</summary>
+    /// <summary>Whether its contents are kept whatever the rules say. Those of archives are pinned from the start.</summary>
     public bool IsPinned { get; init; }
 
     /// <summary>Whether a restore gives the source as it was.</summary>

@@ -160,13 +160,16 @@ public sealed class PinAndPurgeTests : IDisposable
         for (var day = 0; day < 3; day++)
             await _stage.DayAsync();
 
-        Assert.Equal(["pinned changed", "pinned deleted", "pinned renamed"], Versions());
+        // A backup leaves the copy of the deleted file in its place.
+        var inPlace = _stage.Tree("one").Where(file => file == "deleted=pinned deleted").Select(_ => "pinned deleted");
+        Assert.Equal(["pinned changed", "pinned deleted", "pinned renamed"], Versions().Concat(inPlace).Order());
         await _stage.RunAsync(ExitCode.Done, "restore", "one:.", "--at", "1", "--to", "./back");
         Assert.Equal(pinned, _stage.Tree("back"));
 
         await _stage.RunAsync(ExitCode.Done, "pin", "one", "1", "--remove");
         await _stage.DayAsync();
         Assert.Empty(Versions());
+        Assert.False(File.Exists(_stage.Place("one", "deleted")));
     }
 
     [Theory]

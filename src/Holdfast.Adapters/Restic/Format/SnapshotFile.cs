@@ -76,6 +76,10 @@ internal sealed record SnapshotFile
     public bool HasDeletedFiles =>
         Own is null && Paths.Count == 1 && Tags.Contains(OwnTag) && Tags.Contains(Series.Deleted);
 
+    // 'restic forget' groups snapshots by the text of their paths, and keeps the last of each group.
+    // With a final slash, that of an archive is not displaced by backups of the same directory.
+    private string PathSuffix => Own is { Kind: "archive" } ? "/" : "";
+
     /// <summary>The number of its files; 0 if it does not say.</summary>
     public long CountFiles() =>
         JsonNode.Parse(Others)?["summary"] is JsonObject summary
@@ -129,7 +133,7 @@ internal sealed record SnapshotFile
                 );
                 var excludes = json.Texts("excludes");
                 var own = Array.Find(excludes, one => one.StartsWith(OwnMark + "{", StringComparison.Ordinal));
-                return new SnapshotFile
+                var read = new SnapshotFile
                 {
                     Id = id,
                     Time = time,
@@ -146,6 +150,12 @@ internal sealed record SnapshotFile
                         ),
                     Others = json.GetRawText(),
                 };
+                return read is { PathSuffix: "/", Paths: [[_, .., '/'] path] }
+                    ? read with
+                    {
+                        Paths = [path[..^1]],
+                    }
+                    : read;
             }
         );
 
@@ -154,7 +164,7 @@ internal sealed record SnapshotFile
     {
         var json = JsonNode.Parse(Others)!.AsObject();
         json["tree"] = Tree.ToString();
-        json["paths"] = ArrayOf(Paths);
+        json["paths"] = ArrayOf(Paths.Select(path => path + PathSuffix));
         json["hostname"] = Host;
         json["tags"] = ArrayOf(Tags);
         json["excludes"] = ArrayOf(
