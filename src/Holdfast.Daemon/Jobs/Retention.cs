@@ -155,7 +155,9 @@ internal sealed class Retention(HoldfastConfig config, IStateDb state, Func<stri
                     // A burst is recognized by the two snapshots that follow the pause.
                     var bursts = plan.Planner.Bursts.SelectMany(burst => new[] { burst.Number + 1, burst.Number + 2 });
                     var unneeded = await state.Snapshots.FindUnneededAsync(pair, now.AddDays(-1), cancellation);
-                    foreach (var some in unneeded.Except(bursts).Chunk(1000))
+                    // Its time holds deleted files, also when it has lost some content.
+                    var complete = (await plan.FindLastCompleteAsync(cancellation))?.Number;
+                    foreach (var some in unneeded.Except(bursts).Where(number => number != complete).Chunk(1000))
                         await state.Snapshots.ForgetAsync(pair, some, cancellation);
                 }
                 await state.Stores.SaveTrashAsync(store.Facts.Uuid, key, new KnownTrash(now, 0), cancellation);

@@ -163,14 +163,18 @@ internal sealed record RetentionPlan(
     /// </summary>
     public async Task<TimeSpan?> FindDeletedAgeAsync(TimeSpan? rule, CancellationToken cancellation)
     {
-        if (rule is null || Deleter.Own is not { } pair)
-            return rule;
-        if (await State.Snapshots.ListAsync(pair, long.MaxValue, 1, cancellation) is not [{ IsComplete: false }])
-            return rule;
-        var all = await State.Snapshots.ListAsync(pair, long.MaxValue, int.MaxValue, cancellation);
-        var age = Now.Clock - all.FirstOrDefault(one => one.IsComplete)?.Time;
+        var age = rule is null ? null : Now.Clock - (await FindLastCompleteAsync(cancellation))?.Time;
         return age > rule ? age : rule;
     }
+
+    /// <summary>The last complete snapshot of the job, if incomplete ones follow it.</summary>
+    public async Task<Snapshot?> FindLastCompleteAsync(CancellationToken cancellation) =>
+        Deleter.Own is { } pair
+        && await State.Snapshots.ListAsync(pair, long.MaxValue, 1, cancellation) is [{ IsComplete: false }]
+            ? (await State.Snapshots.ListAsync(pair, long.MaxValue, int.MaxValue, cancellation)).FirstOrDefault(one =>
+                one.IsComplete
+            )
+            : null;
 
     /// <summary>The deleted files that would expire at once as versions, and that a run does not work on.</summary>
     public async Task<List<BaselineEntry>> ListExpiredGoneAsync(

@@ -86,6 +86,7 @@ internal sealed class RoomMaker(
     {
         var all = plan.ListAsync(Scope.All, cancellation);
         var gone = await plan.ListExpiredGoneAsync(job.Keep.Deleted, run, cancellation);
+        var complete = (await plan.FindLastCompleteAsync(cancellation))?.Time.ToUnixTimeSeconds();
         Reclaim drop = async (chosen, token) =>
         {
             await using var record = new RetentionRun(state, store.Facts, nextId, time);
@@ -113,7 +114,11 @@ internal sealed class RoomMaker(
         return
         [
             .. expired,
-            .. gone.Select(row => new Reclaimable("", new Room(row.Links > 1 ? 0 : row.Size, 1), drop) { Gone = row }),
+            .. gone.Select(row => new Reclaimable("", new Room(row.Links > 1 ? 0 : row.Size, 1), drop)
+            {
+                Gone = row,
+                AwaitsSuccessor = row.GoneAt > complete,
+            }),
             .. kept.Select(one => one with { IsForUpdate = !withKept }),
         ];
 

@@ -94,6 +94,11 @@ internal sealed class HeldPlan
             allowed = [.. allowed.Where(one => !one.IsForUpdate || saved.Contains(one.Verdict!.Version.Path))];
         }
         var fitting = await DemandAsync(new RoomBudget(demand, Reclaimable.After(allowed, room)).Takes, cancellation);
+        if (allowed.Any(IsTooDear))
+        {
+            allowed = [.. allowed.Where(one => !IsTooDear(one))];
+            fitting = await DemandAsync(new RoomBudget(demand, Reclaimable.After(allowed, room)).Takes, cancellation);
+        }
         var chosen = Reclaimable.Choose(allowed, fitting.LackIn(room));
         if (chosen.Count > 0)
         {
@@ -115,6 +120,8 @@ internal sealed class HeldPlan
             var kept = $"{HumanFormat.Of(gone.Files, "deleted file")} with {HumanFormat.Bytes(gone.Bytes)}";
             Shortage = Shortage with { Message = $"{Shortage.Message}; the backup keeps {kept} until keep.deleted {(_request.ExpiresDeleted ? "has passed" : "is set")}" };
         }
+
+        bool IsTooDear(Reclaimable one) => one.AwaitsSuccessor && fitting.Bytes < demand.Bytes && one.Frees.Bytes > 2 * fitting.Bytes;
 
         async ValueTask<Room> ReclaimAsync(IReadOnlyList<Reclaimable> deleted)
         {

@@ -75,7 +75,7 @@ public sealed class DeletedFilesTests : IDisposable
             await _stage.DayAsync();
 
         await _stage.RunAsync(ExitCode.Done, "restore", "one:.", "--at", "1", "--to", "./back");
-        Assert.Equal(["doc=text"], _stage.Tree("one"));
+        Assert.Equal(["contract=signed", "doc=text"], _stage.Tree("one"));
         Assert.Equal(["contract=signed", "doc=text"], _stage.Tree("back"));
     }
 

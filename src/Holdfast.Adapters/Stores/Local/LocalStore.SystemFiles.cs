@@ -1,4 +1,6 @@
+using Holdfast.Adapters.Files;
 using Holdfast.Engine.Abstractions;
+using Holdfast.Engine.Model;
 
 namespace Holdfast.Adapters.Stores.Local;
 
@@ -23,7 +25,16 @@ public sealed partial class LocalStore : ISystemFileStore
     public async ValueTask WriteSystemFileAsync(string folder, string name, ReadOnlyMemory<byte> content, CancellationToken cancellation)
     {
         SystemFiles.Check(folder, name, content);
-        await Change(SystemFiles.Shown(folder, name), () => new LocalSystemFiles(_tree, folder).Write(name, content.Span), cancellation);
+        await Change(SystemFiles.Shown(folder, name), () =>
+        {
+            try { return new LocalSystemFiles(_tree, folder).Write(name, content.Span); }
+            // Where directories take no blocks, the record of the writer is the first thing that a full disk refuses.
+            catch (SystemCallException full) when (full.Error is Errno.ENOSPC or Errno.EDQUOT && folder == WriterRecord.Folder)
+            {
+                RoomReserve.GiveUp(_tree);
+                return new LocalSystemFiles(_tree, folder).Write(name, content.Span);
+            }
+        }, cancellation);
     }
 
     /// <inheritdoc/>

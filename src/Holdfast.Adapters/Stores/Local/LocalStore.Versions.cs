@@ -32,6 +32,9 @@ public sealed partial class LocalStore
         await Change(TreePath.Root, () =>
         {
             new SpareFiles(_tree).Clean(all: true);
+            // Copy-on-write file systems count deleted blocks as free only after their next commit.
+            SystemCallException.Check(_tree.Calls.FStatFs(_tree.Root.Number, out var disk), "fstatfs", TreePath.Root);
+            if (StatFs.MayShareBlocks(disk.Type)) SystemCallException.Check(_tree.Calls.SyncFs(_tree.Root.Number), "syncfs", TreePath.Root);
             return true;
         }, cancellation);
 

@@ -70,6 +70,23 @@ public sealed class RoomMakerTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task The_last_dump_neither_expires_nor_makes_room_for_a_small_file_while_no_later_one_fits()
+    {
+        _keep = new KeepRules { For = TimeSpan.FromHours(1), Deleted = TimeSpan.FromHours(1) };
+        await _lab.WriteAsync(_lab.Source, "log", "first");
+        await SaveAsync("dump-1", '1', 4 * Mebi);
+        await _lab.RemoveAsync(_lab.Source, "dump-1");
+        await _lab.WriteAsync(_lab.Source, "dump-2", new string('2', 6 * Mebi));
+
+        // The complete snapshot expires with the first version of the log.
+        foreach (var night in "abcde")
+            Assert.Equal(RunState.Partial, (await SaveAsync("log", night, 100)).State);
+        await SaveAsync("small", 's', 3 * Mebi / 2);
+
+        Assert.NotNull(await _lab.ReadAsync(_disk, "dump-1"));
+    }
+
+    [Fact]
     public async Task A_disk_full_of_deleted_files_names_the_rule_with_which_they_make_room_at_once()
     {
         _keep = new KeepRules { For = TimeSpan.FromHours(1) };
