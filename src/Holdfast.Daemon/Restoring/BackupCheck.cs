@@ -99,6 +99,8 @@ internal sealed class BackupCheck(IStateDb state, IStore store, bool isRead)
             await using var content = await _contents.OpenAsync(saved, cancellation);
             if (isRead)
                 await CheckedReader.ReadToEndAsync(content, cancellation);
+            else
+                await content.CheckPartsAsync(cancellation);
             var (found, recorded) = (content.Entry.Size, saved.Row.Size);
             return isRead || found == recorded || content.Entry.IsSizeUnknown
                 ? null

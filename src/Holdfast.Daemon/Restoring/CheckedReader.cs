@@ -59,6 +59,8 @@ internal sealed class CheckedReader(IContentReader inner, ContentHash recorded, 
 
     public bool TryResume(EarlierDownload earlier) => inner.TryResume(earlier);
 
+    public ValueTask CheckPartsAsync(CancellationToken cancellation) => inner.CheckPartsAsync(cancellation);
+
     public void Salvage(DamagedRanges damage)
     {
         _isSalvaging = true;

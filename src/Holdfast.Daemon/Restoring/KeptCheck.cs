@@ -224,6 +224,7 @@ internal sealed class KeptCheck(IStateDb state, CheckedRun check, SyncPair pair,
             if (isRead && await _hashes.CheckAsync(version, cancellation) is not null)
                 return null;
             await using var content = await reader.OpenKeptAsync(version.Place, cancellation);
+            await content.CheckPartsAsync(cancellation);
             var (found, recorded) = (content.Entry.Size, version.Was!.Size);
             return found == recorded || content.Entry.IsSizeUnknown
                 ? null

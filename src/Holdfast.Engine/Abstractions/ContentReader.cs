@@ -20,6 +20,9 @@ public abstract class ContentReader(Entry entry) : IContentReader
     public virtual void Salvage(DamagedRanges damage) { }
 
     /// <inheritdoc/>
+    public virtual ValueTask CheckPartsAsync(CancellationToken cancellation) => ValueTask.CompletedTask;
+
+    /// <inheritdoc/>
     public virtual bool TryResume(EarlierDownload earlier) => false;
 
     /// <inheritdoc/>
@@ -49,6 +52,9 @@ public abstract class ReaderWrapper(IContentReader inner, bool ownsInner) : ICon
 
     /// <inheritdoc/>
     public void Salvage(DamagedRanges damage) => inner.Salvage(damage);
+
+    /// <inheritdoc/>
+    public ValueTask CheckPartsAsync(CancellationToken cancellation) => inner.CheckPartsAsync(cancellation);
 
     /// <inheritdoc/>
     public virtual bool TryResume(EarlierDownload earlier) => inner.TryResume(earlier);

@@ -149,6 +149,10 @@ public interface IContentReader : IAsyncDisposable
     /// <param name="damage">Takes what is lost.</param>
     void Salvage(DamagedRanges damage) { }
 
+    /// <summary>Checks, without reading them, that the further files exist which the content is made of.</summary>
+    /// <exception cref="StoreException">One is missing.</exception>
+    ValueTask CheckPartsAsync(CancellationToken cancellation) => ValueTask.CompletedTask;
+
     /// <summary>
     /// Makes a reader that downloads take the start of the content from an earlier download. It returns and checks
     /// those bytes like all others.

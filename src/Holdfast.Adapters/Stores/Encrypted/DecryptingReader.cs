@@ -72,6 +72,8 @@ internal sealed class DecryptingReader : IContentReader
         return new ContentBlock(written, 0);
     }
 
+    public ValueTask CheckPartsAsync(CancellationToken cancellation) => _content.CheckPartsAsync(cancellation);
+
     public void Salvage(DamagedRanges damage)
     {
         _damage = damage;

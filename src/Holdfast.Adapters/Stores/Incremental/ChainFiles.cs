@@ -12,6 +12,8 @@ internal sealed class ChainFiles(IStore store, ISystemFileStore files)
     // Marks chains whose whole file was replaced or removed. Listing files skips them: only earlier versions need them.
     private const string Ended = ".ended";
 
+    private IReadOnlySet<string>? _listed;
+
     /// <summary>Whether a store can have chains. One that has lost its marker does not tell.</summary>
     public static bool MayBeIn(IStore store) => store.Facts.HasChanges || !StoreFacts.IsMarker(store.Facts.Uuid) || store.Facts.MarkerIsNew;
 
@@ -51,6 +53,10 @@ internal sealed class ChainFiles(IStore store, ISystemFileStore files)
     /// <summary>Names of all files with changed blocks, without those that are empty.</summary>
     public async ValueTask<IReadOnlySet<string>> ListPartsAsync(CancellationToken cancellation) =>
         (await files.ListSystemFilesAsync(Changes, cancellation)).Where(file => file.Size != 0).Select(file => file.Name).ToHashSet(StringComparer.Ordinal);
+
+    /// <summary>Whether changed blocks are there. They are listed once; one that was not listed may be newer.</summary>
+    public async ValueTask<bool> HasPartAsync(string name, CancellationToken cancellation) =>
+        (_listed ??= await ListPartsAsync(cancellation)).Contains(name) || await ReadPartAsync(name, cancellation) is { IsEmpty: false };
 
     /// <summary>Reads changed blocks; null when they are missing.</summary>
     public ValueTask<ReadOnlyMemory<byte>?> ReadPartAsync(string name, CancellationToken cancellation) => files.ReadSystemFileAsync(Changes, name, cancellation);

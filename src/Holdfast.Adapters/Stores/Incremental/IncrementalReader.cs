@@ -14,7 +14,7 @@ namespace Holdfast.Adapters.Stores.Incremental;
 /// <param name="chain">The chain.</param>
 /// <param name="state">The number of the version in the chain.</param>
 /// <param name="whole">The whole file; disposed with this.</param>
-/// <param name="read">Reads a system file with changes; null when it is missing.</param>
+/// <param name="files">Has the changes.</param>
 /// <param name="spill">Holds the changed blocks; disposed with this.</param>
 /// <param name="isChecked">Whether to compare the hash. Callers that compare it themselves need damaged content too.</param>
 /// <param name="failed">Called when changes are missing or damaged.</param>
@@ -24,7 +24,7 @@ internal sealed class IncrementalReader(
     FileChain chain,
     int state,
     IContentReader whole,
-    Func<string, CancellationToken, ValueTask<ReadOnlyMemory<byte>?>> read,
+    ChainFiles files,
     SpillBuffer spill,
     bool isChecked,
     Action failed
@@ -32,6 +32,15 @@ internal sealed class IncrementalReader(
 {
     private readonly ContentHasher? _hasher = isChecked ? new ContentHasher(chain.States[state].Hash.Kind) : null;
     private Dictionary<long, (long Offset, int Length)>? _changed;
+
+    public override async ValueTask CheckPartsAsync(CancellationToken cancellation)
+    {
+        foreach (var name in chain.Parts.Take(chain.States.Take(state + 1).Sum(one => one.Parts)))
+        {
+            if (!await files.HasPartAsync(name, cancellation))
+                throw Fail($"the changes in {name} are missing", null);
+        }
+    }
 
     public override ValueTask DisposeAsync()
     {
@@ -91,7 +100,7 @@ internal sealed class IncrementalReader(
             for (var part = 0; part < chain.States[number].Parts; part++)
             {
                 var name = FileChain.PartName(chain.Id, number, part);
-                if (await read(name, cancellation) is not { } file)
+                if (await files.ReadPartAsync(name, cancellation) is not { } file)
                 {
                     Report($"the changes in {name} are missing", null);
                     continue;

@@ -62,7 +62,7 @@ internal sealed partial class IncrementalStore : IReadbackStore
             chain,
             state,
             whole,
-            _chains.Files.ReadPartAsync,
+            _chains.Files,
             NewSpill(),
             isChecked,
             () => _lists.Forget(Inner.Facts.Uuid, chain.Path)

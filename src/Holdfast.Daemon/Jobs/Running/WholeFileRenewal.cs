@@ -26,7 +26,10 @@ internal sealed class WholeFileRenewal(HoldfastConfig config, IStateDb state, Ti
     public static async ValueTask<IEnumerable<Finding>> FindAsync(JobConfig job, IStore store, DateTimeOffset now, CancellationToken cancellation)
     {
         if (!job.KindInfo.ChecksAnotherJob || store.GetCapability<IIncrementalStore>() is not { } incremental) return [];
-        return (await incremental.ListChangedAsync(cancellation)).Select(file => new Finding("whole-file", Severity.Info, file.Entry.Path,
+        var (changed, incomplete) = (await incremental.ListChangedAsync(cancellation), await incremental.ListIncompleteAsync(cancellation));
+        return changed.Select(file => incomplete.Contains(file.Entry.Path)
+            ? new Finding("whole-file", Severity.Error, file.Entry.Path, "cannot be restored: changes to it are missing in .holdfast", "the next run sends it as a whole, if the source still has it")
+            : new Finding("whole-file", Severity.Info, file.Entry.Path,
             $"was last sent as a whole {HumanFormat.Ago(file.WholeSince, now)}, and changes to it since", "restore it with Holdfast; other programs find the older content"));
     }
 

@@ -205,6 +205,8 @@ internal sealed class NestedDeltas(
                 Path = path,
             };
 
+        public ValueTask CheckPartsAsync(CancellationToken cancellation) => content.CheckPartsAsync(cancellation);
+
         public void Salvage(DamagedRanges damage) => content.Salvage(damage);
 
         public ValueTask DisposeAsync() => content.DisposeAsync();
