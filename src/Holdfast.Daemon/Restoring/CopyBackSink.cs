@@ -73,6 +73,8 @@ internal sealed class CopyBackSink(
             kept.Add($"owner {there.Uid}:{there.Gid} instead of {copy.Uid}:{copy.Gid}");
         // The group bits of the original are a mask, which a copy without its ACL does not have.
         var isComparable = copy.Kind != EntryKind.Symlink && !(copy.LacksAcl && there.Xattrs is { HasAcl: true });
+        // A server shows no lists, and the mask of one in place of these bits.
+        isComparable &= common.KeepsAcls() || copy.Xattrs is not { HasAcl: true } || copy.Mode != there.Mode;
         if (common.KeepsAcls() && copy.Xattrs is { HasAcl: true } wanted && there.Xattrs?.HasSameAcl(wanted) == false)
             kept.Add("other access than the access control list of the copy gives");
         var limited = common.LimitForGroup(copy.ForStore(common.KeepsAcls()), there);

@@ -91,7 +91,7 @@ internal sealed class RestoreApplier(IStateDb state, IStore store, string run)
             try { return new Outcome(operation, OutcomeKind.Done, Written: await trash.RecoverAsync(kept, operation.Path, cancellation)); }
             catch (StoreException e) when (e.Fault == StoreFault.NotFound) { /* the trash no longer keeps the directory itself; one like it does as well */ }
         }
-        return new Outcome(operation, OutcomeKind.Done, Written: await Need<IDirectoryStore>(operation).MakeDirectoryAsync(operation.Source!, cancellation));
+        return new Outcome(operation, OutcomeKind.Done, Written: await Need<IDirectoryStore>(operation).MakeDirectoryAsync(operation.Source!.ForStore(store.Facts.Fidelity), cancellation));
     }
 
     private async ValueTask<Outcome> MoveAsync(Operation operation, CancellationToken cancellation)
@@ -115,6 +115,8 @@ internal sealed class RestoreApplier(IStateDb state, IStore store, string run)
         // A directory that came back from the trash with its ACL needs no limited mode.
         if (operation.Source is { Xattrs.IsAclUnknown: true } && await HasAccessListAsync(now, cancellation))
             wanted = wanted with { Parts = wanted.Parts & ~MetadataParts.Mode };
+        if (store.GetCapability<IMetadataStore>() is { SetsAclsLater: true } server && wanted.Xattrs is { } lists)
+            return await SetOnServerAsync(server, operation, now, wanted, lists, cancellation);
         // The run set the mode by the same call, access control list or not: setting it back undoes just that.
         var written = await Need<IMetadataStore>(operation).SetMetadataAsync(now, wanted, AclRule.Overwrite, cancellation);
         if (await SetWithheldAsync(written, wanted, cancellation) is { } omitted)
@@ -122,6 +124,16 @@ internal sealed class RestoreApplier(IStateDb state, IStore store, string run)
         var lost = now.IsFile && wanted.Parts.HasFlag(MetadataParts.Mode) ? wanted.Mode & ~written.Mode & Entry.SetIds : 0;
         return lost == 0 ? new Outcome(operation, OutcomeKind.Done, Written: written) { Before = now }
             : new Outcome(operation, OutcomeKind.Skipped, $"{operation.Path}: mode restored without its setuid and setgid bits, which Holdfast never sets; it was {Convert.ToString(wanted.Mode, 8)}{Command($"chmod {Convert.ToString(wanted.Mode, 8)}", operation.Path)}", written) { Before = now };
+    }
+
+    // Until the entry has its list, its mode is one that is safe without it.
+    private static async ValueTask<Outcome> SetOnServerAsync(IMetadataStore server, Operation operation, Entry now, Metadata wanted, Xattrs lists, CancellationToken cancellation)
+    {
+        var before = await server.ReadAclsAsync(now, cancellation);
+        var written = await server.SetMetadataAsync(now, wanted with { Mode = lists.LimitMode(wanted.Mode) }, AclRule.Overwrite, cancellation);
+        var isSet = !wanted.Parts.HasFlag(MetadataParts.Acl) || await server.SetAclsAsync([written with { Xattrs = lists.ContainsAcl ? lists : null }], cancellation) is [];
+        return isSet && !lists.IsAclUnknown ? new Outcome(operation, OutcomeKind.Done, Written: written) { Before = before }
+            : new Outcome(operation, OutcomeKind.Skipped, $"{operation.Path}: its access control list is not restored, and its mode is limited; check it with getfacl", written) { Before = before };
     }
 
     /// <returns>What is not set; null if all is. Without a hash of the content, a file gets no capabilities.</returns>

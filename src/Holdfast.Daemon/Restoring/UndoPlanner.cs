@@ -13,6 +13,8 @@ internal sealed class UndoPlanner(IStateDb state, IStore store, IReadOnlyList<Sy
     private readonly HashSet<TreePath> _standing = [];
     private readonly HashSet<TreePath> _removed = [];
 
+    private bool SetsAclsLater => store.GetCapability<IMetadataStore>() is { SetsAclsLater: true };
+
     /// <summary>Whether a run is a restore that removed entries too. What it created then has taken their role, as an earlier name or a reference of git.</summary>
     public static bool RemovesCreated(RunRecord run) => run is { Kind: Restorer.Kind, Tally.Removes: > 0 };
 
@@ -137,20 +139,20 @@ internal sealed class UndoPlanner(IStateDb state, IStore store, IReadOnlyList<Sy
     }
 
     // A mode is only set back together with the ACL that it belonged to.
-    private static MetadataParts PartsToUndo(Outcome outcome)
+    private MetadataParts PartsToUndo(Outcome outcome)
     {
         var (operation, before) = (outcome.Operation, outcome.Before!);
         var parts = EntryComparison.Difference(before, outcome.Written!);
         if (before.Xattrs is null) return parts;
         if (outcome.HasSetAttributes) parts |= MetadataParts.Xattrs;
-        var hasSetAcl = operation.Kind == OperationKind.Move || operation.Metadata?.Parts.HasFlag(MetadataParts.Acl) == true;
+        var hasSetAcl = SetsAclsLater || operation.Kind == OperationKind.Move || operation.Metadata?.Parts.HasFlag(MetadataParts.Acl) == true;
         return hasSetAcl ? parts | MetadataParts.Acl | MetadataParts.Mode : parts;
     }
 
     private async ValueTask<bool> HasAttributesOfAsync(Entry now, Entry before, MetadataParts parts, CancellationToken cancellation) =>
         (parts & (MetadataParts.Acl | MetadataParts.Xattrs)) == 0
         || store.GetCapability<IMetadataStore>() is not { } metadata
-        || (await metadata.ReadXattrsAsync(now, cancellation)).Xattrs is not { } own
+        || (await metadata.ReadAclsAsync(now, cancellation)).Xattrs is not { } own
         || ((!parts.HasFlag(MetadataParts.Acl) || own.HasSameAcl(before.Xattrs!))
             && (!parts.HasFlag(MetadataParts.Xattrs) || own.WithoutAcl().IsSame(before.Xattrs!.WithoutAcl())));
 
@@ -161,6 +163,8 @@ internal sealed class UndoPlanner(IStateDb state, IStore store, IReadOnlyList<Sy
         var operation = Step(left.IsDirectory ? OperationKind.FinishDirectory : OperationKind.SetMetadata, left.Path, null, now, Reason(run, OperationKind.SetMetadata)) with { Metadata = Metadata.Of(before, parts) };
         if (now is null || now.Kind != left.Kind) return [Refuse(operation, "it no longer exists")];
         if (await HasAttributesOfAsync(now, before, parts, cancellation) && (EntryComparison.Difference(before, now) & parts) == MetadataParts.None) return [];
+        // A list that was set after the operation has changed the mode.
+        if (SetsAclsLater && (await store.GetCapability<IMetadataStore>()!.ReadAclsAsync(now, cancellation)).Xattrs is { HasAcl: true }) left = left with { Mode = now.Mode };
         if (!force && (!now.IsStill(left) || EntryComparison.Difference(left, now) != MetadataParts.None)) return [Refuse(operation, "its owner, mode or content changed since; to restore it anyway, use --force")];
         return [new RestoreStep(operation)];
     }

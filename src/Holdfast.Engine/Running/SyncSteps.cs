@@ -462,6 +462,11 @@ internal sealed class SyncSteps(
                 ?? request.Destination.GetCapability<IStagingStore>()?.Batch?.Operations
                 ?? TransferJob.DefaultBatch,
             IsPinned = isPinned,
+            HiddenAcls =
+                request.Applied is not null
+                && request.Destination.GetCapability<IMetadataStore>() is { SetsAclsLater: true } server
+                    ? server
+                    : null,
             HashesAdopted =
                 (request.KeepsVersions || log.HasRecovered)
                 && request.Source is { } source

@@ -8,7 +8,19 @@ internal static class DirectOperations
 {
     /// <summary>Applies an operation.</summary>
     /// <exception cref="StoreException">It failed.</exception>
-    public static async ValueTask<Outcome> ApplyAsync(TransferJob job, Operation operation, CancellationToken cancellation) =>
+    public static ValueTask<Outcome> ApplyAsync(TransferJob job, Operation operation, CancellationToken cancellation) =>
+        job.HiddenAcls is { } server && operation is { Kind: not OperationKind.Remove, Destination: { } there }
+            ? ApplyWithAclAsync(job, operation, server.ReadAclsAsync(there, cancellation), cancellation)
+            : ApplyPlainAsync(job, operation, cancellation);
+
+    // Undoing the run needs the ACL from before. A file takes its own to the trash.
+    private static async ValueTask<Outcome> ApplyWithAclAsync(TransferJob job, Operation operation, ValueTask<Entry> read, CancellationToken cancellation)
+    {
+        var before = await read;
+        return await ApplyPlainAsync(job, operation, cancellation) with { Before = before };
+    }
+
+    private static async ValueTask<Outcome> ApplyPlainAsync(TransferJob job, Operation operation, CancellationToken cancellation) =>
         await ChangedSinceAsync(job, operation, cancellation) ?? await UnlistedAsync(job, operation, cancellation) ?? operation.Kind switch
     {
         OperationKind.Remove or OperationKind.RemoveDirectory => await RemoveAsync(job, operation, cancellation),

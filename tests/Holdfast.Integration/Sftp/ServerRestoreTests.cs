@@ -44,6 +44,53 @@ public sealed class ServerRestoreTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task An_undone_restore_on_a_server_gives_back_the_lists_that_it_has_replaced()
+    {
+        Configure("from: server, to: copy");
+        Shell.Run(
+            "cd \"$1\"; mkdir -m 700 kept; echo k > kept/file; setfacl -m u:2001:rx kept kept/file",
+            _server.Root
+        );
+        (await _lab.RunAsync("run")).Ended(0);
+        (await _lab.RunAsync("restore", "server:kept")).Ended(0);
+        Shell.Run(
+            """
+            cd "$1"; setfacl -b kept kept/file; setfacl -m u:2005:rwx kept kept/file
+            mkdir -m 700 new; echo n > new/file; setfacl -m u:2001:rwx,d:u:2001:rwx new
+            """,
+            _server.Root
+        );
+        const string Lists = "cd \"$1\"; getfacl -n kept kept/file new new/file";
+        var before = Shell.Run(Lists, _server.Root);
+        var restored = (await _lab.RunAsync("restore", "server:.", "--at", "1", "--exact")).Ended(0);
+        Assert.DoesNotContain("2005", Shell.Run("cd \"$1\"; getfacl -Rn .", _server.Root), StringComparison.Ordinal);
+
+        (await _lab.RunAsync("undo", restored.Output.Split('\n')[0].Split(' ')[^1])).Ended(0);
+
+        Assert.Equal(before, Shell.Run(Lists, _server.Root));
+    }
+
+    [Fact]
+    public async Task A_check_finds_a_missing_delta_without_reading()
+    {
+        Configure("from: lab, to: server, whole-every: 1d");
+        var content = string.Concat(Enumerable.Range(0, 300_000).Select(line => $"{line}\n"));
+        _lab.Write("mbox", content);
+        (await _lab.RunAsync("run")).Ended(0);
+        _lab.Write("mbox", content + "new mail");
+        (await _lab.RunAsync("run")).Ended(0);
+        string[] ofBackup = ["verify", "--backup", $"sftp://direct{_server.Root}?ssh-config={_server.ConfigFile}"];
+        (await _lab.StartAsync(CliFixture.Executable, ofBackup)).Ended(0);
+
+        File.Delete(Directory.GetFiles($"{_server.Root}/.holdfast/changes").Single());
+
+        (await _lab.StartAsync(CliFixture.Executable, ofBackup)).Ended(1);
+        (await _lab.RunAsync("verify")).Ended(1);
+        await _lab.RunAsync("run");
+        Assert.Equal(content + "new mail", File.ReadAllText($"{_server.Root}/mbox"));
+    }
+
+    [Fact]
     public async Task The_test_of_a_destination_names_its_default_list()
     {
         Configure("from: lab, to: server");
