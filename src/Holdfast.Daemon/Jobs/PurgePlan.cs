@@ -178,6 +178,10 @@ internal sealed class PurgePlan(IStateDb state, IStore store, TreePath path)
             "Its files seem to have come from other directories, of which the rest stays until you purge them",
             found.Where(name => name.IsGuessed).Select(name => $"{name.Path}")
         );
+        Note(
+            "Stores that have missed a rename keep it until you purge",
+            await FindUnrenamedAsync(earlier, cancellation)
+        );
         AddPins([.. own, .. earlier.SelectMany(name => name.States)]);
         Note("The same content stays under other names", await FindOtherNamesAsync(earlier, cancellation));
         Note(
@@ -213,6 +217,38 @@ internal sealed class PurgePlan(IStateDb state, IStore store, TreePath path)
             }
         }
         return names;
+    }
+
+    // Other destinations of the source that have one of the files under an earlier name, and do not know it as that.
+    private async Task<List<string>> FindUnrenamedAsync(List<EarlierName> earlier, CancellationToken cancellation)
+    {
+        var found = new List<string>();
+        var sources = (await state.Versions.CopiesToAsync(store.Facts.Uuid, cancellation)).Select(copy => copy.Source);
+        foreach (var source in sources.Distinct().Where(_ => earlier.Count > 0))
+        {
+            var copies = await state.Versions.CopiesAsync(source, cancellation);
+            foreach (var copy in copies.Where(one => one.Source == source && one.Destination != store.Facts.Name))
+            {
+                var known = await state.Snapshots.FindEarlierNamesAsync(copy.Pair.DestinationUuid, path, cancellation);
+                foreach (var name in earlier.ExceptBy(known.Select(one => one.Path), one => one.Path))
+                {
+                    var files = name.States.Select(one => (one.State.Row.Source.Inode, one.State.Row.Btime)).ToList();
+                    var states = state.Snapshots.ReadAllAsync(
+                        copy.Pair,
+                        Scope.Of([new ScopeItem(name.Path, false)]),
+                        cancellation
+                    );
+                    if (
+                        await states.AnyAsync(
+                            one => files.Contains((one.Row.Source.Inode, one.Row.Btime)),
+                            cancellation
+                        )
+                    )
+                        found.Add($"{copy.Destination}:{name.Path}");
+                }
+            }
+        }
+        return found;
     }
 
     private async Task AddOtherDisksAsync(IReadOnlyList<EarlierName> earlier, CancellationToken cancellation)

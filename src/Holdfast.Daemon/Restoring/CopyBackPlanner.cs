@@ -151,7 +151,14 @@ internal sealed class CopyBackPlanner(
         if (IsAsSaved(change.Source!, change.Destination!))
             return false;
         // Newer files stay in it, which it may never have shown to those whom it keeps out now.
-        if (request.IsAddition || (request.KeepsAccess && AccessLimit.IsMoreOpen(change.Source!, change.Destination!)))
+        var isOfOther =
+            request.IsAddition
+            && (
+                !request.IsExact
+                || change.Path == _top
+                || request.IsCovered(request.Base.Child(change.Path.Bytes), change.Source!)
+            );
+        if (isOfOther || (request.KeepsAccess && AccessLimit.GivesMore(change.Source!, change.Destination!)))
             return true;
         // One that a new system has made would show what is restored into it to those whom the original kept out.
         var exposes =

@@ -42,7 +42,7 @@ internal readonly record struct FoundCopy(string Store, DateTimeOffset? At)
         {
             var selection = same.Key.Selection;
             if (selection is null ? request.At is not null && covered.Count > 0 : covered.Exists(part => Selection.All.Equals(part.Selection))) continue;
-            yield return (request with { IsAddition = true, Covered = selection is null ? [] : [.. covered], IsExact = false, IsNewPlace = false }, [.. same]);
+            yield return (request with { IsAddition = true, Covered = selection is null ? [] : [.. covered], IsExact = request.IsExact && selection is not null && covered.Count > 0, IsNewPlace = false }, [.. same]);
             if (selection is not null) covered.Add(same.Key);
         }
     }

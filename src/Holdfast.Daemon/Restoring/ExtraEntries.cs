@@ -197,7 +197,8 @@ internal sealed class ExtraEntries(
             _kept = there.IsDirectory ? there.Path : _kept;
             return false;
         }
-        return (there.Kind != EntryKind.Special || SpecialFile.Of(there) is not null || there.Ctime > _olderSocketsStay)
+        return !request.IsCovered(path, there)
+            && (there.Kind != EntryKind.Special || SpecialFile.Of(there) is not null || there.Ctime > _olderSocketsStay)
             && (Math.Max(there.Ctime, there.Ctime == 0 ? there.Mtime : 0) > _olderStay || IsMovedIn(there));
 
         bool IsSavedBy(IReadOnlyList<Selection> jobs) =>

@@ -32,8 +32,11 @@ internal sealed class RecordedTree(IStateDb state, string store, Moment at, Retu
         await PartsAsync(await CopiesAsync(state, store, cancellation), cancellation);
 
     /// <summary>The same among some of the copies.</summary>
+    /// <param name="copies">The copies.</param>
+    /// <param name="cancellation">Gives up.</param>
+    /// <param name="preferred">Copies that are chosen unless another destination of their job is ahead of them.</param>
     public async Task<IReadOnlyList<SavedPart>> PartsAsync(
-        IReadOnlyList<RecordedCopy> copies, CancellationToken cancellation)
+        IReadOnlyList<RecordedCopy> copies, CancellationToken cancellation, IEnumerable<RecordedCopy>? preferred = null)
     {
         if (copies.Count == 0) return [];
         var parts = (await SavedTree.OpenAsync(state, store, copies, at, cancellation)).Parts;
@@ -42,9 +45,11 @@ internal sealed class RecordedTree(IStateDb state, string store, Moment at, Retu
         var ofStores = parts.OrderByDescending(IsNamed).DistinctBy(part => (part.Copy.Pair.Job, part.Copy.Destination));
         return
         [
-            .. ofStores.OrderByDescending(IsNamed).ThenByDescending(part => part.Copy.Latest)
+            .. ofStores.OrderByDescending(part => preferred?.Contains(part.Copy) == true).ThenByDescending(IsNamed).ThenByDescending(part => part.Copy.Latest)
                 // An archive that was added to its job later lacks the earlier files.
-                .DistinctBy(part => (part.Copy.Pair.Job, JobKinds.Find(part.Copy.Kind) is { RemovesSource: true } ? part.Copy.Pair.Entries : 0)),
+                .GroupBy(part => (part.Copy.Pair.Job, JobKinds.Find(part.Copy.Kind) is { RemovesSource: true } ? part.Copy.Pair.Entries : 0))
+                // A destination may have been away at that time.
+                .Select(same => same.Aggregate((best, other) => !IsNamed(best) && other.Found!.Snapshot.IsAheadOf(best.Found!.Snapshot) ? other : best)),
         ];
 
         bool IsNamed(SavedPart part) => part.Copy.Pair.DestinationUuid == at.Snapshot?.StoreUuid;

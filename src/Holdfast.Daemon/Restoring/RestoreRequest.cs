@@ -118,6 +118,10 @@ public sealed record RestoreRequest
     /// <summary>What those jobs save. Without any, the files that are there are left out.</summary>
     internal IReadOnlyList<CopyPart> Covered { get; init; } = [];
 
+    /// <summary>Whether one of <see cref="Covered"/> decides about an entry with a path in the copy.</summary>
+    internal bool IsCovered(TreePath path, Entry entry) =>
+        Covered.Any(job => job.Selection!.Includes(path.Rebase(Path, job.Path), entry, At ?? DateTimeOffset.MaxValue));
+
     /// <summary>The top directory and the location of the source that has <see cref="Path"/>; null if a copy was named.</summary>
     internal (TreePath Top, string Location)? Source { get; init; }
 

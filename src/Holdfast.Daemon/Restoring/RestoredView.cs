@@ -333,13 +333,7 @@ internal sealed class RestoredView(SnapshotStore past, RestoreRequest request)
     private async ValueTask<bool> IsCoveredAsync(Entry entry, TreePath path, CancellationToken cancellation) =>
         Present is not null
             ? await Present.StatAsync(path, cancellation) is not null
-            : request.Covered.Any(job =>
-                job.Selection!.Includes(
-                    entry.Path.Rebase(request.Path, job.Path),
-                    entry,
-                    request.At ?? DateTimeOffset.MaxValue
-                )
-            );
+            : request.IsCovered(entry.Path, entry);
 
     // Names outside of the source were never saved, so a whole tree has all that can come back.
     private void CountLink(Entry entry, TreePath path)

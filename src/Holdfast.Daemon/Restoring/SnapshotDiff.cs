@@ -45,13 +45,14 @@ internal static class SnapshotDiff
     )
     {
         var first = await new RecordedTree(state, where.Store, from).PartsAsync(cancellation);
-        // Both moments are read in the same store, on whichever of its disks.
-        var copies = (await RecordedTree.CopiesAsync(state, where.Store, cancellation)).Where(copy =>
-            first.All(part => part.Copy.Pair.Job != copy.Pair.Job || part.Copy.Destination == copy.Destination)
+        // Within one store only the changes are read.
+        var copies = await RecordedTree.CopiesAsync(state, where.Store, cancellation);
+        var same = copies.Where(copy =>
+            first.Any(part => (part.Copy.Pair.Job, part.Copy.Destination) == (copy.Pair.Job, copy.Destination))
         );
         var second = new SavedTree(
             state,
-            await new RecordedTree(state, where.Store, to).PartsAsync([.. copies], cancellation)
+            await new RecordedTree(state, where.Store, to).PartsAsync(copies, cancellation, same)
         );
         var all = Scope.Of([new ScopeItem(where.Path, true)]);
         var earlier = new SavedTree(state, first);

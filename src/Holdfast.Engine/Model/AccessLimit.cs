@@ -60,6 +60,9 @@ public static class AccessLimit
         return ((directory.Mode ^ Within(directory, other).Mode) & Modes.O111) != 0;
     }
 
+    /// <summary>Whether an entry may let somebody do anything that another one denies.</summary>
+    public static bool GivesMore(Entry entry, Entry other) => Within(entry, other).Mode != entry.Mode;
+
     /// <summary>The directories above one place that keep out somebody who can pass all those above another.</summary>
     public static IEnumerable<Entry> Protecting(IEnumerable<Entry> above, IReadOnlyList<Entry> aboveOther) =>
         above.Where(directory => aboveOther.All(other => IsMoreOpen(other, directory)));

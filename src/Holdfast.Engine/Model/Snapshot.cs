@@ -39,6 +39,16 @@ public sealed record Snapshot
     /// <summary>Whether a restore gives the source as it was.</summary>
     public bool IsExact => IsComplete && !IsChanging && !IsReconstructed && !IsDoubtful && !IsExpired;
 
+    /// <summary>Whether it has changes that a snapshot of the same job in another destination lacks.</summary>
+    public bool IsAheadOf(Snapshot other) =>
+        Time - other.Time > SameRound
+        || (
+            Time > other.Time
+            && (IsComplete || !other.IsComplete)
+            && (Files, Bytes, Added, Changed, Removed)
+                != (other.Files, other.Bytes, other.Added, other.Changed, other.Removed)
+        );
+
     /// <summary>Number of its entries other than directories.</summary>
     public long Files { get; init; }
 

@@ -30,6 +30,69 @@ public sealed class SeveralJobsRestoreTests : IDisposable
         Assert.Equal(["d/live=live", "dumps/sql=dump"], _stage.Tree("data"));
     }
 
+    [Fact]
+    public async Task An_exact_restore_removes_what_was_planted_in_the_part_of_any_job()
+    {
+        Configure(
+            "all: { kind: backup, from: data, to: one }",
+            "small: { kind: backup, from: data, to: two, exclude: [video] }"
+        );
+        _stage.Write("data/video/film", "film");
+        await RunAsync("all");
+        _stage.Write("data/later", "only in two");
+        await RunAsync("small");
+        _stage.Write("data/video/new/planted", "planted");
+        _stage.Write("data/planted", "planted");
+        var mode = File.GetUnixFileMode(_stage.Place("data/video"));
+        File.SetUnixFileMode(_stage.Place("data/video"), mode | UnixFileMode.OtherWrite);
+
+        await _stage.RunAsync(ExitCode.Done, "restore", "data:.", "--at", "last", "--exact");
+
+        Assert.Equal(["later=only in two", "video/film=film"], _stage.Tree("data"));
+        Assert.Equal(mode, File.GetUnixFileMode(_stage.Place("data/video")));
+    }
+
+    [Fact]
+    public async Task A_time_at_which_one_destination_was_away_is_listed_from_the_other()
+    {
+        Configure("backup: { kind: backup, from: data, to: [one, two] }");
+        _stage.Write("data/monday", "1");
+        await _stage.DayAsync();
+        var monday = $"{_stage.Time.GetUtcNow().AddHours(-1):o}";
+        Directory.Move(_stage.Place("two"), _stage.Place("away"));
+        _stage.Write("data/tuesday", "2");
+        await _stage.RunAsync(null, "run", "backup");
+        _stage.Time.Advance(TimeSpan.FromDays(1));
+        var tuesday = $"{_stage.Time.GetUtcNow().AddHours(-1):o}";
+        Directory.Move(_stage.Place("away"), _stage.Place("two"));
+        File.Delete(_stage.Place("data/tuesday"));
+        await _stage.DayAsync();
+
+        string[][] commands =
+        [
+            ["ls", "data:.", "--at", tuesday],
+            ["diff", "data:.", "--from", monday, "--to", tuesday],
+            ["diff", "data:.", "--from", tuesday],
+        ];
+        foreach (var command in commands)
+            Assert.Contains("tuesday", await _stage.RunAsync(ExitCode.Done, command), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_purge_names_the_store_that_has_missed_a_rename()
+    {
+        Configure("hourly: { kind: backup, from: data, to: one }", "nightly: { kind: backup, from: data, to: two }");
+        _stage.Write("data/stays", "stays");
+        _stage.Write("data/export", "secret");
+        await RunAsync("hourly", "nightly");
+        File.Move(_stage.Place("data/export"), _stage.Place("data/passwords"));
+        await RunAsync("hourly");
+
+        var plan = await _stage.RunAsync(ExitCode.Refused, "purge", "data:passwords");
+
+        Assert.Contains("keep it until you purge: two:export", plan, StringComparison.Ordinal);
+    }
+
     [Theory]
     [InlineData(true, "d/result=second")]
     [InlineData(false, "d/other=archived", "d/result=second")]

@@ -170,8 +170,10 @@ public sealed class VersionsApiTests
         Assert.Equal((Modes.O600, 77), (restored.Mode, restored.Uid));
     }
 
-    [Fact]
-    public async Task A_directory_that_keeps_newer_files_is_not_opened()
+    [Theory]
+    [InlineData(Modes.O700)]
+    [InlineData(Modes.O700 | Modes.O111)]
+    public async Task A_directory_that_keeps_newer_files_is_not_opened(int mode)
     {
         await using var stage = await ApiFixture.OpenAsync();
         var client = await stage.TokenAsync(Role.Operator);
@@ -181,7 +183,7 @@ public sealed class VersionsApiTests
         var directory = (await source.StatAsync(TreePath.From("d"), Cancellation))!;
         await source.SetMetadataAsync(
             directory,
-            Metadata.Of(directory with { Mode = Modes.O700 }, MetadataParts.Mode),
+            Metadata.Of(directory with { Mode = mode }, MetadataParts.Mode),
             AclRule.Skip,
             Cancellation
         );
@@ -203,7 +205,7 @@ public sealed class VersionsApiTests
         await stage.QuietAsync();
 
         Assert.Equal("first", await stage.ReadAsync(old.Origin, "d/a"));
-        Assert.Equal(Modes.O700, (await source.StatAsync(directory.Path, Cancellation))!.Mode);
+        Assert.Equal(mode, (await source.StatAsync(directory.Path, Cancellation))!.Mode);
     }
 
     [Fact]
