@@ -81,6 +81,7 @@ internal sealed class HeldPlan
         // The free space says nothing if files that fit into it have just been refused: there is a quota.
         var isKnown = reported is not null && !(_request is { IsAssumedFull: true, PlanOnly: false } && demand.FitsIn(reported));
         var room = isKnown ? reported! : new Room(0, long.MaxValue);
+        var wasFull = room.Bytes <= 0 && store is not null && await store.CapacityAsync(cancellation) is { FreeBytes: 0, SharesBlocks: false };
         if (!demand.FitsIn(room) && !_request.PlanOnly) room = await ReclaimAsync([]);
         if (demand.FitsIn(room)) return;
         var offered = _request.Room is null ? [] : await _request.Room.ListAsync(mayEmptyRecent, cancellation);
@@ -127,7 +128,9 @@ internal sealed class HeldPlan
         {
             foreach (var same in deleted.GroupBy(one => one.Delete)) await same.Key([.. same], cancellation);
             if (store is not null) await store.ReleaseSpareAsync(cancellation);
-            return (isKnown ? await FindRoomAsync(cancellation) : null) ?? Reclaimable.After(deleted, room);
+            var (expected, found) = (Reclaimable.After(deleted, room), isKnown ? await FindRoomAsync(cancellation) : null);
+            // What is freed goes to the blocks for root first, if those were used. No statistic shows them, but root can use them again.
+            return found is null ? expected : wasFull ? found with { Bytes = Math.Max(found.Bytes, expected.Bytes) } : found;
         }
 
         ValueTask<HashSet<TreePath>> UpdatesAsync(IEnumerable<Reclaimable> deleted, bool fits)

@@ -19,6 +19,7 @@ public sealed class FullDiskTests
 
     [Theory]
     [InlineData("mount -t tmpfs -o size=24m disk \"$1\"")]
+    [InlineData("truncate -s 64M \"$2\"; mkfs.ext4 -q -m 10 \"$2\"; mount -o loop \"$2\" \"$1\"")]
     [InlineData("truncate -s 128M \"$2\"; mkfs.btrfs -q \"$2\"; mount -o loop \"$2\" \"$1\"")]
     public async Task Old_versions_make_room_in_one_run(string mount)
     {
