@@ -55,6 +55,9 @@ internal sealed class ExtraEntries(
         tree.Parts.All(part => part.Found?.Snapshot is { IsComplete: true, IsDoubtful: false, IsReconstructed: false })
         && !selections.Exists(one => one.Filters.Rules.Any(rule => rule.File is not null));
 
+    /// <summary>Databases that the snapshot lacks, and that a program has open. It would go on writing in the trash.</summary>
+    public HashSet<TreePath> InUse { get; } = [];
+
     /// <summary>What an update changes; null for other restores.</summary>
     public OlderFiles? Older { get; init; }
 
@@ -132,6 +135,20 @@ internal sealed class ExtraEntries(
         // Newer work can be in the log alone.
         if (Older is not null && (databases.Contains(there.Path) || !Older.Takes(change)))
             return change;
+        if ((request.IsExact || Older is not null) && InUse.Contains(there.Path))
+        {
+            const string Message = "the snapshot does not have this database, but it stays: a program has it open";
+            _findings.Add(
+                new Finding(
+                    RestoreElsewhere.StaleLog,
+                    Severity.Warning,
+                    there.Path,
+                    Message,
+                    "stop the program, and repeat the restore"
+                )
+            );
+            return change;
+        }
         databases.Remove(there.Path);
         if (!request.IsExact && Older is null)
         {

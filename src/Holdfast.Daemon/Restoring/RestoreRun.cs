@@ -71,6 +71,7 @@ internal sealed class RestoreRun(IStateDb state, IStateDb record, Func<string> n
             to,
             scope,
             request is { Force: true, Updates: false },
+            extra?.InUse,
             planOnly,
             cancellation
         );
@@ -194,7 +195,15 @@ internal sealed class RestoreRun(IStateDb state, IStateDb record, Func<string> n
         Dictionary<TreePath, string> Refused,
         HashSet<TreePath> Databases,
         HashSet<TreePath> Empty
-    )> PrepareAsync(IStore past, IStore to, Scope scope, bool replaces, bool planOnly, CancellationToken cancellation)
+    )> PrepareAsync(
+        IStore past,
+        IStore to,
+        Scope scope,
+        bool replaces,
+        HashSet<TreePath>? inUse,
+        bool planOnly,
+        CancellationToken cancellation
+    )
     {
         var (stale, refused, databases) = (
             new StaleLogs(to),
@@ -220,13 +229,13 @@ internal sealed class RestoreRun(IStateDb state, IStateDb record, Func<string> n
                     above = above.Parent;
             // A store that lists a database and its log as one file does not know the size of that file.
             var database = there.IsSizeUnknown ? there.Path : DatabaseFiles.OwnerOf(there.Path);
-            if (
-                database is null
-                && await stale.IsOpenDatabaseAsync(there, cancellation)
-                && await past.StatAsync(there.Path, cancellation) is { } saved
-                && (saved.Size, saved.Mtime) != (there.Size, there.Mtime)
-            )
-                database = there.Path;
+            if (database is null && await stale.IsOpenDatabaseAsync(there, cancellation))
+            {
+                if (await past.StatAsync(there.Path, cancellation) is not { } saved)
+                    inUse?.Add(there.Path);
+                else if ((saved.Size, saved.Mtime) != (there.Size, there.Mtime))
+                    database = there.Path;
+            }
             if (!there.IsFile || database is not { } path)
                 continue;
             if (await stale.HasDatabaseAsync(path, cancellation))

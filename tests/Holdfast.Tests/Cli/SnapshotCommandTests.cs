@@ -150,6 +150,27 @@ public sealed class SnapshotCommandTests : IDisposable
     }
 
     [Fact]
+    public async Task An_exact_restore_leaves_a_later_database_until_its_program_has_closed_it()
+    {
+        _stage.Write("data/page", "1");
+        await _stage.DayAsync();
+        _stage.Write("data/added.db", "SQLite format 3\0".PadRight(512));
+        _stage.Write("data/added.db-wal", new string('\0', 32));
+        string[] restore = ["restore", "data:.", "--at", "12h", "--exact"];
+
+        using (File.OpenWrite(_stage.Place("data/added.db")))
+            Assert.Contains(
+                "a program has it open",
+                await _stage.RunAsync(ExitCode.Failed, restore),
+                StringComparison.Ordinal
+            );
+
+        Assert.Equal(3, _stage.Tree("data").Length);
+        await _stage.RunAsync(ExitCode.Done, restore);
+        Assert.Equal(["page=1"], _stage.Tree("data"));
+    }
+
+    [Fact]
     public async Task An_exact_restore_removes_a_log_only_with_its_database()
     {
         const string Database = "SQLite format 3\0";
