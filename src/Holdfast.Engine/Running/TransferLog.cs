@@ -42,7 +42,9 @@ internal sealed class TransferLog(IStateDb state, RunRequest request, TimeProvid
     }
 
     /// <summary>Notes operations that may have taken effect although their response was lost. The next run looks them up as after a crash.</summary>
-    public void See(IEnumerable<Outcome> outcomes) => _isInDoubt |= outcomes.Any(outcome => outcome.MayPass && MayHaveDisplaced(outcome));
+    /// <remarks>A server replaces a file in several requests, and its errors do not tell which of them it has carried out.</remarks>
+    public void See(IEnumerable<Outcome> outcomes) =>
+        _isInDoubt |= outcomes.Any(outcome => MayHaveDisplaced(outcome) && (outcome.MayPass || (!outcome.IsLacking && request.Destination.GetCapability<IRemoteStore>() is not null)));
 
     /// <summary>Completes the records of interrupted runs.</summary>
     /// <returns>The pair of stores as recorded then; null for jobs without a baseline.</returns>

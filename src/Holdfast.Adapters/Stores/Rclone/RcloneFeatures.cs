@@ -31,6 +31,9 @@ internal sealed record RcloneFeatures
     /// <summary>Whether it is a server that has other users, to whom new files are usually readable.</summary>
     public bool HasOtherUsers { get; init; }
 
+    /// <summary>Whether it is WebDAV, where a server may delete the target of a move before it finds the file missing.</summary>
+    public bool IsWebDav { get; init; }
+
     /// <summary>Precision of its times in nanoseconds; 0 if it stores none.</summary>
     public long Grain { get; init; }
 
@@ -56,6 +59,7 @@ internal sealed record RcloneFeatures
             IgnoresCase = Has("CaseInsensitive"),
             Streams = Has("PutStream"),
             HasOtherUsers = answer.TryGetProperty("String", out var place) && place.GetString()?.Split("://")[0] is "sftp" or "ftp",
+            IsWebDav = answer.TryGetProperty("String", out place) && place.GetString()?.StartsWith("webdav ", StringComparison.Ordinal) == true,
             // Times are sent to rclone in whole seconds.
             Grain = precision >= NoTimes ? 0 : Math.Max(Second, precision),
             Hash = Has("SlowHash") ? null : RcloneHashes.Known.FirstOrDefault(hashes.Contains) ?? hashes.FirstOrDefault(hash => hash.Length > 0 && hash != "none"),

@@ -27,6 +27,9 @@ internal sealed class RcloneService(string store, string remote, IRcloneLine lin
     /// <summary>The hash that listings return; null for none.</summary>
     public string? Hash { get; set; }
 
+    /// <summary>Whether rclone must not repeat a move by itself: the second one could delete the file.</summary>
+    public bool MovesOnce { get; set; }
+
     /// <summary>Returns the features of the remote.</summary>
     public Task<RcloneFeatures> FeaturesAsync(CancellationToken cancellation) =>
         CallAsync("ask what it is", TreePath.Root, 0, async (_, token) => Read(await CallAsync("operations/fsinfo", Parameters(), token), RcloneFeatures.Read), cancellation);
@@ -151,7 +154,7 @@ internal sealed class RcloneService(string store, string remote, IRcloneLine lin
     }
 
     private Task<bool> TransferAsync(string what, string command, string from, string to, long size, TreePath path, CancellationToken cancellation) =>
-        CallAsync(what, path, size, async (number, token) =>
+        CallAsync(what, path, size, async (_, token) =>
     {
         var words = new JsonObject
         {
@@ -159,11 +162,18 @@ internal sealed class RcloneService(string store, string remote, IRcloneLine lin
             // Otherwise rclone would take a file with the same size and time for the same file, and only delete the source.
             ["_config"] = new JsonObject { ["IgnoreTimes"] = true },
         };
-        try { await CallAsync(command, words, token); }
-        catch (RcloneException e) when (e.Status == RcloneException.NotThere && number.MayHaveBeenDone)
+        if (MovesOnce && remote.IndexOfAny([':', ','], 1) is > 0 and var end)
         {
-            // An earlier attempt may have succeeded although its answer was lost.
-            if (await LookAsync(to, token) is not { } there || there.Size != size) throw;
+            // Rclone takes the number of its tries when it opens a remote, which it does once for each set of options.
+            var own = remote.Insert(end, ",pacer_min_sleep=11ms");
+            (words["srcFs"], words["dstFs"]) = (own, own);
+            words["_config"]!["LowLevelRetries"] = 1;
+        }
+        try { await CallAsync(command, words, token); }
+        catch (RcloneException)
+        {
+            // An attempt of ours or of rclone may have succeeded although its answer was lost.
+            if (await LookAsync(to, token) is not { } there || there.Size != size || await LookAsync(from, token) is not null) throw;
         }
         return true;
     }, cancellation);

@@ -81,7 +81,7 @@ internal sealed partial class RcloneStore
         try
         {
             var features = await service.FeaturesAsync(cancellation);
-            service.Hash = features.Hash;
+            (service.Hash, service.MovesOnce) = (features.Hash, features.IsWebDav);
             var store = new RcloneStore(name, options, line, service, features, server!);
             await store.IdentifyAsync(cancellation);
             // rclone reports that feature for every WebDAV server.
