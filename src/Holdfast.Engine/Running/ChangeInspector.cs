@@ -212,6 +212,8 @@ internal sealed class ChangeInspector(RunRequest request, Fidelity common, TimeP
 
     private bool NeedsXattrs(Change change, Entry source)
     {
+        // They would be those of a file system that is not entered.
+        if (source is { IsMountPoint: true, Unlisted: not null }) return false;
         if (!common.HasCopy(source.Kind))
         {
             return !source.Target.IsEmpty && !request.IsReadOnly && change.SourceState != SideState.Unknown

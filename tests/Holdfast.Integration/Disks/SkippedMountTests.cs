@@ -23,6 +23,7 @@ public sealed class SkippedMountTests
         );
 
         var first = (await lab.StartAsync("unshare", ["-m", "sh", "-c", script, disk.Path, .. run])).Ended(0);
+        (await lab.StartAsync("unshare", ["-m", "sh", "-c", script, disk.Path, .. run])).Ended(0);
         var skipped = await RestoreAsync("skipped");
         (await lab.RunAsync("run")).Ended(0);
 
