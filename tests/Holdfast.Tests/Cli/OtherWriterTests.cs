@@ -34,6 +34,18 @@ public sealed class OtherWriterTests : IDisposable
     public void Dispose() => _directory.Dispose();
 
     [Fact]
+    public async Task A_pin_is_refused_where_another_installation_has_written_since()
+    {
+        await RunAsync("one", ExitCode.Done, "run", "backup");
+        await RunAsync("two", ExitCode.Done, "stores", "take-over", "share");
+        await RunAsync("two", null, "run", "backup");
+
+        await RunAsync("one", ExitCode.Usage, "pin", "share", "1");
+
+        Assert.DoesNotContain("pinned", await RunAsync("one", ExitCode.Done, "snapshots", "share"), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Running_in_turn_ends_at_the_second_with_the_remedy()
     {
         await RunAsync("one", ExitCode.Done, "run", "backup");
