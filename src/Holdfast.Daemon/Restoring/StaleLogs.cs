@@ -40,7 +40,7 @@ internal sealed class StaleLogs(IStore store)
             if (await store.StatAsync(beside, cancellation) is not { IsFile: true } || await belongs(beside))
                 continue;
             if (await IsDatabaseAsync(path, open, cancellation))
-                return $"{beside} belongs to the previous database and would damage the restored one; stop the application and move it away";
+                return $"{beside} belongs to the previous database and would damage the restored one; stop the application and move it away, after the database itself";
         }
         return await store.StatAsync(path, cancellation) is { } there && await IsOpenDatabaseAsync(there, cancellation)
             ? "a program has this database open, and would go on with the replaced file; stop it first"
