@@ -373,8 +373,10 @@ internal static class RestoresApi
                     removed++;
                 else if (
                     outcome.Operation
-                    is { Kind: OperationKind.Move or OperationKind.SetMetadata }
-                        or { Kind: OperationKind.FinishDirectory, Source: null }
+                        is { Kind: OperationKind.Move or OperationKind.SetMetadata }
+                            or { Kind: OperationKind.FinishDirectory, Source: null }
+                    || outcome.HasChangedAccess
+                    || outcome.HasSetAttributes
                 )
                     corrected++;
             }

@@ -24,7 +24,12 @@ internal sealed record SavedDifference(BaselineEntry? Before, BaselineEntry? Aft
             yield return "mode";
         if (hasContent && !now.IsDirectory && then.Mtime != now.Mtime)
             yield return "time";
-        if (!Equals(Before.Extra, After.Extra) || Before.Headers != After.Headers)
+        // The row of the top also describes the source and the job.
+        if (
+            !Equals(ExtraMetadata.Of(Before.Extra?.Xattrs), ExtraMetadata.Of(After.Extra?.Xattrs))
+            || Before.Extra?.Allocated != After.Extra?.Allocated
+            || Before.Headers != After.Headers
+        )
             yield return "attributes";
         if (Before.Links != After.Links)
             yield return "links";

@@ -194,6 +194,12 @@ public sealed record Outcome(Operation Operation, OutcomeKind Kind, string? Mess
         Before?.Xattrs is { } was && Operation.Metadata is { Parts: not MetadataParts.None }
         && (SourceRead?.Xattrs ?? Operation.Metadata.Xattrs) is { } wanted && !was.WithoutAcl().IsSame(wanted.WithoutAcl());
 
+    /// <summary>Whether an entry that stays got another owner, mode or ACL.</summary>
+    public bool HasChangedAccess =>
+        this is { Before: { } was, Written: { } now }
+        && ((was.Uid, was.Gid, was.Mode) != (now.Uid, now.Gid, now.Mode)
+            || (Operation.Metadata?.Parts.HasFlag(MetadataParts.Acl) == true && was.Xattrs is { } own && SourceRead?.Xattrs?.HasSameAcl(own) == false));
+
     /// <summary>Whether the copy in the destination was found damaged, and the source still has the recorded content.</summary>
     public bool IsCopyDamaged { get; init; }
 }

@@ -199,8 +199,7 @@ public sealed class RunRecorder(IStateDb state, RunRecord run, SyncPair? pair, b
     // A file that is not recorded is found for the first time. Of others the time or the mode changed.
     private static Tally Recognize(Tally tally, Outcome outcome)
     {
-        var isCorrected = outcome.Operation.Baseline is not null || outcome.HasSetAttributes
-            || (outcome is { Before: { } was, Written: { } now } && (was.Uid, was.Gid, was.Mode) != (now.Uid, now.Gid, now.Mode));
+        var isCorrected = outcome.Operation.Baseline is not null || outcome.HasSetAttributes || outcome.HasChangedAccess;
         return tally with
         {
             Replaces = tally.Replaces + 1,
