@@ -106,13 +106,16 @@ internal sealed record RetentionPlan(
         {
             if (file.Count > 0 && file[0].Version.Path != next?.Version.Path)
             {
-                var exists =
-                    (Rules.Last is not null || file[^1].Version.WasDeleted)
-                    && await FindAsync(file[0].Version.Path, cancellation) is not null;
+                var isNeeded =
+                    Rules.Last is not null
+                    || file[^1].Version.WasDeleted
+                    || file.Exists(one => one.Version.Was?.Size >= Collapse.MinSize);
+                var current = isNeeded ? await FindAsync(file[0].Version.Path, cancellation) : null;
                 foreach (
                     var one in Planner.Plan(
                         Planner.NeedsCosts(file) ? await MeasureAsync(file, cancellation) : file,
-                        exists
+                        exists: current is not null,
+                        current is { Kind: EntryKind.File, GoneAt: 0 } ? current.Size : null
                     )
                 )
                     yield return one;
@@ -146,16 +149,49 @@ internal sealed record RetentionPlan(
         TimeSpan? time,
         int limit,
         CancellationToken cancellation
-    ) =>
-        time is null || Deleter.HasInheritedRules || Deleter.Own is not { } pair
-            ? []
-            : await State.Versions.GoneAsync(
-                pair,
-                Now.Seconds - (long)time.Value.TotalSeconds,
-                Now.AheadSinceJump,
-                limit,
-                cancellation
-            );
+    )
+    {
+        if (time is null || Deleter.HasInheritedRules || Deleter.Own is not { } pair)
+            return [];
+        var before = Now.Seconds - (long)time.Value.TotalSeconds;
+        // Those that stay must not fill the list.
+        for (var staying = 0; ; )
+        {
+            var gone = await State.Versions.GoneAsync(pair, before, Now.AheadSinceJump, limit + staying, cancellation);
+            var due = await WithoutCollapsedAsync(pair, gone, cancellation);
+            if (due.Count > 0 || gone.Count < limit + staying)
+                return due;
+            staying = gone.Count;
+        }
+    }
+
+    // Deleted files stay while the source has only later ones of their series with next to nothing in them.
+    private async Task<List<BaselineEntry>> WithoutCollapsedAsync(
+        SyncPair pair,
+        IReadOnlyList<BaselineEntry> gone,
+        CancellationToken cancellation
+    )
+    {
+        var staying = new HashSet<TreePath>();
+        var numbered = gone.Where(row =>
+            row is { Kind: EntryKind.File, Size: >= Collapse.MinSize }
+            && row.Path.Name.ContainsAnyInRange((byte)'0', (byte)'9')
+        );
+        foreach (var same in numbered.GroupBy(row => row.Path.Parent))
+        {
+            var present = await State
+                .Baselines.ReadAsync(pair, Scope.Of([new ScopeItem(same.Key, true)]), cancellation)
+                .Where(row => row is { Kind: EntryKind.File, GoneAt: 0 } && row.Path.Parent == same.Key)
+                .ToLookupAsync(row => Collapse.SeriesOf(row.Path), cancellationToken: cancellation);
+            foreach (var row in same)
+            {
+                var later = present[Collapse.SeriesOf(row.Path)].Where(one => one.PlacedAt > row.PlacedAt).ToList();
+                if (later.Count > 0 && Collapse.Follows(row.Size, later.Max(one => one.Size)))
+                    staying.Add(row.Path);
+            }
+        }
+        return [.. gone.Where(row => !staying.Contains(row.Path))];
+    }
 
     /// <summary>
     /// How long deleted files stay now. Those of the last complete snapshot stay while later ones are incomplete: what

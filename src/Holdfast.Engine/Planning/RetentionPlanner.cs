@@ -55,7 +55,8 @@ public sealed class RetentionPlanner(KeepRules rules, SteadyTime now, TimeZoneIn
     /// <summary>Decides about all versions of a file.</summary>
     /// <param name="versions">The versions with what holds them, the oldest first.</param>
     /// <param name="exists">Whether the store still has the file.</param>
-    public IReadOnlyList<Verdict> Plan(IReadOnlyList<Verdict> versions, bool exists)
+    /// <param name="size">The size that it has there; null if that does not matter.</param>
+    public IReadOnlyList<Verdict> Plan(IReadOnlyList<Verdict> versions, bool exists, long? size = null)
     {
         ArgumentNullException.ThrowIfNull(versions);
         var keeps = Keeps([.. versions.Select(one => one.Version.Span)], exists).ToArray();
@@ -71,7 +72,9 @@ public sealed class RetentionPlanner(KeepRules rules, SteadyTime now, TimeZoneIn
         // A deleted file gets here early if its name, or that of its directory, is needed for another kind of entry.
         if (!exists && versions is [.., { Version: { WasDeleted: true, Span: var last } }])
             keeps[^1] |= KeepsDeleted(last);
-        var thinnable = versions.Where((one, i) => keeps[i] && MayThin(one)).ToArray();
+        var intact =
+            size is null || IsTrash ? -1 : Collapse.FindLastBefore([.. states.Select(one => one.Size), size.Value]);
+        var thinnable = versions.Where((one, i) => keeps[i] && i != intact && MayThin(one)).ToArray();
         var spaced = VersionSpacing.Thin([.. thinnable.Select(StateOf)], now.Seconds);
         var thinned = thinnable.Where((_, i) => !spaced[i]).Select(one => one.Version.Place).ToHashSet();
         return [.. versions.Select((one, i) => one.With(ReasonOf(one.Version, i)))];
@@ -79,6 +82,7 @@ public sealed class RetentionPlanner(KeepRules rules, SteadyTime now, TimeZoneIn
         RetentionReason ReasonOf(TrashedVersion version, int i) =>
             version switch
             {
+                _ when i == intact => RetentionReason.LastState,
                 { Was.IsDirectory: false } when !keeps[i] => RetentionReason.NoRule,
                 _ when thinned.Contains(version.Place) => RetentionReason.Thinned,
                 { Was.IsFile: true, Span: { From: > 0 } span }
@@ -125,6 +129,8 @@ public sealed class RetentionPlanner(KeepRules rules, SteadyTime now, TimeZoneIn
             keeps[i] |= !MayMakeRoom(span, snapshots[i + 1]);
         }
         KeepCompleted(keeps, [.. spans.Zip(snapshots, (span, one) => (span, one.Bytes))]);
+        if (Collapse.FindLastBefore([.. snapshots.Select(one => one.Bytes)]) is >= 0 and var intact)
+            keeps[intact] = true;
         // What an incomplete snapshot lacks may be in the one before it.
         for (var (i, lacks) = (keeps.Length - 1, false); i >= 0; i--)
         {

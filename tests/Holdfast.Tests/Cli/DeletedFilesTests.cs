@@ -177,6 +177,39 @@ public sealed class DeletedFilesTests : IDisposable
         await _stage.RunAsync(ExitCode.Done, "run", "backup");
     }
 
+    [Theory]
+    [InlineData("dump.sql")]
+    [InlineData("dump-{0}.sql")]
+    public async Task The_last_good_dump_outlasts_the_rules_until_there_is_another(string name)
+    {
+        var (good, night) = (new string('g', 200_000), 0);
+        _stage.Write("data/other", new string('o', 500_000));
+        await DumpAsync(good, nights: 1);
+
+        await DumpAsync("access denied", nights: 8);
+        await _stage.RunAsync(ExitCode.Done, "restore", "one:.", "--at", "1", "--to", "./back");
+        Assert.Equal(good, _stage.Read($"back/{NameOf(1)}"));
+
+        await DumpAsync(new string('n', 200_000), nights: 5);
+        Assert.Contains(
+            "has no snapshot 1",
+            await _stage.RunAsync(null, "ls", "one:.", "--at", "1"),
+            StringComparison.Ordinal
+        );
+
+        string NameOf(int number) => name.Replace("{0}", $"{number}", StringComparison.Ordinal);
+
+        async Task DumpAsync(string content, int nights)
+        {
+            for (var end = night + nights; night < end; )
+            {
+                File.Delete(_stage.Place($"data/{NameOf(night)}"));
+                _stage.Write($"data/{NameOf(++night)}", content);
+                await _stage.DayAsync();
+            }
+        }
+    }
+
     private async Task RotateDumpsAsync()
     {
         _stage.Configure("keep: { days: 1, deleted: 30d }");
