@@ -56,7 +56,11 @@ internal sealed partial class CompressedStore : IStagingStore
                 "a compressed file can only be replaced by another file"
             );
         }
-        if (replaces is null && await Inner.StatAsync(name, cancellation) is not null)
+        if (
+            replaces is null
+            && await FindCompressedAsync(path, cancellation) is { } other
+            && await SizeOfAsync(other, cancellation) is null
+        )
             throw new StoreException(Name, path, StoreFault.Refused, $"{name} is in the way, and is no archived file")
             {
                 Advice = "rename that one in the archive, or the file in the source",
