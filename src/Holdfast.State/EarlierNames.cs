@@ -78,6 +78,12 @@ internal sealed class EarlierNames(Connection connection, string storeUuid, (str
                 span = span with { Since = states is [var first, ..] ? first.Since : span.Until };
                 found.Add(new Found(span.Path, IsDirectory: false, leg, null));
             }
+            else
+            {
+                var staying = states.Where(one => HasStayed(leg, one.Row)).Select(one => one.Row.Path);
+                var needed = staying.SelectMany(name => name.AndAbove()).ToHashSet();
+                states.RemoveAll(one => needed.Contains(one.Row.Path));
+            }
             found.AddRange(states.Select(one => new Found(one.Row.Path, one.Row.IsDirectory, leg, one)));
             foreach (var (name, first, end) in ranges.SelectMany(range => ReadRenames(range, use)))
                 Add(new Use(new PathSpan(name, SnapshotOf(leg, first), SnapshotOf(leg, end)), true, first, end));
@@ -126,6 +132,12 @@ internal sealed class EarlierNames(Connection connection, string storeUuid, (str
                 uses.Enqueue(use);
         }
     }
+
+    // A file that the source still has under this name did not go with its directory.
+    private bool HasStayed(long leg, BaselineEntry row) =>
+        row is { IsDirectory: false, Btime: not 0 }
+        && StateRows.Current(connection, leg, row.Path.Bytes.ToArray()) is { Row: { GoneAt: 0 } now }
+        && (now.Source.Inode, now.Btime) == (row.Source.Inode, row.Btime);
 
     // Other legs have the same file if they have one of its contents under that name. Versions go by their contents too.
     private EarlierName Describe(TreePath name, bool isDirectory, List<Found> found)

@@ -31,6 +31,27 @@ public sealed class PinAndPurgeTests : IDisposable
     }
 
     [Fact]
+    public async Task A_purge_of_a_renamed_directory_leaves_the_past_of_a_file_that_has_kept_its_path()
+    {
+        _stage.Configure("keep: { days: 30 }");
+        _stage.Write("data/docs/thesis", "first");
+        _stage.Write("data/docs/junk", "junk");
+        await _stage.DayAsync();
+        _stage.Write("data/docs/thesis", "second");
+        await _stage.DayAsync();
+        Directory.Move(_stage.Place("data/docs"), _stage.Place("data/old"));
+        Directory.CreateDirectory(_stage.Place("data/docs"));
+        File.Move(_stage.Place("data/old/thesis"), _stage.Place("data/docs/thesis"));
+        await _stage.DayAsync();
+
+        var plan = BackupFixture.Rows(await _stage.RunAsync(ExitCode.Refused, "purge", "one:old", "--json"));
+        await _stage.RunAsync(ExitCode.Done, "approve", plan[0].GetProperty("id").GetString()!);
+
+        await _stage.RunAsync(ExitCode.Done, "restore", "one:.", "--at", "1", "--to", "./back");
+        Assert.Equal(["docs/thesis=first"], _stage.Tree("back"));
+    }
+
+    [Fact]
     public async Task A_purge_leaves_the_deleted_file_that_had_an_earlier_name_before()
     {
         _stage.Configure("keep: { days: 30 }");
