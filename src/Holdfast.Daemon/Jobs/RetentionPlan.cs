@@ -174,21 +174,15 @@ internal sealed record RetentionPlan(
     {
         var staying = new HashSet<TreePath>();
         var numbered = gone.Where(row =>
-            row is { Kind: EntryKind.File, Size: >= Collapse.MinSize }
-            && row.Path.Name.ContainsAnyInRange((byte)'0', (byte)'9')
+            row is { Kind: EntryKind.File, Size: >= Collapse.MinSize } && Collapse.IsNumbered(row.Path)
         );
         foreach (var same in numbered.GroupBy(row => row.Path.Parent))
         {
             var present = await State
                 .Baselines.ReadAsync(pair, Scope.Of([new ScopeItem(same.Key, true)]), cancellation)
                 .Where(row => row is { Kind: EntryKind.File, GoneAt: 0 } && row.Path.Parent == same.Key)
-                .ToLookupAsync(row => Collapse.SeriesOf(row.Path), cancellationToken: cancellation);
-            foreach (var row in same)
-            {
-                var later = present[Collapse.SeriesOf(row.Path)].Where(one => one.PlacedAt > row.PlacedAt).ToList();
-                if (later.Count > 0 && Collapse.Follows(row.Size, later.Max(one => one.Size)))
-                    staying.Add(row.Path);
-            }
+                .ToListAsync(cancellation);
+            staying.UnionWith(same.Where(row => Collapse.Follows(row, present)).Select(row => row.Path));
         }
         return [.. gone.Where(row => !staying.Contains(row.Path))];
     }

@@ -55,12 +55,16 @@ internal sealed class SnapshotRetention(HoldfastConfig config, IStateDb state, T
             return [];
         var now = await state.Runs.TimeAsync(time.GetUtcNow(), cancellation);
         var (snapshots, spans, planner) = await ReadAsync(job, store, pair, now, cancellation);
+        var intact = Collapse.FindLastBefore([.. snapshots.Select(one => one.Bytes)]);
         // What later, incomplete snapshots lack may be in the last complete one.
         var offered = snapshots
             .Zip(spans)
             .Take(snapshots.FindLastIndex(one => one.IsComplete))
             .Where(
-                (one, i) => !deleter.IsHeld(one.First, one.Second) && planner.MayMakeRoom(one.Second, snapshots[i + 1])
+                (one, i) =>
+                    i != intact
+                    && !deleter.IsHeld(one.First, one.Second)
+                    && planner.MayMakeRoom(one.Second, snapshots[i + 1])
             )
             .ToDictionary(one => one.First.Number);
         if (offered.Count == 0)

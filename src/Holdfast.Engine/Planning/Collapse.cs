@@ -30,7 +30,33 @@ public static class Collapse
         return -1;
     }
 
-    /// <summary>What the names of a series, such as dated dumps, have in common: all but their digits.</summary>
-    public static TreePath SeriesOf(TreePath path) =>
-        TreePath.Trusted([.. path.Bytes.ToArray().Where(one => !char.IsAsciiDigit((char)one)), (byte)'#']);
+    /// <summary>Whether a name may be one of a series, such as dated dumps.</summary>
+    public static bool IsNumbered(TreePath path) => path.Name.ContainsAnyInRange((byte)'0', (byte)'9');
+
+    /// <summary>Whether the later files whose names are most like that of a deleted one have next to nothing in them.</summary>
+    /// <param name="deleted">The deleted file.</param>
+    /// <param name="present">The files of its directory.</param>
+    public static bool Follows(BaselineEntry deleted, IEnumerable<BaselineEntry> present)
+    {
+        var (best, largest) = (0, 0L);
+        foreach (var later in present.Where(one => one.PlacedAt > deleted.PlacedAt))
+        {
+            var common = CommonLength(deleted.Path.Name, later.Path.Name);
+            if (common >= best)
+                (best, largest) = (common, common > best ? later.Size : Math.Max(largest, later.Size));
+        }
+        return 3 * best >= deleted.Path.Name.Length && Follows(deleted.Size, largest);
+    }
+
+    // The bytes with which two names begin and end alike; 0 for another extension, unless that is a number.
+    private static int CommonLength(ReadOnlySpan<byte> name, ReadOnlySpan<byte> other)
+    {
+        var extension = name.LastIndexOf((byte)'.') is >= 0 and var dot ? name[dot..] : [];
+        if (extension is [_, >= (byte)'A', ..] && !other.EndsWith(extension))
+            return 0;
+        var (start, end) = (name.CommonPrefixLength(other), 0);
+        while (start + end < Math.Min(name.Length, other.Length) && name[^(end + 1)] == other[^(end + 1)])
+            end++;
+        return start + end;
+    }
 }

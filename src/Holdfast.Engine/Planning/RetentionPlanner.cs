@@ -82,7 +82,7 @@ public sealed class RetentionPlanner(KeepRules rules, SteadyTime now, TimeZoneIn
         RetentionReason ReasonOf(TrashedVersion version, int i) =>
             version switch
             {
-                _ when i == intact => RetentionReason.LastState,
+                _ when i == intact => RetentionReason.BeforeCollapse,
                 { Was.IsDirectory: false } when !keeps[i] => RetentionReason.NoRule,
                 _ when thinned.Contains(version.Place) => RetentionReason.Thinned,
                 { Was.IsFile: true, Span: { From: > 0 } span }

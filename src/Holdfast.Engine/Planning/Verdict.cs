@@ -32,11 +32,14 @@ public enum RetentionReason
     /// <summary>Makes room on request: the records are from a catalog, and not compared with the store yet.</summary>
     Unconfirmed,
 
-    /// <summary>Stays: it is all that is left of a deleted file or of one that has collapsed, or is no file.</summary>
+    /// <summary>Stays: it is all that is left of a deleted file, or is no file.</summary>
     LastState,
 
     /// <summary>Stays: it is from before a mass change that needs approval, may have lost its pin, or has inherited rules.</summary>
     Question,
+
+    /// <summary>Stays: it is the last one before its file shrank to almost nothing.</summary>
+    BeforeCollapse,
 
     /// <summary>Stays: it may be a database with rows that are not merged yet.</summary>
     Unmerged,

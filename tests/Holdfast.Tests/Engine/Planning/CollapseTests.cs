@@ -1,0 +1,36 @@
+using Holdfast.Engine.Model;
+using Holdfast.Engine.Planning;
+
+namespace Holdfast.Tests.Engine.Planning;
+
+/// <summary>Which deleted file of a megabyte counts as the last good one of a series.</summary>
+[Trait("row", "N2")]
+public sealed class CollapseTests
+{
+    [Theory]
+    [InlineData("db_2026-12-30.Wednesday.gz", "db_2027-01-04.Monday.gz", "wiki_2027-01-04.Monday.gz", true)]
+    [InlineData("db1_2026-12-30.gz", "db1_2027-01-04.gz", "db2_2027-01-04.gz", true)]
+    [InlineData("2026-12-30_db.sql", "2027-01-04_db.sql", "2027-01-04_wiki.sql", true)]
+    [InlineData("db.sql.20261230", "db.sql.20270104", "notes.txt", true)]
+    [InlineData("db2_2026-12-30.gz", "db1_2027-01-04.gz", "db2_2027-01-04.gz", false)]
+    [InlineData("db_30.gz", "db_04.gz", "db_05.gz", false)]
+    [InlineData("video1.mp4", "video1.txt", "other", false)]
+    [InlineData("passport-2026.pdf", "a.pdf", "other", false)]
+    public void It_depends_on_the_later_files_with_the_most_similar_names(
+        string deleted,
+        string empty,
+        string large,
+        bool isKept
+    ) => Assert.Equal(isKept, Collapse.Follows(Row(deleted, 1 << 20, 1), [Row(empty, 20, 2), Row(large, 1 << 20, 2)]));
+
+    private static BaselineEntry Row(string name, long size, long placedAt) =>
+        new()
+        {
+            Path = TreePath.From(name),
+            Kind = EntryKind.File,
+            Size = size,
+            PlacedAt = placedAt,
+            Source = default,
+            Destination = default,
+        };
+}
