@@ -66,7 +66,15 @@ internal sealed class EarlierNames(Connection connection, string storeUuid, (str
     {
         var (origins, found) = (new DirectoryOrigins(connection, leg), new List<Found>());
         var (uses, seen) = (new Queue<Use>(), new HashSet<Use>());
-        Add(new Use(new PathSpan(path, 0, long.MaxValue), IsOneFile: false, 0, long.MaxValue));
+        var always = new PathSpan(path, 0, long.MaxValue);
+        var inside = new Lazy<HashSet<(ulong, long)>>(() =>
+            [
+                .. RangesOf(path, isDeep: true)
+                    .SelectMany(range => ReadEnded(leg, range, always))
+                    .Select(one => (one.Row.Source.Inode, one.Row.Btime)),
+            ]
+        );
+        Add(new Use(always, IsOneFile: false, 0, long.MaxValue));
         for (var isOwn = true; uses.TryDequeue(out var use); isOwn = false)
         {
             var (span, ranges) = (use.Span, RangesOf(use.Span.Path, !use.IsOneFile));
@@ -80,7 +88,11 @@ internal sealed class EarlierNames(Connection connection, string storeUuid, (str
             }
             else
             {
-                var staying = states.Where(one => HasStayed(leg, one.Row)).Select(one => one.Row.Path);
+                var staying = states
+                    .Where(one =>
+                        HasStayed(leg, one.Row) && !inside.Value.Contains((one.Row.Source.Inode, one.Row.Btime))
+                    )
+                    .Select(one => one.Row.Path);
                 var needed = staying.SelectMany(name => name.AndAbove()).ToHashSet();
                 states.RemoveAll(one => needed.Contains(one.Row.Path));
             }
@@ -133,7 +145,7 @@ internal sealed class EarlierNames(Connection connection, string storeUuid, (str
         }
     }
 
-    // A file that the source still has under this name did not go with its directory.
+    // Whether the source still has the file under this name. Unless it came back, it did not go with its directory.
     private bool HasStayed(long leg, BaselineEntry row) =>
         row is { IsDirectory: false, Btime: not 0 }
         && StateRows.Current(connection, leg, row.Path.Bytes.ToArray()) is { Row: { GoneAt: 0 } now }
