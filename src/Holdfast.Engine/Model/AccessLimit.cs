@@ -60,7 +60,7 @@ public static class AccessLimit
         return ((directory.Mode ^ Within(directory, other).Mode) & Modes.O111) != 0;
     }
 
-    /// <summary>Whether an entry may let somebody do anything that another one denies.</summary>
+    /// <summary>Whether an entry grants any permission that another one does not.</summary>
     public static bool GivesMore(Entry entry, Entry other) => Within(entry, other).Mode != entry.Mode;
 
     /// <summary>The directories above one place that keep out somebody who can pass all those above another.</summary>

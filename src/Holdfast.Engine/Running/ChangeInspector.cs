@@ -212,7 +212,7 @@ internal sealed class ChangeInspector(RunRequest request, Fidelity common, TimeP
 
     private bool NeedsXattrs(Change change, Entry source)
     {
-        // They would be those of a file system that is not entered.
+        // The attributes of a skipped mount point belong to the other file system.
         if (source is { IsMountPoint: true, Unlisted: not null }) return false;
         if (!common.HasCopy(source.Kind))
         {

@@ -95,9 +95,9 @@ internal sealed class HeldPlan
             allowed = [.. allowed.Where(one => !one.IsForUpdate || saved.Contains(one.Verdict!.Version.Path))];
         }
         var fitting = await DemandAsync(new RoomBudget(demand, Reclaimable.After(allowed, room)).Takes, cancellation);
-        if (allowed.Any(IsTooDear))
+        if (allowed.Any(CostsTooMuch))
         {
-            allowed = [.. allowed.Where(one => !IsTooDear(one))];
+            allowed = [.. allowed.Where(one => !CostsTooMuch(one))];
             fitting = await DemandAsync(new RoomBudget(demand, Reclaimable.After(allowed, room)).Takes, cancellation);
         }
         var chosen = Reclaimable.Choose(allowed, fitting.LackIn(room));
@@ -122,7 +122,7 @@ internal sealed class HeldPlan
             Shortage = Shortage with { Message = $"{Shortage.Message}; the backup keeps {kept} until keep.deleted {(_request.ExpiresDeleted ? "has passed" : "is set")}" };
         }
 
-        bool IsTooDear(Reclaimable one) => one.AwaitsSuccessor && fitting.Bytes < demand.Bytes && one.Frees.Bytes > 2 * fitting.Bytes;
+        bool CostsTooMuch(Reclaimable one) => one.AwaitsSuccessor && fitting.Bytes < demand.Bytes && one.Frees.Bytes > 2 * fitting.Bytes;
 
         async ValueTask<Room> ReclaimAsync(IReadOnlyList<Reclaimable> deleted)
         {

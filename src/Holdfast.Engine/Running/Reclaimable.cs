@@ -29,7 +29,7 @@ public sealed record Reclaimable(string Run, Room Frees, Reclaim Delete)
     /// <summary>Whether the version only makes room for an update of its own file.</summary>
     public bool IsForUpdate { get; init; }
 
-    /// <summary>Whether what replaces it in the source may not be saved, so that it makes no room for much less.</summary>
+    /// <summary>Whether its successor in the source may be unsaved. It is then not deleted for much smaller files.</summary>
     public bool AwaitsSuccessor { get; init; }
 
     /// <summary>Files whose versions may be stored as deltas: it only frees its room after their older versions.</summary>
