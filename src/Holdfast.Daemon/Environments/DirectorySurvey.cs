@@ -67,7 +67,7 @@ internal sealed class DirectorySurvey(IStore store, HoldfastConfig config, IPath
             // Listings leave out the catalog and the versions of another store.
             if (problem is null && entry.IsDirectory && await store.StatAsync(entry.Path.Child(".holdfast"u8), cancellation) is not null)
                 problem = $"{entry.Path} is another store, whose versions no copy would have";
-            if (problem is null && entry.IsFile && store.GetCapability<IUnusedFileStore>() is { } files && await files.HasWritersAsync(entry.Path, cancellation))
+            if (problem is null && entry.IsFile && store.GetCapability<IMetadataStore>() is { } files && await files.HasWritersAsync(entry.Path, cancellation))
                 problem = $"a program has {entry.Path} open for writing";
             if (problem is null && entry is { IsDirectory: true, Path.Depth: 2 or 3 } && TreePath.FromBytes(entry.Path.Name.ToArray()) is { Utf8: { } name } top
                 && findUser(name) is { } user && await store.StatAsync(top, cancellation) is null)

@@ -51,9 +51,9 @@ internal sealed class StaleLogs(IStore store)
     public async ValueTask<bool> IsOpenDatabaseAsync(Entry file, CancellationToken cancellation) =>
         file is { IsFile: true, Size: > 0 }
         && file.Size % DatabaseFiles.SmallestPage == 0
-        && store.GetCapability<IUnusedFileStore>() is { } local
-        && await local.HasWritersAsync(file.Path, cancellation)
-        && await HasDatabaseAsync(file.Path, cancellation);
+        && store.GetCapability<IMetadataStore>() is { } files
+        && await HasDatabaseAsync(file.Path, cancellation)
+        && await files.HasWritersAsync(file.Path, cancellation);
 
     /// <summary>The logs of a restore that would damage a database which stays in the store, with the reasons.</summary>
     /// <param name="past">What is restored.</param>

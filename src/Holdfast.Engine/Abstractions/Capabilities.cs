@@ -156,6 +156,9 @@ public interface IMetadataStore
 
     /// <summary>The entry with its extended attributes.</summary>
     ValueTask<Entry> ReadXattrsAsync(Entry entry, CancellationToken cancellation);
+
+    /// <summary>Whether a program is known to have a file open for writing.</summary>
+    ValueTask<bool> HasWritersAsync(TreePath path, CancellationToken cancellation) => ValueTask.FromResult(false);
 }
 
 /// <summary>Renames entries inside the store.</summary>
@@ -341,12 +344,9 @@ public interface ICapacityStore
     ValueTask ReleaseSpareAsync(CancellationToken cancellation) => ValueTask.CompletedTask;
 }
 
-/// <summary>A store that knows whether programs write to a file.</summary>
+/// <summary>A store that can be sure that no program writes to a file.</summary>
 public interface IUnusedFileStore
 {
-    /// <summary>Whether a program is known to have a file open for writing.</summary>
-    ValueTask<bool> HasWritersAsync(TreePath path, CancellationToken cancellation);
-
     /// <summary>Deletes a file permanently, if it is still as expected and no program has it open for writing.</summary>
     /// <exception cref="PreconditionFailedException">It has changed, or a program has it open.</exception>
     /// <exception cref="StoreException"><see cref="StoreFault.Refused"/> if the store cannot tell whether a program has it open.</exception>

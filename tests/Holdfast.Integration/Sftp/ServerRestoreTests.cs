@@ -423,6 +423,26 @@ public sealed class ServerRestoreTests : IAsyncLifetime
         Assert.Contains("a.db-wal belongs to the previous database", restore.Output, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task Databases_that_a_program_on_the_server_has_open_are_neither_replaced_nor_removed()
+    {
+        Configure("from: server, to: copy");
+        Shell.Run("cd \"$1\"; sqlite3 'a $b.db' 'create table t (a); insert into t values (7)'", _server.Root);
+        (await _lab.RunAsync("run")).Ended(0);
+        Shell.Run("cd \"$1\"; sqlite3 a*.db 'create table u (a)'; sqlite3 later.db 'create table t (a)'", _server.Root);
+        string[] restore = ["restore", "server:.", "--at", "1", "--exact"];
+        const string Tables = "cd \"$1\"; for name in *.db; do sqlite3 \"$name\" .tables; done | xargs";
+
+        using (File.OpenWrite($"{_server.Root}/a $b.db"))
+        using (File.OpenWrite($"{_server.Root}/later.db"))
+            Assert.Contains("a program has", (await _lab.RunAsync(restore)).Ended(1).Output, StringComparison.Ordinal);
+        Assert.Equal("t u t", Shell.Run(Tables, _server.Root).Trim());
+
+        using (File.OpenRead($"{_server.Root}/later.db"))
+            (await _lab.RunAsync(restore)).Ended(0);
+        Assert.Equal("t", Shell.Run(Tables, _server.Root).Trim());
+    }
+
     [Theory]
     [InlineData("server", "cat /dev/zero > fill")]
     [InlineData("copy", "seq 100 | xargs touch")]

@@ -3,9 +3,12 @@ using Holdfast.Engine.Model;
 
 namespace Holdfast.Adapters.Stores.Sftp;
 
-/// <content>Access that a store gets from the directories around it.</content>
+/// <content>Who has access: through the directories around a store, and to open files.</content>
 internal sealed partial class SftpStore
 {
+    public async ValueTask<bool> HasWritersAsync(TreePath path, CancellationToken cancellation) =>
+        _commands is not null && await _commands.HasWritersAsync(path, cancellation);
+
     private async ValueTask<SftpStore> WithDirectoriesAboveAsync(CancellationToken cancellation)
     {
         try

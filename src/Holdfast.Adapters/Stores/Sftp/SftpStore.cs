@@ -35,6 +35,7 @@ internal sealed partial class SftpStore
     private readonly Bandwidth _bandwidth;
     private readonly string _instance;
     private readonly SftpDatabases? _databases;
+    private readonly SftpCommands? _commands;
     private readonly SftpAcls? _acls;
     private long _temporaries;
     private bool? _takesHoles;
@@ -62,7 +63,10 @@ internal sealed partial class SftpStore
         _bandwidth = new Bandwidth(options.Bandwidth, options.Time);
         _instance = options.NewId().ToString("N")[..12];
         if (options is { ClientEncryption: null, Command: not null })
-            _acls = new SftpAcls(name, places, options, NoteHiddenAcls);
+        {
+            _commands = new SftpCommands(name, places, options, NoteHiddenAcls);
+            _acls = new SftpAcls(_commands, places);
+        }
         if (options is { Writable: false, ClientEncryption: null, Databases: { } capture })
             _databases = new SftpDatabases(
                 name,
@@ -253,8 +257,8 @@ internal sealed partial class SftpStore
     {
         _uploads.Dispose();
         await _unsynced.DisposeAsync();
-        if (_acls is not null)
-            await _acls.DisposeAsync();
+        if (_commands is not null)
+            await _commands.DisposeAsync();
         await _service.DisposeAsync();
     }
 
