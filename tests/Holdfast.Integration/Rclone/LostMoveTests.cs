@@ -18,10 +18,13 @@ public sealed class LostMoveTests
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     [Theory]
-    [InlineData(true, "^MOVE /b/dump ")]
-    [InlineData(false, "^MOVE /b/dump ")]
-    [InlineData(false, @"Destination: \S+/b/dump\r")]
-    public async Task The_replaced_version_stays(bool isCurrent, string request)
+    [InlineData(true, "dav:b", "^MOVE /b/dump ")]
+    [InlineData(false, "dav:b", "^MOVE /b/dump ")]
+    [InlineData(false, "dav:b", @"Destination: \S+/b/dump\r")]
+    [InlineData(true, "short:", "^MOVE /b/dump ")]
+    [InlineData(true, "secret:", "^MOVE /b/dump.bin ")]
+    [InlineData(false, "secret:", "^MOVE /b/dump.bin ")]
+    public async Task The_replaced_version_stays(bool isCurrent, string remote, string request)
     {
         using var lab = new CliFixture();
         var rclone = isCurrent ? await Programs.CurrentAsync("rclone") : Programs.Debian("rclone");
@@ -38,7 +41,19 @@ public sealed class LostMoveTests
         {
             await File.WriteAllTextAsync(
                 $"{lab.Directory}/rclone.conf",
-                $"[dav]\ntype = webdav\nurl = http://{proxy.LocalEndpoint}\n",
+                $"""
+                [dav]
+                type = webdav
+                url = http://{proxy.LocalEndpoint}
+                [short]
+                type = alias
+                remote = dav:b
+                [secret]
+                type = crypt
+                remote = short:
+                filename_encryption = off
+                password = CbtoPMhJ-D2ryZa0ToZKOBNFrK0
+                """,
                 Cancellation
             );
             await File.WriteAllTextAsync(
@@ -46,7 +61,7 @@ public sealed class LostMoveTests
                 $$"""
                 stores:
                   lab: { kind: local, path: lab }
-                  dav: { kind: rclone, remote: "dav:b", rclone-config: {{lab.Directory}}/rclone.conf, rclone-program: {{rclone}} }
+                  dav: { kind: rclone, remote: "{{remote}}", rclone-config: {{lab.Directory}}/rclone.conf, rclone-program: {{rclone}} }
                 jobs: { b: { kind: backup, from: lab, to: dav } }
                 """,
                 Cancellation
@@ -61,7 +76,8 @@ public sealed class LostMoveTests
             Assert.Null(_lost);
             (await lab.RunAsync("restore", "dav:dump", "--at", "1", "--to", $"{lab.Directory}/back")).Ended(0);
             Assert.Equal("first", File.ReadAllText($"{lab.Directory}/back/dump"));
-            Assert.Equal("the second", File.ReadAllText(lab.Copy("b/dump")));
+            (await lab.RunAsync("restore", "dav:dump", "--to", $"{lab.Directory}/last")).Ended(0);
+            Assert.Equal("the second", File.ReadAllText($"{lab.Directory}/last/dump"));
         }
         finally
         {

@@ -34,6 +34,9 @@ internal sealed record RcloneFeatures
     /// <summary>Whether it is WebDAV, where a server may delete the target of a move before it finds the file missing.</summary>
     public bool IsWebDav { get; init; }
 
+    /// <summary>Whether it keeps its files in another remote, as <c>crypt</c> does.</summary>
+    public bool IsWrapper { get; init; }
+
     /// <summary>Precision of its times in nanoseconds; 0 if it stores none.</summary>
     public long Grain { get; init; }
 
@@ -60,6 +63,7 @@ internal sealed record RcloneFeatures
             Streams = Has("PutStream"),
             HasOtherUsers = answer.TryGetProperty("String", out var place) && place.GetString()?.Split("://")[0] is "sftp" or "ftp",
             IsWebDav = answer.TryGetProperty("String", out place) && place.GetString()?.StartsWith("webdav ", StringComparison.Ordinal) == true,
+            IsWrapper = Has("UnWrap"),
             // Times are sent to rclone in whole seconds.
             Grain = precision >= NoTimes ? 0 : Math.Max(Second, precision),
             Hash = Has("SlowHash") ? null : RcloneHashes.Known.FirstOrDefault(hashes.Contains) ?? hashes.FirstOrDefault(hash => hash.Length > 0 && hash != "none"),

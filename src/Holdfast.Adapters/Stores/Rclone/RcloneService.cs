@@ -15,6 +15,8 @@ namespace Holdfast.Adapters.Stores.Rclone;
 /// <param name="calls">Retries and timeouts.</param>
 internal sealed class RcloneService(string store, string remote, IRcloneLine line, NetworkCalls calls)
 {
+    private string? _singleTry;
+
     /// <summary>The connection to rclone.</summary>
     public IRcloneLine Line => line;
 
@@ -27,8 +29,14 @@ internal sealed class RcloneService(string store, string remote, IRcloneLine lin
     /// <summary>The hash that listings return; null for none.</summary>
     public string? Hash { get; set; }
 
-    /// <summary>Whether rclone must not repeat a move by itself: the second one could delete the file.</summary>
-    public bool MovesOnce { get; set; }
+    /// <summary>Keeps rclone from repeating moves on WebDAV by itself: the second one could delete the file.</summary>
+    public async Task PreventRepeatedMovesAsync(RcloneFeatures features, CancellationToken cancellation)
+    {
+        if (features.IsWebDav || features.IsWrapper) _singleTry = await SingleTryRemote.FindAsync(remote, features.IsWebDav, ConfigureAsync);
+
+        Task<JsonElement> ConfigureAsync(string name) =>
+            CallAsync("ask what it is", TreePath.Root, 0, (_, token) => CallAsync("config/get", new JsonObject { ["name"] = name }, token), cancellation);
+    }
 
     /// <summary>Returns the features of the remote.</summary>
     public Task<RcloneFeatures> FeaturesAsync(CancellationToken cancellation) =>
@@ -162,11 +170,9 @@ internal sealed class RcloneService(string store, string remote, IRcloneLine lin
             // Otherwise rclone would take a file with the same size and time for the same file, and only delete the source.
             ["_config"] = new JsonObject { ["IgnoreTimes"] = true },
         };
-        if (MovesOnce && remote.IndexOfAny([':', ','], 1) is > 0 and var end)
+        if (_singleTry is not null)
         {
-            // Rclone takes the number of its tries when it opens a remote, which it does once for each set of options.
-            var own = remote.Insert(end, ",pacer_min_sleep=11ms");
-            (words["srcFs"], words["dstFs"]) = (own, own);
+            (words["srcFs"], words["dstFs"]) = (_singleTry, _singleTry);
             words["_config"]!["LowLevelRetries"] = 1;
         }
         try { await CallAsync(command, words, token); }

@@ -81,7 +81,9 @@ internal sealed partial class RcloneStore
         try
         {
             var features = await service.FeaturesAsync(cancellation);
-            (service.Hash, service.MovesOnce) = (features.Hash, features.IsWebDav);
+            service.Hash = features.Hash;
+            if (options.Writable)
+                await service.PreventRepeatedMovesAsync(features, cancellation);
             var store = new RcloneStore(name, options, line, service, features, server!);
             await store.IdentifyAsync(cancellation);
             // rclone reports that feature for every WebDAV server.
