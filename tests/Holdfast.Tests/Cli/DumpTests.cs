@@ -32,6 +32,8 @@ public sealed class DumpTests : IDisposable
     [InlineData("seq 1 900; echo broken >&2", "broken")]
     [InlineData("echo 'ERROR: no connection'", "no connection")]
     [InlineData("seq 1 3", "shrank")]
+    [InlineData("sqlite3 '' 'create table t (a)' .dump | sed 's/^COMMIT;/ROLLBACK;/'; seq 900", "'COMMIT;' is missing")]
+    [InlineData("echo '-- PostgreSQL database dump'; seq 1 900", "dump complete' is missing")]
     [InlineData("true", "printed nothing")]
     public async Task A_bad_dump_does_not_replace_a_good_one(string script, string cause)
     {
@@ -44,6 +46,16 @@ public sealed class DumpTests : IDisposable
 
         Assert.Contains(cause, told, StringComparison.Ordinal);
         Assert.Equal(1000, File.ReadAllLines(Place("disk/out")).Length);
+    }
+
+    [Fact]
+    public async Task A_complete_dump_of_sqlite3_needs_no_setting()
+    {
+        Configure("kind: command, command: [/usr/bin/sqlite3, ':memory:', 'create table t (a)', .dump], file: out");
+
+        await RunAsync(true, "run", "j");
+
+        Assert.Contains("CREATE TABLE t", File.ReadAllText(Place("disk/out")), StringComparison.Ordinal);
     }
 
     [Fact]

@@ -58,7 +58,7 @@ internal sealed class CommandKind()
                 (options, text) => options with { EndsWith = text }
             ) with
             {
-                DefaultInWords = "not checked",
+                DefaultInWords = "that of known SQL dumps",
             },
             Count(
                 "max-shrink",

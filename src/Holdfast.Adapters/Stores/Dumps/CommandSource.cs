@@ -1,3 +1,4 @@
+using System.Text;
 using System.Text.RegularExpressions;
 using Holdfast.Adapters.Dumps;
 using Holdfast.Adapters.Programs;
@@ -26,6 +27,30 @@ internal sealed partial class CommandSource(CommandStoreOptions options) : DumpS
 
     private sealed class Check(CommandStoreOptions options, long lastSize) : DumpCheck
     {
+        private const int HeadLength = 512;
+
+        // How dumps of known programs begin and end. A shell around them, or sqlite3 itself, exits with 0 after errors.
+        private static readonly (string Start, string End)[] Known =
+        [
+            ("\nPRAGMA foreign_keys=OFF;\nBEGIN TRANSACTION;\n", "\nCOMMIT;"),
+            ("\n-- PostgreSQL database cluster dump\n", "\n-- PostgreSQL database cluster dump complete"),
+            ("\n-- PostgreSQL database dump\n", "\n-- PostgreSQL database dump complete"),
+            ("\n-- MySQL dump ", "\n-- Dump completed"),
+            ("\n-- MariaDB dump ", "\n-- Dump completed"),
+        ];
+
+        private string _head = "\n";
+
+        private string? End =>
+            options.EndsWith ?? Array.Find(Known, one => _head.Contains(one.Start, StringComparison.Ordinal)).End;
+
+        public override void Take(ReadOnlySpan<byte> data)
+        {
+            if (Size < HeadLength)
+                _head += Encoding.Latin1.GetString(data[..Math.Min(data.Length, HeadLength)]);
+            base.Take(data);
+        }
+
         public override string Finish(string errors)
         {
             if (errors.Length > 0 && !options.AllowsStderr)
@@ -34,9 +59,12 @@ internal sealed partial class CommandSource(CommandStoreOptions options) : DumpS
                 );
             if (Size == 0)
                 throw new ProgramException("the program printed nothing");
-            if (options.EndsWith is { } end && !Tail.Contains(end, StringComparison.Ordinal))
-                throw new ProgramException($"the output ended early: '{end}' is missing");
-            if (options.EndsWith is null && Size < TailLength && ErrorLine().Match(Tail) is { Success: true } error)
+            if (End is { } end && !Tail.Contains(end, StringComparison.Ordinal))
+                throw new ProgramException(
+                    $"the output ended early: '{end.Trim()}' is missing"
+                        + (options.EndsWith is null ? "; if it has another end, set 'ends-with'" : "")
+                );
+            if (End is null && Size < TailLength && ErrorLine().Match(Tail) is { Success: true } error)
                 throw new ProgramException($"the program printed an error: {error.Value.Trim()}");
             if (Size < lastSize * (100 - options.MaxShrink) / 100)
                 throw new ProgramException(
