@@ -19,6 +19,9 @@ internal sealed record RetentionPlan(
     // No job can have this name.
     private const string SinceKey = "thinning since";
 
+    // More numbered files are a data set, and no series of dumps.
+    private const int MaxSeries = 50_000;
+
     /// <summary>Reads the rules of a job's destination. If several jobs write to it, each of them keeps what it asks for.</summary>
     public static Task<RetentionPlan> ReadAsync(
         HoldfastConfig config,
@@ -173,16 +176,18 @@ internal sealed record RetentionPlan(
     )
     {
         var staying = new HashSet<TreePath>();
-        var numbered = gone.Where(row =>
-            row is { Kind: EntryKind.File, Size: >= Collapse.MinSize } && Collapse.IsNumbered(row.Path)
-        );
-        foreach (var same in numbered.GroupBy(row => row.Path.Parent))
+        var large = gone.Where(row => row is { Kind: EntryKind.File, Size: >= Collapse.MinSize });
+        foreach (var same in large.GroupBy(row => Collapse.FindSeries(row.Path)))
         {
+            if (same.Key is not { } series)
+                continue;
             var present = await State
-                .Baselines.ReadAsync(pair, Scope.Of([new ScopeItem(same.Key, true)]), cancellation)
-                .Where(row => row is { Kind: EntryKind.File, GoneAt: 0 } && row.Path.Parent == same.Key)
+                .Baselines.ReadAsync(pair, Scope.Of([new ScopeItem(series, true)]), cancellation)
+                .Where(row => row is { Kind: EntryKind.File, GoneAt: 0 } && Collapse.FindSeries(row.Path) == series)
+                .Take(MaxSeries)
                 .ToListAsync(cancellation);
-            staying.UnionWith(same.Where(row => Collapse.Follows(row, present)).Select(row => row.Path));
+            if (present.Count < MaxSeries)
+                staying.UnionWith(same.Where(row => Collapse.Follows(row, present)).Select(row => row.Path));
         }
         return [.. gone.Where(row => !staying.Contains(row.Path))];
     }

@@ -30,22 +30,34 @@ public static class Collapse
         return -1;
     }
 
-    /// <summary>Whether a name may be one of a series, such as dated dumps.</summary>
-    public static bool IsNumbered(TreePath path) => path.Name.ContainsAnyInRange((byte)'0', (byte)'9');
+    /// <summary>The directory of the series that a file may be one of, such as dated dumps; null for none.</summary>
+    /// <remarks>It is above the numbered directories around the file. Without any, the name must have a number.</remarks>
+    public static TreePath? FindSeries(TreePath file)
+    {
+        var directory = file.Parent;
+        while (!directory.IsRoot && IsNumbered(directory))
+            directory = directory.Parent;
+        return directory != file.Parent || IsNumbered(file) ? directory : null;
+
+        static bool IsNumbered(TreePath path) => path.Name.ContainsAnyInRange((byte)'0', (byte)'9');
+    }
 
     /// <summary>Whether the later files whose names are most like that of a deleted one have next to nothing in them.</summary>
     /// <param name="deleted">The deleted file.</param>
-    /// <param name="present">The files of its directory.</param>
+    /// <param name="present">The files of its series.</param>
     public static bool Follows(BaselineEntry deleted, IEnumerable<BaselineEntry> present)
     {
-        var (best, largest) = (0, 0L);
+        var (best, largest) = ((Name: 0, Directory: 0), 0L);
         foreach (var later in present.Where(one => one.PlacedAt > deleted.PlacedAt))
         {
-            var common = CommonLength(deleted.Path.Name, later.Path.Name);
-            if (common >= best)
-                (best, largest) = (common, common > best ? later.Size : Math.Max(largest, later.Size));
+            var common = (
+                CommonLength(deleted.Path.Name, later.Path.Name),
+                deleted.Path.Parent.Bytes.CommonPrefixLength(later.Path.Parent.Bytes)
+            );
+            if (common.CompareTo(best) is >= 0 and var order)
+                (best, largest) = (common, order > 0 ? later.Size : Math.Max(largest, later.Size));
         }
-        return 3 * best >= deleted.Path.Name.Length && Follows(deleted.Size, largest);
+        return 3 * best.Name >= deleted.Path.Name.Length && Follows(deleted.Size, largest);
     }
 
     // The bytes with which two names begin and end alike; 0 for another extension, unless that is a number.

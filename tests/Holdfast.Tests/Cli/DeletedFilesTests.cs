@@ -180,6 +180,7 @@ public sealed class DeletedFilesTests : IDisposable
     [Theory]
     [InlineData("dump.sql")]
     [InlineData("dump-{0}.sql")]
+    [InlineData("dumps/{0}/db.sql")]
     public async Task The_last_good_dump_outlasts_the_rules_until_there_is_another(string name)
     {
         var (good, night) = (new string('g', 200_000), 0);
@@ -203,7 +204,10 @@ public sealed class DeletedFilesTests : IDisposable
         {
             for (var end = night + nights; night < end; )
             {
-                File.Delete(_stage.Place($"data/{NameOf(night)}"));
+                if (night > 0)
+                    File.Delete(_stage.Place($"data/{NameOf(night)}"));
+                if (night > 0 && name.Contains('/', StringComparison.Ordinal))
+                    Directory.Delete(_stage.Place($"data/dumps/{night}"));
                 _stage.Write($"data/{NameOf(++night)}", content);
                 await _stage.DayAsync();
             }
