@@ -2,6 +2,7 @@ using System.Runtime.CompilerServices;
 using Holdfast.Adapters.Captures;
 using Holdfast.Adapters.Programs;
 using Holdfast.Daemon.Configuration;
+using Holdfast.Daemon.Jobs.Archiving;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
 
@@ -13,10 +14,14 @@ internal sealed class RestorePlanner(IStateDb state)
     private const int HistoryDepth = 50;
 
     /// <summary>The run that is to be undone.</summary>
-    /// <exception cref="RestoreException">There is none, or it changed nothing.</exception>
+    /// <exception cref="RestoreException">There is none, it changed nothing, or it archived files.</exception>
     public async ValueTask<RunRecord> FindRunAsync(string id, CancellationToken cancellation)
     {
         var run = await state.Runs.FindAsync(id, cancellation) ?? throw new RestoreException($"run '{id}' not found; see: holdfast history");
+        // Its files have left their source, and the archive has their only copies.
+        if (run.Kind == RemovalRuns.Kind || JobKinds.Find(run.Kind) is { RemovesSource: true })
+            throw new RestoreException($"run {id} archived files, and is not undone. To get them back, run: "
+                + $"holdfast restore {ShellWord.Of($"{(run.Kind == RemovalRuns.Kind ? run.Destination : run.Source)}:PATH")}");
         return run is { State: RunState.Planned } or { State: RunState.Refused, Tally.Done: 0 } ? throw new RestoreException($"run {id} changed nothing: it was only planned") : run;
     }
 

@@ -1,3 +1,4 @@
+using Holdfast.Contracts;
 using Holdfast.Tests.Adapters.Restic;
 
 namespace Holdfast.Tests.Cli;
@@ -61,6 +62,26 @@ public sealed class ReplacedArchiveTests : IDisposable
 
         await _repository.RunAsync("restore", "data:results");
         Assert.Equal("archived", Stage.Read("data/results"));
+    }
+
+    [Fact]
+    public async Task They_stay_when_somebody_undoes_their_runs()
+    {
+        foreach (var content in new[] { "first", "the second" })
+        {
+            Stage.Write("data/results", content);
+            await ArchiveAsync("two");
+        }
+
+        foreach (var run in BackupFixture.Rows(await Stage.RunAsync(ExitCode.Done, "history", "--json")))
+            Assert.Contains(
+                "holdfast restore data:PATH",
+                await Stage.RunAsync(null, "undo", run.GetProperty("id").GetString()!),
+                StringComparison.Ordinal
+            );
+
+        await _repository.RunAsync("restore", "data:results");
+        Assert.Equal("the second", Stage.Read("data/results"));
     }
 
     private async Task ArchiveAsync(string store)
