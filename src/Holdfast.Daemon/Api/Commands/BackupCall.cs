@@ -124,6 +124,17 @@ internal static class BackupCall
         await using var removed = lacksCatalog
             ? await RemovedRecords.OfPathAsync(store, call.Path().Path, services.Time, cancellation)
             : null;
+        // Without their records, such copies would come back with the owners and access that they have in the store.
+        if (
+            lacksCatalog
+            && call.Path().Path.Depth < 2
+            && await RemovedCopies.ListAsync(store, cancellation) is [_, ..] copies
+        )
+            throw new UsageException(
+                $"{store.Facts.Location} has removed directories, which are restored one by one; add one of these paths: "
+                    + string.Join(", ", copies.TakeLast(20))
+                    + (copies.Count > 20 ? ", or an older one" : "")
+            );
         // Snapshots of a repository do not depend on each other, and the restore of a damaged one fails by itself.
         var costly = problems.Where(one =>
             !isOfSnapshot || !store.Facts.IsRepository || one.Severity == Severity.Error

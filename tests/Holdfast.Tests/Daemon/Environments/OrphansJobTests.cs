@@ -376,8 +376,10 @@ public sealed class OrphansJobTests
         await bench.DaysAsync(Grace);
         var copy = Path.GetRelativePath(bench.Attic, Assert.Single(bench.Copies(Ada)));
 
+        var all = await machine.RunAsync(Holdfast.Contracts.ExitCode.Usage, "restore", "--backup", bench.Attic, "--to", "./back");
         var text = await machine.RunAsync(Holdfast.Contracts.ExitCode.Done, "restore", "--backup", bench.Attic, copy, "--to", "./back");
 
+        Assert.Contains($"add one of these paths: {copy}", all, StringComparison.Ordinal);
         Assert.DoesNotContain("unchecked", text, StringComparison.Ordinal);
         Assert.Equal(home, bench.Snapshot(machine.Place($"back/{Ada}")));
     }
