@@ -51,6 +51,9 @@ internal static class RcloneErrors
     /// <summary>Whether the remote is missing in the configuration of rclone.</summary>
     public static bool IsUnknownRemote(StoreException error) => error.InnerException is RcloneException && error.Cause.Contains(UnknownRemote, StringComparison.Ordinal);
 
+    /// <summary>Whether an upload got the answer that WebDAV servers written in Go give on a full disk.</summary>
+    public static bool IsFailedWrite(StoreException error) => error.InnerException is RcloneException inner && Says(inner, ["405 Method Not Allowed"]);
+
     private static bool Says(RcloneException error, string[] words) => words.Any(word => error.Message.Contains(word, StringComparison.OrdinalIgnoreCase));
 
     private static StoreException Fail(string store, TreePath path, StoreFault fault, string cause, Exception inner) => new(store, path, fault, cause, inner);

@@ -124,7 +124,18 @@ internal sealed partial class RcloneStore
                 ? (long?)null
                 : content.Entry.Size
             : 0;
-        return await upload.RunAsync(request.Content, size, request.Wanted.Mtime, cancellation);
+        try
+        {
+            return await upload.RunAsync(request.Content, size, request.Wanted.Mtime, cancellation);
+        }
+        catch (StoreException e) when (RcloneErrors.IsFailedWrite(e))
+        {
+            throw Fail(
+                request.Wanted.Path,
+                StoreFault.Full,
+                $"the server could not write it, probably for lack of space ({e.Cause})"
+            );
+        }
     }
 
     /// <summary>Returns the existing entry to replace; null if there is none.</summary>
