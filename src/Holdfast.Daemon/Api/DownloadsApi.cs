@@ -146,8 +146,8 @@ internal static class DownloadsApi
         try
         {
             // A backup has a database with its commits in one file.
-            var isLive = copy.At is null && others.Count > 0 && new CopyFinder(services.Config, services.State).IsSource(copy.Store);
-            if (isLive && await new StaleLogs(store).FindLogsAsync(wanted.Path, cancellation) is [var log, ..])
+            var isLive = copy.At is null && new CopyFinder(services.Config, services.State).IsSource(copy.Store);
+            if (isLive && await new StaleLogs(opened).FindLogsAsync(wanted.Path, cancellation) is [var log, ..])
                 throw new RestoreException($"{copy.Store}:{wanted.Path} is incomplete without {log}");
             return await FileDownload.OpenAsync(store, wanted.Path, copy.At, others, cancellation);
         }

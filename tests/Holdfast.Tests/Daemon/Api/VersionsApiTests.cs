@@ -56,13 +56,27 @@ public sealed class VersionsApiTests
     {
         await using var stage = await ApiFixture.OpenAsync();
         var client = await stage.TokenAsync(Role.Operator);
-        await SaveAsync(stage, client, "a.db", "saved");
-        await stage.WriteAsync("a.db", "SQLite format 3\0".PadRight(512));
-        await stage.WriteAsync("a.db-wal", "commits");
+        await SaveAsync(stage, client, "app/a.db", "saved");
+        await stage.WriteAsync("app/a.db", "SQLite format 3\0".PadRight(512));
+        await stage.WriteAsync("app/a.db-wal", "commits");
 
-        var address = $"/api/v1/files/download?store={stage.Config.Stores[0].Name}&path=a.db";
+        var address = $"/api/v1/files/download?store={stage.Config.Stores[0].Name}&path=app/a.db";
 
         Assert.Equal("saved", await client.GetStringAsync(address, Cancellation));
+    }
+
+    [Fact]
+    public async Task Without_a_backup_such_a_database_is_not_downloaded()
+    {
+        await using var stage = await ApiFixture.OpenAsync();
+        var client = await stage.TokenAsync(Role.Operator);
+        await stage.WriteAsync("app/a.db", "SQLite format 3\0".PadRight(512));
+        await stage.WriteAsync("app/a.db-wal", "commits");
+
+        var address = $"/api/v1/files/download?store={stage.Config.Stores[0].Name}&path=app/a.db";
+        using var response = await client.GetAsync(address, Cancellation);
+
+        Assert.Equal(System.Net.HttpStatusCode.NotFound, response.StatusCode);
     }
 
     [Fact]
