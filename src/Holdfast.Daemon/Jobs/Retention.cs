@@ -1,5 +1,6 @@
 using Holdfast.Adapters.Captures;
 using Holdfast.Daemon.Configuration;
+using Holdfast.Daemon.Jobs.Problems;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
 using Holdfast.Engine.Planning;
@@ -150,6 +151,14 @@ internal sealed class Retention(HoldfastConfig config, IStateDb state, Func<stri
                     cancellation
                 );
                 await run.EndAsync();
+                await state.Findings.ReplaceAsync(
+                    FindingOwners.Retention + job.Name,
+                    store.Facts.Name,
+                    Scope.All,
+                    [.. plan.Collapses.Values],
+                    now,
+                    cancellation
+                );
                 if (plan.Deleter.Own is { } pair)
                 {
                     // A burst is recognized by the two snapshots that follow the pause.

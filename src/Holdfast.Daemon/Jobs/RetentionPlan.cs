@@ -3,6 +3,7 @@ using Holdfast.Daemon.Configuration;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
 using Holdfast.Engine.Planning;
+using Holdfast.Formatting;
 
 namespace Holdfast.Daemon.Jobs;
 
@@ -21,6 +22,9 @@ internal sealed record RetentionPlan(
 
     // More numbered files are a data set, and no series of dumps.
     private const int MaxSeries = 50_000;
+
+    /// <summary>Warnings about the collapses that the listings of this plan have met, by file or series.</summary>
+    public Dictionary<TreePath, Finding> Collapses { get; } = [];
 
     /// <summary>Reads the rules of a job's destination. If several jobs write to it, each of them keeps what it asks for.</summary>
     public static Task<RetentionPlan> ReadAsync(
@@ -121,7 +125,19 @@ internal sealed record RetentionPlan(
                         current is { Kind: EntryKind.File, GoneAt: 0 } ? current.Size : null
                     )
                 )
+                {
+                    // A file that was emptied once is no broken dump.
+                    if (
+                        one.Code == RetentionReason.BeforeCollapse
+                        && current!.Source.Mtime / 1_000_000_000 > one.Version.Span.Until + 3600
+                    )
+                        Warn(
+                            current.Path,
+                            current.Path,
+                            $"it had {HumanFormat.Bytes(one.Version.Was!.Size)}, and is now written with {HumanFormat.Bytes(current.Size)}"
+                        );
                     yield return one;
+                }
                 file.Clear();
             }
             if (next is not null)
@@ -168,6 +184,18 @@ internal sealed record RetentionPlan(
         }
     }
 
+    private void Warn(TreePath subject, TreePath path, string what) =>
+        Collapses[subject] = new Finding(
+            "shrunk",
+            Severity.Warning,
+            path,
+            $"{what}; the large content stays in the backup",
+            "check the program that writes it, or acknowledge this"
+        )
+        {
+            Store = Store.Facts.Name,
+        };
+
     // Deleted files stay while the source has only later ones of their series with next to nothing in them.
     private async Task<List<BaselineEntry>> WithoutCollapsedAsync(
         SyncPair pair,
@@ -186,8 +214,17 @@ internal sealed record RetentionPlan(
                 .Where(row => row is { Kind: EntryKind.File, GoneAt: 0 } && Collapse.FindSeries(row.Path) == series)
                 .Take(MaxSeries)
                 .ToListAsync(cancellation);
-            if (present.Count < MaxSeries)
-                staying.UnionWith(same.Where(row => Collapse.Follows(row, present)).Select(row => row.Path));
+            if (present.Count == MaxSeries)
+                continue;
+            foreach (var row in same.Where(row => Collapse.Follows(row, present)).OrderBy(row => row.PlacedAt))
+            {
+                staying.Add(row.Path);
+                Warn(
+                    series,
+                    row.Path,
+                    $"it had {HumanFormat.Bytes(row.Size)}, and the files that follow it are almost empty"
+                );
+            }
         }
         return [.. gone.Where(row => !staying.Contains(row.Path))];
     }

@@ -191,7 +191,10 @@ public sealed class DeletedFilesTests : IDisposable
         await _stage.RunAsync(ExitCode.Done, "restore", "one:.", "--at", "1", "--to", "./back");
         Assert.Equal(good, _stage.Read($"back/{NameOf(1)}"));
 
+        Assert.Contains("it had 200 kB", await _stage.RunAsync(null, "findings"), StringComparison.Ordinal);
+
         await DumpAsync(new string('n', 200_000), nights: 5);
+        Assert.DoesNotContain("it had", await _stage.RunAsync(null, "findings"), StringComparison.Ordinal);
         Assert.Contains(
             "has no snapshot 1",
             await _stage.RunAsync(null, "ls", "one:.", "--at", "1"),

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Holdfast.Daemon.Jobs.Problems;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
 
@@ -16,7 +17,7 @@ public sealed class CheckFindings(IStateDb state)
     /// <summary>Code of the finding about damage that the check has repaired.</summary>
     public const string Repaired = "repaired";
 
-    private const string Prefix = "verify:";
+    private const string Prefix = FindingOwners.Checks;
     private const int Maximum = 5000;
 
     /// <summary>The name under which findings of checks on a job are kept.</summary>

@@ -42,7 +42,7 @@ internal sealed class EventPublishingStateDb(IStateDb inner, EventLog events) : 
     public async ValueTask<FindingChange> ReplaceAsync(string job, string store, Scope scope, IReadOnlyList<Finding> findings, DateTimeOffset now, CancellationToken cancellation)
     {
         var change = await inner.Findings.ReplaceAsync(job, store, scope, findings, now, cancellation);
-        var name = CheckFindings.WriterOf(job) ?? job;
+        var name = FindingOwners.JobOf(job);
         if (Of(EventNames.FindingOpened, name, store, change.Opened, "new", now) is { } opened) events.Publish(opened);
         if (Of(EventNames.FindingClosed, name, store, change.Closed, "over", now) is { } closed) events.Publish(closed);
         return change;

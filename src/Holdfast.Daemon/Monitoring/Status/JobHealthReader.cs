@@ -1,4 +1,5 @@
 using Holdfast.Daemon.Configuration;
+using Holdfast.Daemon.Jobs.Problems;
 using Holdfast.Daemon.Jobs.Running;
 using Holdfast.Daemon.Jobs.StoreAccess;
 using Holdfast.Engine.Abstractions;
@@ -72,7 +73,7 @@ internal sealed class JobHealthReader(HoldfastConfig config, IStateDb state, Una
     /// <summary>The job of a finding, also if a check of the job or one of its parts reported it.</summary>
     public static string JobOf(KnownFinding one)
     {
-        var name = CheckFindings.WriterOf(one.Job) ?? one.Job;
+        var name = FindingOwners.JobOf(one.Job);
         return SharePart.ShareOf(name) ?? name;
     }
 

@@ -31,7 +31,7 @@ internal static class OpenFindings
         // The job that asks for copies of other nodes' data is configured on a coordinator only.
         _ when CheckFindings.WriterOf(one.Job) is not null && one.Finding.Store?.Split('/') is [var store, _, ..] =>
             config.FindStore(store) is not null,
-        _ => config.FindJob(CheckFindings.WriterOf(one.Job) ?? one.Job) is not null,
+        _ => config.FindJob(FindingOwners.JobOf(one.Job)) is not null,
     };
 
     // What the job says of a name says more than that a check saw it differ. Of content alone only a check can know.
