@@ -184,14 +184,15 @@ internal sealed class Versions(Gate writer, Gate reader) : IVersions
         if (known is { GoneAt: > 0 } gone) ended = Gone(connection, gone.GoneAt, ended);
         var until = ended.Clock.ToUnixTimeSeconds();
         if (known is { PlacedAt: > 0 } && known.PlacedAt <= until) until += SetBack(connection, known.PlacedAt, ended, row.Text(RunColumn));
-        // A damaged copy was no version at any time: the content that replaced it is the one it should have had.
-        var span = new VersionSpan(known is { IsDamaged: true } ? until : known?.PlacedAt ?? 0, until) { Steady = ended.Steady };
+        // Such a copy was no version at any time: the content that replaced it is the one it should have had.
+        var wasRepaired = known is { IsDamaged: true } && !outcome.EndsRecordedContent;
+        var span = new VersionSpan(wasRepaired ? until : known?.PlacedAt ?? 0, until) { Steady = ended.Steady };
         return new TrashedVersion(row.Text(RunColumn), outcome.Operation.Seq, outcome.Operation.Path, outcome.TrashPath!.Value, was is null ? null : known?.WithUncopied(was) ?? was, span)
         {
             Hash = known?.Describes(was) == true ? known.Hash : null,
             Headers = known?.Describes(was) == true ? known.Headers : "",
             WasArchived = row.Int64(RunColumn + 4) != 0,
-            WasDamaged = known is { IsDamaged: true },
+            WasDamaged = wasRepaired,
             WasDeleted = known is { GoneAt: > 0 } || outcome.Operation.Kind is OperationKind.Remove,
         };
     }

@@ -177,8 +177,9 @@ internal sealed class SeriesWriter(
                 cancellation
             );
         }
-        if (checkedIn == generation)
-            _repository.Note(Notes.CheckedOf(pair), generation);
+        // The next run looks again for what this snapshot lacks.
+        if (checkedIn == generation || writer.LacksFiles)
+            _repository.Note(Notes.CheckedOf(pair), writer.LacksFiles ? 0 : generation);
     }
 
     private async Task<bool> TryKeepDeletedAsync(

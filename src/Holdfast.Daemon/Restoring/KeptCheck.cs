@@ -72,7 +72,7 @@ internal sealed class KeptCheck(IStateDb state, CheckedRun check, SyncPair pair,
         return result;
     }
 
-    /// <summary>Whether a version is one that restores return. A damaged copy that was replaced is not.</summary>
+    /// <summary>Whether a version is one that restores return. A damaged copy that was repaired is not.</summary>
     public static bool IsRestored(TrashedVersion version) => version.Was is { IsFile: true } && !version.WasDamaged;
 
     // Damage is repaired by the next backup, which saves again what it finds marked.

@@ -202,4 +202,8 @@ public sealed record Outcome(Operation Operation, OutcomeKind Kind, string? Mess
 
     /// <summary>Whether the copy in the destination was found damaged, and the source still has the recorded content.</summary>
     public bool IsCopyDamaged { get; init; }
+
+    /// <summary>Whether the file was removed, or is known to have got another content than the recorded one.</summary>
+    public bool EndsRecordedContent =>
+        Operation.Kind == OperationKind.Remove || (Operation.Baseline?.Hash is { } recorded && Hash?.Kind == recorded.Kind && !Hash.Equals(recorded));
 }

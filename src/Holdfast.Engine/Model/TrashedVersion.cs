@@ -15,7 +15,7 @@ public sealed record TrashedVersion(string Run, long Seq, TreePath Path, TreePat
     /// <summary>Headers of the object it was copied from (see <see cref="Entry.Headers"/>).</summary>
     public string Headers { get; init; } = "";
 
-    /// <summary>Whether it is a damaged copy that was replaced, and no version of its file.</summary>
+    /// <summary>Whether it is a damaged copy that was replaced by the right content, and no version of its file.</summary>
     public bool WasDamaged { get; init; }
 
     /// <summary>Whether an archive job saved it, so that its source no longer has it.</summary>

@@ -63,6 +63,8 @@ internal sealed class ChangeInspector(RunRequest request, Fidelity common, TimeP
     /// <summary>Whether a new file is a removed one under another name, with the recorded content.</summary>
     public async ValueTask<bool> IsRenamedAsync(BaselineEntry was, Entry found, bool isSameFileSystem, CancellationToken cancellation)
     {
+        // A damaged copy is of no use under another name.
+        if (was.IsDamaged) return false;
         if (isSameFileSystem && was.IsSurely(found)) return true;
         if (was.Hash is not { } recorded || IsRemote(_source!)) return false;
         try { return recorded.Equals((await ContentComparer.HashAsync(_source!, found, recorded.Kind, request.Progress, cancellation)).Hash); }

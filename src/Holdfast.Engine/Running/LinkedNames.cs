@@ -140,7 +140,7 @@ internal sealed class LinkedNames(IStateDb state, RunRequest request)
 
     private async ValueTask<bool> IsAgreedAsync(BaselineEntry known, Entry file, bool asItIs, CancellationToken cancellation)
     {
-        if (await LookAsync(request.Source!, known.Path, cancellation) is not { } there || there.Inode != file.Inode) return false;
+        if (known.IsDamaged || await LookAsync(request.Source!, known.Path, cancellation) is not { } there || there.Inode != file.Inode) return false;
         if (asItIs && !await IsAsAgreedAsync(known, file, cancellation)) return false;
         return await LookAsync(request.Destination, known.Path, cancellation) is { IsFile: true } copy
             && copy.Inode == known.Destination.Inode && copy.Mtime == known.Destination.Mtime && copy.Size == known.Size;

@@ -1,4 +1,5 @@
 using Holdfast.Contracts;
+using Holdfast.TestKit;
 using Holdfast.Tests.Adapters.Files;
 
 namespace Holdfast.Tests.Cli;
@@ -28,6 +29,41 @@ public sealed class DamagedCopyTests : IDisposable
         Assert.Equal(_stage.Tree("data"), _stage.Tree("back"));
         Assert.Contains("d/b: its content does not match the recorded hash", told, StringComparison.Ordinal);
         Assert.Contains($"Trying the copy in {intact}", told, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_damaged_copy_stays_known_and_is_repaired_after_its_source_has_changed()
+    {
+        _stage.Write("data/a", "content");
+        await _stage.DayAsync();
+        Damage("one", "a");
+        await _stage.RunAsync(ExitCode.Failed, "verify", "--read");
+        _stage.Write("data/a", "another content");
+        await _stage.DayAsync();
+        Assert.Contains("damaged", await _stage.RunAsync(null, "snapshots", "one"), StringComparison.Ordinal);
+
+        Assert.Contains("repaired from two:a", await _stage.RunAsync(null, "verify"), StringComparison.Ordinal);
+
+        await _stage.RunAsync(ExitCode.Done, "restore", "--backup", "one", "--at", "1", "--to", "./back");
+        Assert.Equal(["a=content"], _stage.Tree("back"));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_new_name_does_not_get_a_copy_that_is_known_to_be_damaged(bool isRenamed)
+    {
+        _stage.Write("data/a", "content");
+        await _stage.DayAsync();
+        Damage("one", "a");
+        Damage("two", "a");
+        await _stage.RunAsync(ExitCode.Failed, "verify", "--read");
+        Posix.Link(Posix.Join(_stage.Place("data"), "a"u8), Posix.Join(_stage.Place("data"), "b"u8));
+        if (isRenamed) File.Delete(_stage.Place("data/a"));
+
+        await _stage.RunAsync(ExitCode.Done, "run", "backup");
+
+        Assert.Equal("content", _stage.Read("one/b"));
     }
 
     [Theory]

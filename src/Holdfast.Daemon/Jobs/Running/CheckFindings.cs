@@ -1,4 +1,5 @@
 using System.Globalization;
+using Holdfast.Daemon.Configuration;
 using Holdfast.Daemon.Jobs.Problems;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
@@ -66,8 +67,10 @@ public sealed class CheckFindings(IStateDb state)
         if (left.Count > 0)
         {
             var written = new HashSet<TreePath>();
+            // A backup keeps a damaged copy as a version if its source has changed since.
+            var keepsVersions = JobKinds.Find(ended.Kind) is { KeepsVersions: true };
             await foreach (var outcome in state.Runs.OutcomesAsync(ended.Id, cancellation))
-                if (outcome is { Kind: OutcomeKind.Done, Operation.Kind: OperationKind.Create or OperationKind.Replace }) written.Add(outcome.Operation.Path);
+                if (outcome is { Kind: OutcomeKind.Done, Operation.Kind: OperationKind.Create or OperationKind.Replace } && !(keepsVersions && outcome.EndsRecordedContent)) written.Add(outcome.Operation.Path);
             left.RemoveAll(finding => finding.Code == "content" && written.Contains(finding.Path));
             // The snapshots of a copy that the run could not write again stay damaged.
             var lost = (await state.Findings.OpenAsync(ended.Job, Maximum, cancellation)).Select(one => one.Finding)

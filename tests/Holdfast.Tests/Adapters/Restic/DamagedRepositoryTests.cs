@@ -46,6 +46,19 @@ public sealed class DamagedRepositoryTests : IDisposable
     }
 
     [Fact]
+    public async Task A_file_whose_pack_is_lost_is_saved_again_under_its_new_name()
+    {
+        _repository.WriteNoise("mail", 100_000);
+        await Stage.DayAsync();
+        File.Delete(_repository.Files("data")[0]);
+        File.Move(Stage.Place("data/mail"), Stage.Place("data/read"));
+
+        await Stage.RunAsync(null, "run", "backup");
+
+        Assert.Equal(Stage.Tree("data"), await _repository.RestoreAsync("--at", "last"));
+    }
+
+    [Fact]
     public async Task A_place_with_other_files_does_not_become_a_repository()
     {
         Stage.Write("data/file", "content");
