@@ -36,13 +36,13 @@ public sealed class VerifyBackupTests : IDisposable
     public async Task Damage_to_one_copy_of_the_catalog_is_named(string folder)
     {
         await PrepareAsync();
-        Assert.DoesNotContain("warning", await VerifyAsync(ExitCode.Done), StringComparison.Ordinal);
+        await VerifyAsync(ExitCode.Done);
         var file = Directory.GetFiles(_stage.Place("one/.holdfast", folder), "*.gz").Min()!;
         await File.WriteAllTextAsync(file, "", TestContext.Current.CancellationToken);
 
-        var told = await VerifyAsync(ExitCode.Done);
+        var told = await VerifyAsync(ExitCode.Failed);
 
-        Assert.Contains($"warning: .holdfast/{folder}/{Path.GetFileName(file)}", told, StringComparison.Ordinal);
+        Assert.Contains($".holdfast/{folder}/{Path.GetFileName(file)}", told, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -26,9 +26,8 @@ internal static class VerifyBackupHandler
             && await call.Services.State.Versions.CopiesToAsync(store.Facts.Uuid, cancellation) is []
         )
             return exit;
-        await CheckCatalogsAsync(call, store, cancellation);
         return RunHandler.Worse(
-            removed ?? ExitCode.Done,
+            RunHandler.Worse(removed ?? ExitCode.Done, await CheckCatalogsAsync(call, store, cancellation)),
             await CheckAsync(call, call.Services.State, store, "", cancellation)
         );
     }
@@ -66,21 +65,27 @@ internal static class VerifyBackupHandler
         return worst;
     }
 
-    // Either of the two copies of a file is enough to restore, so damage to one changes no exit code.
-    private static async Task CheckCatalogsAsync(CommandCall call, IStore store, CancellationToken cancellation)
+    private static async Task<ExitCode> CheckCatalogsAsync(
+        CommandCall call,
+        IStore store,
+        CancellationToken cancellation
+    )
     {
-        var keeper = new CatalogKeeper(call.Services.State, call.Services.Time);
+        var (keeper, exit) = (new CatalogKeeper(call.Services.State, call.Services.Time), ExitCode.Done);
         foreach (var copy in await call.Services.State.Versions.CopiesToAsync(store.Facts.Uuid, cancellation))
         {
             if (
-                await keeper.FindDamageAsync(copy.Pair, store, isRead: true, cancellation, isJustRead: true) is
-                { } damage
+                await keeper.FindDamageAsync(copy.Pair, store, isRead: true, cancellation, isJustRead: true)
+                is not { } damage
             )
-                await call.Sink.ErrorAsync(
-                    $"warning: {damage}; 'holdfast verify --read' with the configuration of {copy.Pair.Job} writes the catalog again",
-                    cancellation
-                );
+                continue;
+            await call.Sink.ErrorAsync(
+                $"{damage}; 'holdfast verify --read' with the configuration of {copy.Pair.Job} writes the catalog again",
+                cancellation
+            );
+            exit = ExitCode.Failed;
         }
+        return exit;
     }
 
     private static async Task<ExitCode> CheckAsync(
