@@ -11,6 +11,7 @@ internal sealed class ClosedDirectories
 {
     private readonly Lock _gate = new();
     private readonly Dictionary<TreePath, Closed> _closed = [];
+    private readonly Dictionary<TreePath, StoreException> _refused = [];
 
     /// <param name="IsMissing">Whether it could not be created, so that nothing exists below it.</param>
     /// <param name="MayPass">Whether another attempt may succeed.</param>
@@ -36,7 +37,14 @@ internal sealed class ClosedDirectories
     /// <summary>The outcome of an operation that failed. A failure that affects a whole directory is remembered.</summary>
     public Outcome OutcomeOf(Operation operation, StoreException failure)
     {
-        if (failure is PreconditionFailedException || failure.Fault == StoreFault.NotFound) return new Outcome(operation, OutcomeKind.Changed, failure.Message);
+        var isChanged = failure is PreconditionFailedException || failure.Fault == StoreFault.NotFound;
+        lock (_gate)
+        {
+            // A directory whose name was refused is missing for that reason, and not because it has changed.
+            if (isChanged && operation.Path.AndAbove().Select(_refused.GetValueOrDefault).OfType<StoreException>().FirstOrDefault() is { } refusal) (failure, isChanged) = (refusal, false);
+            else if (!isChanged && failure.Fault == StoreFault.Refused && operation.Kind == OperationKind.MakeDirectory) _refused[operation.Path] = failure;
+        }
+        if (isChanged) return new Outcome(operation, OutcomeKind.Changed, failure.Message);
         if (failure.Fault == StoreFault.Refused) return new Outcome(operation, OutcomeKind.Skipped, failure.Message) { Advice = failure.Advice };
         var isKnown = Knows(operation, failure);
         return new Outcome(operation, OutcomeKind.Failed, failure.Message) { MayPass = failure.Fault == StoreFault.Transient, Advice = failure.Advice, IsToldAbove = isKnown };
