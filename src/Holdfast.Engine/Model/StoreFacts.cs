@@ -22,8 +22,8 @@ public sealed record StoreFacts(string Name, string Kind, string Uuid, string Fi
     /// <summary>Whether its entries have real owners and modes although they have no status times.</summary>
     public bool ListsOwners { get; init; }
 
-    /// <summary>The directories above it on a server, if it is the source of a backup.</summary>
-    public IReadOnlyList<Entry> Above { get; init; } = [];
+    /// <summary>The directories above it on servers, by their locations, if it is the source of a backup.</summary>
+    public IReadOnlyList<(string Path, FilePermissions Access)> Above { get; init; } = [];
 
     /// <summary>The account that it belongs to, as its server names it; empty for stores without accounts.</summary>
     public string Account { get; init; } = "";

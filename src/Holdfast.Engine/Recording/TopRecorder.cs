@@ -13,6 +13,7 @@ public sealed class TopRecorder
     private static readonly Scope Top = Scope.Of([new ScopeItem(TreePath.Root, false)]);
     private readonly IBaselines _baselines;
     private readonly SyncPair _pair;
+    private readonly IStore _source;
     private readonly IAccountStore? _accounts;
     private readonly string _location;
     private readonly string? _list;
@@ -31,7 +32,7 @@ public sealed class TopRecorder
         (_accounts, _listsOwners) = (source.GetCapability<IAccountStore>(), source.Facts.ListsOwners);
         _list = SourceList.Is(source.Facts.Name) ? source.Facts.Name : null;
         _selection = selection.Equals(Selection.All) ? null : selection;
-        _hasEarlierRows = pair.Entries > 0;
+        (_source, _hasEarlierRows) = (source, pair.Entries > 0);
     }
 
     /// <summary>The recorder of a run; null if it records nothing of a source.</summary>
@@ -84,17 +85,16 @@ public sealed class TopRecorder
                 See(row);
         }
 
-        _above ??= ReadAbove();
-        var names = _accounts is null
-            ? null
-            : new RecordedSource(
-                _location,
-                LookUp(_accounts, known?.Names ?? ImmutableDictionary<AccountId, string>.Empty)
-            )
-            {
-                List = _list,
-                Above = _above,
-            };
+        _above ??= ReadAbove(known);
+        var earlier = known?.Names ?? ImmutableDictionary<AccountId, string>.Empty;
+        var names =
+            _accounts is null && _above.IsEmpty && known is null
+                ? null
+                : new RecordedSource(_location, _accounts is null ? earlier : LookUp(_accounts, earlier))
+                {
+                    List = _list,
+                    Above = _above,
+                };
         if (names is not null && known is not null)
             names = names with { Skipped = known.Skipped };
         if (names is null && _selection is null && top.Extra is null)
@@ -127,12 +127,17 @@ public sealed class TopRecorder
     }
 
     // A directory of root that is open to all is what a restore creates anyway.
-    private ImmutableDictionary<string, FilePermissions> ReadAbove()
+    private ImmutableDictionary<string, FilePermissions> ReadAbove(RecordedSource? known)
     {
+        // Those of a server that is away stay as they were.
+        var away =
+            _source.GetCapability<IJoinedStore>() is { Failures: not [] } && known is not null
+                ? known.Above.Where(one => !one.Key.StartsWith('/')).Select(one => (Path: one.Key, Access: one.Value))
+                : [];
         var above = SourceList
             .StoresOf(_location)
-            .Where(location => location.StartsWith('/'))
-            .SelectMany(location => _accounts?.DirectoriesAbove(location) ?? [])
+            .SelectMany(_source.DirectoriesAbove)
+            .Concat(away)
             .Where(one => one.Access is not { Owner: 0, Group: 0, Mode: Modes.O755, AccessList: [] })
             .DistinctBy(one => one.Path)
             .ToImmutableDictionary(one => one.Path, one => one.Access);

@@ -134,6 +134,28 @@ public sealed class ServerRestoreTests : IAsyncLifetime
         Assert.Equal(mode, Shell.Run("stat -c %a \"$1\"", copy).Trim());
     }
 
+    [Theory]
+    [InlineData("server", "file")]
+    [InlineData("[lab, server]", "server/file")]
+    public async Task A_closed_directory_above_a_source_on_a_server_protects_what_is_restored(string from, string file)
+    {
+        Configure($"from: {from}, to: copy");
+        _lab.Write("other", "other");
+        Shell.Run(
+            "chmod 755 \"$1\" \"$2\" \"$3\"; echo x > \"$1/file\"; chmod 644 \"$1/file\"; chmod 700 \"$1/..\"",
+            _server.Root,
+            _lab.Copy(""),
+            _lab.Directory
+        );
+        (await _lab.RunAsync("run")).Ended(0);
+
+        (await _lab.RunAsync("restore", "--backup", _lab.Copy(""), "--to", $"{_lab.Directory}/back")).Ended(0);
+
+        const string Readers =
+            "cd \"$1\"; for top in \"$2\" back; do setpriv --reuid 5002 --regid 5002 --clear-groups cat \"$top/$3\" 2> /dev/null || true; done; cat \"back/$3\"";
+        Assert.Equal("x\n", Shell.Run(Readers, _lab.Directory, _lab.Copy(""), file));
+    }
+
     [Fact]
     public async Task A_list_that_is_added_on_the_server_reaches_the_copy()
     {

@@ -48,6 +48,7 @@ internal sealed class JoinedStore
         Facts = new StoreFacts(name, "list", StoreFacts.UnmarkedPrefix + name, fileSystems, fidelity, false, location)
         {
             ListsOwners = _opened.Any(store => store.Facts.ListsOwners),
+            Above = [.. _opened.SelectMany(store => store.Facts.Above)],
         };
     }
 

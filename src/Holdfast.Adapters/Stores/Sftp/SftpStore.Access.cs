@@ -23,7 +23,7 @@ internal sealed partial class SftpStore
         }
     }
 
-    private async ValueTask<IReadOnlyList<Entry>> ListAboveAsync(CancellationToken cancellation)
+    private async ValueTask<List<(string, FilePermissions)>> ListAboveAsync(CancellationToken cancellation)
     {
         var depth = _places.Root.AsSpan().TrimEnd((byte)'/').Count((byte)'/');
         string[] names = [.. Enumerable.Range(1, depth).Select(up => string.Join('/', Enumerable.Repeat("..", up)))];
@@ -35,15 +35,20 @@ internal sealed partial class SftpStore
             cancellation
         );
         var lists = SourceAcls is { } acls && depth > 0 ? await acls.ReadAboveAsync(names, cancellation) : [];
-        return
-        [
-            .. names
-                .Zip(
-                    found,
-                    (name, entry) => entry is null ? null : entry with { Xattrs = lists.GetValueOrDefault(name) }
-                )
-                .OfType<Entry>(),
-        ];
+        var (above, location) = (new List<(string, FilePermissions)>(), Facts.Location.TrimEnd('/'));
+        foreach (var (name, entry) in names.Zip(found))
+        {
+            location = location[..location.LastIndexOf('/')];
+            var own = lists.GetValueOrDefault(name, Xattrs.None);
+            if (entry is not null)
+                above.Add(
+                    (
+                        location,
+                        new(entry.Uid, entry.Gid, own.LimitMode(entry.Mode)) { AccessList = own.AccessList ?? [] }
+                    )
+                );
+        }
+        return above;
     }
 
     private async Task<Entry?> TryLookAsync(SftpSession session, string name, CancellationToken cancellation)

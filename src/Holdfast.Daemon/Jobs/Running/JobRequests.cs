@@ -123,13 +123,14 @@ public sealed class JobRequests(HoldfastConfig config, IAccounts accounts, TimeP
         : () => DirectoriesOf(source).SelectMany(one => _mapped.Below(one.Place), (one, path) => one.Top.Child(path.Bytes));
 
     // The directories of this machine that a source consists of, with their paths in it.
-    private static IEnumerable<(TreePath Top, string Place)> DirectoriesOf(IStore source)
+    private static IEnumerable<(TreePath Top, string Place)> DirectoriesOf(IStore source) => PlacesOf(source).Where(one => one.Place.StartsWith('/'));
+
+    private static IEnumerable<(TreePath Top, string Place)> PlacesOf(IStore source)
     {
         var (name, location) = (source.Facts.Name, source.Facts.Location);
-        IEnumerable<(TreePath Top, string Place)> all = SourceList.Is(name)
+        return SourceList.Is(name)
             ? SourceList.StoresOf(name).Select(TreePath.From).Zip(SourceList.StoresOf(location))
             : [(TreePath.Root, location)];
-        return all.Where(one => one.Place.StartsWith('/'));
     }
 
     private static ILookup<TreePath, Entry>? ProtectingOf(IStore source, IStore destination)
@@ -137,14 +138,11 @@ public sealed class JobRequests(HoldfastConfig config, IAccounts accounts, TimeP
         var machine = destination.GetCapability<IAccountStore>();
         if (machine is null && !destination.Facts.ListsOwners) return null;
         // On a server, no directory above the copy is relied on.
-        var aboveCopy = machine is null ? [] : Above(machine, destination.Facts.Location);
-        IEnumerable<(TreePath Top, IReadOnlyList<Entry> Above)> tops = source.GetCapability<IAccountStore>() is { } own
-            ? DirectoriesOf(source).Select(one => (one.Top, Above(own, one.Place)))
-            : [(TreePath.Root, source.Facts.Above)];
-        return tops.SelectMany(one => AccessLimit.Protecting(one.Above, aboveCopy), (one, directory) => (one.Top, directory))
+        var aboveCopy = machine is null ? [] : Above(destination, destination.Facts.Location);
+        return PlacesOf(source).SelectMany(one => AccessLimit.Protecting(Above(source, one.Place), aboveCopy), (one, directory) => (one.Top, directory))
             .ToLookup(one => one.Top, one => one.directory);
 
-        static IReadOnlyList<Entry> Above(IAccountStore machine, string place) => [.. machine.DirectoriesAbove(place).Select(one => AccessLimit.DirectoryWith(one.Access))];
+        static IReadOnlyList<Entry> Above(IStore store, string place) => [.. store.DirectoriesAbove(place).Select(one => AccessLimit.DirectoryWith(one.Access))];
     }
 
     // Versions of a backup have no limit of size.
