@@ -369,7 +369,7 @@ internal sealed class JobRunner(
         await using var first = order.Source;
         if (!order.Job.KindInfo.HasRetries)
             return await RunInTurnAsync(gate, order, cancellation);
-        var next = order = order with { Began = Services.Options.Clock.GetTimestamp() };
+        var next = order = order with { Began = Services.Options.Clock.GetTimestamp(), Missed = order.Missed ?? new() };
         return await _retryPolicy.RunAsync(
             order.Job,
             order.Scope,
@@ -380,6 +380,8 @@ internal sealed class JobRunner(
                 next = order with
                 {
                     Source = null,
+                    // Without a watcher, nobody knows what has changed since the first attempt.
+                    IsBehind = order.IsBehind ?? (() => true),
                 };
                 try
                 {
