@@ -1,6 +1,5 @@
 using Holdfast.Adapters.Captures;
 using Holdfast.Daemon.Configuration;
-using Holdfast.Daemon.Jobs.Problems;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
 using Holdfast.Engine.Planning;
@@ -151,14 +150,7 @@ internal sealed class Retention(HoldfastConfig config, IStateDb state, Func<stri
                     cancellation
                 );
                 await run.EndAsync();
-                await state.Findings.ReplaceAsync(
-                    FindingOwners.Retention + job.Name,
-                    store.Facts.Name,
-                    Scope.All,
-                    [.. plan.Collapses.Values],
-                    now,
-                    cancellation
-                );
+                await plan.Collapses.ReportAsync(job.Name, now, cancellation);
                 if (plan.Deleter.Own is { } pair)
                 {
                     // A burst is recognized by the two snapshots that follow the pause.

@@ -3,7 +3,6 @@ using Holdfast.Daemon.Configuration;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
 using Holdfast.Engine.Planning;
-using Holdfast.Formatting;
 
 namespace Holdfast.Daemon.Jobs;
 
@@ -20,11 +19,8 @@ internal sealed record RetentionPlan(
     // No job can have this name.
     private const string SinceKey = "thinning since";
 
-    // More numbered files are a data set, and no series of dumps.
-    private const int MaxSeries = 50_000;
-
-    /// <summary>Warnings about the collapses that the listings of this plan have met, by file or series.</summary>
-    public Dictionary<TreePath, Finding> Collapses { get; } = [];
+    /// <summary>The collapses that the listings of this plan have met.</summary>
+    public CollapseFinder Collapses { get; } = new(State, Store.Facts.Name);
 
     /// <summary>Reads the rules of a job's destination. If several jobs write to it, each of them keeps what it asks for.</summary>
     public static Task<RetentionPlan> ReadAsync(
@@ -126,16 +122,8 @@ internal sealed record RetentionPlan(
                     )
                 )
                 {
-                    // A file that was emptied once is no broken dump.
-                    if (
-                        one.Code == RetentionReason.BeforeCollapse
-                        && current!.Source.Mtime / 1_000_000_000 > one.Version.Span.Until + 3600
-                    )
-                        Warn(
-                            current.Path,
-                            current.Path,
-                            $"it had {HumanFormat.Bytes(one.Version.Was!.Size)}, and is now written with {HumanFormat.Bytes(current.Size)}"
-                        );
+                    if (one.Code == RetentionReason.BeforeCollapse)
+                        Collapses.Note(current!, one.Version.Was!.Size, one.Version.Span.Until);
                     yield return one;
                 }
                 file.Clear();
@@ -177,56 +165,12 @@ internal sealed record RetentionPlan(
         for (var staying = 0; ; )
         {
             var gone = await State.Versions.GoneAsync(pair, before, Now.AheadSinceJump, limit + staying, cancellation);
-            var due = await WithoutCollapsedAsync(pair, gone, cancellation);
+            var lastGood = await Collapses.FindLastGoodAsync(pair, gone, cancellation);
+            var due = gone.Where(row => !lastGood.Contains(row)).ToList();
             if (due.Count > 0 || gone.Count < limit + staying)
                 return due;
             staying = gone.Count;
         }
-    }
-
-    private void Warn(TreePath subject, TreePath path, string what) =>
-        Collapses[subject] = new Finding(
-            "shrunk",
-            Severity.Warning,
-            path,
-            $"{what}; the large content stays in the backup",
-            "check the program that writes it, or acknowledge this"
-        )
-        {
-            Store = Store.Facts.Name,
-        };
-
-    // Deleted files stay while the source has only later ones of their series with next to nothing in them.
-    private async Task<List<BaselineEntry>> WithoutCollapsedAsync(
-        SyncPair pair,
-        IReadOnlyList<BaselineEntry> gone,
-        CancellationToken cancellation
-    )
-    {
-        var staying = new HashSet<TreePath>();
-        var large = gone.Where(row => row is { Kind: EntryKind.File, Size: >= Collapse.MinSize });
-        foreach (var same in large.GroupBy(row => Collapse.FindSeries(row.Path)))
-        {
-            if (same.Key is not { } series)
-                continue;
-            var present = await State
-                .Baselines.ReadAsync(pair, Scope.Of([new ScopeItem(series, true)]), cancellation)
-                .Where(row => row is { Kind: EntryKind.File, GoneAt: 0 } && Collapse.FindSeries(row.Path) == series)
-                .Take(MaxSeries)
-                .ToListAsync(cancellation);
-            if (present.Count == MaxSeries)
-                continue;
-            foreach (var row in same.Where(row => Collapse.Follows(row, present)).OrderBy(row => row.PlacedAt))
-            {
-                staying.Add(row.Path);
-                Warn(
-                    series,
-                    row.Path,
-                    $"it had {HumanFormat.Bytes(row.Size)}, and the files that follow it are almost empty"
-                );
-            }
-        }
-        return [.. gone.Where(row => !staying.Contains(row.Path))];
     }
 
     /// <summary>

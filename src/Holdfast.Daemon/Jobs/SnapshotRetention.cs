@@ -27,6 +27,15 @@ internal sealed class SnapshotRetention(HoldfastConfig config, IStateDb state, T
         var (snapshots, spans, planner) = await ReadAsync(job, store, pair, now, cancellation);
         var keeps = snapshots.Count > 0 ? planner.PlanSnapshots(snapshots, spans) : [];
         var expired = snapshots.Zip(spans).Where((_, i) => !keeps[i]).ToList();
+        var collapses = new CollapseFinder(state, store.Facts.Name);
+        var needed = await collapses.FindNeededAsync(
+            pair,
+            snapshots,
+            expired.Select(one => one.First.Number).ToHashSet(),
+            cancellation
+        );
+        await collapses.ReportAsync(job.Name, now.Clock, cancellation);
+        expired.RemoveAll(one => needed.Contains(one.First.Number));
         if (expired.Count > 0)
             await deleter.WithLockAsync(() => deleter.ForgetAsync(pair, expired, cancellation), time, cancellation);
         if (
@@ -55,18 +64,17 @@ internal sealed class SnapshotRetention(HoldfastConfig config, IStateDb state, T
             return [];
         var now = await state.Runs.TimeAsync(time.GetUtcNow(), cancellation);
         var (snapshots, spans, planner) = await ReadAsync(job, store, pair, now, cancellation);
-        var intact = Collapse.FindLastBefore([.. snapshots.Select(one => one.Bytes)]);
         // What later, incomplete snapshots lack may be in the last complete one.
         var offered = snapshots
             .Zip(spans)
             .Take(snapshots.FindLastIndex(one => one.IsComplete))
             .Where(
-                (one, i) =>
-                    i != intact
-                    && !deleter.IsHeld(one.First, one.Second)
-                    && planner.MayMakeRoom(one.Second, snapshots[i + 1])
+                (one, i) => !deleter.IsHeld(one.First, one.Second) && planner.MayMakeRoom(one.Second, snapshots[i + 1])
             )
             .ToDictionary(one => one.First.Number);
+        var collapses = new CollapseFinder(state, store.Facts.Name);
+        foreach (var needed in await collapses.FindNeededAsync(pair, snapshots, offered.Keys.ToHashSet(), cancellation))
+            offered.Remove(needed);
         if (offered.Count == 0)
             return [];
         var frees = await repository.MeasureAsync(

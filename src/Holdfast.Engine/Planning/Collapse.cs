@@ -30,16 +30,13 @@ public static class Collapse
         return -1;
     }
 
-    /// <summary>The directory of the series that a file may be one of, such as dated dumps; null for none.</summary>
-    /// <remarks>It is above the numbered directories around the file. Without any, the name must have a number.</remarks>
-    public static TreePath? FindSeries(TreePath file)
+    /// <summary>The directory of the series that a file may be one of: the one above the numbered ones around it.</summary>
+    public static TreePath FindSeries(TreePath file)
     {
         var directory = file.Parent;
         while (!directory.IsRoot && IsNumbered(directory))
             directory = directory.Parent;
-        return directory != file.Parent || IsNumbered(file) ? directory : null;
-
-        static bool IsNumbered(TreePath path) => path.Name.ContainsAnyInRange((byte)'0', (byte)'9');
+        return directory;
     }
 
     /// <summary>Whether the later files whose names are most like that of a deleted one have next to nothing in them.</summary>
@@ -57,8 +54,11 @@ public static class Collapse
             if (common.CompareTo(best) is >= 0 and var order)
                 (best, largest) = (common, order > 0 ? later.Size : Math.Max(largest, later.Size));
         }
-        return 3 * best.Name >= deleted.Path.Name.Length && Follows(deleted.Size, largest);
+        return (IsNumbered(deleted.Path) ? 3 : 2) * best.Name >= deleted.Path.Name.Length
+            && Follows(deleted.Size, largest);
     }
+
+    private static bool IsNumbered(TreePath path) => path.Name.ContainsAnyInRange((byte)'0', (byte)'9');
 
     // The bytes with which two names begin and end alike; 0 for another extension, unless that is a number.
     private static int CommonLength(ReadOnlySpan<byte> name, ReadOnlySpan<byte> other)

@@ -129,8 +129,6 @@ public sealed class RetentionPlanner(KeepRules rules, SteadyTime now, TimeZoneIn
             keeps[i] |= !MayMakeRoom(span, snapshots[i + 1]);
         }
         KeepCompleted(keeps, [.. spans.Zip(snapshots, (span, one) => (span, one.Bytes))]);
-        if (Collapse.FindLastBefore([.. snapshots.Select(one => one.Bytes)]) is >= 0 and var intact)
-            keeps[intact] = true;
         // What an incomplete snapshot lacks may be in the one before it.
         for (var (i, lacks) = (keeps.Length - 1, false); i >= 0; i--)
         {

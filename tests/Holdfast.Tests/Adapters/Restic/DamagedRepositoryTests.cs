@@ -45,6 +45,34 @@ public sealed class DamagedRepositoryTests : IDisposable
         Assert.Equal(before, Stage.Tree("one"));
     }
 
+    [Theory]
+    [InlineData("dump.sql")]
+    [InlineData("dump-{0}.sql")]
+    public async Task The_snapshot_with_the_last_good_dump_stays_until_there_is_another(string name)
+    {
+        _repository.Configure("keep: { last: 1, deleted: 1d }");
+        Stage.Write("data/other", new string('o', 900_000));
+        var contents = new[] { new string('g', 200_000), "denied", "denied", "denied", new string('n', 200_000) };
+        foreach (var (night, content) in contents.Index())
+        {
+            File.Delete(Stage.Place($"data/{NameOf(night - 1)}"));
+            Stage.Write($"data/{NameOf(night)}", content);
+            await Stage.DayAsync();
+            if (night != 3)
+                continue;
+            Assert.Contains($"{NameOf(0)}={contents[0]}", await _repository.RestoreAsync("--at", "1"));
+            Assert.Contains("it had 200 kB", await Stage.RunAsync(null, "findings"), StringComparison.Ordinal);
+        }
+
+        Assert.Contains(
+            "has no snapshot 1",
+            await Stage.RunAsync(null, "ls", "one:.", "--at", "1"),
+            StringComparison.Ordinal
+        );
+
+        string NameOf(int number) => name.Replace("{0}", $"{number}", StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task A_file_whose_pack_is_lost_is_saved_again_under_its_new_name()
     {

@@ -14,6 +14,8 @@ public sealed class CollapseTests
     [InlineData("db.sql.20261230", "db.sql.20270104", "notes.txt", true)]
     [InlineData("2026/12/30/db.sql", "2027/01/04/db.sql", "2027/01/04/wiki.sql", true)]
     [InlineData("host1/1230/db.sql", "host1/0104/db.sql", "host2/0104/db.sql", true)]
+    [InlineData("eln-tue.sql.gz", "eln-sun.sql.gz", "wiki.gz", true)]
+    [InlineData("notes.pdf", "a.pdf", "other", false)]
     [InlineData("db2_2026-12-30.gz", "db1_2027-01-04.gz", "db2_2027-01-04.gz", false)]
     [InlineData("db_30.gz", "db_04.gz", "db_05.gz", false)]
     [InlineData("video1.mp4", "video1.txt", "other", false)]
@@ -28,9 +30,9 @@ public sealed class CollapseTests
     [Theory]
     [InlineData("dumps/db-1230.sql", "dumps")]
     [InlineData("dumps/2026/12/db.sql", "dumps")]
-    [InlineData("2026/dumps/db.sql", null)]
-    public void A_series_includes_the_numbered_directories_around_its_files(string file, string? series) =>
-        Assert.Equal(series, Collapse.FindSeries(TreePath.From(file))?.ToString());
+    [InlineData("2026/dumps/db.sql", "2026/dumps")]
+    public void A_series_includes_the_numbered_directories_around_its_files(string file, string series) =>
+        Assert.Equal(series, Collapse.FindSeries(TreePath.From(file)).ToString());
 
     private static BaselineEntry Row(string name, long size, long placedAt) =>
         new()

@@ -1,0 +1,123 @@
+using Holdfast.Daemon.Jobs.Problems;
+using Holdfast.Engine.Abstractions;
+using Holdfast.Engine.Model;
+using Holdfast.Engine.Planning;
+using Holdfast.Formatting;
+
+namespace Holdfast.Daemon.Jobs;
+
+/// <summary>Finds the contents of a store that came before a <see cref="Collapse"/>, and warns of those it has met.</summary>
+internal sealed class CollapseFinder(IStateDb state, string store)
+{
+    // More files are a data set, and no series of dumps.
+    private const int MaxSeries = 50_000;
+    private const long Hour = 3600;
+    private readonly Dictionary<TreePath, Finding> _warnings = [];
+
+    /// <summary>Notes a file that has collapsed. One that was emptied once is no broken dump, and gets no warning.</summary>
+    /// <param name="current">Its record.</param>
+    /// <param name="size">The size that it had.</param>
+    /// <param name="since">When it shrank, in seconds since 1970.</param>
+    public void Note(BaselineEntry current, long size, long since)
+    {
+        if (current.Source.Mtime / 1_000_000_000 > since + Hour)
+            Warn(current.Path, current.Path, size, $"is now written with {HumanFormat.Bytes(current.Size)}");
+    }
+
+    /// <summary>The deleted files of which the source has only later ones of their series with next to nothing in them.</summary>
+    public async Task<HashSet<BaselineEntry>> FindLastGoodAsync(
+        SyncPair pair,
+        IEnumerable<BaselineEntry> deleted,
+        CancellationToken cancellation
+    )
+    {
+        var found = new HashSet<BaselineEntry>(ReferenceEqualityComparer.Instance);
+        var large = deleted.Where(row => row is { Kind: EntryKind.File, Size: >= Collapse.MinSize });
+        foreach (var series in large.GroupBy(row => Collapse.FindSeries(row.Path)))
+        {
+            var present = await state
+                .Baselines.ReadAsync(pair, Scope.Of([new ScopeItem(series.Key, true)]), cancellation)
+                .Where(row => row is { Kind: EntryKind.File, GoneAt: 0 } && Collapse.FindSeries(row.Path) == series.Key)
+                .Take(MaxSeries)
+                .ToListAsync(cancellation);
+            if (present.Count is 0 or MaxSeries)
+                continue;
+            var least = present.Min(row => row.Size);
+            var followed = series.Where(row => Collapse.Follows(row.Size, least) && Collapse.Follows(row, present));
+            foreach (var row in followed.OrderBy(row => row.PlacedAt))
+            {
+                found.Add(row);
+                Warn(series.Key, row.Path, row.Size, "the files that follow it are almost empty");
+            }
+        }
+        return found;
+    }
+
+    /// <summary>Of the snapshots of a repository that would go, those that must stay for such a content.</summary>
+    /// <param name="pair">Their pair.</param>
+    /// <param name="snapshots">All of them, the oldest first.</param>
+    /// <param name="going">The numbers of those that would go.</param>
+    /// <param name="cancellation">Cancels the call.</param>
+    public async Task<HashSet<long>> FindNeededAsync(
+        SyncPair pair,
+        IReadOnlyList<Snapshot> snapshots,
+        IReadOnlySet<long> going,
+        CancellationToken cancellation
+    )
+    {
+        var (needed, deleted, file) = (new List<SavedState>(), new List<SavedState>(), new List<SavedState>());
+        var staying = snapshots.Select(one => one.Number).Where(number => !going.Contains(number)).ToList();
+        var states =
+            going.Count == 0
+                ? AsyncEnumerable.Empty<SavedState>()
+                : state
+                    .Snapshots.ReadAllAsync(pair, Scope.All, cancellation)
+                    .Where(one => one.Row.Kind == EntryKind.File);
+        await foreach (var next in states.Append(null))
+        {
+            if (file is [.., var last] && last.Row.Path != next?.Row.Path)
+            {
+                var good = file.Count > 1 ? Collapse.FindLastBefore([.. file.Select(one => one.Row.Size)]) : -1;
+                if (last.Until > 0 && last.Row.Size >= Collapse.MinSize && IsGoing(last))
+                    deleted.Add(last);
+                else if (last.Until == 0 && good >= 0 && IsGoing(file[good]))
+                {
+                    needed.Add(file[good]);
+                    Note(last.Row, file[good].Row.Size, file[good + 1].Row.Source.Mtime / 1_000_000_000);
+                }
+                file.Clear();
+            }
+            if (next is not null)
+                file.Add(next);
+        }
+        var followed = await FindLastGoodAsync(pair, deleted.Select(one => one.Row), cancellation);
+        needed.AddRange(deleted.Where(one => followed.Contains(one.Row)));
+        return [.. needed.SelectMany(one => going.Where(one.Spans).OrderDescending().Take(1))];
+
+        bool IsGoing(SavedState one) =>
+            staying.BinarySearch(one.Since) is < 0 and var at && (~at == staying.Count || !one.Spans(staying[~at]));
+    }
+
+    /// <summary>Replaces the warnings of a job by those that were met.</summary>
+    public async Task ReportAsync(string job, DateTimeOffset now, CancellationToken cancellation) =>
+        await state.Findings.ReplaceAsync(
+            FindingOwners.Retention + job,
+            store,
+            Scope.All,
+            [.. _warnings.Values],
+            now,
+            cancellation
+        );
+
+    private void Warn(TreePath subject, TreePath path, long size, string what) =>
+        _warnings[subject] = new Finding(
+            "shrunk",
+            Severity.Warning,
+            path,
+            $"it had {HumanFormat.Bytes(size)}, and {what}; the large content stays in the backup",
+            "check the program that writes it, or acknowledge this"
+        )
+        {
+            Store = store,
+        };
+}
