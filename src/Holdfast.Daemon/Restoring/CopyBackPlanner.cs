@@ -37,6 +37,9 @@ internal sealed class CopyBackPlanner(
 
     public required HashSet<TreePath> Standing { get; init; }
 
+    /// <summary>The access control lists of directories that the listing of the target does not show.</summary>
+    public required Dictionary<TreePath, Xattrs> HiddenLists { get; init; }
+
     public void Take(Change change, IPlanSink sink)
     {
         if (_blocked is { } directory && change.Path.IsBelow(directory))
@@ -136,8 +139,25 @@ internal sealed class CopyBackPlanner(
     {
         // Directories above what is restored are not part of it, and of some the copy knows the name alone.
         var isPart = !request.KeepsPath || request.IsWhole || change.Path == _top || change.Path.IsBelow(_top);
-        if (!isPart || change.Source is { Mtime: 0, Ctime: 0 })
+        if (change.Source is { Mtime: 0, Ctime: 0 })
             return true;
+        // One that a new system has made would show what is restored into it to those whom the original kept out.
+        var there = HiddenLists.TryGetValue(change.Path, out var lists)
+            ? change.Destination! with
+            {
+                Xattrs = lists,
+            }
+            : change.Destination!;
+        var exposes =
+            (request.KeepsPath || !change.Path.IsRoot) && common.Mode && AccessLimit.IsMoreOpen(there, change.Source!);
+        // Servers do not tell when it was made. Since the last snapshot, that is likelier than that it was opened.
+        var isNew = there.Btime == 0 ? request.At is null : there.Btime > FileTimes.LastChange(change.Source!);
+        if (!isPart)
+        {
+            if (exposes && !isNew && there.Btime == 0)
+                Wrap(sink).ReportMetadata(change.Source!, there, exposes);
+            return !(exposes && isNew);
+        }
         if (
             (change.Path.IsRoot && takesTop)
             || request.Created.Contains(change.Path)
@@ -160,23 +180,17 @@ internal sealed class CopyBackPlanner(
             );
         if (isOfOther || (request.KeepsAccess && AccessLimit.GivesMore(change.Source!, change.Destination!)))
             return true;
-        // One that a new system has made would show what is restored into it to those whom the original kept out.
-        var exposes =
-            (request.KeepsPath || !change.Path.IsRoot)
-            && common.Mode
-            && AccessLimit.IsMoreOpen(change.Destination!, change.Source!);
-        var isNew = change.Destination!.Btime > FileTimes.LastChange(change.Source!);
         if (exposes && (isNew || (!change.Path.IsRoot && Empty.Contains(change.Path))))
             return false;
         if (request.Force)
         {
             var stays = (change.Path.IsRoot && !request.KeepsPath) || Older?.Takes(change) == false;
             if (stays && exposes)
-                Wrap(sink).ReportMetadata(change.Source!, change.Destination!);
+                Wrap(sink).ReportMetadata(change.Source!, there, exposes);
             return stays;
         }
         if (!change.Path.IsRoot || request.KeepsPath)
-            Wrap(sink).ReportMetadata(change.Source!, change.Destination!);
+            Wrap(sink).ReportMetadata(change.Source!, there, exposes);
         return true;
     }
 }

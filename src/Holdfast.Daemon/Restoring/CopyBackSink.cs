@@ -65,7 +65,10 @@ internal sealed class CopyBackSink(
     }
 
     /// <summary>Reports that something keeps another owner or mode than the copy has.</summary>
-    public void ReportMetadata(Entry copy, Entry there)
+    /// <param name="copy">The saved entry.</param>
+    /// <param name="there">The one that stays.</param>
+    /// <param name="exposes">Whether it lets somebody in whom the saved one kept out.</param>
+    public void ReportMetadata(Entry copy, Entry there, bool exposes = false)
     {
         metadata.Compare(copy, there, Report);
         var kept = new List<string>(2);
@@ -80,6 +83,8 @@ internal sealed class CopyBackSink(
         var limited = common.LimitForGroup(copy.ForStore(common.KeepsAcls()), there);
         if (common.Mode && isComparable && Comparable(limited) != Comparable(there))
             kept.Add($"mode {Convert.ToString(there.Mode, 8)} instead of {Convert.ToString(limited.Mode, 8)}");
+        if (exposes && kept.Count == 0)
+            kept.Add("more access than the copy gives");
         if (kept.Count > 0)
             Report(
                 new Finding(Finding.Conflict, Severity.Warning, there.Path, $"it keeps {string.Join(" and ", kept)}")

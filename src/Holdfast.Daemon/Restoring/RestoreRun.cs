@@ -113,6 +113,7 @@ internal sealed class RestoreRun(IStateDb state, IStateDb record, Func<string> n
                 Databases = databases,
                 Empty = empty,
                 Standing = standing,
+                HiddenLists = await ReadHiddenListsAsync(to, scope, cancellation),
             },
             // A restore overwrites only with --force, so it needs no further approval.
             Guards = new GuardRules
@@ -264,6 +265,23 @@ internal sealed class RestoreRun(IStateDb state, IStateDb record, Func<string> n
                 refused[log] = why;
         }
         return (refused, databases, empty);
+    }
+
+    private static async Task<Dictionary<TreePath, Xattrs>> ReadHiddenListsAsync(
+        IStore to,
+        Scope scope,
+        CancellationToken cancellation
+    )
+    {
+        var lists = new Dictionary<TreePath, Xattrs>();
+        if (to.GetCapability<IMetadataStore>() is not { SetsAclsLater: true } server)
+            return lists;
+        await foreach (var there in to.ListAsync(new ListRequest(scope, FilterSet.Empty), cancellation))
+        {
+            if (there.IsDirectory && (await server.ReadAclsAsync(there, cancellation)).Xattrs is { HasAcl: true } own)
+                lists[there.Path] = own;
+        }
+        return lists;
     }
 
     /// <summary>What interrupted restores have left behind in a store.</summary>

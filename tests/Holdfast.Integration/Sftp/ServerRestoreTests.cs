@@ -156,6 +156,43 @@ public sealed class ServerRestoreTests : IAsyncLifetime
         Assert.Equal("x\n", Shell.Run(Readers, _lab.Directory, _lab.Copy(""), file));
     }
 
+    [Theory]
+    [InlineData("server", "ann")]
+    [InlineData("server", "ann/file")]
+    [InlineData("lab", "ann/file")]
+    public async Task A_directory_that_was_made_again_is_closed_for_what_is_restored_into_it(string store, string path)
+    {
+        Configure($"from: {store}, to: copy");
+        var top = store == "lab" ? _lab.Source("") : _server.Root;
+        Shell.Run("cd \"$1\"; mkdir -m 755 ann; echo x > ann/file; setfacl -m u:5002:- ann", top);
+        (await _lab.RunAsync("run")).Ended(0);
+        Shell.Run("cd \"$1\"; rm -r ann; mkdir -m 755 ann; echo y > ann/.bashrc", top);
+
+        (await _lab.RunAsync("restore", $"{store}:{path}")).Ended(0);
+
+        Assert.Contains("user:5002:---", Shell.Run("cd \"$1\"; getfacl -n ann", top), StringComparison.Ordinal);
+        Shell.Run("cd \"$1\"; rm ann/file; setfacl -m u:5003:- ann", top);
+        await _lab.RunAsync("restore", $"{store}:{path}");
+        Assert.Contains(
+            "user:5003:---",
+            Shell.Run("cd \"$1\"; cat ann/file; getfacl -n ann", top),
+            StringComparison.Ordinal
+        );
+    }
+
+    [Fact]
+    public async Task Files_do_not_inherit_the_default_list_of_a_destination_that_has_other_files()
+    {
+        Configure("from: lab, to: server");
+        Shell.Run("cd \"$1\"; touch other; setfacl -m d:g:6000:rx .", _server.Root);
+        _lab.Write("file", "content");
+
+        (await _lab.RunAsync("run")).Ended(0);
+
+        Assert.Equal("", Shell.Run("cd \"$1\"; getfacl -s file", _server.Root));
+        Assert.Contains("new directories inherit", (await _lab.RunAsync("findings")).Output, StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task A_list_that_is_added_on_the_server_reaches_the_copy()
     {

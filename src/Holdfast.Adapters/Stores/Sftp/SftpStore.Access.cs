@@ -67,12 +67,25 @@ internal sealed partial class SftpStore
         }
     }
 
-    // A backup needs no commands on its server, so it goes on without them.
+    // A copy needs no commands on its server, so it goes on without them.
     private async Task RemoveDefaultAclAsync(CancellationToken cancellation)
     {
         try
         {
-            await (_acls?.RemoveDefaultAsync(cancellation) ?? Task.CompletedTask);
+            if (_acls is null || !await _acls.RemoveDefaultAsync(Options.IsOfBackup, cancellation))
+                return;
+            const string Message =
+                "new directories inherit the default access control list of the store's directory, which shows the names in them";
+            Facts = Facts with
+            {
+                OpenAccess = new Finding(
+                    Finding.OpenAccess,
+                    Severity.Warning,
+                    TreePath.Root,
+                    Message,
+                    "on the server, run in that directory: setfacl -Rk ."
+                ),
+            };
         }
         catch (StoreException e)
         {

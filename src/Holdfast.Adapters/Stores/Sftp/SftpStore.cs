@@ -210,7 +210,7 @@ internal sealed partial class SftpStore
 
     protected override async ValueTask PrepareAsync(CancellationToken cancellation)
     {
-        if (Facts.MarkerIsNew && Options is { IsOfBackup: true, IsSource: false })
+        if (Facts.MarkerIsNew && Options is { IsSource: false, KeepsOwnAccess: true })
             await RemoveDefaultAclAsync(cancellation);
         await _service.CallAsync(
             "make ready",
