@@ -58,6 +58,9 @@ internal sealed class ExtraEntries(
     /// <summary>Databases that the snapshot lacks, and that a program has open. It would go on writing in the trash.</summary>
     public HashSet<TreePath> InUse { get; } = [];
 
+    /// <summary>The files that the restore itself uses, and the directories above them.</summary>
+    public HashSet<TreePath> Own { get; init; } = [];
+
     /// <summary>What an update changes; null for other restores.</summary>
     public OlderFiles? Older { get; init; }
 
@@ -126,6 +129,19 @@ internal sealed class ExtraEntries(
             change = change with { Destination = flagged with { IsImmutable = false } };
         if (change is not { Source: null, Destination: { } there } || !IsExtra(there))
             return change;
+        if (Own.Contains(there.Path))
+        {
+            if (request.IsExact && !there.IsDirectory)
+                _findings.Add(
+                    new Finding(
+                        SnapshotFindings.Note,
+                        Severity.Info,
+                        there.Path,
+                        "the snapshot does not have it, but it stays: Holdfast uses it"
+                    )
+                );
+            return change;
+        }
         // The entries of a directory keep their times when it is renamed.
         if (there.IsDirectory && !IsMovedIn(there) && IsOnlyChanging)
             _movedIn = there.Path;

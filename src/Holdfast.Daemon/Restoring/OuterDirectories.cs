@@ -31,7 +31,10 @@ internal sealed class OuterDirectories(RecordedNames recorded)
     public IEnumerable<Entry> Protecting(TreePath path) =>
         AccessLimit.Protecting(
             from one in recorded.Top?.Above ?? []
-            where recorded.LocationOf(path).StartsWith($"{one.Key.TrimEnd('/')}/", StringComparison.Ordinal)
+            where
+                recorded
+                    .TargetOf(recorded.LocationOf(path))
+                    .StartsWith($"{one.Key.TrimEnd('/')}/", StringComparison.Ordinal)
             select AccessLimit.DirectoryWith(one.Value),
             AboveTarget
         );

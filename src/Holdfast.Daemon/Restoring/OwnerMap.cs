@@ -38,6 +38,7 @@ internal sealed class OwnerMap
     private readonly HashSet<TreePath> _systems = [];
     private readonly ConcurrentDictionary<NamedAccount, bool> _used = new();
     private bool _hasOwnAccounts;
+    private bool _replacesAccounts;
 
     private OwnerMap(RecordedNames recorded, IAccountStore accounts, Dictionary<NamedAccount, int?> here) =>
         (_recorded, _accounts, _here) = (recorded, accounts, here);
@@ -82,6 +83,9 @@ internal sealed class OwnerMap
         return map;
     }
 
+    /// <summary>Whether a source has the accounts of the machine. It is restored first: the others get its numbers.</summary>
+    public static bool HasAccounts(string? directory) => directory is "/" or "/etc";
+
     /// <summary>The entry of a state with the numbers of this machine.</summary>
     public async ValueTask<Entry> ApplyAsync(Entry entry, SavedEntry saved, CancellationToken cancellation)
     {
@@ -118,11 +122,30 @@ internal sealed class OwnerMap
                     path,
                     $"owners keep their numbers, which are those of the restored /{PasswordFile}, and not of this machine"
                 ),
+                .. Renumbered(path),
             ]
             : _used
                 .Keys.OrderBy(one => (one.Account.IsGroup, one.Account.Id))
                 .ThenBy(one => one.Name, StringComparer.Ordinal)
                 .Select(one => Describe(one, path));
+
+    private IEnumerable<Finding> Renumbered(TreePath path)
+    {
+        var names = _here
+            .Where(one => one.Value is not null)
+            .Select(one => one.Key.Name)
+            .Distinct()
+            .Order(StringComparer.Ordinal)
+            .ToList();
+        if (_replacesAccounts && names.Count > 0)
+            yield return new Finding(
+                Code,
+                Severity.Warning,
+                path,
+                $"these accounts now have other numbers, so their files on this machine have other owners: {string.Join(", ", names)}",
+                "repeat earlier restores with --force, and change the owners of other files"
+            );
+    }
 
     private static T Ask<T>(Func<T> lookUp)
     {
@@ -236,6 +259,8 @@ internal sealed class OwnerMap
         // A copy of /etc beside other folders is no system. The file of the running one stays, unless it is overwritten.
         if ($"{to.Facts.Location.TrimEnd('/')}/{name}" != $"/{PasswordFile}")
             return _recorded.LocationOf(path) == "/";
+        // A restore of all sources gives the others the new numbers.
+        _replacesAccounts = request is { Force: true, IsOfAllSources: false };
         return request.Force || await to.StatAsync(name, cancellation) is null;
     }
 }

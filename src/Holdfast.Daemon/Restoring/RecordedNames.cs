@@ -18,6 +18,7 @@ internal sealed class RecordedNames
     // For each pair and number: its names, each with the first snapshot that has it, the oldest first.
     private readonly Dictionary<(long Pair, AccountId Account), List<(long Since, NamedAccount Named)>> _names = [];
     private readonly Dictionary<string, string> _places = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, string> _targets = new(StringComparer.Ordinal);
     private readonly ConcurrentDictionary<(long Pair, long Before), long> _complete = new();
 
     private RecordedNames(IStateDb state) => _state = state;
@@ -84,6 +85,9 @@ internal sealed class RecordedNames
     /// <summary>The directory of the source that has a path. The location of a list has those of its stores.</summary>
     public string LocationOf(TreePath path) => _places.GetValueOrDefault(TreePath.Show(path.Top), Location);
 
+    /// <summary>The directory that a location led to.</summary>
+    public string TargetOf(string location) => _targets.GetValueOrDefault(location, location);
+
     /// <summary>The path that a directory of the source's machine has in the tree; null if no source had it.</summary>
     public TreePath? PathOf(string directory)
     {
@@ -91,6 +95,7 @@ internal sealed class RecordedNames
         foreach (
             var (top, location) in sources
                 .DefaultIfEmpty((Top: TreePath.Root, Location))
+                .SelectMany(one => new[] { one with { Location = TargetOf(one.Location) }, one })
                 .Reverse()
                 .OrderByDescending(one => one.Location.Length)
         )
@@ -107,10 +112,11 @@ internal sealed class RecordedNames
     /// <param name="path">The path, and the store that has the list.</param>
     public IEnumerable<InnerSource> Below(StorePath path) =>
         from place in path.Path.IsRoot ? [] : _places.ToArray()
+        let outer = TargetOf(LocationOf(path.Path))
         let inside = OverlapValidator.Below(
-            place.Value,
-            path.Path.Depth == 1 ? LocationOf(path.Path) : Absolute(path.Path)
-        )
+            TargetOf(place.Value),
+            path.Path.Depth == 1 ? outer : $"{outer.TrimEnd('/')}/{SourceList.Within(path.Path)}"
+        ) ?? OverlapValidator.Below(place.Value, path.Path.Depth == 1 ? LocationOf(path.Path) : Absolute(path.Path))
         where inside is not null
         orderby inside!.Value.Depth
         select new InnerSource(path with { Path = TreePath.From(place.Key) }, place.Value, inside!.Value);
@@ -145,6 +151,8 @@ internal sealed class RecordedNames
     {
         Top = top;
         var (names, locations) = (SourceList.StoresOf(top.List ?? source), SourceList.StoresOf(top.Location));
+        foreach (var location in locations)
+            _targets[location] = top.Targets.GetValueOrDefault(location, location);
         if (!SourceList.Is(top.Location))
             _places.Clear();
         else if (names.Count == locations.Count)

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using Holdfast.Adapters.Captures;
 using Holdfast.Daemon.Configuration;
+using Holdfast.Daemon.Configuration.Loading;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
 using Holdfast.Engine.Running;
@@ -170,6 +171,15 @@ internal sealed class RestoreElsewhere(IStateDb state, IStateDb record, Func<str
         var extra = new ExtraEntries(request, top, saved.Tree, selections, backup?.Inode ?? 0)
         {
             Older = older,
+            Own = to.GetCapability<IAccountStore>()?.Resolve(to.Facts.Location) is { } place
+                ?
+                [
+                    .. request
+                        .OwnFiles.Select(file => OverlapValidator.Below(file, place))
+                        .OfType<TreePath>()
+                        .SelectMany(path => path.AndAbove()),
+                ]
+                : [],
             WithRuleFiles = await WithRuleFilesAsync(request, selections, from, to, cancellation),
         };
         await extra.UnprotectAsync(past, to, Around(top), planOnly, cancellation);

@@ -13,7 +13,10 @@ public interface IAccountStore
     /// <exception cref="IOException">The system could not be asked.</exception>
     int? IdOf(string name, bool isGroup);
 
-    /// <summary>The directories above a path of this machine, as far as they can be examined.</summary>
+    /// <summary>Where a path of this machine leads, without symbolic links.</summary>
+    string Resolve(string path);
+
+    /// <summary>The directories above the place that a path of this machine leads to, as far as they can be examined.</summary>
     /// <remarks>If a directory has an ACL, its mode is reduced to grant no more access than the ACL.</remarks>
     IEnumerable<(string Path, FilePermissions Access)> DirectoriesAbove(string path);
 }

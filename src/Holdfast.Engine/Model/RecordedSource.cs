@@ -19,6 +19,9 @@ public sealed record RecordedSource(string Location, ImmutableDictionary<Account
     public ImmutableDictionary<string, FilePermissions> Above { get; init; } =
         ImmutableDictionary<string, FilePermissions>.Empty;
 
+    /// <summary>The directories that locations with symbolic links in them led to.</summary>
+    public ImmutableDictionary<string, string> Targets { get; init; } = ImmutableDictionary<string, string>.Empty;
+
     /// <summary>The mount points that were skipped, without those of file systems such as <c>/proc</c>.</summary>
     public ImmutableSortedSet<string> Skipped { get; init; } =
         ImmutableSortedSet.Create<string>(StringComparer.Ordinal);
@@ -49,6 +52,8 @@ public sealed record RecordedSource(string Location, ImmutableDictionary<Account
         && Names.All(other.Names.Contains)
         && Above.Count == other.Above.Count
         && Above.All(other.Above.Contains)
+        && Targets.Count == other.Targets.Count
+        && Targets.All(other.Targets.Contains)
         && Skipped.SetEquals(other.Skipped);
 
     /// <inheritdoc/>

@@ -53,6 +53,13 @@ public static class ExtraJson
             WriteNames(writer, "groups"u8, names.Names.Where(one => one.Key.IsGroup));
             if (!names.Above.IsEmpty)
                 WriteAbove(writer, names.Above);
+            if (!names.Targets.IsEmpty)
+            {
+                writer.WriteStartObject("targets"u8);
+                foreach (var (location, target) in names.Targets.OrderBy(one => one.Key, StringComparer.Ordinal))
+                    writer.WriteString(location, target);
+                writer.WriteEndObject();
+            }
             if (!names.Skipped.IsEmpty)
             {
                 writer.WriteStartArray("skipped"u8);
@@ -205,6 +212,7 @@ public static class ExtraJson
     {
         var (location, names) = ("", ImmutableDictionary.CreateBuilder<AccountId, string>());
         var (above, list) = (ImmutableDictionary<string, FilePermissions>.Empty, default(string));
+        var targets = ImmutableDictionary.CreateBuilder<string, string>();
         var skipped = ImmutableSortedSet.CreateBuilder<string>(StringComparer.Ordinal);
         ReadStart(ref reader);
         while (ReadProperty(ref reader))
@@ -222,6 +230,13 @@ public static class ExtraJson
             if (reader.ValueTextEquals("above"u8))
             {
                 above = ReadAbove(ref reader);
+                continue;
+            }
+            if (reader.ValueTextEquals("targets"u8))
+            {
+                ReadStart(ref reader);
+                while (ReadProperty(ref reader))
+                    targets[reader.GetString()!] = ReadString(ref reader);
                 continue;
             }
             if (reader.ValueTextEquals("skipped"u8))
@@ -249,6 +264,7 @@ public static class ExtraJson
         {
             List = list,
             Above = above,
+            Targets = targets.ToImmutable(),
             Skipped = skipped.ToImmutable(),
         };
     }

@@ -94,6 +94,7 @@ public sealed class TopRecorder
                 {
                     List = _list,
                     Above = _above,
+                    Targets = ReadTargets(),
                 };
         if (names is not null && known is not null)
             names = names with { Skipped = known.Skipped };
@@ -125,6 +126,14 @@ public sealed class TopRecorder
         var row = top with { Extra = top.Extra with { Names = names with { Skipped = skipped } } };
         return skipped.SetEquals(names.Skipped) ? null : new BaselineChange(TreePath.Root, true, row);
     }
+
+    private ImmutableDictionary<string, string> ReadTargets() =>
+        SourceList
+            .StoresOf(_location)
+            .Where(location => location.StartsWith('/'))
+            .Select(location => KeyValuePair.Create(location, _accounts?.Resolve(location) ?? location))
+            .Where(one => one.Key.TrimEnd('/') != one.Value.TrimEnd('/'))
+            .ToImmutableDictionary();
 
     // A directory of root that is open to all is what a restore creates anyway.
     private ImmutableDictionary<string, FilePermissions> ReadAbove(RecordedSource? known)

@@ -175,6 +175,59 @@ public sealed class OverlappingSourcesTests : IDisposable
         Assert.Equal(all, _stage.Tree("data"));
     }
 
+    [Theory]
+    [InlineData("data/docs", "other")]
+    [InlineData("outside", "data/link")]
+    public async Task A_source_that_was_named_through_a_link_returns_to_its_directory(string directory, string link)
+    {
+        Directory.Delete(_stage.Place("other"), recursive: true);
+        _stage.Write($"{directory}/file", "linked");
+        File.CreateSymbolicLink(_stage.Place(link), _stage.Place(directory));
+        await _stage.RunAsync(ExitCode.Done, "backup", _stage.Place("data"), _stage.Place(link), _stage.Place("disk"));
+        File.Delete(_stage.Place(link));
+        Directory.Delete(_stage.Place(directory), recursive: true);
+        Directory.Delete(_stage.Place("data"), recursive: true);
+
+        await _stage.RunAsync(ExitCode.Done, "restore", "--backup", "disk", "--in-place");
+
+        Assert.Equal("linked", _stage.Read($"{directory}/file"));
+        Assert.Equal(_stage.Place(directory), new FileInfo(_stage.Place(link)).LinkTarget);
+    }
+
+    [Fact]
+    public async Task The_differences_of_a_source_include_those_inside_of_it()
+    {
+        Configure("[data, docs]", "other");
+        await _stage.DayAsync("first");
+        _stage.Write("data/docs/planted", "new");
+        await _stage.DayAsync("first");
+
+        var told = await _stage.RunAsync(ExitCode.Done, "diff", _stage.Place("data"), "--from", "1", "--to", "2");
+
+        Assert.Contains("planted", told, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task An_exact_restore_leaves_the_key_that_it_uses()
+    {
+        await _stage.RunAsync(
+            ExitCode.Done,
+            "backup",
+            _stage.Place("data"),
+            _stage.Place("other"),
+            _stage.Place("disk"),
+            "--encrypt"
+        );
+        var key = Path.Join(Directory.CreateDirectory(_stage.Place("data/new")).FullName, "sheet");
+        File.Copy(Directory.GetFiles(_stage.Place("state/secrets"), "*.key").Single(), key);
+        File.Delete(_stage.Place("other/file"));
+
+        await _stage.RunAsync(ExitCode.Done, "restore", "--backup", "disk", "--key", key, "--in-place", "--exact");
+
+        Assert.True(File.Exists(key));
+        Assert.Equal(["file=other"], _stage.Tree("other"));
+    }
+
     [Fact]
     public async Task A_link_in_place_of_an_inner_source_does_not_lead_a_restore_out_of_its_target()
     {

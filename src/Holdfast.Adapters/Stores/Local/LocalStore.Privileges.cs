@@ -9,7 +9,10 @@ public sealed partial class LocalStore : IPrivilegeStore, IAccountStore
 {
     /// <inheritdoc/>
     public IEnumerable<(string Path, FilePermissions Access)> DirectoriesAbove(string path) =>
-        PermissionReader.Above(path);
+        PermissionReader.Above(Resolve(path));
+
+    /// <inheritdoc/>
+    public string Resolve(string path) => new SystemPathResolver().Resolve(path).Path;
 
     /// <inheritdoc/>
     public void AllowSpecialFiles() => _tree.ChangesSpecialFiles = true;

@@ -153,6 +153,7 @@ internal static class RestoreHandler
             IsOfBackup = call.Has("backup") && call.Services.Gate.Daemon is null,
             BackupUrl = call.Has("backup") ? call.Services.Config.FindStore(StoreLocation.Backup)?.Network?.Url : null,
             Retrieval = Retrieval(call),
+            OwnFiles = [.. call.Services.Config.Stores.SelectMany(store => store.SecretFiles).Append(call.Services.Config.File).Where(Path.IsPathRooted).Select(file => call.Services.Paths.Resolve(file).Path)],
         };
         // Through the daemon, a client would get root's rights by a catalog that it has written.
         if (empty is { TrustsBackup: true, IsOfBackup: false })

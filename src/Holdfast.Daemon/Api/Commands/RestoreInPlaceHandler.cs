@@ -1,4 +1,5 @@
 using Holdfast.Contracts;
+using Holdfast.Daemon.Configuration.Loading;
 using Holdfast.Daemon.Restoring;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
@@ -77,10 +78,15 @@ internal static class RestoreInPlaceHandler
             .Prepend(request)
             .SelectMany(one => one.ForStoresOf(source));
         var restored = new Dictionary<string, string>(StringComparer.Ordinal);
+        var directories = places.ToDictionary(one => one.Key, one => DirectoryOf(recorded, one.Value, places.Values));
         // A source comes before those inside of it.
-        foreach (var (part, name) in parts.OrderBy(one => places[one.Store], StringComparer.Ordinal))
+        foreach (
+            var (part, name) in parts
+                .OrderBy(one => !OwnerMap.HasAccounts(directories[one.Store]))
+                .ThenBy(one => directories[one.Store], StringComparer.Ordinal)
+        )
         {
-            var place = places[name];
+            var place = directories[name];
             var path = part.Path.IsRoot ? "" : $" {part.Path}";
             var command = $"holdfast restore {call.Option("backup-arguments")}{path} --to";
             if (!place.StartsWith('/'))
@@ -133,9 +139,44 @@ internal static class RestoreInPlaceHandler
                 exit = ExitCode.Failed;
             }
         }
+        foreach (var (name, place) in restored.Where(one => one.Value != places[one.Key] && !call.Has("dry-run")))
+            exit = RunHandler.Worse(exit, await LinkAsync(call, places[name], place, cancellation));
         if (!isList || !request.IsEverything || call.Has("dry-run"))
             return exit;
         var separate = await SourceLinks.JoinAsync(tree, restored, cancellation);
         return await RestoreToOriginHandler.WithSeparateAsync(call, exit, separate, cancellation);
+    }
+
+    // A source that was named through a link returns to its directory, unless this machine has one of that name.
+    private static string DirectoryOf(RecordedNames recorded, string location, IEnumerable<string> all)
+    {
+        var target = recorded.TargetOf(location);
+        var isInner = all.Any(other => OverlapValidator.Below(target, recorded.TargetOf(other)) is not null);
+        return isInner || !Directory.Exists(location) ? target : location;
+    }
+
+    private static async Task<ExitCode> LinkAsync(
+        CommandCall call,
+        string location,
+        string target,
+        CancellationToken cancellation
+    )
+    {
+        if (call.Services.Paths.Resolve(location).Path == call.Services.Paths.Resolve(target).Path)
+            return ExitCode.Done;
+        try
+        {
+            Directory.CreateDirectory(Path.GetDirectoryName(location)!);
+            File.CreateSymbolicLink(location, target);
+            return ExitCode.Done;
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            await call.Sink.ErrorAsync(
+                $"{location} led to {target}, where its files are now; make it a link again: {e.Message}",
+                cancellation
+            );
+            return ExitCode.Failed;
+        }
     }
 }

@@ -133,7 +133,7 @@ internal static class RestoreToOriginHandler
     /// <summary>Restores to where it was.</summary>
     public static async Task<ExitCode> RunAsync(CommandCall call, RestoreRequest request, IReadOnlyList<FoundCopy> copies, CancellationToken cancellation)
     {
-        var (parts, exit) = (request.ForStoresOf(request.Store!).ToList(), ExitCode.Done);
+        var (parts, exit) = (request.ForStoresOf(request.Store!).OrderBy(one => !OwnerMap.HasAccounts(call.Services.Config.FindStore(one.Store)?.Path)).ToList(), ExitCode.Done);
         foreach (var (part, store) in parts)
         {
             try
