@@ -48,6 +48,10 @@ public static class PermissionReader
         }
     }
 
+    /// <summary>Whether a directory has a default access control list, which new files get whatever the umask is.</summary>
+    public static bool HasDefaultList(string directory) =>
+        Calls.GetXattr(Encoding.UTF8.GetBytes(directory), "system.posix_acl_default"u8, stackalloc byte[512]) is > 0 or -Errno.ERANGE;
+
     // False when there are enough. A directory that cannot be listed is left as it is: whoever asks sees its own permissions.
     private static bool List(TreeRoot root, DirectoryReader reader, int parent, List<PermissionEntry> found, int most)
     {

@@ -14,6 +14,20 @@ public sealed class CurrentRcloneTests : IDisposable
 
     public void Dispose() => _place.Dispose();
 
+    [Fact]
+    public async Task A_folder_with_a_default_list_is_reported_as_open()
+    {
+        using var folder = new TempDirectory();
+        var program = await Programs.CurrentAsync("rclone");
+        await using (var closed = await _place.OpenAsync($":local:{folder.Path}", program: program))
+            Assert.Null(closed.Facts.OpenAccess);
+        Hostile.Shell.Run("setfacl -m d:g:6000:rx \"$1\"", folder.Path);
+
+        await using var store = await _place.OpenAsync($":local:{folder.Path}", program: program);
+
+        Assert.NotNull(store.Facts.OpenAccess);
+    }
+
     [Theory]
     [InlineData("box:")]
     [InlineData("vault:")]

@@ -31,6 +31,9 @@ internal sealed record RcloneFeatures
     /// <summary>Whether it is a server that has other users, to whom new files are usually readable.</summary>
     public bool HasOtherUsers { get; init; }
 
+    /// <summary>Its folder, if that is on this machine; otherwise null.</summary>
+    public string? LocalDirectory { get; init; }
+
     /// <summary>Whether it is WebDAV, where a server may delete the target of a move before it finds the file missing.</summary>
     public bool IsWebDav { get; init; }
 
@@ -63,6 +66,7 @@ internal sealed record RcloneFeatures
             Streams = Has("PutStream"),
             HasOtherUsers = answer.TryGetProperty("String", out var place) && place.GetString()?.Split("://")[0] is "sftp" or "ftp",
             IsWebDav = answer.TryGetProperty("String", out place) && place.GetString()?.StartsWith("webdav ", StringComparison.Ordinal) == true,
+            LocalDirectory = Has("IsLocal") && answer.TryGetProperty("Root", out place) ? place.GetString() : null,
             IsWrapper = Has("UnWrap"),
             // Times are sent to rclone in whole seconds.
             Grain = precision >= NoTimes ? 0 : Math.Max(Second, precision),

@@ -46,7 +46,7 @@ internal sealed partial class RcloneStore
                 "directories",
                 $"does not keep empty directories: each one gets an object {RclonePaths.Placeholder}"
             );
-        if (OpenAccess is { } open)
+        if (OpenAccess is { Severity: Severity.Warning } open)
             yield return Lacks("modes", open.Message, open.Advice!);
         if (_features.IgnoresCase)
             yield return Fine("case", "file names are not case-sensitive");

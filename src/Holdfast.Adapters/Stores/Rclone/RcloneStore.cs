@@ -1,3 +1,4 @@
+using Holdfast.Adapters.Files;
 using Holdfast.Adapters.Networking;
 using Holdfast.Adapters.Programs;
 using Holdfast.Engine.Abstractions;
@@ -238,11 +239,16 @@ internal sealed partial class RcloneStore
             await DetectCaseAsync(hasMarker: marker is not null, cancellation);
     }
 
+    private bool MayBeOpen =>
+        _features.HasOtherUsers
+        || (_features.LocalDirectory is { } directory && PermissionReader.HasDefaultList(directory));
+
     private Finding? OpenAccess =>
-        _features.HasOtherUsers && Options.ClientEncryption is null
+        (MayBeOpen || _features.IsWebDav) && Options.ClientEncryption is null
             ? new Finding(
                 Finding.OpenAccess,
-                Severity.Warning,
+                // Most WebDAV servers have no other users with a login.
+                MayBeOpen ? Severity.Warning : Severity.Info,
                 TreePath.Root,
                 "rclone sets no modes, so other users of that machine may be able to read the copies of private files",
                 "close the folder with 'chmod 700' and acknowledge this, encrypt the store, or use the kind 'sftp'"
