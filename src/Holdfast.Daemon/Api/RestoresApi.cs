@@ -255,14 +255,17 @@ internal static class RestoresApi
                 ? others
                 : null;
         }
-        var isEverything = request is { WithDeleted: true, Path.IsRoot: true } && destinations.Contains(request.Store);
+        var isEverything =
+            request.Path.IsRoot
+            && request is { WithDeleted: true } or { At: not null, Snapshot: null, IsExact: false }
+            && destinations.Contains(request.Store);
         if (request.Store != source && !isEverything)
             return null;
         var copies = await RestoreToOriginHandler.RecordedAsync(services, request, source, warn, cancellation);
         if (request.Store == source)
             return copies is [] ? throw RestoreElsewhere.Nothing(request) : copies;
         copies = [.. copies.OrderBy(copy => copy.Store != request.Store)];
-        return FoundCopy.Additions(request, copies).Any() ? copies : null;
+        return FoundCopy.Additions(request, copies).Any() || FoundCopy.LeftOut(request, copies).Any() ? copies : null;
     }
 
     /// <summary>Restores from the copies of a source, or from the named copy and, where that fails, from the others. Only plans it if <paramref name="begun"/> is null.</summary>

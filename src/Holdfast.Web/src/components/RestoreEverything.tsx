@@ -50,7 +50,7 @@ function Dialog({ copies, close }: Pick<Props, "copies"> & { readonly close: () 
     >
       <Stack gap="sm" mb="md">
         <Text>
-          Puts back what is missing in {copy.source}, from the copy in {copy.store}{isAtTime ? "" : ", and what only other copies have"}. Files that are there stay as they are.
+          Puts back what is missing in {copy.source}, from the copy in {copy.store}, and what only other {isAtTime ? "backups" : "copies"} have. Files that are there stay as they are.
         </Text>
         {copies.length > 1 && <SelectField label="What to restore" value={String(chosen)} onChange={(value) => choose(Number(value))} options={copies.map((each, at) => [String(at), labelOf(each)] as const)} />}
         <Radio.Group label="Which files" value={isAtTime ? "time" : "all"} onChange={(value) => setAtTime(value === "time")}>

@@ -13,10 +13,11 @@ export interface SourceCopy {
   readonly entries: number;
 }
 
-/** The copies that jobs made of their sources, the newest of each source first. */
+/** The copies that jobs made of their sources, the newest of each source first. Archives have only a part, and come last. */
 export function copiesOf(jobs: readonly Job[]): readonly SourceCopy[] {
   const copies = jobs.flatMap(({ name: job, source, moves_data: hasCopies, status }) =>
     source === undefined || !hasCopies ? [] : status.copies.map(({ store, up_to_date: complete, entries }) => ({ job, source, store, complete, entries })),
   );
-  return copies.toSorted((left, right) => left.source.localeCompare(right.source) || (right.complete ?? "").localeCompare(left.complete ?? ""));
+  const isArchive = (copy: SourceCopy): number => Number(jobs.some(({ name, kind }) => name === copy.job && kind === "archive"));
+  return copies.toSorted((left, right) => left.source.localeCompare(right.source) || isArchive(left) - isArchive(right) || (right.complete ?? "").localeCompare(left.complete ?? ""));
 }

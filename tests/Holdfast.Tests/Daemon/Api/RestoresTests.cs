@@ -72,9 +72,10 @@ public sealed class RestoresTests
     }
 
     [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public async Task A_source_is_restored_from_the_copies_of_all_its_jobs(bool isEverything)
+    [InlineData(false, false)]
+    [InlineData(true, false)]
+    [InlineData(true, true)]
+    public async Task A_source_is_restored_from_the_copies_of_all_its_jobs(bool isEverything, bool isAtTime)
     {
         await using var stage = await ApiFixture.OpenAsync(configure: config =>
         {
@@ -110,7 +111,8 @@ public sealed class RestoresTests
             isEverything
                 ? ToSource(stage, "") with
                 {
-                    WithDeleted = true,
+                    WithDeleted = !isAtTime,
+                    At = isAtTime ? stage.Time.GetUtcNow() : null,
                 }
                 : ToSource(stage, "d") with
                 {
