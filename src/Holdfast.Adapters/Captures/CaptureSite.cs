@@ -193,6 +193,16 @@ public sealed class CaptureSite : IDisposable
         var staging = Keep(TreeRoot.Open(Calls, Encoding.UTF8.GetBytes(request.Staging), MountRule.Skip));
         Staging = staging.Number;
         Become(stat, above, staging.Number);
+        foreach (var suffix in (byte[][])[[.. DatabaseFiles.Log], [.. DatabaseFiles.Journal]]) CheckReadable(suffix);
+    }
+
+    // It belongs to the user whose program has opened the database. With more rights, a planted file would be read.
+    private void CheckReadable(byte[] suffix)
+    {
+        var number = Calls.OpenAt2(Directory, [.. Name.Span, .. suffix], new OpenHow { Flags = OpenFlags.ReadOnly | OpenFlags.NoFollow | OpenFlags.NonBlocking | OpenFlags.CloseOnExec });
+        if (number >= 0) new Descriptor(Calls, number).Dispose();
+        else if (number == -Errno.EACCES && Calls.StatX(Directory, [.. Name.Span, .. suffix], At.SymlinkNoFollow, EntryStat.Mask, out var stat) >= 0 && stat.Size > 0)
+            throw new CaptureException(CaptureFault.Refused, $"its owner cannot read its file {Encoding.ASCII.GetString(suffix)}; allow that with a default ACL or a common group");
     }
 
     private (StatX File, StatX Directory) Hold(TreeRoot root, TreePath path, ulong inode, bool isClosed = false)

@@ -257,6 +257,26 @@ public sealed class RemoteDatabaseTests : IAsyncDisposable
         Assert.Equal("the server has neither python3 nor sqlite3", sender.Problem);
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task The_log_of_another_user_keeps_its_owner(bool hasPython)
+    {
+        var path = Path.Combine(_directory.Path, "bank.db");
+        using var bank = Bank.Make(path, "wal");
+        const string Crash = """
+            cd "$1"; cp bank.db old
+            sqlite3 bank.db 'create table later (a)' '.shell cp bank.db-wal log; cp bank.db-shm shared'
+            mv old bank.db; mv log bank.db-wal; mv shared bank.db-shm; chown 5002:5002 bank.db-*
+            """;
+        Shell.Run(Crash, _directory.Path);
+
+        await CopyAsync(path, hasPython);
+
+        Assert.Equal("5002\n5002\n", Shell.Run("stat -c %u \"$1\"-*", path));
+        Assert.Contains("later", Shell.Run("sqlite3 \"file:$1/copy.db?immutable=1\" .tables", _directory.Path), StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task A_dead_connection_leaves_no_transaction_open()
     {
@@ -320,7 +340,7 @@ public sealed class RemoteDatabaseTests : IAsyncDisposable
     private Func<string, SftpTransport> Start(string[] programs)
     {
         var path = _directory.Make($"bin-{string.Join('-', programs)}");
-        foreach (var program in programs.Concat(["cat", "mkdir", "od", "rm", "sleep", "tr", "wc"]))
+        foreach (var program in programs.Concat(["cat", "ls", "mkdir", "od", "rm", "sleep", "tr", "wc"]))
             if (!File.Exists(Path.Combine(path, program))) File.CreateSymbolicLink(Path.Combine(path, program), $"/usr/bin/{program}");
         return command => ProcessTransport.Start("/usr/bin/env", ["-i", $"PATH={path}", "/bin/sh", "-c", command], "", TimeProvider.System);
     }

@@ -190,6 +190,9 @@ def send_beside_log(file):
         if seen() != before:
             fail("Busy", "it was opened by another process while it was copied")
         return
+    # As root, SQLite would give both files to the owner of the database, and lock their own user out.
+    if os.geteuid() == 0 and len({os.lstat(path + end)[4:6] for end in (b"", b"-wal", b"-shm")}) > 1:
+        return send_mended(file)
     shared = os.open(path + b"-shm", os.O_RDONLY | os.O_NOFOLLOW)
     was_attached = is_locked(shared, 128, 1)
     # A power cut can leave a log without frames, which a reader takes for one that is being reset.
@@ -430,6 +433,9 @@ def run():
         os.setgroups(groups_of(found))
         os.setgid(found.st_gid)
         os.setuid(found.st_uid)
+        for end in ("-wal", "-journal"):
+            if size(path + end.encode()) and not os.access(path + end.encode(), os.R_OK):
+                fail("Refused", "its owner cannot read its file %s; allow that with a default ACL or a common group" % end)
     head = os.pread(file, 100, 0)
     if head[:16] != b"SQLite format 3\0":
         fail("NotADatabase", "it is no database")
