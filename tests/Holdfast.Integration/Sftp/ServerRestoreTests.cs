@@ -181,16 +181,17 @@ public sealed class ServerRestoreTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Files_do_not_inherit_the_default_list_of_a_destination_that_has_other_files()
+    public async Task Copies_of_later_runs_do_not_inherit_the_default_list_of_a_destination()
     {
         Configure("from: lab, to: server");
         Shell.Run("cd \"$1\"; touch other; setfacl -m d:g:6000:rx .", _server.Root);
         _lab.Write("file", "content");
+        (await _lab.RunAsync("run")).Ended(0);
+        _lab.Write("later/deep/file", "content");
 
         (await _lab.RunAsync("run")).Ended(0);
 
-        Assert.Equal("", Shell.Run("cd \"$1\"; getfacl -s file", _server.Root));
-        Assert.Contains("new directories inherit", (await _lab.RunAsync("findings")).Output, StringComparison.Ordinal);
+        Assert.Equal("", Shell.Run("cd \"$1\"; getfacl -Rs file later", _server.Root));
     }
 
     [Fact]

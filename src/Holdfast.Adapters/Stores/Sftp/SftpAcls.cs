@@ -76,17 +76,10 @@ internal sealed class SftpAcls(SftpCommands shell, SftpPaths places)
     public Task<Dictionary<string, Xattrs>> ReadAboveAsync(IEnumerable<string> names, CancellationToken cancellation) =>
         AskAsync(TreePath.Root, Reading($"printf '%s\\000' {string.Join(' ', names)}"), cancellation);
 
-    /// <summary>Removes the default list from <c>.holdfast</c>, where files are created, so that they inherit no access.</summary>
-    /// <param name="alsoFromTop">Whether the store's directory loses it too, if nothing else is in it.</param>
-    /// <param name="cancellation">Cancels the call.</param>
-    /// <returns>Whether the store's directory still has one.</returns>
+    /// <summary>Removes the default list from <c>.holdfast</c>, where copies are created, so that they inherit no access.</summary>
     /// <exception cref="StoreException">The command did not finish.</exception>
-    public async Task<bool> RemoveDefaultAsync(bool alsoFromTop, CancellationToken cancellation)
-    {
-        var top = alsoFromTop ? "[ \"$(ls -A)\" = .holdfast ] && setfacl -k .; " : "";
-        var left = await shell.RunAsync(TreePath.Root, $"{top}setfacl -RPk .holdfast; getfacl -cd .", cancellation);
-        return left.Any(line => line.StartsWith("user::", StringComparison.Ordinal));
-    }
+    public Task RemoveDefaultAsync(CancellationToken cancellation) =>
+        shell.RunAsync(TreePath.Root, "setfacl -RPk .holdfast", cancellation);
 
     private static string Reading(string names) =>
         $"{names} | if getfacl -snpE . >/dev/null; then xargs -0 getfacl -snpE; else xargs -0 ls -dlnb | grep '^..........+'; fi";

@@ -42,7 +42,7 @@ internal sealed class SftpStagedDirectory(SftpStore store, Entry wanted, Entry m
         lock (_gate) files = [.. _files];
         foreach (var file in files) await file.CompleteAsync();
         IsPublished = !_hasRemains && await store.TryPublishAsync(this, cancellation);
-        return IsPublished ? made : await store.MakeDirectoryAsync(wanted, cancellation);
+        return IsPublished ? made : await store.MakeInPlaceAsync(wanted, cancellation);
     }
 
     /// <summary>Deletes it if it was not published. Complete files have been moved out of it before.</summary>

@@ -72,20 +72,7 @@ internal sealed partial class SftpStore
     {
         try
         {
-            if (_acls is null || !await _acls.RemoveDefaultAsync(Options.IsOfBackup, cancellation))
-                return;
-            const string Message =
-                "new directories inherit the default access control list of the store's directory, which shows the names in them";
-            Facts = Facts with
-            {
-                OpenAccess = new Finding(
-                    Finding.OpenAccess,
-                    Severity.Warning,
-                    TreePath.Root,
-                    Message,
-                    "on the server, run in that directory: setfacl -Rk ."
-                ),
-            };
+            await (_acls?.RemoveDefaultAsync(cancellation) ?? Task.CompletedTask);
         }
         catch (StoreException e)
         {

@@ -8,6 +8,15 @@ internal sealed partial class SftpStore
 {
     public async ValueTask<Entry> MakeDirectoryAsync(Entry wanted, CancellationToken cancellation)
     {
+        if (!Options.KeepsOwnAccess || !Facts.Fidelity.Mode)
+            return await MakeInPlaceAsync(wanted, cancellation);
+        // A copy that is made in its place would inherit the default access control list of its parent.
+        await using var staged = await StageDirectoryAsync(wanted, cancellation);
+        return await staged.PublishAsync(cancellation);
+    }
+
+    internal async ValueTask<Entry> MakeInPlaceAsync(Entry wanted, CancellationToken cancellation)
+    {
         var path = wanted.Path;
         CheckChange(path);
         return await ExplainAsync(

@@ -43,7 +43,7 @@ internal sealed partial class SftpStore
         if (_acls is not null && (await _acls.ReadAsync(TreePath.Root, cancellation)).Values.ContainsKey(Acl.Default))
             yield return Lacks(
                 "acl",
-                "its directory has a default access control list, which opens copies to users whom their originals keep out",
+                "its directory has a default access control list, which can open copies to users whom their originals keep out",
                 "on the server, run in that directory: setfacl -Rk ."
             );
         yield return metadata.KeepsTimes
