@@ -26,7 +26,8 @@ public sealed class UserListSource(string name, string path, Func<string, string
         try
         {
             var users = new HashSet<string>(StringComparer.Ordinal);
-            foreach (var (index, raw) in read(path).Split('\n').Index())
+            var lines = read(path).Split('\n');
+            foreach (var (index, raw) in lines.Index())
             {
                 var line = raw.Trim();
                 if (line.Length == 0 || line[0] == '#') continue;
@@ -34,7 +35,7 @@ public sealed class UserListSource(string name, string path, Func<string, string
                 if (HasColumns(line)) return Failed(string.Create(CultureInfo.InvariantCulture, $"{path}:{index + 1}: '{line}' is not one user id; write one per line, without quotes, comments or further columns"));
                 users.Add(line);
             }
-            return users.Count > 0 ? new EnvironmentListing { Source = name, Users = [.. users] } : Failed($"{path} names no user: a list that is still being written looks like this; write at least one user id");
+            return users.Count > 0 ? new EnvironmentListing { Source = name, Users = [.. users], Unended = users.Contains(lines[^1]) ? lines[^1] : null } : Failed($"{path} names no user: a list that is still being written looks like this; write at least one user id");
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException) { return Failed($"{path} cannot be read: {e.Message}"); }
     }

@@ -24,6 +24,9 @@ internal sealed record KnownEnvironments(IReadOnlyList<string> Problems, IReadOn
 /// <summary>Asks a job's sources who exists, and judges whether their answers can be trusted: unknown is never absent.</summary>
 internal sealed class EnvironmentLookup(EnvironmentQuery query, IOrphans known, IPathResolver paths, IReadOnlyList<string> platforms, TimeProvider time)
 {
+    /// <summary>Lists the directories of users, whose names tell whether a list was cut off.</summary>
+    public Func<CancellationToken, Task<IReadOnlyList<UserDirectory>>>? ListDirectories { get; init; }
+
     /// <summary>Asks.</summary>
     public async Task<KnownEnvironments> FindAsync(JobConfig job, CancellationToken cancellation)
     {
@@ -32,7 +35,7 @@ internal sealed class EnvironmentLookup(EnvironmentQuery query, IOrphans known, 
         var problems = options.Alive.Where(name => !listings.Any(listing => listing.Source == name)).Select(name => $"{name}: no answer").ToList();
         var earlier = await known.AnswersAsync(cancellation);
         foreach (var listing in listings)
-            if (Problem(listing, earlier.GetValueOrDefault(listing.Source)) is { } problem) problems.Add($"{listing.Source}: {problem}");
+            if ((Problem(listing, earlier.GetValueOrDefault(listing.Source)) ?? await FindCutAsync(listing, options, cancellation)) is { } problem) problems.Add($"{listing.Source}: {problem}");
         if (problems.Count == 0 && listings.All(listing => CountOf(listing) == 0)) problems.Add("no source lists any user or environment");
         var mounts = new List<MountedDirectory>();
         foreach (var (listing, environment, mount) in listings.SelectMany(listing => listing.Environments.SelectMany(one => one.Mounts.Select(mount => (listing, one, mount)))))
@@ -49,6 +52,16 @@ internal sealed class EnvironmentLookup(EnvironmentQuery query, IOrphans known, 
 
     private static string? Problem(EnvironmentListing listing, KnownAnswer? earlier) =>
         listing.Problem ?? (earlier is { Entries: > 0 } && CountOf(listing) == 0 ? $"lists nothing, but had {HumanFormat.Of(earlier.Entries, "user or environment", "users and environments")} on {earlier.Seen:yyyy-MM-dd}" : null);
+
+    private async Task<string?> FindCutAsync(EnvironmentListing listing, OrphansOptions options, CancellationToken cancellation)
+    {
+        if (listing.Unended is not { } last || ListDirectories is null) return null;
+        var names = DirectoryNames.Parse(options.DirectoryNames).Of(last).ToList();
+        var begun = (await ListDirectories(cancellation)).Select(directory => directory.Path.ToString())
+            .Where(directory => names.Exists(name => directory.StartsWith(name, StringComparison.Ordinal))).ToList();
+        return begun.Count == 0 || begun.Exists(names.Contains) ? null
+            : $"ends with '{last}', the beginning of {begun[0]}, as if it was cut off; if it is complete, end it with a line break";
+    }
 
     private static long CountOf(EnvironmentListing listing) => listing.Users.Count + listing.Environments.Count;
 

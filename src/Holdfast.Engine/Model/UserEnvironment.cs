@@ -59,4 +59,7 @@ public sealed record EnvironmentListing
 
     /// <summary>Ids of all users that the source knows, with and without an environment.</summary>
     public IReadOnlyList<string> Users { get; init; } = [];
+
+    /// <summary>The last id of a file without a final line break, which may have been cut off there; otherwise null.</summary>
+    public string? Unended { get; init; }
 }

@@ -45,7 +45,10 @@ internal sealed class OrphansJob(
         var store = await run.LockDestinationAsync(cancellation);
         var (job, record, progress) = (run.Job, run.Record, run.Progress);
         var survey = new DirectorySurvey(store, config, paths, state.Orphans, time);
-        var environments = new EnvironmentLookup(query, state.Orphans, paths, [config.Platform.Backend], time);
+        var environments = new EnvironmentLookup(query, state.Orphans, paths, [config.Platform.Backend], time)
+        {
+            ListDirectories = survey.ListAsync,
+        };
         async Task<OrphanCheck> AskAsync(CancellationToken token)
         {
             var known = await environments.FindAsync(job, token);

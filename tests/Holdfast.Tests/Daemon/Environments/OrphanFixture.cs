@@ -80,6 +80,9 @@ internal sealed class OrphanFixture : IDisposable
     /// <summary>Why the platform's answer is not complete; null when it is.</summary>
     public string? Problem { get; set; }
 
+    /// <summary>See <see cref="EnvironmentListing.Unended"/>.</summary>
+    public string? Unended { get; set; }
+
     /// <summary>Told the number of each question, from 1, before it is answered.</summary>
     public Action<int>? Asked { get; set; }
 
@@ -170,7 +173,7 @@ internal sealed class OrphanFixture : IDisposable
         Asked?.Invoke(++_questions);
         cancellation.ThrowIfCancellationRequested();
         return Task.FromResult<IReadOnlyList<EnvironmentListing>>(
-            [new EnvironmentListing { Source = "docker", Environments = [.. Environments] }, new EnvironmentListing { Source = "portal", Users = [.. Known], Problem = Problem }]);
+            [new EnvironmentListing { Source = "docker", Environments = [.. Environments] }, new EnvironmentListing { Source = "portal", Users = [.. Known], Unended = Unended, Problem = Problem }]);
     }
 
     private sealed class Sink : IControlSink

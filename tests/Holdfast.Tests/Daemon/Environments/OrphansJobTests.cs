@@ -41,6 +41,19 @@ public sealed class OrphansJobTests
     }
 
     [Theory]
+    [InlineData("zoe@exam", true)]
+    [InlineData("zoe@example.com", false)]
+    public async Task Nothing_is_removed_by_a_list_that_ends_within_a_name(string last, bool isKept)
+    {
+        using var bench = new OrphanFixture { Unended = last };
+        foreach (var name in new[] { Ada, "zoe_at_example_com" }) bench.MakeHome(name);
+
+        await bench.DaysAsync(Grace + 1);
+
+        Assert.Equal(isKept, Directory.Exists(Path.Combine(bench.Users, Ada)));
+    }
+
+    [Theory]
     [InlineData("kim_at_example_com", "orphan-unclear")]
     [InlineData("zoe_at_example_com", "orphan")]
     public async Task A_directory_with_the_only_home_of_a_user_is_kept(string inner, string finding)

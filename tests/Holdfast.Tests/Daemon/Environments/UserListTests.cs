@@ -44,6 +44,12 @@ public sealed class UserListTests : IDisposable
     public async Task What_is_no_list_of_ids_is_refused_with_its_line(string text, string problem) =>
         Assert.Contains(problem, (await ReadAsync(Encoding.UTF8.GetBytes(text))).Problem, StringComparison.Ordinal);
 
+    [Theory]
+    [InlineData("ada\nbj", "bj")]
+    [InlineData("ada\nbj\n", null)]
+    public async Task A_last_line_without_its_end_is_noted(string text, string? unended) =>
+        Assert.Equal(unended, (await ReadAsync(Encoding.UTF8.GetBytes(text))).Unended);
+
     [Fact]
     public async Task Another_code_page_is_refused_with_its_line() =>
         Assert.Contains("line 2 is not UTF-8", (await ReadAsync(Encoding.Latin1.GetBytes("ada\nbjörn\n"))).Problem, StringComparison.Ordinal);
