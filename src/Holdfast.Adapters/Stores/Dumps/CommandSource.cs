@@ -29,20 +29,9 @@ internal sealed partial class CommandSource(CommandStoreOptions options) : DumpS
     {
         private const int HeadLength = 512;
 
-        // How dumps of known programs begin and end. A shell around them, or sqlite3 itself, exits with 0 after errors.
-        private static readonly (string Start, string End)[] Known =
-        [
-            ("\nPRAGMA foreign_keys=OFF;\nBEGIN TRANSACTION;\n", "\nCOMMIT;"),
-            ("\n-- PostgreSQL database cluster dump\n", "\n-- PostgreSQL database cluster dump complete"),
-            ("\n-- PostgreSQL database dump\n", "\n-- PostgreSQL database dump complete"),
-            ("\n-- MySQL dump ", "\n-- Dump completed"),
-            ("\n-- MariaDB dump ", "\n-- Dump completed"),
-        ];
+        private string _head = "";
 
-        private string _head = "\n";
-
-        private string? End =>
-            options.EndsWith ?? Array.Find(Known, one => _head.Contains(one.Start, StringComparison.Ordinal)).End;
+        private string? End => options.EndsWith ?? SqlDumpEnds.Find(_head);
 
         public override void Take(ReadOnlySpan<byte> data)
         {
