@@ -17,7 +17,7 @@ fail() {
   printf %s "$1"
   exit 0
 }
-for tool in cat ls od rm sleep tr wc; do
+for tool in cat od rm sleep tr wc; do
   command -v $tool >/dev/null || fail "Failed the program $tool is missing on the server; install it, or python3"
 done
 if [ ! -f "$path" ] || [ -L "$path" ]; then fail 'Changed it is no regular file any more'; fi
@@ -106,7 +106,8 @@ set_aside() {
     [ ! -f "$path$end" ] || [ "$place/began" -nt "$path$end" ] || [ "$path$end" -nt "$place/ended" ] || return
   done
 }
-owners() { ls -ldn -- "$1" | { read -r _ _ user group _ && echo "$user:$group"; }; }
+# Empty without ls.
+owners() { ls -ldn -- "$1" 2>/dev/null | { read -r _ _ user group _ && echo "$user:$group"; }; }
 # Without a log with frames and its shared memory, a reader of a database in WAL mode would create files, or wait in vain.
 can_be_locked() {
   if [ ! -s "$path-wal" ] && [ "$(bytes "$path" 19 1)" != 02 ]; then return 0; fi
