@@ -67,7 +67,7 @@ internal sealed class CopyBackSink(
     /// <summary>Reports that something keeps another owner or mode than the copy has.</summary>
     /// <param name="copy">The saved entry.</param>
     /// <param name="there">The one that stays.</param>
-    /// <param name="exposes">Whether it lets somebody in whom the saved one kept out.</param>
+    /// <param name="exposes">Whether it grants access that the saved entry denied.</param>
     public void ReportMetadata(Entry copy, Entry there, bool exposes = false)
     {
         metadata.Compare(copy, there, Report);

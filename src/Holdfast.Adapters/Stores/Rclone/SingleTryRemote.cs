@@ -3,8 +3,8 @@ using System.Text.Json;
 namespace Holdfast.Adapters.Stores.Rclone;
 
 /// <summary>
-/// Names a WebDAV remote so that rclone opens it anew, also behind remotes that wrap it. Rclone takes the number of its
-/// tries when it opens a remote, which it does once for each set of options.
+/// Builds a name under which rclone opens a second instance of a WebDAV remote, also behind remotes that wrap it.
+/// Rclone reads its retry count when it opens a remote, and caches one instance for each set of options.
 /// </summary>
 internal static class SingleTryRemote
 {

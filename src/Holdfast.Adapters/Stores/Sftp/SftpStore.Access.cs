@@ -67,7 +67,7 @@ internal sealed partial class SftpStore
         }
     }
 
-    // A copy needs no commands on its server, so it goes on without them.
+    // A destination works without a shell, so a failed command does not stop the run.
     private async Task RemoveDefaultAclAsync(CancellationToken cancellation)
     {
         try

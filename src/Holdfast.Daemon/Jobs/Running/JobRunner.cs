@@ -380,7 +380,7 @@ internal sealed class JobRunner(
                 next = order with
                 {
                     Source = null,
-                    // Without a watcher, nobody knows what has changed since the first attempt.
+                    // Without a watcher, changes since the first attempt are unknown.
                     IsBehind = order.IsBehind ?? (() => true),
                 };
                 try
