@@ -209,7 +209,11 @@ internal static class RestoresApi
         var (runs, problems, left, isDone) = (new List<RunRecord>(), new List<string>(), new List<Finding>(), true);
         var notes = new List<string>();
         var saved = await FindSavedAsync(services, request, to, WarnAsync, cancellation);
-        foreach (var (part, store) in request.ForStoresOf(to))
+        foreach (
+            var (part, store) in request
+                .ForStoresOf(to)
+                .OrderBy(one => !OwnerMap.HasAccounts(services.Config.FindStore(one.Store)?.Path))
+        )
         {
             var (ended, found) = await CopyToStoreAsync(services, part, store, saved, begun, cancellation);
             runs.AddRange(ended.Runs);

@@ -150,13 +150,15 @@ internal sealed class CopyBackPlanner(
             : change.Destination!;
         var exposes =
             (request.KeepsPath || !change.Path.IsRoot) && common.Mode && AccessLimit.IsMoreOpen(there, change.Source!);
-        // Servers do not tell when it was made. Since the last snapshot, that is likelier than that it was opened.
-        var isNew = there.Btime == 0 ? request.At is null : there.Btime > FileTimes.LastChange(change.Source!);
+        // Servers report no birth time. A directory with an ACL of its own may have had rights revoked, so it is not new.
+        var isNew =
+            there.Btime == 0 ? request.At is null && lists is null : there.Btime > FileTimes.LastChange(change.Source!);
         if (!isPart)
         {
-            if (exposes && !isNew && there.Btime == 0)
+            var isClosed = exposes && isNew && !(request.KeepsAccess && AccessLimit.GivesMore(change.Source!, there));
+            if (exposes && !isClosed && (isNew || there.Btime == 0))
                 Wrap(sink).ReportMetadata(change.Source!, there, exposes);
-            return !(exposes && isNew);
+            return !isClosed;
         }
         if (
             (change.Path.IsRoot && takesTop)

@@ -181,6 +181,23 @@ public sealed class ServerRestoreTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_file_that_is_restored_to_a_server_gives_back_no_revoked_right_to_its_directory()
+    {
+        Configure("from: server, to: copy");
+        Shell.Run("cd \"$1\"; mkdir -m 750 ann; echo x > ann/file; setfacl -m u:5002:rx ann", _server.Root);
+        (await _lab.RunAsync("run")).Ended(0);
+        Shell.Run("cd \"$1\"; rm ann/file; setfacl -x u:5002 -m u:5003:rx ann", _server.Root);
+
+        (await _lab.RunAsync("restore", "server:ann/file")).Ended(1);
+
+        Assert.DoesNotContain(
+            "5002",
+            Shell.Run("cd \"$1\"; cat ann/file; getfacl -n ann", _server.Root),
+            StringComparison.Ordinal
+        );
+    }
+
+    [Fact]
     public async Task Copies_of_later_runs_do_not_inherit_the_default_list_of_a_destination()
     {
         Configure("from: lab, to: server");
