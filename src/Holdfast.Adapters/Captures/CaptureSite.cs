@@ -192,17 +192,17 @@ public sealed class CaptureSite : IDisposable
         }
         var staging = Keep(TreeRoot.Open(Calls, Encoding.UTF8.GetBytes(request.Staging), MountRule.Skip));
         Staging = staging.Number;
-        Become(stat, above, staging.Number);
+        Become(stat, above);
         foreach (var suffix in (byte[][])[[.. DatabaseFiles.Log], [.. DatabaseFiles.Journal]]) CheckReadable(suffix);
     }
 
-    // It belongs to the user whose program has opened the database. With more rights, a planted file would be read.
+    // With more rights, a planted file would be read.
     private void CheckReadable(byte[] suffix)
     {
         var number = Calls.OpenAt2(Directory, [.. Name.Span, .. suffix], new OpenHow { Flags = OpenFlags.ReadOnly | OpenFlags.NoFollow | OpenFlags.NonBlocking | OpenFlags.CloseOnExec });
         if (number >= 0) new Descriptor(Calls, number).Dispose();
         else if (number == -Errno.EACCES && Calls.StatX(Directory, [.. Name.Span, .. suffix], At.SymlinkNoFollow, EntryStat.Mask, out var stat) >= 0 && stat.Size > 0)
-            throw new CaptureException(CaptureFault.Refused, $"its owner cannot read its file {Encoding.ASCII.GetString(suffix)}; allow that with a default ACL or a common group");
+            throw new CaptureException(CaptureFault.Refused, $"its owner cannot read its file {Encoding.ASCII.GetString(suffix)}; give that file to the user of the database");
     }
 
     private (StatX File, StatX Directory) Hold(TreeRoot root, TreePath path, ulong inode, bool isClosed = false)
@@ -242,22 +242,42 @@ public sealed class CaptureSite : IDisposable
         return seen;
     }
 
-    private static void Become(in StatX file, in StatX directory, int staging)
+    private void Become(in StatX file, in StatX directory)
     {
         if (Calls.GetEuid() != 0 || FindReader(file, directory) is not { } reader) return;
-        SystemCallException.Check(Calls.FChownAt(staging, [], reader.User, reader.Group, At.EmptyPath), "fchownat", TreePath.Root);
-        int[] member = new SystemAccounts().UserName(reader.User) is { } name ? UserSwitch.GroupsOf(name, reader.Group) : [];
-        // A user of a container has no account here, but has made a file where only the directory's group can.
-        var isOfGroup = (directory.Mode & (WritableByGroup | WritableByAll)) == WritableByGroup && directory.Gid != 0;
-        int[] groups = isOfGroup ? [.. member, (int)directory.Gid] : member;
+        var groups = GroupsOf(reader, directory);
         // Where anybody may put things, anybody could have the capability used on a planted file.
         var isEnough = reader.User == Nobody || (Allows(file, AccessKinds.Read) && Allows(directory, AccessKinds.Enter));
+        // The log of a shared database belongs to the user whose program has opened it, and may be closed to the owner.
+        if (isEnough && FindLog() is { Uid: not 0 } log && !Allows(log, AccessKinds.Read))
+        {
+            reader = ((int)log.Uid, (int)log.Gid);
+            groups = GroupsOf(reader, directory);
+        }
+        SystemCallException.Check(Calls.FChownAt(Staging, [], reader.User, reader.Group, At.EmptyPath), "fchownat", TreePath.Root);
         if (isEnough) UserSwitch.Become(reader.User, reader.Group, groups);
         else UserSwitch.BecomeReader(reader.User, reader.Group, groups);
 
         // Users must not get the capability by closing their own files.
         bool Allows(StatX entry, AccessKinds access) => entry.Uid == reader.User
             || ((entry.Mode >> (entry.Gid == reader.Group || groups.Contains((int)entry.Gid) ? 3 : 0)) & (int)access) != 0;
+    }
+
+    private StatX? FindLog()
+    {
+        foreach (var suffix in (byte[][])[[.. DatabaseFiles.Log], [.. DatabaseFiles.Journal]])
+        {
+            if (Calls.StatX(Directory, [.. Name.Span, .. suffix], At.SymlinkNoFollow, EntryStat.Mask, out var stat) >= 0) return stat;
+        }
+        return null;
+    }
+
+    private static int[] GroupsOf((int User, int Group) reader, in StatX directory)
+    {
+        int[] member = new SystemAccounts().UserName(reader.User) is { } name ? UserSwitch.GroupsOf(name, reader.Group) : [];
+        // A user of a container has no account here, but has made a file where only the directory's group can.
+        var isOfGroup = (directory.Mode & (WritableByGroup | WritableByAll)) == WritableByGroup && directory.Gid != 0;
+        return isOfGroup ? [.. member, (int)directory.Gid] : member;
     }
 
     // A database of root's is read as those who could plant what is read with it: the owner of its directory, or nobody in the directory's group. Null for root.

@@ -8,6 +8,12 @@ namespace Holdfast.Integration.Databases;
 /// <summary>A database with processes that move money in it all the time: any state that existed has all the money, and its transfers without a gap.</summary>
 internal sealed class Bank : IDisposable
 {
+    /// <summary>Gives <c>bank.db</c> in a directory to one user, who shares it with a second, and its log to the second alone.</summary>
+    public const string Share = """
+        cd "$1"; chown 5001:5001 . bank.db; chown 5002:5002 bank.db-*; chmod 600 bank.db*
+        setfacl -m u:5002:rwx .; setfacl -m u:5002:rw bank.db; chmod o+x ..
+        """;
+
     private const string Python = "/usr/bin/python3";
     private readonly List<Process> _writers = [];
     private readonly string _path;

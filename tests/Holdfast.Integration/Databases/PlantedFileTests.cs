@@ -69,6 +69,20 @@ public sealed class PlantedFileTests
         Assert.All(looked, call => Assert.DoesNotContain("O_RDWR", call.Item, StringComparison.Ordinal));
     }
 
+    [Fact]
+    public async Task A_shared_database_is_read_as_the_user_whose_log_is_closed_to_the_owner()
+    {
+        Assert.SkipUnless(Posix.IsRoot, "only root reads what others own");
+        using var lab = new CliFixture(", max-overwrite: none");
+        using var bank = Bank.Make(lab.Source("bank.db"), "wal");
+        using var holder = await HoldAsync(lab.Source("bank.db"));
+        Shell.Run(Bank.Share, lab.Source(""));
+
+        (await lab.RunAsync("run", "mirror")).Ended(0);
+
+        Assert.Contains("held", Shell.Run("sqlite3 \"file:$1?immutable=1\" 'SELECT * FROM book'", lab.Copy("bank.db")), StringComparison.Ordinal);
+    }
+
     [Theory]
     [InlineData("600", false)]
     [InlineData("644", true)]

@@ -258,9 +258,10 @@ public sealed class RemoteDatabaseTests : IAsyncDisposable
     }
 
     [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public async Task The_log_of_another_user_keeps_its_owner(bool hasPython)
+    [InlineData(true, false)]
+    [InlineData(true, true)]
+    [InlineData(false, false)]
+    public async Task The_log_of_another_user_is_read_and_keeps_its_owner(bool hasPython, bool isClosed)
     {
         var path = Path.Combine(_directory.Path, "bank.db");
         using var bank = Bank.Make(path, "wal");
@@ -270,6 +271,7 @@ public sealed class RemoteDatabaseTests : IAsyncDisposable
             mv old bank.db; mv log bank.db-wal; mv shared bank.db-shm; chown 5002:5002 bank.db-*
             """;
         Shell.Run(Crash, _directory.Path);
+        if (isClosed) Shell.Run(Bank.Share, _directory.Path);
 
         await CopyAsync(path, hasPython);
 

@@ -421,6 +421,18 @@ def groups_of(file):
     return groups + os.getgrouplist(account.pw_name, account.pw_gid)
 
 
+def find_reader(file):
+    """The file whose owner reads. The log of a shared database may be closed to the owner of the database."""
+    for end in (b"-wal", b"-journal"):
+        try:
+            log = os.lstat(path + end)
+        except OSError:
+            continue
+        is_readable = log.st_mode & (0o040 if log.st_gid in [file.st_gid] + groups_of(file) else 0o004)
+        return file if is_readable or log.st_uid in (0, file.st_uid) else log
+    return file
+
+
 def run():
     try:
         file = os.open(path, os.O_RDONLY | os.O_NOFOLLOW | os.O_NONBLOCK)
@@ -430,12 +442,13 @@ def run():
     if not stat.S_ISREG(found.st_mode):
         fail("Refused", "it is no regular file")
     if os.geteuid() == 0 and found.st_uid != 0:
-        os.setgroups(groups_of(found))
-        os.setgid(found.st_gid)
-        os.setuid(found.st_uid)
+        reader = find_reader(found)
+        os.setgroups(groups_of(reader))
+        os.setgid(reader.st_gid)
+        os.setuid(reader.st_uid)
         for end in ("-wal", "-journal"):
             if size(path + end.encode()) and not os.access(path + end.encode(), os.R_OK):
-                fail("Refused", "its owner cannot read its file %s; allow that with a default ACL or a common group" % end)
+                fail("Refused", "its owner cannot read its file %s; give that file to the user of the database" % end)
     head = os.pread(file, 100, 0)
     if head[:16] != b"SQLite format 3\0":
         fail("NotADatabase", "it is no database")
