@@ -25,14 +25,15 @@ public static class FileTimes
 
     /// <summary>
     /// Whether a file with times in whole seconds (SFTP) or in steps of two (FAT) may be written after a moment and keep
-    /// its time. A store's version number, which takes the place of the inode, shows such a write.
+    /// its time. A store's version number, which takes the place of the inode, shows such a write. A
+    /// database with a log has no such number, only one that is made of the times of its files.
     /// </summary>
     /// <param name="entry">The file.</param>
     /// <param name="moment">Nanoseconds since 1970-01-01 UTC.</param>
     /// <param name="now">The present, likewise.</param>
     public static bool IsInCoarseTick(Entry entry, long moment, long now) =>
         LastChange(entry) % Second == 0
-        && entry is not { Ctime: 0, Inode: not 0 }
+        && entry is not { Ctime: 0, Inode: not 0, IsSizeUnknown: false }
         && LastChange(entry) > moment - 2 * Second
         && LastChange(entry) < now + Skew;
 

@@ -96,7 +96,7 @@ public static class BaselineUpdates
             Destination = Stamp.Of(outcome.Written!),
             Btime = source.Btime,
             Links = source.IsDirectory ? 1 : source.Links,
-            IsRacy = source.IsFile && MayChangeUnnoticed(source, now, began),
+            IsRacy = source.IsFile && MayChangeUnnoticed(operation.Source!.IsSizeUnknown ? source with { IsSizeUnknown = true } : source, now, began),
             PlacedAt = IsNewContent(outcome) ? began : operation.Baseline?.PlacedAt ?? 0,
             VerifiedAt = outcome.Hash is null ? operation.Baseline?.VerifiedAt ?? 0 : now / 1_000_000_000,
         };

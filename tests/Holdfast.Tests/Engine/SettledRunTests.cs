@@ -54,6 +54,19 @@ public sealed class SettledRunTests
     }
 
     [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_database_with_a_log_on_a_server_has_no_version_number_that_shows_a_write(bool hasLog)
+    {
+        const long now = 1_800_000_000 * Second;
+        var read = new Entry { Path = TreePath.From("f"), Kind = EntryKind.File, Size = 1, Mtime = now - Second, Inode = 7 };
+        var operation = new Operation { Kind = OperationKind.Create, Path = read.Path, Source = read with { IsSizeUnknown = hasLog }, Reason = "new" };
+        var outcome = new Outcome(operation, OutcomeKind.Done, Written: read) { SourceRead = read };
+
+        Assert.Equal(hasLog, Assert.Single(BaselineUpdates.Of(outcome, now, now / Second)).Entry!.IsRacy);
+    }
+
+    [Theory]
     [InlineData(0, 0, true)]
     [InlineData(-10, 0, true)]
     [InlineData(86_400, -10, false)]
