@@ -38,6 +38,18 @@ public static class PrivateTree
         return $"{above.TrimEnd('/')}/{name}";
     }
 
+    /// <summary>Closes a directory to all but its owner, and keeps new files in it from inheriting an access control list.</summary>
+    /// <exception cref="SystemCallException">It could not be changed.</exception>
+    public static void Close(string above, string name)
+    {
+        using var root = TreeRoot.Open(new RestartingCalls(LinuxSystemCalls.Instance), Encoding.UTF8.GetBytes(above), MountRule.Skip);
+        var path = TreePath.From(name);
+        using var directory = root.Open(path, OpenFlags.Directory);
+        SystemCallException.Check(root.Calls.FChmod(directory.Number, Modes.O700), "fchmod", path);
+        var result = root.Calls.FRemoveXattr(directory.Number, "system.posix_acl_default"u8);
+        if (result != -Errno.ENODATA) SystemCallException.Check(result, "fremovexattr", path);
+    }
+
     /// <summary>Removes a name like <see cref="Remove"/>, and gives its directory a time, in nanoseconds since 1970.</summary>
     /// <exception cref="IOException">It cannot be removed.</exception>
     public static void RemoveAndSetTime(string above, string name, long mtime)

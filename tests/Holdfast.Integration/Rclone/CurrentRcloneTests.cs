@@ -15,7 +15,7 @@ public sealed class CurrentRcloneTests : IDisposable
     public void Dispose() => _place.Dispose();
 
     [Fact]
-    public async Task A_folder_with_a_default_list_is_reported_as_open()
+    public async Task A_default_list_of_the_folder_is_reported_and_opens_no_content()
     {
         using var folder = new TempDirectory();
         var program = await Programs.CurrentAsync("rclone");
@@ -24,8 +24,11 @@ public sealed class CurrentRcloneTests : IDisposable
         Hostile.Shell.Run("setfacl -m d:g:6000:rx \"$1\"", folder.Path);
 
         await using var store = await _place.OpenAsync($":local:{folder.Path}", program: program);
+        await using var held = await store.TryLockAsync(Cancellation);
+        await TreeBuilder.BuildAsync(store, "d/f = private", Cancellation);
 
         Assert.NotNull(store.Facts.OpenAccess);
+        Assert.Equal(UnixFileMode.UserRead | UnixFileMode.UserWrite, File.GetUnixFileMode($"{folder.Path}/d/f"));
     }
 
     [Theory]

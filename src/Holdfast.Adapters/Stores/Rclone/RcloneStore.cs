@@ -203,6 +203,25 @@ internal sealed partial class RcloneStore
             await DetectCaseAsync(hasMarker: true, cancellation);
         }
         await Marker.RepairAsync(OpenedMarker, cancellation);
+        CloseOwnDirectory();
+    }
+
+    // Copies are created there, and a default list would override the umask of rclone.
+    private void CloseOwnDirectory()
+    {
+        if (
+            _features.LocalDirectory is not { } folder
+            || !PermissionReader.HasDefaultList($"{folder}/{RclonePaths.Own}")
+        )
+            return;
+        try
+        {
+            PrivateTree.Close(folder, RclonePaths.Own);
+        }
+        catch (SystemCallException e)
+        {
+            Options.Note?.Invoke($"{Name}: copies inherit a default access control list: {e.Message}");
+        }
     }
 
     protected override ValueTask RaiseMarkerAsync(int version, CancellationToken cancellation) =>
