@@ -9,6 +9,8 @@ namespace Holdfast.Adapters.Restic;
 /// </summary>
 internal sealed class DeletedFileKeeper(OpenRepository open, IStateDb state, SyncPair pair)
 {
+    // These trees cannot be read from the repository before they are flushed.
+    private readonly Dictionary<ObjectId, Dictionary<TreePath, Node>> _saved = [];
     private TreePath _top;
 
     /// <summary>Whether a tree that cannot be read counts as empty.</summary>
@@ -63,7 +65,9 @@ internal sealed class DeletedFileKeeper(OpenRepository open, IStateDb state, Syn
     {
         if (old == next)
             return kept;
-        var (nodes, later, isChanged) = (await ReadAsync(kept), await ReadAsync(next), false);
+        var nodes =
+            kept is { } own && _saved.TryGetValue(own, out var saved) ? saved.ToDictionary() : await ReadAsync(kept);
+        var (later, isChanged) = (await ReadAsync(next), false);
         foreach (var (name, node) in await ReadAsync(old))
         {
             // A deleted file and a deleted directory can have had the same name.
@@ -88,9 +92,11 @@ internal sealed class DeletedFileKeeper(OpenRepository open, IStateDb state, Syn
                 (node.Name, node.Text) = (key.Bytes.ToArray(), default);
             (nodes[key], isChanged) = (node, true);
         }
-        return isChanged
-            ? await new TreeEditor(open.Reader, open.Writer, new Node()).SaveAsync(nodes.Values, cancellation)
-            : kept;
+        if (!isChanged)
+            return kept;
+        var changed = await new TreeEditor(open.Reader, open.Writer, new Node()).SaveAsync(nodes.Values, cancellation);
+        _saved[changed] = nodes;
+        return changed;
 
         async Task<Dictionary<TreePath, Node>> ReadAsync(ObjectId? tree)
         {

@@ -64,13 +64,12 @@ internal sealed class SnapshotRetention(HoldfastConfig config, IStateDb state, T
             return [];
         var now = await state.Runs.TimeAsync(time.GetUtcNow(), cancellation);
         var (snapshots, spans, planner) = await ReadAsync(job, store, pair, now, cancellation);
+        var withDeleted = planner.FindWithDeletedFiles(snapshots, spans);
         // What later, incomplete snapshots lack may be in the last complete one.
         var offered = snapshots
             .Zip(spans)
             .Take(snapshots.FindLastIndex(one => one.IsComplete))
-            .Where(
-                (one, i) => !deleter.IsHeld(one.First, one.Second) && planner.MayMakeRoom(one.Second, snapshots[i + 1])
-            )
+            .Where((one, i) => !deleter.IsHeld(one.First, one.Second) && !withDeleted.Contains(i))
             .ToDictionary(one => one.First.Number);
         var collapses = new CollapseFinder(state, store.Facts.Name);
         foreach (var needed in await collapses.FindNeededAsync(pair, snapshots, offered.Keys.ToHashSet(), cancellation))

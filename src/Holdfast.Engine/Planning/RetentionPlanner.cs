@@ -126,8 +126,9 @@ public sealed class RetentionPlanner(KeepRules rules, SteadyTime now, TimeZoneIn
             var (seconds, _, whole) = View(span);
             if (rules.MayThin && span.Until <= seconds - Hour)
                 keeps[i] &= Array.Exists(whole, end => span.From <= end && end < span.Until);
-            keeps[i] |= !MayMakeRoom(span, snapshots[i + 1]);
         }
+        foreach (var i in FindWithDeletedFiles(snapshots, spans))
+            keeps[i] = true;
         KeepCompleted(keeps, [.. spans.Zip(snapshots, (span, one) => (span, one.Bytes))]);
         // What an incomplete snapshot lacks may be in the one before it.
         for (var (i, lacks) = (keeps.Length - 1, false); i >= 0; i--)
@@ -161,11 +162,19 @@ public sealed class RetentionPlanner(KeepRules rules, SteadyTime now, TimeZoneIn
     public bool MayMakeRoom(TrashedVersion version) =>
         version is { Was.IsFile: true } && !(version.WasDeleted && KeepsDeleted(version.Span));
 
-    /// <summary>The same for a snapshot of a repository. Without a rule, deleted files are kept apart from it.</summary>
-    /// <param name="span">For how long it was the newest.</param>
-    /// <param name="next">The snapshot after it.</param>
-    public bool MayMakeRoom(VersionSpan span, Snapshot next) =>
-        next.Removed == 0 || rules.Deleted is null || !KeepsDeleted(span);
+    /// <summary>
+    /// The indexes of the snapshots of a repository that stay as long as deleted files do: the last one with such a
+    /// file, and the next one, which tells of its deletion. Without a rule, deleted files are kept apart from them.
+    /// </summary>
+    /// <param name="snapshots">The snapshots, the oldest first.</param>
+    /// <param name="spans">For how long each of them but the last was the newest.</param>
+    public HashSet<int> FindWithDeletedFiles(IReadOnlyList<Snapshot> snapshots, IReadOnlyList<VersionSpan> spans) =>
+        [
+            .. Enumerable
+                .Range(0, rules.Deleted is null ? 0 : spans.Count)
+                .Where(i => snapshots[i + 1].Removed > 0 && KeepsDeleted(spans[i]))
+                .SelectMany(i => new[] { i, i + 1 }),
+        ];
 
     /// <summary>Which versions of a file the rules keep.</summary>
     /// <param name="versions">All of its versions, the oldest first.</param>

@@ -197,6 +197,32 @@ public sealed class RepositoryHistoryTests : IDisposable
         Assert.Equal(stay ? ["gone 0=last version 0", "gone 1=last version 1"] : [], Stage.Tree("data/sub"));
     }
 
+    [Theory]
+    [InlineData("")]
+    [InlineData("keep: { deleted: 90d }")]
+    public async Task Deleted_files_stay_when_several_snapshots_expire_at_once_and_again_later(string rules)
+    {
+        _repository.Configure(rules);
+        var now = Stage.Time.GetUtcNow();
+        Stage.Time.Advance(TimeSpan.FromMinutes(65 - now.Minute));
+        foreach (var (run, minutes) in new[] { 10, 10, 10, 10, 75, 65, 65, 65 }.Index())
+        {
+            if (run == 1)
+                Stage.Write("data/sub/gone", "last version");
+            else if (run == 2)
+                File.Delete(_repository.Place("data/sub/gone"));
+            Stage.Write("data/sub/busy", $"run {run}");
+            await _repository.RunAsync("run");
+            Stage.Time.Advance(TimeSpan.FromMinutes(minutes));
+        }
+
+        await _repository.RunAsync("restore", "data:sub/gone");
+
+        Assert.Equal("last version", Stage.Read("data/sub/gone"));
+        Assert.DoesNotContain("damaged", (await Stage.TryAsync("findings")).Told, StringComparison.Ordinal);
+        Assert.InRange((await _repository.ListByResticAsync()).Length, 1, 7);
+    }
+
     [Fact]
     public async Task Deleted_files_that_were_kept_without_a_rule_go_when_a_new_one_has_run_out()
     {
