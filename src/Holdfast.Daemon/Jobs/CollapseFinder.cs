@@ -13,6 +13,7 @@ internal sealed class CollapseFinder(IStateDb state, string store)
     private const int MaxSeries = 50_000;
     private const long Hour = 3600;
     private readonly Dictionary<TreePath, Finding> _warnings = [];
+    private readonly Dictionary<TreePath, (List<BaselineEntry> Rows, long Least)> _series = [];
 
     /// <summary>Notes a file that has collapsed. One that was emptied once is no broken dump, and gets no warning.</summary>
     /// <param name="current">Its record.</param>
@@ -35,22 +36,44 @@ internal sealed class CollapseFinder(IStateDb state, string store)
         var large = deleted.Where(row => row is { Kind: EntryKind.File, Size: >= Collapse.MinSize });
         foreach (var series in large.GroupBy(row => Collapse.FindSeries(row.Path)))
         {
-            var present = await state
-                .Baselines.ReadAsync(pair, Scope.Of([new ScopeItem(series.Key, true)]), cancellation)
-                .Where(row => row is { Kind: EntryKind.File, GoneAt: 0 } && Collapse.FindSeries(row.Path) == series.Key)
-                .Take(MaxSeries)
-                .ToListAsync(cancellation);
-            if (present.Count is 0 or MaxSeries)
-                continue;
-            var least = present.Min(row => row.Size);
-            var followed = series.Where(row => Collapse.Follows(row.Size, least) && Collapse.Follows(row, present));
-            foreach (var row in followed.OrderBy(row => row.PlacedAt))
+            foreach (var row in series.OrderBy(row => row.PlacedAt))
             {
-                found.Add(row);
-                Warn(series.Key, row.Path, row.Size, "the files that follow it are almost empty");
+                if (await IsLastGoodAsync(pair, row.Path, row.Size, row.PlacedAt, cancellation))
+                    found.Add(row);
             }
         }
         return found;
+    }
+
+    /// <summary>The same for one deleted file, with the time at which its content was saved.</summary>
+    public async ValueTask<bool> IsLastGoodAsync(
+        SyncPair pair,
+        TreePath path,
+        long size,
+        long placedAt,
+        CancellationToken cancellation
+    )
+    {
+        var series = Collapse.FindSeries(path);
+        if (!_series.TryGetValue(series, out var present))
+        {
+            // Paths come in order, so only the series around this one come again.
+            foreach (var done in _series.Keys.Where(other => !series.IsBelow(other)).ToList())
+                _series.Remove(done);
+            var rows = await state
+                .Baselines.ReadAsync(pair, Scope.Of([new ScopeItem(series, true)]), cancellation)
+                .Where(row => row is { Kind: EntryKind.File, GoneAt: 0 } && Collapse.FindSeries(row.Path) == series)
+                .Take(MaxSeries)
+                .ToListAsync(cancellation);
+            _series[series] = present = (
+                rows,
+                rows.Count is 0 or MaxSeries ? long.MaxValue : rows.Min(row => row.Size)
+            );
+        }
+        if (!Collapse.Follows(size, present.Least) || !Collapse.Follows(path, size, placedAt, present.Rows))
+            return false;
+        Warn(series, path, size, "the files that follow it are almost empty");
+        return true;
     }
 
     /// <summary>Of the snapshots of a repository that would go, those that must stay for such a content.</summary>
@@ -78,12 +101,17 @@ internal sealed class CollapseFinder(IStateDb state, string store)
             if (file is [.., var last] && last.Row.Path != next?.Row.Path)
             {
                 var good = file.Count > 1 ? Collapse.FindLastBefore([.. file.Select(one => one.Row.Size)]) : -1;
-                if (last.Until > 0 && last.Row.Size >= Collapse.MinSize && IsGoing(last))
-                    deleted.Add(last);
-                else if (last.Until == 0 && good >= 0 && IsGoing(file[good]))
+                var large = good >= 0 ? file[good] : last;
+                if (last.Until > 0 && IsGoing(last))
                 {
-                    needed.Add(file[good]);
-                    Note(last.Row, file[good].Row.Size, file[good + 1].Row.Source.Mtime / 1_000_000_000);
+                    if (large.Row.Size >= Collapse.MinSize && IsGoing(large))
+                        deleted.Add(large);
+                }
+                else if (good >= 0 && IsGoing(large))
+                {
+                    needed.Add(large);
+                    if (last.Until == 0)
+                        Note(last.Row, large.Row.Size, file[good + 1].Row.Source.Mtime / 1_000_000_000);
                 }
                 file.Clear();
             }

@@ -18,6 +18,7 @@ internal sealed record RetentionPlan(
 {
     // No job can have this name.
     private const string SinceKey = "thinning since";
+    private ILookup<TreePath, (int Index, Renamed Item)>? _renames;
 
     /// <summary>The collapses that the listings of this plan have met.</summary>
     public CollapseFinder Collapses { get; } = new(State, Store.Facts.Name);
@@ -109,28 +110,58 @@ internal sealed record RetentionPlan(
         {
             if (file.Count > 0 && file[0].Version.Path != next?.Version.Path)
             {
-                var isNeeded =
-                    Rules.Last is not null
-                    || file[^1].Version.WasDeleted
-                    || file.Exists(one => one.Version.Was?.Size >= Collapse.MinSize);
-                var current = isNeeded ? await FindAsync(file[0].Version.Path, cancellation) : null;
-                foreach (
-                    var one in Planner.Plan(
-                        Planner.NeedsCosts(file) ? await MeasureAsync(file, cancellation) : file,
-                        exists: current is not null,
-                        current is { Kind: EntryKind.File, GoneAt: 0 } ? current.Size : null
-                    )
-                )
-                {
-                    if (one.Code == RetentionReason.BeforeCollapse)
-                        Collapses.Note(current!, one.Version.Was!.Size, one.Version.Span.Until);
+                foreach (var one in await PlanAsync(file, cancellation))
                     yield return one;
-                }
                 file.Clear();
             }
             if (next is not null)
                 file.Add(next);
         }
+    }
+
+    private async Task<IReadOnlyList<Verdict>> PlanAsync(List<Verdict> file, CancellationToken cancellation)
+    {
+        var (last, large) = (file[^1].Version, file.FindLast(one => one.Version.Was?.Size >= Collapse.MinSize));
+        var current =
+            Rules.Last is not null || last.WasDeleted || large is not null
+                ? await FindAsync(last.Path, cancellation)
+                : null;
+        if (current is null && !last.WasDeleted && (Rules.Last is not null || large is not null))
+            current = await FindRenamedAsync(last, cancellation);
+        var size = current is { Kind: EntryKind.File } ? current.Size : (long?)null;
+        // What follows a deleted file are the later ones of its series.
+        if (
+            current is null
+            && large is { Version: { Was: { } was } version }
+            && !Planner.IsTrash
+            && Deleter.Own is { } pair
+            && await Collapses.IsLastGoodAsync(pair, version.Path, was.Size, version.Span.From, cancellation)
+        )
+            size = 0;
+        var versions = Planner.NeedsCosts(file) ? await MeasureAsync(file, cancellation) : file;
+        var verdicts = Planner.Plan(versions, exists: current is not null, size);
+        if (
+            current is { GoneAt: 0 }
+            && verdicts.FirstOrDefault(one => one.Code == RetentionReason.BeforeCollapse) is { } good
+        )
+            Collapses.Note(current, good.Version.Was!.Size, good.Version.Span.Until);
+        return verdicts;
+    }
+
+    // Versions stay under the name that their file had.
+    private async Task<BaselineEntry?> FindRenamedAsync(TrashedVersion last, CancellationToken cancellation)
+    {
+        _renames ??= (await State.Versions.RenamedAsync(Store.Facts.Uuid, 0, cancellation))
+            .Reverse()
+            .Index()
+            .ToLookup(one => one.Item.From);
+        var (path, after) = (last.Path, -1);
+        while (
+            _renames[path].FirstOrDefault(one => one.Index > after && one.Item.At >= last.Span.Until)
+                is { Item.To.IsRoot: false } next
+        )
+            (path, after) = (next.Item.To, next.Index);
+        return path == last.Path ? null : await FindAsync(path, cancellation);
     }
 
     /// <summary>Adds to versions what they take.</summary>

@@ -12,6 +12,7 @@ public static class Collapse
     public const long MinSize = 100_000;
 
     private const int Factor = 100;
+    private const int DateDigits = 6;
 
     /// <summary>Whether all that has followed some bytes is next to nothing.</summary>
     public static bool Follows(long size, long largestLater) => size >= MinSize && largestLater < size / Factor;
@@ -33,7 +34,14 @@ public static class Collapse
     /// <summary>The directory of the series that a file may be one of: the one above the numbered ones around it.</summary>
     public static TreePath FindSeries(TreePath file)
     {
+        // The directory of a day can have one or two levels in it, as for servers and databases.
         var directory = file.Parent;
+        for (
+            var (above, levels) = (directory, 0);
+            !above.IsRoot && levels <= 2;
+            (above, levels) = (above.Parent, levels + 1)
+        )
+            directory = IsDated(above) ? above : directory;
         while (!directory.IsRoot && IsNumbered(directory))
             directory = directory.Parent;
         return directory;
@@ -41,31 +49,44 @@ public static class Collapse
 
     /// <summary>Whether the later files whose names are most like that of a deleted one have next to nothing in them.</summary>
     /// <param name="deleted">The deleted file.</param>
+    /// <param name="size">Its size.</param>
+    /// <param name="placedAt">When its content was saved.</param>
     /// <param name="present">The files of its series.</param>
-    public static bool Follows(BaselineEntry deleted, IEnumerable<BaselineEntry> present)
+    public static bool Follows(TreePath deleted, long size, long placedAt, IEnumerable<BaselineEntry> present)
     {
         var (best, largest) = ((Name: 0, Directory: 0), 0L);
-        foreach (var later in present.Where(one => one.PlacedAt > deleted.PlacedAt))
+        foreach (var later in present.Where(one => one.PlacedAt > placedAt))
         {
             var common = (
-                CommonLength(deleted.Path.Name, later.Path.Name),
-                deleted.Path.Parent.Bytes.CommonPrefixLength(later.Path.Parent.Bytes)
+                HasSameExtension(deleted.Name, later.Path.Name) ? CommonLength(deleted.Name, later.Path.Name) : 0,
+                CommonLength(deleted.Parent.Bytes, later.Path.Parent.Bytes)
             );
             if (common.CompareTo(best) is >= 0 and var order)
                 (best, largest) = (common, order > 0 ? later.Size : Math.Max(largest, later.Size));
         }
-        return (IsNumbered(deleted.Path) ? 3 : 2) * best.Name >= deleted.Path.Name.Length
-            && Follows(deleted.Size, largest);
+        return (IsNumbered(deleted) ? 3 : 2) * best.Name >= deleted.Name.Length && Follows(size, largest);
     }
 
     private static bool IsNumbered(TreePath path) => path.Name.ContainsAnyInRange((byte)'0', (byte)'9');
 
-    // The bytes with which two names begin and end alike; 0 for another extension, unless that is a number.
-    private static int CommonLength(ReadOnlySpan<byte> name, ReadOnlySpan<byte> other)
+    private static bool IsDated(TreePath path)
+    {
+        var digits = 0;
+        foreach (var one in path.Name)
+            digits += char.IsAsciiDigit((char)one) ? 1 : 0;
+        return digits >= DateDigits;
+    }
+
+    // A number is no extension.
+    private static bool HasSameExtension(ReadOnlySpan<byte> name, ReadOnlySpan<byte> other)
     {
         var extension = name.LastIndexOf((byte)'.') is >= 0 and var dot ? name[dot..] : [];
-        if (extension is [_, >= (byte)'A', ..] && !other.EndsWith(extension))
-            return 0;
+        return extension is not [_, >= (byte)'A', ..] || other.EndsWith(extension);
+    }
+
+    // The bytes with which two names begin and end alike.
+    private static int CommonLength(ReadOnlySpan<byte> name, ReadOnlySpan<byte> other)
+    {
         var (start, end) = (name.CommonPrefixLength(other), 0);
         while (start + end < Math.Min(name.Length, other.Length) && name[^(end + 1)] == other[^(end + 1)])
             end++;

@@ -178,6 +178,48 @@ public sealed class DeletedFilesTests : IDisposable
     }
 
     [Theory]
+    [InlineData("")]
+    [InlineData("format: restic, password: 'file:password'")]
+    public async Task The_last_good_dump_stays_when_the_broken_ones_take_its_name_and_are_deleted(string store)
+    {
+        _stage.Write("password", "a long password, so that the key is quickly opened");
+        File.SetUnixFileMode(_stage.Place("password"), UnixFileMode.UserRead);
+        _stage.Configure("keep: { days: 1, deleted: 1d }", store);
+        _stage.Write("data/other", new string('o', 500_000));
+        var good = new string('g', 200_000);
+        for (var night = 0; night < 10; night++)
+        {
+            File.Delete(_stage.Place($"data/dump-{(night + 4) % 5}.sql"));
+            _stage.Write($"data/dump-{night % 5}.sql", night == 0 ? good : "access denied");
+            await _stage.DayAsync();
+        }
+
+        await _stage.RunAsync(ExitCode.Done, "restore", "one:dump-0.sql", "--at", "1", "--to", "./back");
+
+        Assert.Equal(good, _stage.Read("back/dump-0.sql"));
+    }
+
+    [Fact]
+    public async Task The_last_versions_of_a_file_stay_when_it_is_renamed()
+    {
+        _stage.Configure("keep: { last: 5 }");
+        foreach (var text in new[] { "first", "second one" })
+        {
+            _stage.Write("data/draft/thesis", text);
+            await _stage.DayAsync();
+        }
+        foreach (var (from, to) in new[] { ("draft", "final"), ("final", "printed") })
+        {
+            Directory.Move(_stage.Place($"data/{from}"), _stage.Place($"data/{to}"));
+            await _stage.DayAsync();
+        }
+
+        await _stage.RunAsync(ExitCode.Done, "restore", "one:draft/thesis", "--at", "1", "--to", "./back");
+
+        Assert.Equal("first", _stage.Read("back/thesis"));
+    }
+
+    [Theory]
     [InlineData("dump.sql")]
     [InlineData("dump-{0}.sql")]
     [InlineData("dumps/{0}/db.sql")]

@@ -14,6 +14,7 @@ public sealed class CollapseTests
     [InlineData("db.sql.20261230", "db.sql.20270104", "notes.txt", true)]
     [InlineData("2026/12/30/db.sql", "2027/01/04/db.sql", "2027/01/04/wiki.sql", true)]
     [InlineData("host1/1230/db.sql", "host1/0104/db.sql", "host2/0104/db.sql", true)]
+    [InlineData("2026-12-30/mysql/db.sql", "2027-01-04/mysql/db.sql", "2027-01-04/pg/db.sql", true)]
     [InlineData("eln-tue.sql.gz", "eln-sun.sql.gz", "wiki.gz", true)]
     [InlineData("notes.pdf", "a.pdf", "other", false)]
     [InlineData("db2_2026-12-30.gz", "db1_2027-01-04.gz", "db2_2027-01-04.gz", false)]
@@ -25,11 +26,16 @@ public sealed class CollapseTests
         string empty,
         string large,
         bool isKept
-    ) => Assert.Equal(isKept, Collapse.Follows(Row(deleted, 1 << 20, 1), [Row(empty, 20, 2), Row(large, 1 << 20, 2)]));
+    ) =>
+        Assert.Equal(
+            isKept,
+            Collapse.Follows(TreePath.From(deleted), 1 << 20, 1, [Row(empty, 20, 2), Row(large, 1 << 20, 2)])
+        );
 
     [Theory]
     [InlineData("dumps/db-1230.sql", "dumps")]
     [InlineData("dumps/2026/12/db.sql", "dumps")]
+    [InlineData("dumps/2026-12-30/mysql/db.sql", "dumps")]
     [InlineData("2026/dumps/db.sql", "2026/dumps")]
     public void A_series_includes_the_numbered_directories_around_its_files(string file, string series) =>
         Assert.Equal(series, Collapse.FindSeries(TreePath.From(file)).ToString());
