@@ -40,6 +40,7 @@ internal sealed class Pruner(Repository repository, RepositoryLock held, bool is
         var unused = _uses.Where(use => use.Used == 0).Select(use => use.Id).ToHashSet();
         unused.RemoveWhere(id => unlisted.Contains(id) && IsRecent(id));
         var (candidates, before) = (ChooseRepacked(), _index.ListPacks().ToHashSet());
+        await CheckRemainingAsync(_uses.Where(use => use.Used == 0).Concat(candidates), cancellation);
         var repacked = await RepackAsync(candidates, cancellation);
         unused.UnionWith(repacked);
         var added = _index.ListPacks(onlyUnlisted: true).Where(id => !before.Contains(id));
@@ -126,10 +127,28 @@ internal sealed class Pruner(Repository repository, RepositoryLock held, bool is
         }
     }
 
-    private bool IsIntact(Blob blob, ObjectId pack)
+    // A blob is often stored again because of damage, which only the index of one machine remembers.
+    private async Task CheckRemainingAsync(IEnumerable<PackUse> going, CancellationToken cancellation)
+    {
+        var others = going
+            .SelectMany(use => _index.FindPack(use.Id)!.Blobs.Where((_, i) => !use.Marks[i]))
+            .SelectMany(one => FindCopies(one.Blob), (one, copy) => (copy.Pack, one.Blob))
+            .ToLookup(one => one.Pack, one => one.Blob);
+        foreach (var use in _uses.Where(use => use.Used > 0 && others.Contains(use.Id)))
+        {
+            var blobs = others[use.Id].ToHashSet();
+            if (_listed.GetValueOrDefault(use.Id) is { Stored.IsCold: false })
+                await ReadAsync(use, blobs.Contains, (_, _) => default, cancellation);
+        }
+    }
+
+    private bool IsIntact(Blob blob, ObjectId pack) =>
+        FindCopies(blob).Any(copy => copy.Pack == pack && !copy.IsDamaged);
+
+    private IReadOnlyList<BlobCopy> FindCopies(Blob blob)
     {
         var id = blob.Id;
-        return _index.Find(id.Bytes, blob.IsTree).Any(copy => copy.Pack == pack && !copy.IsDamaged);
+        return _index.Find(id.Bytes, blob.IsTree);
     }
 
     // On a server each byte that stays is downloaded and uploaded, so at least as much must be freed.
@@ -165,7 +184,7 @@ internal sealed class Pruner(Repository repository, RepositoryLock held, bool is
             await Parallel.ForEachAsync(
                 chosen,
                 repository.Files.AtOnce(4, cancellation),
-                (use, token) => CopyAsync(use, writer, token)
+                (use, token) => ReadAsync(use, _ => true, (blob, stored) => writer.AddAsync(blob, stored, token), token)
             );
             await writer.FlushAsync(cancellation);
             return chosen.ConvertAll(use => use.Id);
@@ -177,11 +196,16 @@ internal sealed class Pruner(Repository repository, RepositoryLock held, bool is
         }
     }
 
-    private async ValueTask CopyAsync(PackUse use, BlobWriter writer, CancellationToken cancellation)
+    private async ValueTask ReadAsync(
+        PackUse use,
+        Func<Blob, bool> isWanted,
+        Func<PackedBlob, ReadOnlyMemory<byte>, ValueTask> take,
+        CancellationToken cancellation
+    )
     {
         var reader = new PackReader(repository, _listed[use.Id]);
-        var used = _index.FindPack(use.Id)!.Blobs.Where((_, i) => use.Marks[i]);
-        await reader.ReadAsync(used, (blob, stored) => writer.AddAsync(blob, stored, cancellation), cancellation);
+        var used = _index.FindPack(use.Id)!.Blobs.Where((one, i) => use.Marks[i] && isWanted(one.Blob));
+        await reader.ReadAsync(used, take, cancellation);
         if (reader.Problem is not { } problem)
             return;
         _index.AddDamage(use.Id, reader.Damaged);
