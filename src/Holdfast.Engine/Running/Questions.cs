@@ -22,7 +22,7 @@ public static class Questions
     /// <summary>The open questions about a job's copy, the latest first.</summary>
     public static async ValueTask<IReadOnlyList<Question>> OpenAsync(IStateDb state, string job, string destination, CancellationToken cancellation)
     {
-        return [.. (await state.Runs.QuestionsAsync(job, destination, QuestionFilter.All, cancellation)).GroupBy(run => run.PlanDigest, StringComparer.Ordinal).Select(same => new Question(same.Last(), same.First()))];
+        return [.. (await state.Runs.QuestionsAsync(job, destination, QuestionFilter.All, cancellation)).GroupBy(run => (run.PlanDigest, run.DestinationUuid)).Select(same => new Question(same.Last(), same.First()))];
     }
 
     /// <summary>The latest open question about a job's copy in a store; null if there is none.</summary>
@@ -100,10 +100,10 @@ public static class Questions
     private static RunRecord Answered(RunRecord run, string message) =>
         run.Approved() with { State = RunState.Succeeded, Ended = run.Ended, Message = message };
 
-    // The latest first.
+    // The latest first. Each of the disks of a store has its own questions.
     private static async ValueTask<IReadOnlyList<RunRecord>> SameAsync(IStateDb state, RunRecord run, int limit, CancellationToken cancellation, bool oldestFirst = false)
     {
         if (run.PlanDigest is not { } digest) return [];
-        return await state.Runs.QuestionsAsync(run.Job, run.Destination, new QuestionFilter { Digest = digest, Limit = limit, OldestFirst = oldestFirst }, cancellation);
+        return await state.Runs.QuestionsAsync(run.Job, run.Destination, new QuestionFilter { Digest = digest, StoreUuid = run.DestinationUuid is "" ? null : run.DestinationUuid, Limit = limit, OldestFirst = oldestFirst }, cancellation);
     }
 }

@@ -16,7 +16,12 @@ internal sealed class RenamedJob(IStateDb state, RunRequest request)
     {
         if (request is not { Writers: { } writers, Source: { } source, Destination.Facts.Division: null })
             return null;
-        foreach (var copy in await state.Versions.CopiesToAsync(request.Destination.Facts.Uuid, cancellation))
+        var copies = await state.Versions.CopiesToAsync(request.Destination.Facts.Uuid, cancellation);
+        // Jobs of one source in a repository differ in what they keep.
+        var ordered = copies
+            .ToAsyncEnumerable()
+            .OrderBy(async (copy, token) => (await state.Catalogs.FindAsync(copy.Pair, token))?.Keep != request.Keep);
+        await foreach (var copy in ordered.WithCancellation(cancellation))
         {
             if (
                 copy.Pair.Entries > 0

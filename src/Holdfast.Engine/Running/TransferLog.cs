@@ -65,6 +65,9 @@ internal sealed class TransferLog(IStateDb state, RunRequest request, TimeProvid
             if (request.PlanOnly) return earlier;
             await state.Baselines.RenameAsync(earlier, request.BaselineJob, cancellation);
             pair = await OpenPairAsync(cancellation);
+            // It may be the history of another job, with longer rules.
+            if (await state.Catalogs.FindAsync(pair!, cancellation) is { Keep: { } rules, InheritedAt: null })
+                await state.Catalogs.SetRulesAsync(pair!, rules, request.Run.Started.ToUnixTimeSeconds(), cancellation);
         }
         if (_journal is not null && !request.PlanOnly)
         {
