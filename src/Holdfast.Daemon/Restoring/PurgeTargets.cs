@@ -16,7 +16,13 @@ internal sealed record PurgeTarget(string Store, StorePath Name, bool IsTrash = 
 }
 
 /// <summary>Finds the stores that a purge has to look at.</summary>
-internal sealed class PurgeTargets(HoldfastConfig config, IStateDb state, SavedNames names, Restorer stores)
+internal sealed class PurgeTargets(
+    HoldfastConfig config,
+    IStateDb state,
+    SavedNames names,
+    Restorer stores,
+    TimeProvider time
+)
 {
     /// <summary>A destination alone; for a source, all its copies, the copies of those, and its trash.</summary>
     public async Task<IReadOnlyList<PurgeTarget>> FindAsync(StorePath path, CancellationToken cancellation)
@@ -54,9 +60,14 @@ internal sealed class PurgeTargets(HoldfastConfig config, IStateDb state, SavedN
             try
             {
                 await using var store = await stores.OpenAsync(name, writable: false, cancellation);
-                paths = (await RemovedCopies.ListAsync(store, cancellation))
-                    .Where(copy => copy.Name.SequenceEqual(place.Path.Top))
-                    .Select(copy => SourceList.Join(copy.Parent, place.Path));
+                var copies = await RemovedCopies.FindAsync(
+                    config,
+                    store,
+                    (place.Store, place.Path),
+                    time,
+                    cancellation
+                );
+                paths = copies.Select(copy => SourceList.Join(copy.Parent, place.Path));
             }
             catch (StoreException e)
             {
@@ -113,8 +124,17 @@ internal sealed class PurgeTargets(HoldfastConfig config, IStateDb state, SavedN
             return found;
         foreach (var store in config.Stores.Select(one => one.Name).Where(name => !known.Contains(name)))
         {
-            var copies = await state.Versions.CopiesAsync(store, cancellation);
-            foreach (var copy in copies.Where(one => one.Destination == store && store != own.Store))
+            IReadOnlyList<RecordedCopy> copies;
+            try
+            {
+                copies = store == own.Store ? [] : await FindCopiesAsync(store, cancellation);
+            }
+            catch (StoreException e)
+            {
+                found.Add(new PurgeTarget(store, own) { Failure = e });
+                continue;
+            }
+            foreach (var copy in copies)
             {
                 var tree = new SavedTree(state, [new SavedPart(copy, null)]);
                 if ((await RecordedNames.ReadAsync(state, tree, cancellation)).PathOf(location) is { } top)
@@ -122,5 +142,18 @@ internal sealed class PurgeTargets(HoldfastConfig config, IStateDb state, SavedN
             }
         }
         return [.. found.Distinct()];
+    }
+
+    // Of a store that no job uses, the state may know nothing, or another name.
+    private async Task<IReadOnlyList<RecordedCopy>> FindCopiesAsync(string name, CancellationToken cancellation)
+    {
+        var known = (await state.Versions.CopiesAsync(name, cancellation))
+            .Where(one => one.Destination == name)
+            .ToList();
+        if (known.Count > 0 || config.Jobs.Any(job => job.Store == name || job.Sources.Concat(job.To).Contains(name)))
+            return known;
+        await using var store = await stores.OpenAsync(name, writable: false, cancellation);
+        await StoreRecords.ReadAsync(state, time, store, null, cancellation);
+        return await state.Versions.CopiesToAsync(store.Facts.Uuid, cancellation);
     }
 }

@@ -169,7 +169,13 @@ internal static class RecordHandler
         if (where.Path.IsRoot)
             throw new UsageException("purge: name a file or directory inside the store, not all of it");
         var runs = new List<RunRecord>();
-        var targets = new PurgeTargets(services.Config, services.State, services.Names, services.Restorer);
+        var targets = new PurgeTargets(
+            services.Config,
+            services.State,
+            services.Names,
+            services.Restorer,
+            services.Time
+        );
         foreach (var target in await targets.FindAsync(where, cancellation))
         {
             var (store, (named, path), isTrash) = target;

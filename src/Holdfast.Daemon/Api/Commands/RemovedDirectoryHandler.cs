@@ -231,7 +231,7 @@ internal static class RemovedDirectoryHandler
             try
             {
                 await using var backup = await services.Restorer.OpenAsync(name, writable: false, cancellation);
-                if ((await RemovedCopies.ListAsync(backup, cancellation)).FindAll(copy => copy.Name.SequenceEqual(directory.Bytes)) is [_, ..] copies)
+                if (await RemovedCopies.FindAsync(services.Config, backup, (store, directory), services.Time, cancellation) is [_, ..] copies)
                     return copies.ConvertAll(copy => (name, copy));
             }
             catch (StoreException)

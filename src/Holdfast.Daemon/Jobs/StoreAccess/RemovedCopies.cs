@@ -21,10 +21,7 @@ internal static class RemovedCopies
 
     /// <summary>The stores that get the copies of a store's directories.</summary>
     public static IEnumerable<string> StoresOf(HoldfastConfig config, string store) =>
-        config
-            .Jobs.Where(job => job.KindInfo.Effect == JobEffect.RemovesDirectories && job.Store == store)
-            .SelectMany(job => job.To)
-            .Distinct(StringComparer.Ordinal);
+        JobsOf(config).Where(job => job.Store == store).SelectMany(job => job.To).Distinct(StringComparer.Ordinal);
 
     /// <summary>The copies in a store, the oldest first.</summary>
     public static ValueTask<List<TreePath>> ListAsync(IStore store, CancellationToken cancellation) =>
@@ -34,9 +31,41 @@ internal static class RemovedCopies
             .Select(entry => entry.Path)
             .ToListAsync(cancellation);
 
-    /// <summary>The directory of a local time.</summary>
-    public static TreePath DirectoryOf(DateTimeOffset time) =>
-        TreePath.From(time.ToString(Format, CultureInfo.InvariantCulture));
+    /// <summary>The copies in a store of the directory that a path is in, the oldest first.</summary>
+    /// <exception cref="StoreException">The store cannot be read.</exception>
+    public static async Task<List<TreePath>> FindAsync(
+        HoldfastConfig config,
+        IStore store,
+        (string Store, TreePath Path) original,
+        TimeProvider time,
+        CancellationToken cancellation
+    )
+    {
+        var others = JobsOf(config)
+            .Where(job => job.Store != original.Store && job.To.Contains(store.Facts.Name))
+            .ToList();
+        var found = new List<TreePath>();
+        foreach (var copy in await ListAsync(store, cancellation))
+        {
+            if (!copy.Name.SequenceEqual(original.Path.Top))
+                continue;
+            // Another job may have removed a directory of that name from its own store.
+            await using var records =
+                others.Count == 0 ? null : await RemovedRecords.ReadAsync(store, copy, time, cancellation);
+            if (!others.Exists(job => job.Name == records?.Pair?.Job))
+                found.Add(copy);
+        }
+        return found;
+    }
+
+    /// <summary>The directory of a run. Each job has its own seconds, so that jobs can share a store.</summary>
+    public static TreePath DirectoryOf(HoldfastConfig config, JobConfig job, DateTimeOffset started)
+    {
+        var jobs = JobsOf(config).Select(one => one.Name).ToList();
+        var late = (started.ToUnixTimeSeconds() + jobs.IndexOf(job.Name)) % jobs.Count;
+        var time = TimeZoneInfo.ConvertTime(started.AddSeconds((jobs.Count - late) % jobs.Count), config.TimeZone);
+        return TreePath.From(time.ToString(Format, CultureInfo.InvariantCulture));
+    }
 
     /// <summary>Whether a path is the copy of a removed directory, or lies in one.</summary>
     public static bool Contains(TreePath path) => path.Depth >= 2 && TimeOf(path) is not null;
@@ -60,4 +89,7 @@ internal static class RemovedCopies
         )
             ? local
             : null;
+
+    private static IEnumerable<JobConfig> JobsOf(HoldfastConfig config) =>
+        config.Jobs.Where(job => job.KindInfo.Effect == JobEffect.RemovesDirectories);
 }

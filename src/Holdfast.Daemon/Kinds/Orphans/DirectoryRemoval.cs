@@ -10,7 +10,7 @@ namespace Holdfast.Daemon.Kinds.Orphans;
 /// Removes orphaned directories: each goes to the trash first, so that nobody writes into it any more, and is copied from there. Before every
 /// step it is asked again whether somebody has come back. A record in the store tells whoever comes after a crash what is still to be done.
 /// </summary>
-internal sealed class DirectoryRemoval(JobConfig job, IStore store, DirectorySurvey survey, DirectoryBackup backup, Func<CancellationToken, Task<OrphanCheck>> check, TimeZoneInfo zone, TimeProvider time)
+internal sealed class DirectoryRemoval(JobConfig job, IStore store, DirectorySurvey survey, DirectoryBackup backup, Func<CancellationToken, Task<OrphanCheck>> check, HoldfastConfig config, TimeProvider time)
 {
     private readonly IDirectoryTrashStore _trash = store.GetCapability<IDirectoryTrashStore>() ?? throw Unfit(job, store);
     private readonly IStore _kept = store.GetCapability<IVersionStore>()?.ReadTrash() ?? throw Unfit(job, store);
@@ -28,7 +28,6 @@ internal sealed class DirectoryRemoval(JobConfig job, IStore store, DirectorySur
         var now = await check(cancellation);
         if (!now.IsComplete) return new Outcome(operation, OutcomeKind.Skipped, $"not removed: {OrphanFindings.Unknown(now.Problems).Message}");
         if (now.Planner.FindUse(found.Directory) is { } use) return new Outcome(operation, OutcomeKind.Changed, $"not removed: {use.Reason}");
-        var moment = TimeZoneInfo.ConvertTime(run.Started, zone);
         var removed = new RemovedDirectory
         {
             Directory = operation.Path,
@@ -37,7 +36,7 @@ internal sealed class DirectoryRemoval(JobConfig job, IStore store, DirectorySur
             Run = run.Id,
             Removed = time.GetUtcNow(),
             Kept = TreePath.From(run.Id).Child(operation.Path.Bytes),
-            Copy = RemovedCopies.DirectoryOf(moment).Child(operation.Path.Bytes),
+            Copy = RemovedCopies.DirectoryOf(config, job, run.Started).Child(operation.Path.Bytes),
             Stores = job.To,
         };
         await RemovedDirectories.SaveAsync(store, removed, cancellation);

@@ -65,7 +65,7 @@ internal sealed class OrphansJob(
         if (run.Order.IsPlanOnly)
             return await PlanAsync(job, record, survey, await AskAsync(cancellation), progress, cancellation);
         var backup = new DirectoryBackup(config, state, run.Services.Stores, run.Services.Ids.Next, time);
-        var removal = new DirectoryRemoval(job, store, survey, backup, AskAsync, config.TimeZone, time);
+        var removal = new DirectoryRemoval(job, store, survey, backup, AskAsync, config, time);
         await removal.SettleAsync(back => ForgetAsync(job, back, cancellation), cancellation);
         var absence = job.OptionsOf<OrphansOptions>().Rules.IsAutomatic
             ? await backup.IdentifyAsync(job, store, cancellation)
