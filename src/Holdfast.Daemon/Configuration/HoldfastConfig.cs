@@ -79,6 +79,14 @@ public sealed record HoldfastConfig
     /// <summary>All values with their origins, by path.</summary>
     internal SettingsMap Settings { get; init; } = new();
 
+    /// <summary>The real paths of its file, of those without which a store cannot be opened, and of the local stores that keep versions.</summary>
+    internal IReadOnlyList<string> FindOwnFiles(IPathResolver paths) =>
+    [
+        .. Jobs.Where(job => job.KindInfo is { KeepsVersions: true } or { Effect: JobEffect.RemovesDirectories })
+            .SelectMany(job => job.To).Select(name => FindStore(name)?.Path).OfType<string>()
+            .Concat(Stores.SelectMany(store => store.SecretFiles)).Append(File).Where(Path.IsPathRooted).Select(file => paths.Resolve(file).Path),
+    ];
+
     /// <summary>The store of a name, or null.</summary>
     public StoreConfig? FindStore(string name) => Stores.FirstOrDefault(store => store.Name == name) ?? FindList(name);
 

@@ -65,9 +65,10 @@ public sealed record StoreConfig
     /// <summary>The key or password without which its data cannot be read; null for none.</summary>
     internal Secret? Protection => Encrypt?.Keys[0] ?? Repository?.Password;
 
-    /// <summary>The files with its keys, their passphrase or its password.</summary>
+    /// <summary>The files with its keys, their passphrase or its password, and the configuration of its remote.</summary>
     internal IEnumerable<string> SecretFiles =>
-        new[] { Encrypt?.Passphrase, Repository?.Password }.Concat(Encrypt?.Keys ?? []).Where(one => one?.Place == SecretPlace.File).Select(one => one!.Value);
+        new[] { Encrypt?.Passphrase, Repository?.Password }.Concat(Encrypt?.Keys ?? []).Where(one => one?.Place == SecretPlace.File).Select(one => one!.Value)
+            .Concat(Rclone?.ConfigFile is { } file ? [file] : []);
 
     /// <summary>What its provider charges; null when nobody said.</summary>
     public PricesConfig? Prices { get; init; }

@@ -58,8 +58,8 @@ internal sealed class ExtraEntries(
     /// <summary>Databases that the snapshot lacks, and that a program has open. It would go on writing in the trash.</summary>
     public HashSet<TreePath> InUse { get; } = [];
 
-    /// <summary>The files that the restore itself uses, and the directories above them.</summary>
-    public HashSet<TreePath> Own { get; init; } = [];
+    /// <summary>The files and stores that Holdfast uses.</summary>
+    public IReadOnlyList<TreePath> Own { get; init; } = [];
 
     /// <summary>What an update changes; null for other restores.</summary>
     public OlderFiles? Older { get; init; }
@@ -129,17 +129,14 @@ internal sealed class ExtraEntries(
             change = change with { Destination = flagged with { IsImmutable = false } };
         if (change is not { Source: null, Destination: { } there } || !IsExtra(there))
             return change;
-        if (Own.Contains(there.Path))
+        if (
+            Own.FirstOrDefault(one => one == there.Path || one.IsBelow(there.Path) || there.Path.IsBelow(one)) is
+            { IsRoot: false } own
+        )
         {
-            if (request.IsExact && !there.IsDirectory)
-                _findings.Add(
-                    new Finding(
-                        SnapshotFindings.Note,
-                        Severity.Info,
-                        there.Path,
-                        "the snapshot does not have it, but it stays: Holdfast uses it"
-                    )
-                );
+            const string Stays = "Holdfast uses it, so what the snapshot does not have of it stays";
+            if (request.IsExact && !there.IsDirectory && !_findings.Exists(one => one.Path == own))
+                _findings.Add(new Finding(SnapshotFindings.Note, Severity.Info, own, Stays));
             return change;
         }
         // The entries of a directory keep their times when it is renamed.

@@ -61,7 +61,7 @@ public sealed record RestoreRequest
     /// <summary>Whether an interrupted restore has left its mark in the directory that is restored to.</summary>
     internal bool IsResumed { get; init; }
 
-    /// <summary>The absolute paths of the configuration and keys that the restore uses. They are not removed.</summary>
+    /// <summary>The absolute paths of the configuration, keys and backups that Holdfast uses. Nothing of them is removed.</summary>
     internal IReadOnlyList<string> OwnFiles { get; init; } = [];
 
     /// <summary>Whether nothing of the store is left out.</summary>

@@ -55,7 +55,8 @@ public sealed class ArchivePlanner(long modifiedBefore, int most = 100_000)
 
     /// <summary>The files to remove, the oldest first.</summary>
     /// <param name="bytes">The bytes to free; null to remove all of them.</param>
-    public IReadOnlyList<ArchivedFile> Choose(long? bytes)
+    /// <param name="stuck">Files that could not be removed before. They are tried again, but not relied on.</param>
+    public IReadOnlyList<ArchivedFile> Choose(long? bytes, IReadOnlySet<TreePath>? stuck = null)
     {
         var chosen = new List<ArchivedFile>();
         var freed = 0L;
@@ -64,7 +65,7 @@ public sealed class ArchivePlanner(long modifiedBefore, int most = 100_000)
             if (freed >= bytes) break;
             if (file.Source.Path.Parent.AndAbove().Any(directory => _used.Contains(directory) && IsRepository(directory))) continue;
             chosen.Add(file);
-            freed += file.Bytes;
+            freed += stuck?.Contains(file.Source.Path) == true ? 0 : file.Bytes;
         }
         return chosen;
     }

@@ -39,7 +39,7 @@ internal sealed class RestoreFromCopies(
         var exit = await RestorePartAsync(request, copies, isChosen, cancellation);
         foreach (var (addition, same) in isChosen ? [] : FoundCopy.Additions(request, copies))
         {
-            await report($"Adding what only the copy in {same[0].Store} has");
+            await report($"Looking for what only the copy in {same[0].Store} has");
             exit = RunHandler.Worse(exit, await RestorePartAsync(addition, same, isChosen: false, cancellation));
         }
         foreach (var archive in isChosen ? [] : FoundCopy.LeftOut(request, copies))
@@ -96,6 +96,7 @@ internal sealed class RestoreFromCopies(
                     // A catalog that is read again may have later snapshots.
                     WantsLatest = request.WantsLatest && (missing is null || !request.IsOfBackup),
                     Expected = expected,
+                    OwnFiles = services.Config.FindOwnFiles(services.Paths),
                     Selections =
                     [
                         .. services

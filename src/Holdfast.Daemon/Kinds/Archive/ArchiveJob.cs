@@ -1,5 +1,7 @@
+using Holdfast.Adapters.Files;
 using Holdfast.Daemon.Cluster.Archiving;
 using Holdfast.Daemon.Configuration;
+using Holdfast.Daemon.Configuration.Loading;
 using Holdfast.Daemon.Jobs.Running;
 using Holdfast.Engine.Model;
 using Holdfast.State.Merging;
@@ -99,8 +101,16 @@ internal sealed class ArchiveJob(FindMerged? findMerged, CopyArchiver? copies) :
             .Jobs.Where(other => other.Kind == JobKind.Consolidate && other.Needs(job.From!))
             .Select(other => MergedName.Parse(other.OptionsOf<ConsolidateOptions>().Into))
             .ToArray();
+        // An archive cannot be opened with a key that is only in it.
+        var own = config.FindStore(job.From!)?.Path is { } source
+            ? config
+                .FindOwnFiles(new SystemPathResolver())
+                .Select(file => OverlapValidator.Below(file, source))
+                .OfType<TreePath>()
+                .ToHashSet()
+            : [];
         if (job.OptionsOf<ArchiveOptions>().OnlyIf is not { } name)
-            return merged.Length == 0 ? null : path => !IsMerged(path);
+            return merged.Length + own.Count == 0 ? null : path => !IsMerged(path) && !own.Contains(path);
         if (config.FindJob(name) is not { } consolidation || findMerged is null)
             throw new JobException($"job '{job.Name}': cannot determine which databases job '{name}' has merged");
         var before = SourceRemoval.LatestMtime(run);

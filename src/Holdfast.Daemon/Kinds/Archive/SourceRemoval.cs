@@ -256,10 +256,31 @@ internal sealed class SourceRemoval(JobRun archiving, Func<TreePath, bool>? sele
     )
     {
         var planner = await ScanAsync(source, copies[0].Pair, includes, cancellation);
-        var chosen = planner.Choose(isApproved ? null : await ToFreeAsync(source, cancellation));
-        chosen = await WithoutStoresAsync(source, chosen, cancellation);
+        var bytes = isApproved ? null : await ToFreeAsync(source, cancellation);
+        if (bytes == 0)
+            return (planner, []);
+        var all = planner.Choose(null);
+        var ready = await FindReadyAsync(source, copies, all, cancellation);
+        if (bytes is null)
+            return (planner, ready);
+        var paths = ready.Select(file => file.Source.Path).ToHashSet();
+        var stuck = (await _state.Findings.OpenAsync(_job.Name, MaxFindings, cancellation))
+            .Select(open => open.Finding.Path)
+            .Concat(all.Select(file => file.Source.Path).Except(paths))
+            .ToHashSet();
+        return (planner, [.. planner.Choose(bytes, stuck).Where(file => paths.Contains(file.Source.Path))]);
+    }
+
+    private static async Task<List<ArchivedFile>> FindReadyAsync(
+        IStore source,
+        IReadOnlyList<ArchiveReadback> copies,
+        IReadOnlyList<ArchivedFile> files,
+        CancellationToken cancellation
+    )
+    {
+        var chosen = await WithoutStoresAsync(source, files, cancellation);
         if (copies.Count == 1)
-            return (planner, chosen);
+            return chosen;
         // The other destinations may be behind.
         var complete = new List<ArchivedFile>();
         foreach (var file in chosen)
@@ -275,7 +296,7 @@ internal sealed class SourceRemoval(JobRun archiving, Func<TreePath, bool>? sele
                     )
             )
                 complete.Add(file);
-        return (planner, complete);
+        return complete;
     }
 
     // A destination inside the source needs its old files for its snapshots.

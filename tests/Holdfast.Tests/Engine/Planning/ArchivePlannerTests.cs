@@ -17,6 +17,7 @@ public sealed class ArchivePlannerTests
         Assert.Equal(["f200", "f300", "f400"], Chosen(null));
         Assert.Equal(["f200", "f300"], Chosen(15));
         Assert.Empty(Chosen(0));
+        Assert.Equal(3, _planner.Choose(15, new HashSet<TreePath> { TreePath.From("f200") }).Count);
         Assert.Equal(4, _planner.SourceFiles);
         Assert.Equal((4, 40), (_planner.Removable, _planner.RemovableBytes));
     }
