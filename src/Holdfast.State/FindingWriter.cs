@@ -68,7 +68,8 @@ internal sealed class FindingWriter(Connection connection, string job, string st
         unseen.Remove(known.Id);
         if (finding.WarnAfter <= Values.Moment(now) - known.Since && finding.Severity == Severity.Info) finding = finding with { Severity = Severity.Warning };
         // What was acknowledged was the lesser thing.
-        connection.Prepare("DELETE FROM marks WHERE finding = ?1 AND (SELECT severity FROM findings WHERE id = ?1) < ?2").Bind(1, known.Id).Bind(2, (long)finding.Severity).Run();
+        connection.Prepare("DELETE FROM marks WHERE finding = ?1 AND (SELECT severity < ?2 OR length(subject) < ?3 FROM findings WHERE id = ?1)")
+            .Bind(1, known.Id).Bind(2, (long)finding.Severity).Bind(3, finding.Code == Finding.Version ? finding.Subject?.Length ?? 0 : 0).Run();
         connection.Prepare("UPDATE findings SET severity = ?2, message = ?3, advice = ?4, seen = ?5, subject = ?6, cause = ?7 WHERE id = ?1")
             .Bind(1, known.Id).Bind(2, (long)finding.Severity).Bind(3, finding.Message).Bind(4, finding.Advice).Bind(5, now)
             .Bind(6, finding.Subject).Bind(7, finding.Cause).Run();

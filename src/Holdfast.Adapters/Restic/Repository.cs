@@ -37,10 +37,13 @@ internal sealed class Repository(
     public IReadOnlyList<Finding> Damage => [.. _damage.Values.OrderBy(one => $"{one.Path}", StringComparer.Ordinal)];
 
     /// <summary>Notes a damaged file.</summary>
-    public void Report(TreePath path, string problem, string advice) =>
+    public void Report(TreePath path, string problem, string advice, string? run = null) =>
         _damage.TryAdd(
             path,
             new Finding(Finding.Repository, Severity.Error, path, $"{files.Store}: {path}: {problem}", advice)
+            {
+                Subject = run,
+            }
         );
 
     /// <summary>A number that this machine has noted about the repository; 0 for none.</summary>

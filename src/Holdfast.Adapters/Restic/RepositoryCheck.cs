@@ -115,9 +115,16 @@ internal sealed class RepositoryCheck(
             repository.Report(
                 path,
                 $"snapshot {SnapshotSeries.RunOf(snapshot)} lacks {what}, and so may later ones",
-                Advice
+                Advice,
+                SnapshotSeries.RunOf(snapshot)
             );
         }
+        if (NeedsUnlisted(walk.Blobs))
+            repository.Report(
+                TreePath.From(RepositoryFiles.Index),
+                "it lacks packs that snapshots need, so restic cannot restore these",
+                "the next backup writes it again"
+            );
 
         void Saw(Blob blob)
         {
@@ -126,5 +133,17 @@ internal sealed class RepositoryCheck(
             lock (missing)
                 missing.Add(blob);
         }
+    }
+
+    private bool NeedsUnlisted(IBlobSet needed)
+    {
+        var unlisted = repository.Index.ListPacks(onlyUnlisted: true).ToHashSet();
+        return unlisted
+            .SelectMany(id => needed.Remove([.. repository.Index.FindPack(id)?.Blobs.Select(one => one.Blob) ?? []]))
+            .Any(blob =>
+            {
+                var id = blob.Id;
+                return repository.Index.Find(id.Bytes, blob.IsTree).All(copy => unlisted.Contains(copy.Pack));
+            });
     }
 }

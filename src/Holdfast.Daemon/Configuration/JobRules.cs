@@ -53,13 +53,16 @@ public static class JobRules
 
     /// <summary>The part of all files that a verify job reads today.</summary>
     /// <returns>Into how many parts the files are divided, 0 to read none, and the number of today's part.</returns>
-    public static (int Parts, int Part) ReadShare(HoldfastConfig config, JobConfig job, DateTimeOffset now)
+    public static (int Parts, int Part) ReadShare(JobConfig job, int turn)
     {
         if (job.ReadPercent is not { } percent || percent <= 0) return (0, 0);
         var parts = (int)Math.Ceiling(100 / percent);
-        var day = TimeZoneInfo.ConvertTime(now, config.TimeZone).Date.Subtract(DateTime.UnixEpoch).Days;
-        return (parts, day % parts);
+        return (parts, turn % parts);
     }
+
+    /// <summary>The number of a moment's day in the configured time zone.</summary>
+    public static int DayOf(HoldfastConfig config, DateTimeOffset moment) =>
+        TimeZoneInfo.ConvertTime(moment, config.TimeZone).Date.Subtract(DateTime.UnixEpoch).Days;
 
     private static ResolvedOwner Resolve(HoldfastConfig config, OwnerSpec? spec, string field, Origin place, IAccounts accounts)
     {

@@ -17,7 +17,7 @@ internal static class VerifyKind
 
     private static VerifyPlanner CreatePlanner(PlannerInput input)
     {
-        var (parts, part) = JobRules.ReadShare(input.Config, input.Job, input.Now);
+        var (parts, part) = JobRules.ReadShare(input.Job, input.Turn ?? JobRules.DayOf(input.Config, input.Now));
         return new VerifyPlanner(parts, part, input.Doubtful, JobRules.Mirror(input.Writer ?? input.Job, input.Now));
     }
 

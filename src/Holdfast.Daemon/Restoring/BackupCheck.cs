@@ -47,7 +47,7 @@ internal sealed class BackupCheck(IStateDb state, IStore store, bool isRead)
     {
         _findings.Clear();
         var all = await state.Snapshots.ListAsync(copy.Pair, long.MaxValue, int.MaxValue, cancellation);
-        long[] kept = [.. all.Where(one => !one.IsExpired).Select(one => one.Number).Order()];
+        long[] kept = [.. all.Where(one => !one.IsExpired || one.IsPinned).Select(one => one.Number).Order()];
         var part = new SavedPart(copy, null);
         var parallel = new ParallelOptions
         {

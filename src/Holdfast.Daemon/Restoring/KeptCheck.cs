@@ -88,7 +88,14 @@ internal sealed class KeptCheck(IStateDb state, CheckedRun check, SyncPair pair,
             one.Pair.Id == pair.Id
         );
         var files = damaged.Count == 0 || copy is null ? [] : await backup.RunAsync(copy, Scope.All, cancellation);
-        return damaged.Concat(
+        // A damaged snapshot is named by its run. It stays damaged whatever later runs save.
+        var numbers = (
+            damaged.Count == 0 ? [] : await state.Snapshots.ListAsync(pair, long.MaxValue, int.MaxValue, cancellation)
+        ).ToLookup(one => one.Run, one => (one.Number, one.Number));
+        var own = damaged.Select(one =>
+            one.Subject is { } run ? one with { Subject = CheckFindings.SubjectOf(numbers[run]) } : one
+        );
+        return own.Concat(
             files.GroupBy(file => file.Path).Select(same => same.Aggregate(Join) with { Code = CheckFindings.Version })
         );
     }

@@ -192,6 +192,8 @@ public sealed class MirrorPlanner(MirrorRules rules, Fidelity common) : IPlanner
     {
         if (change.Destination is null)
         {
+            if (rules.IsBackup && change is { SourceState: SideState.Content, DestinationState: SideState.Removed, Baseline: { Kind: EntryKind.File, GoneAt: 0 } })
+                PlannerFindings.LostVersion(change, sink);
             Touching(OperationKind.Create, change, change.SourceState == SideState.Added ? "new in the source" : "missing in the destination", sink);
         }
         else if (change.DestinationState is SideState.Added or SideState.Content) PlanMet(change, sink);

@@ -64,8 +64,9 @@ public sealed class JobRequests(HoldfastConfig config, IAccounts accounts, TimeP
     /// <param name="scope">The part of the stores that is scanned.</param>
     /// <param name="doubtful">For a check, paths that are read in any case; null for none.</param>
     /// <param name="selects">Which files are copied; null for all that the job includes.</param>
+    /// <param name="turn">See <see cref="PlannerInput.Turn"/>.</param>
     /// <exception cref="JobException">The job cannot run as configured.</exception>
-    public RunRequest Build(JobConfig job, RunRecord run, IStore? source, IStore destination, StoresBefore before, Scope scope, IReadOnlySet<TreePath>? doubtful = null, Func<TreePath, bool>? selects = null)
+    public RunRequest Build(JobConfig job, RunRecord run, IStore? source, IStore destination, StoresBefore before, Scope scope, IReadOnlySet<TreePath>? doubtful = null, Func<TreePath, bool>? selects = null, int? turn = null)
     {
         ArgumentNullException.ThrowIfNull(job);
         ArgumentNullException.ThrowIfNull(destination);
@@ -81,6 +82,7 @@ public sealed class JobRequests(HoldfastConfig config, IAccounts accounts, TimeP
             {
                 Writer = writer,
                 Selects = selects,
+                Turn = turn,
                 Protecting = job.KindInfo.KeepsVersions && source is not null ? ProtectingOf(source, destination) : null,
             }),
             Scope = scope,
@@ -173,6 +175,9 @@ public sealed class JobRequests(HoldfastConfig config, IAccounts accounts, TimeP
         [.. config.Jobs.Where(job => job.WritesDestinations && job.From == writer.From).SelectMany(job => job.To).Except([destination])];
 
     /// <summary>The configured job that copied the files which a verify job checks; null if there is none.</summary>
-    internal JobConfig? FindWriter(JobConfig verify, string destination) =>
-        config.Jobs.FirstOrDefault(j => j.WritesDestinations && (verify.From is null || j.From == verify.From) && j.To.Contains(destination));
+    internal JobConfig? FindWriter(JobConfig verify, string destination) => WritersOf(verify, destination).FirstOrDefault();
+
+    /// <summary>All such jobs. Only a repository has several.</summary>
+    internal IEnumerable<JobConfig> WritersOf(JobConfig verify, string destination) =>
+        config.Jobs.Where(j => j.WritesDestinations && (verify.From is null || j.From == verify.From) && j.To.Contains(destination));
 }

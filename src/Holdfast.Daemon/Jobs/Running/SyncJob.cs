@@ -214,7 +214,8 @@ internal sealed class SyncJob(Func<RunRequest, RunRequest>? adjust = null) : IJo
         {
             MakeMore = services.Options.MakeRoom,
         };
-        return requests.Build(job, run.Record, source, destination, before, scope, doubtful, selects) with
+        var turn = job.ReadPercent is > 0 and < 100 ? await FindTurnAsync(run, cancellation) : (int?)null;
+        return requests.Build(job, run.Record, source, destination, before, scope, doubtful, selects, turn) with
         {
             Lifecycle = run.Lifecycle,
             Overlapping = run.Order.IsPlanOnly
@@ -281,5 +282,23 @@ internal sealed class SyncJob(Func<RunRequest, RunRequest>? adjust = null) : IJo
             await new CheckFindings(run.Services.State).SettleAsync(ended, run.Order.Scope, cancellation);
         if (request.Room is RoomMaker room)
             await room.WriteCatalogsAsync(cancellation);
+    }
+
+    // By the number of the day, a weekly check of a seventh would always read the same files.
+    private static async Task<int> FindTurnAsync(JobRun run, CancellationToken cancellation)
+    {
+        var query = new RunQuery(run.Job.Name, null, null, 1000)
+        {
+            Destination = run.Order.Destination,
+            WithoutPlans = true,
+            Ended = true,
+        };
+        var days = await run
+            .Services.State.Views.AllRunsAsync(query, cancellation)
+            .Where(one => one.State is RunState.Succeeded or RunState.Partial)
+            .Append(run.Record)
+            .Select(one => JobRules.DayOf(run.Services.Config, one.Started))
+            .ToHashSetAsync(null, cancellation);
+        return days.Min() + days.Count - 1;
     }
 }

@@ -17,7 +17,6 @@ internal static class DumpDrill
         JobRun drill,
         JobConfig writer,
         SavedDumps saved,
-        int seq,
         CancellationToken cancellation
     )
     {
@@ -71,7 +70,6 @@ internal static class DumpDrill
         {
             var load = new Operation
             {
-                Seq = ++seq,
                 Kind = OperationKind.Check,
                 Path = dump.Path,
                 Destination = dump,

@@ -21,6 +21,7 @@ namespace Holdfast.Daemon.Kinds.RestoreDrill;
 internal sealed class RestoreDrillJob(IStateDb state, CopyChecks copies, TimeProvider time, Random random) : IJobKind
 {
     private const int MaxAttempts = 3;
+    private const int MaxFindings = 1000;
     private readonly Lock _gate = new();
 
     /// <inheritdoc/>
@@ -33,6 +34,22 @@ internal sealed class RestoreDrillJob(IStateDb state, CopyChecks copies, TimePro
         var writer = requests.WriterOf(job, run.Destination);
         var store = await drill.OpenAsync(run.Destination, writable: false, cancellation);
         await drill.BeginAsync(cancellation);
+        var outcomes = new List<Outcome>();
+        foreach (var one in requests.WritersOf(job, run.Destination).Skip(1).Prepend(writer))
+            outcomes.AddRange(await DrillAsync(drill, one, store, cancellation));
+        outcomes = [.. outcomes.Select((one, i) => one with { Operation = one.Operation with { Seq = i + 1 } })];
+        await state.Runs.CommitAsync(run.Id, null, outcomes, [], cancellation);
+        return await ReportAsync(job, run, outcomes, cancellation);
+    }
+
+    private async Task<List<Outcome>> DrillAsync(
+        JobRun drill,
+        JobConfig writer,
+        IStore store,
+        CancellationToken cancellation
+    )
+    {
+        var (job, run, requests) = (drill.Job, drill.Record, drill.Services.Requests);
         writer = writer.InParts(requests.PartsOf(writer, store.Facts));
         if (writer.Parts > 1)
         {
@@ -63,8 +80,7 @@ internal sealed class RestoreDrillJob(IStateDb state, CopyChecks copies, TimePro
                 && await WasReplacedAsync(records, pair, snapshot, cancellation)
             )
                 continue;
-            await state.Runs.CommitAsync(run.Id, null, outcomes, [], cancellation);
-            return await ReportAsync(job, run, outcomes, cancellation);
+            return outcomes;
         }
     }
 
@@ -107,12 +123,7 @@ internal sealed class RestoreDrillJob(IStateDb state, CopyChecks copies, TimePro
         CancellationToken cancellation
     )
     {
-        var (sample, versions) = await SampleAsync(
-            records,
-            pair,
-            drill.Job.OptionsOf<RestoreDrillOptions>().Sample,
-            cancellation
-        );
+        var (sample, versions) = await SampleAsync(records, pair, drill.Job, cancellation);
         drill.Progress.Phase = "transfer";
         drill.Progress.TotalOperations = sample.Count + versions.Count;
         var present = new RestoreRequest { Snapshot = new SnapshotId(writer.Name, store.Facts.Uuid, 0) };
@@ -127,10 +138,10 @@ internal sealed class RestoreDrillJob(IStateDb state, CopyChecks copies, TimePro
             var view = rows.Key
                 ? new RestoredView(past, request)
                 : new RestoredView(await SnapshotStore.OpenAsync(store, records, present, null, cancellation), present);
-            outcomes.AddRange(await RestoreAsync(drill, view, store, [.. rows], outcomes.Count, cancellation));
+            outcomes.AddRange(await RestoreAsync(drill, view, store, [.. rows], cancellation));
         }
-        outcomes.AddRange(await ReadVersionsAsync(records, store, pair, versions, outcomes.Count, cancellation));
-        outcomes.AddRange(await DumpDrill.RunAsync(drill, writer, new SavedDumps(past), outcomes.Count, cancellation));
+        outcomes.AddRange(await ReadVersionsAsync(records, store, pair, versions, cancellation));
+        outcomes.AddRange(await DumpDrill.RunAsync(drill, writer, new SavedDumps(past), cancellation));
         return outcomes;
 
         async ValueTask<bool> IsInSnapshotAsync(BaselineEntry row, CancellationToken token) =>
@@ -142,7 +153,6 @@ internal sealed class RestoreDrillJob(IStateDb state, CopyChecks copies, TimePro
         RestoredView past,
         IStore store,
         IReadOnlyList<BaselineEntry> sample,
-        int seq,
         CancellationToken cancellation
     )
     {
@@ -174,7 +184,6 @@ internal sealed class RestoreDrillJob(IStateDb state, CopyChecks copies, TimePro
         {
             var operation = new Operation
             {
-                Seq = ++seq,
                 Kind = OperationKind.Check,
                 Path = row.Path,
                 Baseline = row,
@@ -199,7 +208,6 @@ internal sealed class RestoreDrillJob(IStateDb state, CopyChecks copies, TimePro
         IStore store,
         SyncPair pair,
         IReadOnlyList<TrashedVersion> versions,
-        int seq,
         CancellationToken cancellation
     )
     {
@@ -220,7 +228,6 @@ internal sealed class RestoreDrillJob(IStateDb state, CopyChecks copies, TimePro
         {
             var read = new Operation
             {
-                Seq = ++seq,
                 Kind = OperationKind.Check,
                 Path = version.Path,
                 Destination = version.Was,
@@ -316,13 +323,17 @@ internal sealed class RestoreDrillJob(IStateDb state, CopyChecks copies, TimePro
     }
 
     // Each file and each version has the same chance, and no list of all of them is held.
+    // What failed before is tried again: its finding must not end because other files were drawn.
     private async Task<(List<BaselineEntry> Files, List<TrashedVersion> Versions)> SampleAsync(
         IStateDb records,
         SyncPair pair,
-        int count,
+        JobConfig job,
         CancellationToken cancellation
     )
     {
+        var count = job.OptionsOf<RestoreDrillOptions>().Sample;
+        var open = await state.Findings.OpenAsync(job.Name, MaxFindings, cancellation);
+        var (failed, again) = (open.Select(one => one.Finding.Path).ToHashSet(), new List<object>());
         var files = records.Baselines.ReadAsync(pair, Scope.All, cancellation).Where(row => row.Kind == EntryKind.File);
         var versions = records
             .Versions.OfStoreAsync(pair.DestinationUuid, cancellation)
@@ -331,6 +342,11 @@ internal sealed class RestoreDrillJob(IStateDb state, CopyChecks copies, TimePro
         var seen = 0;
         await foreach (var content in files.Concat<object>(versions))
         {
+            if (failed.Contains(content is BaselineEntry row ? row.Path : ((TrashedVersion)content).Path))
+            {
+                again.Add(content);
+                continue;
+            }
             int place;
             lock (_gate)
                 place = random.Next(++seen);
@@ -339,6 +355,7 @@ internal sealed class RestoreDrillJob(IStateDb state, CopyChecks copies, TimePro
             else if (place < count)
                 sample[place] = content;
         }
+        sample.AddRange(again);
         var rows = sample.OfType<BaselineEntry>().ToList();
         rows.Sort((a, b) => CanonicalOrder.Compare(a.Path.Bytes, false, b.Path.Bytes, false));
         return (rows, [.. sample.OfType<TrashedVersion>()]);
