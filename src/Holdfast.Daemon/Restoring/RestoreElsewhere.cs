@@ -102,12 +102,18 @@ internal sealed class RestoreElsewhere(IStateDb state, IStateDb record, Func<str
         if (inner is { IsDirectory: false })
             throw new RestoreException($"{request.Store}:{request.Path} is no directory; name it without '/.'");
         // A source that is still in its place is protected as it was.
-        var isNewTree = !request.KeepsPath || request.IsNewPlace || await RestoreRun.IsEmptyAsync(to, cancellation);
+        var isNewTree =
+            !request.KeepsPath
+            || request.IsNewPlace
+            || request.IsOfBackup
+            || await RestoreRun.IsEmptyAsync(to, cancellation);
         var givesTop = getsAbove && request.IsWhole && !(request.Top.IsRoot && SourceList.Is(recorded.Location));
         var past = new RestoredView(saved, request)
         {
             Outer =
-                isNewTree && to.GetCapability<IAccountStore>() is not null && to.Facts.Fidelity.Mode
+                isNewTree
+                && to.Facts.Fidelity.Mode
+                && (to.GetCapability<IAccountStore>() is not null || to.Facts.ListsOwners)
                     ? OuterDirectories.For(recorded, to, givesTop ? null : await TopAsync(to, cancellation))
                     : null,
             Present = request is { IsAddition: true, Covered.Count: 0 } ? to : null,
@@ -119,7 +125,7 @@ internal sealed class RestoreElsewhere(IStateDb state, IStateDb record, Func<str
                     : null,
             OuterDepth = givesTop ? 0 : 1,
             Owners = owners,
-            IncludesTop = request.IsWhole,
+            IncludesTop = request.IsWhole || request.KeepsPath,
             Target = getsAbove ? null : await TopAsync(to, cancellation),
             LimitsTop =
                 getsAbove
@@ -172,13 +178,7 @@ internal sealed class RestoreElsewhere(IStateDb state, IStateDb record, Func<str
         {
             Older = older,
             Own = to.GetCapability<IAccountStore>()?.Resolve(to.Facts.Location) is { } place
-                ?
-                [
-                    .. request
-                        .OwnFiles.Select(file => OverlapValidator.Below(file, place))
-                        .OfType<TreePath>()
-                        .SelectMany(path => path.AndAbove()),
-                ]
+                ? [.. request.OwnFiles.Select(file => OverlapValidator.Below(file, place)).OfType<TreePath>()]
                 : [],
             WithRuleFiles = await WithRuleFilesAsync(request, selections, from, to, cancellation),
         };

@@ -136,6 +136,7 @@ internal sealed class RestoredView(SnapshotStore past, RestoreRequest request)
         var open = new Stack<TreePath>();
         var scope = Scope.Of([
             new ScopeItem(request.Path, true),
+            .. IncludesTop && !request.IsWhole ? [new ScopeItem(request.Top, false)] : Array.Empty<ScopeItem>(),
             .. Logs.Select(log => new ScopeItem(Inside(log), false)),
         ]);
         var entries = listing.IsForTotals

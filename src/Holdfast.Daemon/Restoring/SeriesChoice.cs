@@ -72,7 +72,7 @@ internal static class SeriesChoice
         ];
 
         bool IsOfOtherSource(SavedPart part) =>
-            Series.IsRepository(part.Copy.Pair.DestinationUuid)
+            (request.IsOfBackup || Series.IsRepository(part.Copy.Pair.DestinationUuid))
             && part.Copy.Source != request.Origin
             && part.Copy.Pair.Job != named;
 

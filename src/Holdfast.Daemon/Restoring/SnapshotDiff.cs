@@ -39,9 +39,32 @@ internal sealed record SavedDifference(BaselineEntry? Before, BaselineEntry? Aft
 /// <summary>Compares two moments of a store by its record.</summary>
 internal static class SnapshotDiff
 {
-    /// <summary>The differences below a path, in canonical order.</summary>
+    /// <summary>The differences below a path in canonical order, and then those of the sources inside of it.</summary>
     /// <exception cref="RestoreException">There is no snapshot of one of the moments.</exception>
     public static async IAsyncEnumerable<SavedDifference> ReadAsync(
+        IStateDb state,
+        StorePath where,
+        Moment from,
+        Moment to,
+        [EnumeratorCancellation] CancellationToken cancellation
+    )
+    {
+        await foreach (var difference in ReadSourceAsync(state, where, from, to, cancellation))
+            yield return difference;
+        // A job saves a source inside of another one only under its own name.
+        var tree = new SavedTree(state, await new RecordedTree(state, where.Store, to).PartsAsync(cancellation));
+        if (where.Path.IsRoot || !tree.Parts.Any(part => SourceList.Is(part.Copy.Source)))
+            yield break;
+        foreach (var inner in (await RecordedNames.ReadAsync(state, tree, cancellation)).Below(where))
+        {
+            if (await tree.FindAsync(inner.Name.Path, cancellation) is null)
+                continue;
+            await foreach (var difference in ReadSourceAsync(state, inner.Name, from, to, cancellation))
+                yield return difference;
+        }
+    }
+
+    private static async IAsyncEnumerable<SavedDifference> ReadSourceAsync(
         IStateDb state,
         StorePath where,
         Moment from,

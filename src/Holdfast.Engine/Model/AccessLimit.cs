@@ -67,13 +67,14 @@ public static class AccessLimit
     public static IEnumerable<Entry> Protecting(IEnumerable<Entry> above, IReadOnlyList<Entry> aboveOther) =>
         above.Where(directory => aboveOther.All(other => IsMoreOpen(other, directory)));
 
-    /// <summary>A directory with an owner and a mode.</summary>
+    /// <summary>A directory with an owner, a mode and perhaps an ACL.</summary>
     public static Entry DirectoryWith(FilePermissions access) =>
         new()
         {
             Path = TreePath.Root,
             Kind = EntryKind.Directory,
-            Mode = access.Mode,
+            Mode = access.AccessList.Count == 0 ? access.Mode : Acl.ModeWith(access.Mode, access.AccessList),
+            Xattrs = Xattrs.With(access.AccessList),
             Uid = access.Owner,
             Gid = access.Group,
         };

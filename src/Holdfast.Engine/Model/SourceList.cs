@@ -6,8 +6,12 @@ namespace Holdfast.Engine.Model;
 /// </summary>
 public static class SourceList
 {
+    // Locations are listed like names, and can have commas.
+    private const string Comma = @"\054";
+
     /// <summary>The name of the tree of some stores.</summary>
-    public static string NameOf(IEnumerable<string> stores) => $"[{string.Join(", ", stores)}]";
+    public static string NameOf(IEnumerable<string> stores) =>
+        $"[{string.Join(", ", stores.Select(one => one.Replace(",", Comma, StringComparison.Ordinal)))}]";
 
     /// <summary>Whether a name is that of such a tree.</summary>
     public static bool Is(string? name) => name is ['[', .., ']'];
@@ -15,7 +19,11 @@ public static class SourceList
     /// <summary>The stores that a name stands for: those of a list, or the store itself.</summary>
     public static IReadOnlyList<string> StoresOf(string? name) =>
         name is null ? []
-        : Is(name) ? name[1..^1].Split(',', StringSplitOptions.TrimEntries)
+        : Is(name)
+            ? Array.ConvertAll(
+                name[1..^1].Split(',', StringSplitOptions.TrimEntries),
+                one => one.Replace(Comma, ",", StringComparison.Ordinal)
+            )
         : [name];
 
     /// <summary>The path in the tree of a path in one of its stores.</summary>

@@ -229,7 +229,9 @@ internal sealed class ChangeInspector(RunRequest request, Fidelity common, TimeP
         // Attributes of files are read with their content. Some stores give a directory its mode when they create it.
         if (change.Destination is not { } copy) return change.IsDirectory && _readsAclsEarly && !request.IsReadOnly;
         if (change is not { Baseline: { } row, DestinationState: not SideState.Unknown }) return false;
-        return IsUnchecked(row) || (row.HasAcl && (change.DestinationState != SideState.Same || copy.Ctime != row.Destination.Ctime));
+        // The mode of a source's top also depends on the directories above it, which may have changed.
+        var isTop = change is { IsDirectory: true, Path.IsRoot: true } || (change is { IsDirectory: true, Path.Depth: 1 } && SourceList.Is(request.Run.Source ?? ""));
+        return IsUnchecked(row) || (row.HasAcl && (isTop || change.DestinationState != SideState.Same || copy.Ctime != row.Destination.Ctime));
     }
 
     // Only a listing tells what is mounted on a directory, and whether its entries are known.

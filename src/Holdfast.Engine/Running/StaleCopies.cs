@@ -178,6 +178,15 @@ internal sealed class StaleCopies(IStateDb state, RunRequest request, SyncPair p
         }
 
         var was = row.WithSafeMode(row.AsSeen(row.Source));
+        // The copy of a source's top may have been closed for the directories above that.
+        if (
+            operation.Path.Depth <= 1
+            && (operation.Metadata.Mode & ~row.Destination.Mode & Modes.O111 & Modes.O77) != 0
+        )
+        {
+            return was with { Mode = was.Mode & (row.Destination.Mode | ~Modes.O77) };
+        }
+
         return was.Uid != now.Uid || AccessLimit.IsMoreOpen(now, was) ? was : null;
     }
 

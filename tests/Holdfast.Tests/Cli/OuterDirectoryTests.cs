@@ -69,6 +69,91 @@ public sealed class OuterDirectoryTests : IDisposable
         Assert.Equal(mode, Access(place).Mode);
     }
 
+    [Fact]
+    public async Task One_that_is_closed_later_closes_the_copy_of_a_source_with_a_list()
+    {
+        AclText.Set(_stage.Place("home/letters"), "u:5008:rx");
+        File.SetUnixFileMode(_stage.Place("home"), (UnixFileMode)Modes.O755);
+        await _stage.DayAsync();
+        await _stage.DayAsync();
+
+        File.SetUnixFileMode(_stage.Place("home"), (UnixFileMode)Modes.O700);
+        await _stage.DayAsync();
+
+        Assert.Equal(Modes.O700, Access("one").Mode);
+    }
+
+    [Fact]
+    public async Task One_that_is_opened_later_does_not_open_what_was_deleted_before()
+    {
+        _stage.Write("home/letters/other", "stays");
+        await _stage.DayAsync();
+        File.Delete(_stage.Place("home/letters/tax"));
+        await _stage.DayAsync();
+
+        File.SetUnixFileMode(_stage.Place("home"), (UnixFileMode)Modes.O755);
+        await _stage.DayAsync();
+
+        Assert.Equal((Modes.O755, 0), (Access("one").Mode, Access("one/tax").Mode & Modes.O77));
+    }
+
+    [Fact]
+    public async Task A_closed_directory_above_the_target_does_not_count_for_those_whom_its_list_lets_in()
+    {
+        Directory.CreateDirectory(_stage.Place("shared"), (UnixFileMode)Modes.O700);
+        AclText.Set(_stage.Place("shared"), "u:5008:rx");
+        await _stage.DayAsync();
+
+        await _stage.RunAsync(ExitCode.Done, "restore", "one:.", "--at", "last", "--to", "./shared/back");
+
+        Assert.Equal(Modes.O700, Access("shared/back").Mode);
+    }
+
+    [Fact]
+    public async Task One_that_a_new_machine_has_open_is_made_up_for_although_the_source_has_a_file()
+    {
+        await _stage.DayAsync();
+        Directory.Delete(_stage.Place("home"), recursive: true);
+        _stage.Write("home/letters/.directory", "of the new desktop");
+
+        await _stage.RunAsync(ExitCode.Done, "restore", "--backup", "one", "--in-place");
+
+        Assert.Equal(Modes.O700, Access("home/letters").Mode);
+    }
+
+    [Fact]
+    public async Task A_private_source_that_was_made_again_is_closed_for_one_of_its_files()
+    {
+        File.SetUnixFileMode(_stage.Place("home/letters"), (UnixFileMode)Modes.O700);
+        await _stage.DayAsync();
+        Directory.Delete(_stage.Place("home/letters"), recursive: true);
+        _stage.Write("home/letters/.bashrc", "of the new account");
+
+        await _stage.RunAsync(ExitCode.Done, "restore", "data:tax");
+
+        Assert.Equal(Modes.O700, Access("home/letters").Mode);
+    }
+
+    [Fact]
+    public async Task It_counts_in_a_list_whose_other_source_has_a_comma()
+    {
+        _stage.Write("Smith, John/notes", "notes");
+        _stage.Write(
+            "holdfast.yaml",
+            """
+            stores: { other: { kind: local, path: "Smith, John" }, data: { kind: local, path: home/letters }, one: { kind: local, path: one } }
+            jobs: { backup: { kind: backup, from: [other, data], to: one } }
+            """
+        );
+        await _stage.DayAsync();
+        Directory.Delete(_stage.Place("Smith, John"), recursive: true);
+
+        await _stage.RunAsync(ExitCode.Done, "restore", "--backup", "one", "--in-place");
+
+        Assert.Equal(Modes.O700, Access("one/data").Mode);
+        Assert.Equal(["notes=notes"], _stage.Tree("Smith, John"));
+    }
+
     private (int Uid, int Gid, int Mode) Access(string path)
     {
         var status = Posix.Lstat(Posix.Join(_stage.Place(path), default))!;

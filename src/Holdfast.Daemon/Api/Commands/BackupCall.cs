@@ -49,23 +49,36 @@ internal static class BackupCall
         if (call.Request.Args is not [['/', ..] given] || call.Option("path-b64") is not null)
             return call;
         var (state, (store, path)) = (call.Services.State, call.Path());
-        var copies = await RecordedTree.CopiesAsync(state, store, cancellation);
-        var tree = await SavedTree.OpenAsync(state, store, copies, null, cancellation);
         if (path.IsRoot)
             return call;
-        var recorded = await RecordedNames.ReadAsync(state, tree, cancellation);
-        return recorded.PathOf($"/{path.Utf8}") is { } saved
-            ? call with
-            {
-                Request = call.Request with
-                {
-                    Args =
-                    [
-                        saved.IsRoot ? "." : saved.Utf8 + (given.EndsWith("/.", StringComparison.Ordinal) ? "/." : ""),
-                    ],
-                },
-            }
-            : call;
+        var copies = await RecordedTree.CopiesAsync(state, store, cancellation);
+        var isShared = copies.Count > 1 && Series.IsRepository(copies[0].Pair.DestinationUuid);
+        var moment =
+            isShared && call.Option("at") is { } text and not SnapshotNames.Last
+                ? await new SnapshotNames(state, store).ParseAsync(text, cancellation)
+                : (Moment?)null;
+        var parts = (await SavedTree.OpenAsync(state, store, copies, moment, cancellation)).Parts;
+        // Each series of a repository has its own sources. The newest one that has files there is taken.
+        var found = new List<(SavedPart? Part, TreePath Path, bool HasFiles)>();
+        foreach (var tree in isShared ? parts.Select(part => new SavedTree(state, [part])) : [new(state, parts)])
+        {
+            if ((await RecordedNames.ReadAsync(state, tree, cancellation)).PathOf($"/{path.Utf8}") is not { } inside)
+                continue;
+            var rows = tree.ReadAsync(Scope.Of([new ScopeItem(inside, true)]), cancellation);
+            var hasFiles = isShared && await rows.AnyAsync(one => !one.Row.IsDirectory, cancellation);
+            found.Add((isShared ? tree.Parts[0] : null, inside, hasFiles));
+        }
+        if (found.Count == 0)
+            return call;
+        var (chosen, saved, _) = found.MinBy(one =>
+            (
+                one.Part?.Copy.Pair.Job != moment?.Snapshot?.Job,
+                !one.HasFiles,
+                !Series.IsOfJob(one.Part?.Copy.Pair.Job ?? "")
+            )
+        );
+        var name = saved.IsRoot ? "." : saved.Utf8 + (given.EndsWith("/.", StringComparison.Ordinal) ? "/." : "");
+        return call with { Request = call.Request with { Args = [name] }, Source = chosen?.Copy.Source };
     }
 
     // Without its holder's state, nothing is recorded of a cluster's copy in the store around it.

@@ -14,6 +14,9 @@ internal sealed record CommandCall(ControlRequest Request, IControlSink Sink, Se
     /// <summary>Whether it reads a backup whose catalog is missing or damaged.</summary>
     public bool LacksRecords { get; init; }
 
+    /// <summary>The source that had the given path, if the backup is a repository with several; otherwise null.</summary>
+    public string? Source { get; init; }
+
     /// <summary>The first argument.</summary>
     /// <exception cref="UsageException">There is none.</exception>
     public string FirstArg(string what) => Request.Args.Count > 0 ? Request.Args[0] : throw new UsageException($"{Request.Command}: {what} is required");
@@ -31,6 +34,9 @@ internal sealed record CommandCall(ControlRequest Request, IControlSink Sink, Se
         var paths = new StorePaths(Services.Config, Services.Paths);
         return Services.Names.Choose(Option("store") is { } store ? paths.Find(text, store) : paths.Find(text, Option("directory"), Option("job")));
     }
+
+    /// <summary>The name under which the records have a path.</summary>
+    public StorePath Recorded(StorePath path) => path with { Store = Source ?? path.Store };
 
     /// <summary>Whether a flag was given.</summary>
     public bool Has(string option) => Request.Options.TryGetValue(option, out var value) && value != "false";

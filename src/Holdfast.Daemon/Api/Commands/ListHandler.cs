@@ -15,7 +15,7 @@ internal static class ListHandler
         await using var catalogs = await call.Services.CatalogsOfAsync(where.Store, cancellation);
         var state = catalogs?.State ?? call.Services.State;
         var names = call.Services.Names.Around(where);
-        where = await SnapshotNames.ChooseAsync(state, names, call.Option("at"), cancellation);
+        where = call.Recorded(await SnapshotNames.ChooseAsync(state, names, call.Option("at"), cancellation));
         var at = call.Option("at") is { } text ? await SnapshotsHandler.FindMomentAsync(call, state, where.Store, text, cancellation) : Moment.Latest;
         await using var returned = call.Option("at") is null ? call.Services.ReturnedTo(where.Store) : null;
         // An archive job has one source, which a backup can have in a list.

@@ -153,7 +153,6 @@ internal static class RestoreHandler
             IsOfBackup = call.Has("backup") && call.Services.Gate.Daemon is null,
             BackupUrl = call.Has("backup") ? call.Services.Config.FindStore(StoreLocation.Backup)?.Network?.Url : null,
             Retrieval = Retrieval(call),
-            OwnFiles = [.. call.Services.Config.Stores.SelectMany(store => store.SecretFiles).Append(call.Services.Config.File).Where(Path.IsPathRooted).Select(file => call.Services.Paths.Resolve(file).Path)],
         };
         // Through the daemon, a client would get root's rights by a catalog that it has written.
         if (empty is { TrustsBackup: true, IsOfBackup: false })
@@ -164,7 +163,7 @@ internal static class RestoreHandler
             throw new UsageException("restore: --salvage requires a path; it cannot be combined with --run");
         if (call.Option("run") is { } run) return empty with { Run = run };
         var where = call.Path();
-        return empty with { Store = where.Store, Path = where.Path, Updates = call.Has("update"), MaySalvage = call.Has("salvage") };
+        return empty with { Origin = call.Recorded(where).Store, Store = where.Store, Path = where.Path, Updates = call.Has("update"), MaySalvage = call.Has("salvage") };
     }
 
     private static Retrieval? Retrieval(CommandCall call)

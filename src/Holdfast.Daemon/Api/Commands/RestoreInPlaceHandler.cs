@@ -1,5 +1,4 @@
 using Holdfast.Contracts;
-using Holdfast.Daemon.Configuration.Loading;
 using Holdfast.Daemon.Restoring;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
@@ -17,142 +16,135 @@ internal static class RestoreInPlaceHandler
     {
         if (!call.Has("backup") || call.Option("to") is not null || request.Store is not { } store)
             throw new UsageException("restore: --in-place requires --backup, and cannot be combined with --to");
-        var state = call.Services.State;
-        var copies = await RecordedTree.CopiesAsync(state, store, cancellation);
-        var tree = await SavedTree.OpenAsync(state, store, copies, request.Moment ?? Moment.Latest, cancellation);
-        var chosen = await SeriesChoice.OfAsync(state, tree.Parts, request, cancellation);
-        var isWhole =
-            request is { Path.IsRoot: true, At: not null } && (request.Snapshot is null || request.WantsLatest);
-        if (!isWhole || chosen is not [var first, ..] || !Series.IsRepository(first.Copy.Pair.DestinationUuid))
-            return await RestoreAsync(call, request, new SavedTree(state, chosen), cancellation);
-        // In a repository, each job of the machine has its own sources.
-        var (worst, host) = (ExitCode.Done, Series.HostOf(first.Copy.Pair.Job));
-        var jobs = tree.Parts.Where(part =>
-            Series.IsOfJob(part.Copy.Pair.Job) && Series.HostOf(part.Copy.Pair.Job) == host
-        );
-        var others = tree.Parts.Where(part => Series.IsOfJob(part.Copy.Pair.Job)).Except(jobs).Except([first]).ToList();
-        foreach (var other in others.DistinctBy(part => Series.HostOf(part.Copy.Pair.Job)))
-            await call.Sink.OutputAsync(
-                $"The repository also has snapshots of {other.Copy.Pair.Job}; to restore those instead, add: --at {other.Found!.Snapshot.Run}",
-                cancellation
-            );
-        foreach (var part in jobs.Prepend(first).DistinctBy(part => part.Copy.Source))
+        var (exit, all) = (ExitCode.Done, new List<SavedPlace>());
+        foreach (var (tree, own) in await FindJobsAsync(call, request, store, cancellation))
         {
-            var named = request.Of(new StoredSnapshot(part.Copy, part.Found!.Snapshot).Moment) with
+            var places = await SavedPlace.ListAsync(call.Services.State, tree, own, cancellation);
+            all.AddRange(places);
+            var listed = request.IsEverything ? places[0].Recorded.Top?.List ?? tree.Parts[0].Copy.Source : null;
+            foreach (var name in SourceList.StoresOf(listed).Except(places.Select(one => one.Name)))
             {
-                WantsLatest = false,
-            };
-            worst = RunHandler.Worse(
-                worst,
-                await RestoreAsync(call, named, new SavedTree(state, [part]), cancellation)
-            );
+                await call.Sink.ErrorAsync($"{name} was not restored: no run has saved it", cancellation);
+                exit = ExitCode.Failed;
+            }
         }
-        return worst;
-    }
-
-    private static async Task<ExitCode> RestoreAsync(
-        CommandCall call,
-        RestoreRequest request,
-        SavedTree tree,
-        CancellationToken cancellation
-    )
-    {
-        var recorded = await RecordedNames.ReadAsync(call.Services.State, tree, cancellation);
-        var isList = SourceList.Is(recorded.Location);
-        var places = isList
-            ? await recorded
-                .Places.ToAsyncEnumerable()
-                .Where(async (one, token) => await tree.FindAsync(TreePath.From(one.Key), token) is not null)
-                .ToDictionaryAsync(cancellationToken: cancellation)
-            : new()
-            {
-                [SourceList.StoresOf(tree.Parts is [var first, ..] ? first.Copy.Source : "")[0]] = recorded.Location,
-            };
-        if (recorded.Location.Length == 0 || places.Count == 0)
-            throw new RestoreException("this backup does not tell where its sources were; name a directory with --to");
-        var (exit, source) = (ExitCode.Done, isList ? SourceList.NameOf(places.Keys) : places.Keys.Single());
-        var parts = recorded
-            .Below(new StorePath(source, request.Path))
-            .Where(inner => places.ContainsKey($"{inner.Name.Path}"))
-            .Select(inner => request with { Path = inner.Name.Path })
-            .Prepend(request)
-            .SelectMany(one => one.ForStoresOf(source));
-        var restored = new Dictionary<string, string>(StringComparer.Ordinal);
-        var directories = places.ToDictionary(one => one.Key, one => DirectoryOf(recorded, one.Value, places.Values));
-        // A source comes before those inside of it.
-        foreach (
-            var (part, name) in parts
-                .OrderBy(one => !OwnerMap.HasAccounts(directories[one.Store]))
-                .ThenBy(one => directories[one.Store], StringComparer.Ordinal)
-        )
+        var restored = new List<SavedPlace>();
+        foreach (var place in await SavedPlace.OrderAsync(all, cancellation))
         {
-            var place = directories[name];
-            var path = part.Path.IsRoot ? "" : $" {part.Path}";
+            var path = place.Request.Path.IsRoot ? "" : $" {place.Request.Path}";
             var command = $"holdfast restore {call.Option("backup-arguments")}{path} --to";
-            if (!place.StartsWith('/'))
+            if (!place.Directory.StartsWith('/'))
             {
                 await call.Sink.OutputAsync(
-                    $"Not restored: {name} was no directory, but {place}. Use: {command} STORE",
+                    $"Not restored: {place.Name} was no directory, but {place.Directory}. Use: {command} STORE",
                     cancellation
                 );
-                exit = places.Count == 1 || !request.Path.IsRoot ? ExitCode.Failed : exit;
+                exit = all.Count(one => one.Tree == place.Tree) == 1 || !request.Path.IsRoot ? ExitCode.Failed : exit;
                 continue;
             }
             try
             {
-                if (place == "/" && part.IsWhole)
-                    throw new RestoreException($"it would be mixed with the running system; use: {command} DIRECTORY");
-                if (!part.IsWhole && !Directory.Exists(place))
-                    throw new RestoreException(
-                        $"{place} does not exist; restore the whole source, or use: {command} DIRECTORY"
-                    );
-                // An empty directory, such as the top of a new disk, gets the owner and mode of the source.
-                var isNew =
-                    Directory.Exists(place)
-                    && Directory
-                        .EnumerateFileSystemEntries(place)
-                        .All(entry => Path.GetFileName(entry) == "lost+found");
-                await call.Sink.OutputAsync($"{name}: {place}", cancellation);
-                if (!call.Has("dry-run"))
-                    new OuterDirectories(recorded).Create(place, request.NumericOwners);
-                if (
-                    await RestoreToOriginHandler.ElsewhereAsync(
-                        call,
-                        part with
-                        {
-                            KeepsPath = true,
-                            IsNewPlace = isNew && part.IsWhole,
-                        },
-                        place,
-                        cancellation
-                    )
-                    is not ExitCode.Done
-                        and var other
-                )
-                    exit = other;
-                restored[name] = place;
+                exit = RunHandler.Worse(exit, await RestoreAsync(call, place, command, cancellation));
+                restored.Add(place);
             }
             catch (Exception e)
                 when (e is StoreException or RestoreException or IOException or UnauthorizedAccessException)
             {
-                await call.Sink.ErrorAsync($"{name} was not restored: {e.Message}", cancellation);
+                await call.Sink.ErrorAsync($"{place.Name} was not restored: {e.Message}", cancellation);
                 exit = ExitCode.Failed;
             }
         }
-        foreach (var (name, place) in restored.Where(one => one.Value != places[one.Key] && !call.Has("dry-run")))
-            exit = RunHandler.Worse(exit, await LinkAsync(call, places[name], place, cancellation));
-        if (!isList || !request.IsEverything || call.Has("dry-run"))
+        if (call.Has("dry-run"))
             return exit;
-        var separate = await SourceLinks.JoinAsync(tree, restored, cancellation);
-        return await RestoreToOriginHandler.WithSeparateAsync(call, exit, separate, cancellation);
+        foreach (var place in restored.Where(one => one.Directory != one.Location))
+            exit = RunHandler.Worse(exit, await LinkAsync(call, place.Location, place.Directory, cancellation));
+        var lists = restored.Where(one => request.IsEverything && SourceList.Is(one.Recorded.Location));
+        foreach (var list in lists.GroupBy(one => one.Tree))
+        {
+            var directories = list.ToDictionary(one => one.Name, one => one.Directory, StringComparer.Ordinal);
+            var separate = await SourceLinks.JoinAsync(list.Key, directories, cancellation);
+            exit = await RestoreToOriginHandler.WithSeparateAsync(call, exit, separate, cancellation);
+        }
+        return exit;
     }
 
-    // A source that was named through a link returns to its directory, unless this machine has one of that name.
-    private static string DirectoryOf(RecordedNames recorded, string location, IEnumerable<string> all)
+    // In a repository, each job of the machine has its own sources. A store of files has those of its last job.
+    private static async Task<List<(SavedTree Tree, RestoreRequest Request)>> FindJobsAsync(
+        CommandCall call,
+        RestoreRequest request,
+        string store,
+        CancellationToken cancellation
+    )
     {
-        var target = recorded.TargetOf(location);
-        var isInner = all.Any(other => OverlapValidator.Below(target, recorded.TargetOf(other)) is not null);
-        return isInner || !Directory.Exists(location) ? target : location;
+        var state = call.Services.State;
+        var copies = await RecordedTree.CopiesAsync(state, store, cancellation);
+        var tree = await SavedTree.OpenAsync(state, store, copies, request.Moment ?? Moment.Latest, cancellation);
+        var chosen = await SeriesChoice.OfAsync(state, tree.Parts, request, cancellation);
+        if (
+            request is not { Path.IsRoot: true, At: not null }
+            || request.Origin != store
+            || chosen is not [var first, ..]
+        )
+            return [(new SavedTree(state, chosen), request)];
+        var isAll =
+            Series.IsRepository(first.Copy.Pair.DestinationUuid) && (request.Snapshot is null || request.WantsLatest);
+        var jobs = tree.Parts.Where(part => Series.IsOfJob(part.Copy.Pair.Job)).Prepend(first).Distinct().ToList();
+        var taken = jobs.FindAll(part =>
+            SeriesChoice.AreOfOneSource(part.Copy, first.Copy)
+            || (isAll && Series.HostOf(part.Copy.Pair.Job) == Series.HostOf(first.Copy.Pair.Job))
+        );
+        foreach (var other in jobs.Except(taken))
+            await call.Sink.OutputAsync(
+                $"The backup also has snapshots of {other.Copy.Pair.Job}; to restore those, add: --at {other.Found!.Snapshot.Run}",
+                cancellation
+            );
+        if (!isAll)
+            return
+            [
+                (
+                    new SavedTree(state, taken),
+                    jobs.Count > taken.Count ? request with { Origin = first.Copy.Source } : request
+                ),
+            ];
+        return
+        [
+            .. taken
+                .DistinctBy(part => part.Copy.Source)
+                .Select(part =>
+                    (
+                        new SavedTree(state, [part]),
+                        request.Of(new StoredSnapshot(part.Copy, part.Found!.Snapshot).Moment) with
+                        {
+                            WantsLatest = false,
+                        }
+                    )
+                ),
+        ];
+    }
+
+    private static async Task<ExitCode> RestoreAsync(
+        CommandCall call,
+        SavedPlace saved,
+        string command,
+        CancellationToken cancellation
+    )
+    {
+        var (place, request) = (saved.Directory, saved.Request);
+        if (place == "/" && request.IsWhole)
+            throw new RestoreException($"it would be mixed with the running system; use: {command} DIRECTORY");
+        if (!request.IsWhole && !Directory.Exists(place))
+            throw new RestoreException(
+                $"{place} does not exist; restore the whole source, or use: {command} DIRECTORY"
+            );
+        // An empty directory, such as the top of a new disk, gets the owner and mode of the source.
+        var isNew =
+            Directory.Exists(place)
+            && Directory.EnumerateFileSystemEntries(place).All(entry => Path.GetFileName(entry) == "lost+found");
+        await call.Sink.OutputAsync($"{saved.Name}: {place}", cancellation);
+        if (!call.Has("dry-run"))
+            new OuterDirectories(saved.Recorded).Create(place, request.NumericOwners);
+        request = request with { KeepsPath = true, IsNewPlace = isNew && request.IsWhole };
+        return await RestoreToOriginHandler.ElsewhereAsync(call, request, place, cancellation);
     }
 
     private static async Task<ExitCode> LinkAsync(

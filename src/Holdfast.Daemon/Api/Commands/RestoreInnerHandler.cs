@@ -67,7 +67,11 @@ internal static class RestoreInnerHandler
         var (state, path) = (call.Services.State, new StorePath(request.Store!, request.Path));
         if (!call.Has("backup"))
             return call.Services.Names.Below(path);
-        var parts = await new RecordedTree(state, path.Store, request.Moment ?? Moment.Latest).PartsAsync(cancellation);
+        var parts = await new RecordedTree(
+            state,
+            call.Recorded(path).Store,
+            request.Moment ?? Moment.Latest
+        ).PartsAsync(cancellation);
         return (await RecordedNames.ReadAsync(state, new SavedTree(state, parts), cancellation)).Below(path);
     }
 }

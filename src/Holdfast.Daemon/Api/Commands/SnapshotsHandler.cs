@@ -61,21 +61,11 @@ internal static class SnapshotsHandler
             call.Needed("from"),
             cancellation
         );
+        where = call.Recorded(where);
         var from = await FindMomentAsync(call, state, where.Store, call.Needed("from"), cancellation);
         var to = await FindMomentAsync(call, state, where.Store, call.Option("to") ?? SnapshotNames.Last, cancellation);
         await foreach (var difference in SnapshotDiff.ReadAsync(state, where, from, to, cancellation))
             await call.RowAsync(Row(difference), RowJson.Default.DifferenceRow, cancellation);
-        // A job saves a source inside of another one only under its own name.
-        var tree = new SavedTree(state, await new RecordedTree(state, where.Store, to).PartsAsync(cancellation));
-        if (where.Path.IsRoot || !tree.Parts.Any(part => SourceList.Is(part.Copy.Source)))
-            return ExitCode.Done;
-        foreach (var inner in (await RecordedNames.ReadAsync(state, tree, cancellation)).Below(where))
-        {
-            if (await tree.FindAsync(inner.Name.Path, cancellation) is null)
-                continue;
-            await foreach (var difference in SnapshotDiff.ReadAsync(state, inner.Name, from, to, cancellation))
-                await call.RowAsync(Row(difference), RowJson.Default.DifferenceRow, cancellation);
-        }
         return ExitCode.Done;
     }
 

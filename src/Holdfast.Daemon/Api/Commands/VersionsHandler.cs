@@ -49,7 +49,7 @@ internal static class VersionsHandler
         var rows = copies.Rows.Where(row => row.State != "absent").ToList();
         rows.AddRange(await copies.KeptAsync(
             kept, store => read.Contains(store) ? catalogs!.State : services.State, isLost ? where.Store : null, cancellation));
-        await foreach (var row in copies.SavedAsync(catalogs?.State ?? services.State, where, isLost ? where.Store : null, cancellation))
+        await foreach (var row in copies.SavedAsync(catalogs?.State ?? services.State, call.Recorded(where), isLost ? where.Store : null, cancellation))
             rows.Add(row);
         var absent = await services.AbsentDisksAsync(where.Store, cancellation);
         rows.AddRange((await StoreDisks.WithPathAsync(services.State, absent, where.Path, cancellation)).Select(disk =>

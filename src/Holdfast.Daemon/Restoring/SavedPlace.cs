@@ -1,0 +1,121 @@
+using Holdfast.Daemon.Configuration;
+using Holdfast.Daemon.Configuration.Loading;
+using Holdfast.Engine.Abstractions;
+using Holdfast.Engine.Model;
+
+namespace Holdfast.Daemon.Restoring;
+
+/// <summary>One source of a job in a backup, and the directory that it returns to.</summary>
+/// <param name="Tree">The snapshots of the job.</param>
+/// <param name="Recorded">What they say of their sources.</param>
+/// <param name="Request">Its restore.</param>
+/// <param name="Name">Its name.</param>
+/// <param name="Location">Where the configuration had it.</param>
+/// <param name="Directory">That, or where that led to.</param>
+internal sealed record SavedPlace(
+    SavedTree Tree,
+    RecordedNames Recorded,
+    RestoreRequest Request,
+    string Name,
+    string Location,
+    string Directory
+)
+{
+    private DateTimeOffset Time => Tree.Parts[0].Found?.Snapshot.Time ?? Tree.Parts[0].Copy.Latest;
+
+    private bool IsArchive => JobKinds.Find(Tree.Parts[0].Copy.Kind) is { RemovesSource: true };
+
+    /// <summary>The sources of a job that a request touches, and that have been saved.</summary>
+    /// <exception cref="RestoreException">Their directories are not recorded.</exception>
+    public static async Task<List<SavedPlace>> ListAsync(
+        IStateDb state,
+        SavedTree tree,
+        RestoreRequest request,
+        CancellationToken cancellation
+    )
+    {
+        var recorded = await RecordedNames.ReadAsync(state, tree, cancellation);
+        var isList = SourceList.Is(recorded.Location);
+        var places = isList
+            ? await recorded
+                .Places.ToAsyncEnumerable()
+                .Where(async (one, token) => await tree.FindAsync(TreePath.From(one.Key), token) is not null)
+                .ToDictionaryAsync(cancellationToken: cancellation)
+            : new()
+            {
+                [SourceList.StoresOf(tree.Parts is [var first, ..] ? first.Copy.Source : "")[0]] = recorded.Location,
+            };
+        if (recorded.Location.Length == 0 || places.Count == 0)
+            throw new RestoreException("this backup does not tell where its sources were; name a directory with --to");
+        var source = isList ? SourceList.NameOf(places.Keys) : places.Keys.Single();
+        return
+        [
+            .. from one in recorded
+                .Below(new StorePath(source, request.Path))
+                .Where(inner => places.ContainsKey($"{inner.Name.Path}"))
+                .Select(inner => request with { Path = inner.Name.Path })
+                .Prepend(request)
+            from part in one.ForStoresOf(source)
+            let location = places[part.Store]
+            select new SavedPlace(
+                tree,
+                recorded,
+                part.Request,
+                part.Store,
+                location,
+                DirectoryOf(recorded, location, places.Values)
+            ),
+        ];
+    }
+
+    /// <summary>
+    /// Orders the sources of several jobs: the one with the accounts first, and each before those inside of it. Where
+    /// they overlap, the newer one counts.
+    /// </summary>
+    public static async Task<List<SavedPlace>> OrderAsync(IReadOnlyList<SavedPlace> all, CancellationToken cancellation)
+    {
+        var ordered = new List<SavedPlace>();
+        foreach (
+            var place in all.OrderBy(one => !OwnerMap.HasAccounts(one.Directory))
+                .ThenBy(one => one.Directory, StringComparer.Ordinal)
+                .ThenBy(one => one.IsArchive)
+                .ThenByDescending(one => one.Time)
+        )
+        {
+            var around = ordered.FindAll(other => other.Tree != place.Tree && other.PathOf(place) is not null);
+            var newer = around.FindAll(other => other.Time > place.Time && !other.IsArchive);
+            if (!place.IsArchive && await newer.ToAsyncEnumerable().AnyAsync(HasAllAsync, cancellation))
+                continue;
+            var request =
+                around.Count == 0 ? place.Request
+                : place.IsArchive || newer.Count > 0 ? place.Request with { IsAddition = true, IsExact = false }
+                : place.Request with { Updates = !place.Request.Force };
+            ordered.Add(place with { Request = request });
+
+            ValueTask<bool> HasAllAsync(SavedPlace other, CancellationToken token) => other.HasAllAsync(place, token);
+        }
+        return ordered;
+    }
+
+    // A source that was named through a link returns to its directory, unless this machine has one of that name.
+    private static string DirectoryOf(RecordedNames recorded, string location, IEnumerable<string> all)
+    {
+        var target = recorded.TargetOf(location);
+        var isInner = all.Any(other => OverlapValidator.Below(target, recorded.TargetOf(other)) is not null);
+        return isInner || !System.IO.Directory.Exists(location) ? target : location;
+    }
+
+    // A whole system is not restored in place, so it stands in for nothing.
+    private TreePath? PathOf(SavedPlace inner) =>
+        Directory is not ['/', _, ..] ? null
+        : inner.Directory == Directory ? Request.Top
+        : OverlapValidator.Below(inner.Directory, Directory) is { } inside ? SourceList.Join(Request.Top, inside)
+        : (TreePath?)null;
+
+    // Of a mount point it has only the empty directory.
+    private async ValueTask<bool> HasAllAsync(SavedPlace inner, CancellationToken cancellation) =>
+        Tree.Parts[0].Found?.Snapshot.IsComplete == true
+        && (await Tree.FindSelectionsAsync(cancellation)).Exists(Selection.All.Equals)
+        && await Tree.ReadAsync(Scope.Of([new ScopeItem(PathOf(inner)!.Value, true)]), cancellation)
+            .AnyAsync(one => !one.Row.IsDirectory, cancellation);
+}

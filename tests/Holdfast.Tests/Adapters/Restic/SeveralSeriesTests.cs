@@ -1,0 +1,145 @@
+using Holdfast.Contracts;
+using Holdfast.Tests.Cli;
+
+namespace Holdfast.Tests.Adapters.Restic;
+
+/// <summary>A repository with several jobs is all that is left of a machine.</summary>
+[Trait("row", "L13")]
+public sealed class SeveralSeriesTests : IDisposable
+{
+    private readonly RepositoryFixture _repository = new();
+
+    private BackupFixture Stage => _repository.Stage;
+
+    public void Dispose() => _repository.Dispose();
+
+    [Fact]
+    public async Task An_absolute_path_is_read_from_the_job_that_saved_it()
+    {
+        _repository.Configure("", jobs: "second: { kind: backup, from: two, to: one }");
+        Stage.Write("data/f", "of data");
+        Stage.Write("two/f", "of two");
+        await RunAsync("backup", "second");
+        Stage.Write("data/f", "spoilt");
+        Stage.Write("two/new", "later work");
+
+        await WithBackupAsync("restore", Stage.Place("data"), "--in-place", "--exact");
+
+        Assert.Equal(["f=of data"], Stage.Tree("data"));
+        Assert.Equal(["f=of two", "new=later work"], Stage.Tree("two"));
+        Assert.Contains("7 B", await WithBackupAsync("ls", Stage.Place("data")), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_job_that_another_has_replaced_is_not_restored()
+    {
+        Stage.Write("data/f", "old");
+        Stage.Write("data/gone", "deleted later");
+        Stage.Write("two/g", "other");
+        await RunAsync("backup");
+        _repository.Configure("", jobs: "all: { kind: backup, from: [data, two], to: one }");
+        Stage.Write("data/f", "current");
+        File.Delete(Stage.Place("data/gone"));
+        await RunAsync("all");
+        Directory.Delete(Stage.Place("data"), recursive: true);
+
+        await WithBackupAsync("restore", "--in-place", "--force");
+
+        Assert.Equal(["f=current"], Stage.Tree("data"));
+    }
+
+    [Theory]
+    [InlineData("--exact")]
+    [InlineData("--verbose")]
+    public async Task A_later_job_inside_of_another_one_counts(string option)
+    {
+        _repository.Configure("", jobs: "hourly: { kind: backup, from: two, to: one }");
+        Stage.Write(
+            "holdfast.yaml",
+            Stage.Read("holdfast.yaml").Replace("path: two", "path: data/in", StringComparison.Ordinal)
+        );
+        Stage.Write("data/f", "outer");
+        Stage.Write("data/in/f", "old");
+        await RunAsync("backup");
+        Stage.Write("data/in/f", "current");
+        await RunAsync("hourly");
+        Directory.Delete(Stage.Place("data"), recursive: true);
+
+        await WithBackupAsync("restore", "--in-place", option);
+
+        Assert.Equal(["f=outer", "in/f=current"], Stage.Tree("data"));
+    }
+
+    [Fact]
+    public async Task Renamed_jobs_of_one_source_each_keep_their_history()
+    {
+        for (var day = 0; day < 5; day++)
+        {
+            var prefix = day < 3 ? "" : "new-";
+            _repository.Configure(
+                "",
+                jobs: $"{prefix}slow: {{ kind: backup, from: data, to: one, keep: {{ daily: 90 }} }}"
+            );
+            Stage.Write(
+                "holdfast.yaml",
+                Stage
+                    .Read("holdfast.yaml")
+                    .Replace("backup: {", $"{prefix}fast: {{ keep: {{ days: 1 }},", StringComparison.Ordinal)
+            );
+            Stage.Write("data/f", $"day {day}");
+            await RunAsync($"{prefix}fast", $"{prefix}slow");
+            Stage.Time.Advance(TimeSpan.FromDays(1));
+        }
+
+        var rows = BackupFixture.Rows(await _repository.RunAsync("snapshots", "one", "--json"));
+
+        Assert.Equal(5, rows.Count(row => row.GetProperty("job").GetString() == "new-slow"));
+    }
+
+    [Fact]
+    public async Task A_drill_restores_files_of_each_job()
+    {
+        _repository.Configure(
+            "",
+            jobs: "second: { kind: backup, from: two, to: one }\n  drill: { kind: restore-drill, store: one }"
+        );
+        Stage.Write("data/f", "of data");
+        Stage.Write("two/g", "of two");
+        await RunAsync("backup");
+        var first = _repository.Files("data");
+        await RunAsync("second");
+        foreach (var pack in _repository.Files("data").Except(first))
+            RepositoryFixture.Damage(pack, offset: 20);
+
+        await Stage.RunAsync(ExitCode.Failed, "run", "drill");
+    }
+
+    [Fact]
+    public async Task A_check_names_an_index_that_restic_could_not_restore_from()
+    {
+        Stage.Write("data/f", "content");
+        await RunAsync("backup");
+        Array.ForEach(_repository.Files("index"), File.Delete);
+
+        Assert.Contains("restic cannot", await Stage.RunAsync(ExitCode.Failed, "verify"), StringComparison.Ordinal);
+    }
+
+    private async Task RunAsync(params string[] jobs)
+    {
+        foreach (var job in jobs)
+        {
+            await _repository.RunAsync("run", job);
+            Stage.Time.Advance(TimeSpan.FromMinutes(5));
+        }
+    }
+
+    private async Task<string> WithBackupAsync(params string[] arguments)
+    {
+        var (code, output, error) = await CommandLine.RunAsync(
+            Stage.Place(""),
+            [.. arguments, "--backup", "./one", "--password-file", "password"]
+        );
+        Assert.True(code == (int)ExitCode.Done, output + error);
+        return output;
+    }
+}
