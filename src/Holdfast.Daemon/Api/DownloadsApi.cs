@@ -17,7 +17,7 @@ internal static class DownloadsApi
     private static readonly string[] Formats = ["tar", "zip"];
 
     /// <summary>Sends a file or an archive of a directory, or only finds out whether it can.</summary>
-    public static async Task SendAsync(ApiContext parts, HttpContext context, StorePath where, DateTimeOffset? at, string? snapshot, string? format, bool isCheck)
+    public static async Task SendAsync(ApiContext parts, HttpContext context, StorePath where, DateTimeOffset? at, string? snapshot, string? format, bool isCheck, bool isSaved)
     {
         if (format is not null && !Formats.Contains(format)) throw ProblemDetailsException.Wrong($"format must be one of {string.Join(", ", Formats)}");
         var past = await SnapshotsApi.FindMomentAsync(parts, where.Store, at, snapshot, context.RequestAborted);
@@ -26,8 +26,9 @@ internal static class DownloadsApi
         var wanted = new RestoreRequest { Store = where.Store, Path = where.Path, Limit = LimitedAccess.Of(context) };
         if (past is not null) wanted = wanted.Of(past.Value);
         else if (wanted.Limit is { } limit && await TrySendCurrentAsync(parts, context, limit, where.Path, isCheck)) return;
-        await using var download = await FindAsync(parts.Services, wanted, context.RequestAborted);
+        await using var download = await FindAsync(parts.Services, wanted, isSaved, context.RequestAborted);
         if (!download.Entry.IsFile && !download.Entry.IsDirectory) throw ProblemDetailsException.Wrong($"{where.Store}:{where.Path} is neither a file nor a directory");
+        if (await download.FindFlawAsync(past is not null, context.RequestAborted) is { } flaw) throw ProblemDetailsException.NotFound(flaw);
         if (isCheck)
         {
             if (download.Entry.IsFile) await download.TestAsync(context.RequestAborted);
@@ -90,22 +91,22 @@ internal static class DownloadsApi
         return true;
     }
 
-    /// <summary>Opens a path of a store for reading.</summary>
-    public static async Task<FileDownload> FindAsync(Services services, RestoreRequest wanted, CancellationToken cancellation)
+    /// <summary>Opens a path of a store for reading; with <paramref name="isSaved"/>, a source is read from its copies alone.</summary>
+    public static async Task<FileDownload> FindAsync(Services services, RestoreRequest wanted, bool isSaved, CancellationToken cancellation)
     {
         const string ForLimited = "no copy of it that you may read is kept of that time";
-        try { return await OpenAsync(services, wanted, cancellation); }
+        try { return await OpenAsync(services, wanted, isSaved || wanted.Limit is not null, cancellation); }
         catch (RestoreException e) { throw ProblemDetailsException.NotFound(wanted.Limit is null ? e.Message : ForLimited); }
     }
 
     // What a source no longer has is read from its copies, the next one where one cannot be read.
-    private static async Task<FileDownload> OpenAsync(Services services, RestoreRequest wanted, CancellationToken cancellation)
+    private static async Task<FileDownload> OpenAsync(Services services, RestoreRequest wanted, bool isSaved, CancellationToken cancellation)
     {
         var (where, at) = (new StorePath(wanted.Store!, wanted.Path), wanted.At);
         var finder = new CopyFinder(services.Config, services.State);
         // A limited account reads only copies: the record tells whose files they are.
         var isSource = finder.IsSource(where.Store) || wanted.Limit is not null;
-        FoundCopy[] copies = [.. (at is null && wanted.Limit is null) || !isSource ? [new FoundCopy(where.Store, at)] : Array.Empty<FoundCopy>(), .. isSource ? await finder.FindAsync(where.Store, where.Path, at, cancellation) : finder.Siblings(where.Store).Select(other => new FoundCopy(other, at))];
+        FoundCopy[] copies = [.. (at is null && !isSaved) || !isSource ? [new FoundCopy(where.Store, at)] : Array.Empty<FoundCopy>(), .. isSource ? await finder.FindAsync(where.Store, where.Path, at, cancellation) : finder.Siblings(where.Store).Select(other => new FoundCopy(other, at))];
         if (copies.Length == 0) throw RestoreElsewhere.Nothing(wanted);
         // Other copies have a snapshot of about that time only.
         if (isSource && wanted.Snapshot is { } named
@@ -128,12 +129,18 @@ internal static class DownloadsApi
 
     private static async Task<FileDownload> OpenFirstAsync(Services services, FoundCopy[] copies, RestoreRequest wanted, CancellationToken cancellation)
     {
-        for (var i = 0; ; i++)
+        var finder = new CopyFinder(services.Config, services.State);
+        while (true)
         {
-            try { return await OpenAsync(services, copies[i], wanted, [.. copies[(i + 1)..].Select(copy => (Func<CancellationToken, Task<FileDownload>>)(token => OpenAsync(services, copy, wanted, [], token)))], cancellation); }
-            catch (Exception e) when (i < copies.Length - 1 && e is StoreException or RestoreException)
+            try { return await OpenAsync(services, copies[0], wanted, [.. copies[1..].Select(copy => (Func<CancellationToken, Task<FileDownload>>)(token => OpenAsync(services, copy, wanted, [], token)))], cancellation); }
+            catch (Exception e) when (copies.Length > 1 && e is StoreException or RestoreException)
             {
-                services.Log.Warn("api", "a copy cannot be read, trying the next one", ("store", copies[i].Store), ("error", e.Message));
+                // Only a copy with the same files stands in for it.
+                var (failed, content) = (copies[0], await finder.IdentifyAsync(copies[0].Serve(wanted), cancellation));
+                copies = await copies[1..].ToAsyncEnumerable()
+                    .Where(async (copy, token) => content is null || await finder.IdentifyAsync(copy.Serve(wanted), token) == content).ToArrayAsync(cancellation);
+                if (copies.Length == 0) throw;
+                services.Log.Warn("api", "a copy cannot be read, trying the next one", ("store", failed.Store), ("error", e.Message));
             }
         }
     }
@@ -145,7 +152,7 @@ internal static class DownloadsApi
         var store = await services.WithRecordsAsync(opened, request, cancellation);
         try
         {
-            // A backup has a database with its commits in one file.
+            // A backup usually has a database with its commits in one file.
             var isLive = copy.At is null && new CopyFinder(services.Config, services.State).IsSource(copy.Store);
             if (isLive && await new StaleLogs(opened).FindLogsAsync(wanted.Path, cancellation) is [var log, ..])
                 throw new RestoreException($"{copy.Store}:{wanted.Path} is incomplete without {log}");

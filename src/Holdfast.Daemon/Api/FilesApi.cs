@@ -63,7 +63,8 @@ internal sealed class FilesApi(ApiContext parts)
                     DateTimeOffset? at,
                     string? snapshot,
                     string? format,
-                    bool? check
+                    bool? check,
+                    bool? saved
                 ) =>
                     DownloadsApi.SendAsync(
                         parts,
@@ -72,7 +73,8 @@ internal sealed class FilesApi(ApiContext parts)
                         at,
                         snapshot,
                         format,
-                        check ?? false
+                        check ?? false,
+                        saved ?? false
                     )
             )
             .WithMetadata(new AuditedRoute())
@@ -81,7 +83,7 @@ internal sealed class FilesApi(ApiContext parts)
             .Describe(
                 Role.Operator,
                 "downloadFile",
-                "Downloads a file, or a directory as an archive (format tar or zip), as it is, or was at a time or in a snapshot. The connection is closed early if the content does not match its recorded hash. check only tests whether the download is possible."
+                "Downloads a file, or a directory as an archive (format tar or zip), as it is, or was at a time or in a snapshot. The connection is closed early if the content does not match its recorded hash. check only tests whether the download is possible. saved reads a source from its copies."
             );
         api.MapGet(
                 "/files/explain",

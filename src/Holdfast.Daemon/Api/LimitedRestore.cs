@@ -151,7 +151,7 @@ internal sealed class LimitedRestore(Services services, RestoreRequest request, 
     private async Task CopyAsync(CancellationToken cancellation)
     {
         var store = services.Config.FindStore(_limit.Directory.Store)!;
-        await using var saved = await DownloadsApi.FindAsync(services, request, cancellation);
+        await using var saved = await DownloadsApi.FindAsync(services, request, isSaved: true, cancellation);
         using var tree = UserTree.Open(store.Path!, store.Mounts, _limit.Directory);
         TreePath? blocked = null;
         await foreach (var (entry, part) in saved.ListAsync(cancellation))

@@ -35,7 +35,7 @@ internal readonly record struct FoundCopy(string Store, DateTimeOffset? At)
         if (copies.FirstOrDefault(copy => copy.Part is not null).Part is not { } first) yield break;
         // What it leaves out as superseded comes from the other backups, each of which leaves out its own.
         foreach (var other in copies.Where(copy => copy.Part is { Selection: not null } && copies[0].Superseded?.Any(path => copy.Superseded?.Contains(path.Rebase(copies[0].Name?.Path ?? request.Path, copy.Name?.Path ?? request.Path)) != true) == true))
-            yield return (request with { IsAddition = true, Covered = [], IsExact = false, IsNewPlace = false }, [other]);
+            yield return (request with { IsAddition = true, Covered = [], IsExact = false, IsNewPlace = false }, [other with { Newer = null }]);
         // Jobs with other rules have other files. Archived ones were in the source at no moment that a backup has saved.
         List<CopyPart> covered = first.Selection is null ? [] : [first];
         foreach (var same in copies.Where(copy => copy.Part is not null && copy.Part != first).GroupBy(copy => copy.Part!))
@@ -149,6 +149,21 @@ internal sealed class CopyFinder(HoldfastConfig config, IStateDb state)
     public IEnumerable<string> Siblings(string store) =>
         config.Jobs.Where(job => job.KindInfo.Effect == JobEffect.CopiesFiles && job.To.Contains(store)).SelectMany(job => job.To).Where(to => to != store).Distinct(StringComparer.Ordinal);
 
+    /// <summary>Stands for what a copy has by its record: equal where copies are; null if nothing is recorded.</summary>
+    /// <param name="request">The request for that copy.</param>
+    /// <param name="cancellation">Gives up.</param>
+    public async ValueTask<int?> IdentifyAsync(RestoreRequest request, CancellationToken cancellation)
+    {
+        var (store, records) = (request.Store!, RecordsOf(request.Store!));
+        foreach (var job in config.Jobs.Where(job => job.KindInfo.Effect == JobEffect.CopiesFiles && job.To.Contains(store)))
+        {
+            if (await FindPairAsync(records, job.Name, store, cancellation) is { } pair
+                && await ContentAsync(records, pair, request.Path, request.Moment, cancellation) is { } content)
+                return content.All;
+        }
+        return null;
+    }
+
     private IStateDb RecordsOf(string destination) => Catalogs?.Stores.Contains(destination) == true ? Catalogs.State : state;
 
     /// <summary>The files of the archives of a store whose names were used again, saved by another job, and deleted.</summary>
@@ -169,7 +184,7 @@ internal sealed class CopyFinder(HoldfastConfig config, IStateDb state)
                 (left, right) => CanonicalOrder.Compare(left.Path.Bytes, left.IsDirectory, right.Path.Bytes, right.IsDirectory), cancellation);
             await foreach (var (own, theirs) in rows)
             {
-                if (own is { Kind: EntryKind.File } && theirs is { Kind: EntryKind.File } && (other.IsArchive || theirs.GoneAt > 0) && IsLater(theirs, own))
+                if (own is { Kind: EntryKind.File } && theirs is { Kind: EntryKind.File } && (other.IsArchive || theirs.GoneAt > 0 || own.GoneAt > 0) && IsLater(theirs, own))
                     found.Add(own.Path);
             }
         }

@@ -59,6 +59,19 @@ internal sealed class FileDownload : IAsyncDisposable
             .Select(part => ListAsync(part._store, cancellation).Select(entry => new DownloadedEntry(entry, part)))
             .Aggregate((all, more) => SortedStreams.UnionAsync(all, more, (left, right) => CanonicalOrder.Compare(left.Entry, right.Entry), cancellation));
 
+    /// <summary>Why it is not what was asked for; null if it is. A download cannot carry a warning.</summary>
+    /// <param name="isPast">Whether it is of an earlier time.</param>
+    /// <param name="cancellation">Gives up.</param>
+    public async Task<string?> FindFlawAsync(bool isPast, CancellationToken cancellation)
+    {
+        if (Entry.IsFile && await new StaleLogs(_store).FindLogsAsync(Entry.Path, cancellation) is [var log, ..])
+            return $"{Entry.Path} is incomplete without {log}; download their directory";
+        if (isPast) await ListAsync(cancellation).CountAsync(cancellation);
+        return _parts.Prepend(this).SelectMany(part => part._store.Past.Inexact.Keys).ToList() is [var expired, ..]
+            ? $"the version of {expired} of that time is no longer kept; a restore gives the nearest one"
+            : null;
+    }
+
     /// <summary>Sends the content of the file.</summary>
     public Task SendAsync(Stream to, CancellationToken cancellation) => SendAsync(Entry, to, cancellation);
 
@@ -151,6 +164,8 @@ internal sealed class FileDownload : IAsyncDisposable
                 var other = await open(cancellation);
                 _opened.Add(other);
                 if (await other._store.StatAsync(entry.Path, cancellation) is not { IsFile: true } found || found.Size != entry.Size) continue;
+                if (await _store.FindHashAsync(entry, cancellation) is { } wanted && await other._store.FindHashAsync(found, cancellation) is { } hash
+                    && wanted.Kind == hash.Kind && !wanted.Equals(hash)) continue;
                 await CheckAsync(other._store, found, cancellation);
                 return await other._store.OpenReadAsync(found, cancellation);
             }

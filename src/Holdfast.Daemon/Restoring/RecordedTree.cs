@@ -117,7 +117,7 @@ internal sealed class RecordedTree(IStateDb state, string store, Moment at, Retu
         var present = entries.FirstOrDefault(one => one.Entry.DeletedAt == 0 && (one.Entry.IsDirectory || deleted.Entry.DeletedAt <= one.Copy.Latest.ToUnixTimeSeconds()));
         // It may have changed after one job saved it, and before another did, or archived it.
         if (present is null && entries.MaxBy(one => one.Entry.Mtime) is { Entry.IsDirectory: false } last && last.Entry.Mtime > deleted.Entry.Mtime)
-            return last with { Entry = last.Entry with { DeletedAt = deleted.Entry.DeletedAt } };
+            return last.Entry.DeletedAt > 0 ? last : last with { Entry = last.Entry with { DeletedAt = deleted.Entry.DeletedAt } };
         if (present?.Entry.TotalSize is null) return present ?? deleted;
         return present with { Entry = present.Entry with { TotalSize = entries.Max(one => one.Entry.TotalSize) } };
     }

@@ -314,6 +314,11 @@ internal sealed class SnapshotStore : IAsyncDisposable
     // Retention may have removed a file that the source had lost, after the catalog was last written.
     private bool IsExpected(SavedEntry saved) =>
         _request.ExpectsAll
+        || (
+            _request.Chosen is { } chosen
+            && saved.Row.Path.IsBelow(_request.Base)
+            && chosen.Contains(_request.Outside(saved.Row.Path))
+        )
         || ((saved.Row.GoneAt == 0 || saved.Row.IsDamaged) && !Tree.Parts.Any(saved.Part.IsFollowedBy));
 
     private Entry Describe(SavedEntry saved)

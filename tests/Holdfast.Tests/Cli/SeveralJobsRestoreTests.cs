@@ -387,6 +387,79 @@ public sealed class SeveralJobsRestoreTests : IDisposable
         Assert.Equal(after, Convert.ToString((int)File.GetUnixFileMode(_stage.Place("back")), 8));
     }
 
+    [Fact]
+    public async Task A_deleted_file_has_its_last_content_although_only_the_older_copy_knows_of_the_deletion()
+    {
+        Configure("weekly: { kind: backup, from: data, to: one }", "nightly: { kind: backup, from: data, to: two }");
+        _stage.Write("data/other", "other");
+        _stage.Write("data/thesis", "first");
+        await RunAsync("weekly");
+        _stage.Write("data/thesis", "second one");
+        await RunAsync("nightly");
+        File.Delete(_stage.Place("data/thesis"));
+        await RunAsync("weekly");
+
+        await _stage.RunAsync(ExitCode.Done, "restore", "data:thesis");
+
+        Assert.Equal("second one", _stage.Read("data/thesis"));
+    }
+
+    [Fact]
+    public async Task An_archive_leaves_its_own_password_in_the_source()
+    {
+        WriteOld("data/password", "a long password, so that the key is quickly opened");
+        File.SetUnixFileMode(_stage.Place("data/password"), UnixFileMode.UserRead);
+        WriteOld("data/old", "old");
+        _stage.Configure("", "format: restic, password: 'file:data/password'");
+        Configure("archive: { kind: archive, from: data, to: one, min-age: 30d }");
+
+        await RunAsync("archive");
+
+        Assert.StartsWith("password=", Assert.Single(_stage.Tree("data")), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task An_exact_restore_leaves_the_archive_of_another_job_in_its_source()
+    {
+        Directory.CreateDirectory(_stage.Place("data/archive"));
+        _stage.Write("data/notes", "notes");
+        WriteOld("two/old", "only copy");
+        _stage.Write(
+            "holdfast.yaml",
+            """
+            stores:
+              { data: { kind: local, path: data }, one: { kind: local, path: one }, two: { kind: local, path: two },
+                inner: { kind: local, path: data/archive } }
+            jobs:
+              backup: { kind: backup, from: data, to: one }
+              archive: { kind: archive, from: two, to: inner, min-age: 30d }
+            """
+        );
+        await RunAsync("backup", "archive");
+
+        await _stage.RunAsync(ExitCode.Done, "restore", "data:.", "--at", "1", "--exact");
+
+        await _stage.RunAsync(ExitCode.Done, "restore", "two:old");
+        Assert.Equal("only copy", _stage.Read("two/old"));
+    }
+
+    [Fact]
+    public async Task A_purge_finds_a_store_that_has_left_its_job_without_the_state()
+    {
+        Configure("backup: { kind: backup, from: data, to: [one, two] }");
+        _stage.Write("data/secret", "secret");
+        await RunAsync("backup");
+        Directory.Delete(_stage.Place("state"), recursive: true);
+        Configure("backup: { kind: backup, from: data, to: one }");
+        await RunAsync("backup");
+        File.Delete(_stage.Place("data/secret"));
+
+        var (_, told) = await _stage.TryAsync("purge", "data:secret", "--json");
+
+        var plans = BackupFixture.Rows(told).Where(row => row.TryGetProperty("destination", out _));
+        Assert.Contains("two", plans.Select(row => row.GetProperty("destination").GetString()));
+    }
+
     private void Configure(params string[] jobs) =>
         _stage.Write(
             "holdfast.yaml",

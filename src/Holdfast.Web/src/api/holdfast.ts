@@ -22,6 +22,7 @@ interface Download extends FilePath {
   readonly at?: string;
   readonly snapshot?: string;
   readonly format?: "zip" | "tar";
+  readonly saved?: boolean;
 }
 
 export type JobAction = "start" | "stop" | "pause" | "resume" | "run" | "plan";
@@ -92,7 +93,7 @@ export const holdfast = {
     usage: (query: FilePath & { days?: number | undefined; sort?: string | undefined; limit: number }, signal: Signal) =>
       dataOf(api.GET("/api/v1/files/usage", { params: { query }, signal })),
     checkDownload: (query: Download) => dataOf(api.GET("/api/v1/files/download", { params: { query: { ...query, check: true } }, parseAs: "text" })),
-    downloadAddress: (query: Download) => `/api/v1/files/download?${new URLSearchParams({ ...query }).toString()}`,
+    downloadAddress: (query: Download) => `/api/v1/files/download?${new URLSearchParams(Object.entries(query).map(([name, value]) => [name, String(value)])).toString()}`,
     /** The content of a file, as it arrives. */
     content: async (query: Download, signal: Signal) =>
       (await api.GET("/api/v1/files/download", { params: { query }, parseAs: "stream", signal })).data ?? new Blob().stream(),

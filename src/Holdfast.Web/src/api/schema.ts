@@ -524,7 +524,7 @@ export interface paths {
             path?: never;
             cookie?: never;
         };
-        /** Downloads a file, or a directory as an archive (format tar or zip), as it is, or was at a time or in a snapshot. The connection is closed early if the content does not match its recorded hash. check only tests whether the download is possible. */
+        /** Downloads a file, or a directory as an archive (format tar or zip), as it is, or was at a time or in a snapshot. The connection is closed early if the content does not match its recorded hash. check only tests whether the download is possible. saved reads a source from its copies. */
         get: operations["downloadFile"];
         put?: never;
         post?: never;
@@ -4410,6 +4410,7 @@ export interface operations {
                 snapshot?: string;
                 format?: string;
                 check?: boolean;
+                saved?: boolean;
             };
             header?: never;
             path?: never;

@@ -5,15 +5,13 @@ import { useState, type ReactNode } from "react";
 import { holdfast } from "../api/holdfast";
 import { fieldValue, momentOf, versionAt } from "../formatting/places";
 import { ActionButton } from "./ActionButton";
-import type { SourceCopy } from "./copies";
+import type { RestoreChoice } from "./copies";
 import { RestoreDialog } from "./RestoreDialog";
 import { SelectField } from "./SelectField";
 
-type Pair = Pick<SourceCopy, "source" | "store">;
-
 interface Props extends ButtonProps {
   /** The copies to choose from; the first is proposed. */
-  readonly copies: readonly Pair[];
+  readonly copies: readonly RestoreChoice[];
 }
 
 /** Puts back everything that a source lacks and a copy of it has. */
@@ -29,7 +27,7 @@ export function RestoreEverything({ copies, ...button }: Props): ReactNode {
   );
 }
 
-const labelOf = ({ source, store }: Pair): string => `${source}, from ${store}`;
+const labelOf = ({ source, store }: RestoreChoice): string => `${source}, from ${store === source ? "its newest copy" : store}`;
 
 function Dialog({ copies, close }: Pick<Props, "copies"> & { readonly close: () => void }): ReactNode {
   const [chosen, choose] = useState(0);
@@ -50,7 +48,7 @@ function Dialog({ copies, close }: Pick<Props, "copies"> & { readonly close: () 
     >
       <Stack gap="sm" mb="md">
         <Text>
-          Puts back what is missing in {copy.source}, from the copy in {copy.store}, and what only other {isAtTime ? "backups" : "copies"} have. Files that are there stay as they are.
+          Puts back what is missing in {copy.source}, from {copy.store === copy.source ? "its newest copy" : `the copy in ${copy.store}`}, and what only other {isAtTime ? "backups" : "copies"} have. Files that are there stay as they are.
         </Text>
         {copies.length > 1 && <SelectField label="What to restore" value={String(chosen)} onChange={(value) => choose(Number(value))} options={copies.map((each, at) => [String(at), labelOf(each)] as const)} />}
         <Radio.Group label="Which files" value={isAtTime ? "time" : "all"} onChange={(value) => setAtTime(value === "time")}>

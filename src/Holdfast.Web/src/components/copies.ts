@@ -21,3 +21,16 @@ export function copiesOf(jobs: readonly Job[]): readonly SourceCopy[] {
   const isArchive = (copy: SourceCopy): number => Number(jobs.some(({ name, kind }) => name === copy.job && kind === "archive"));
   return copies.toSorted((left, right) => left.source.localeCompare(right.source) || isArchive(left) - isArchive(right) || (right.complete ?? "").localeCompare(left.complete ?? ""));
 }
+
+/** A source, and the store that it is restored from. The source itself stands for its newest copy. */
+export type RestoreChoice = Pick<SourceCopy, "source" | "store">;
+
+/** What everything can be restored from, first for the store that is shown. */
+export function choicesOf(copies: readonly SourceCopy[], shown: string): readonly RestoreChoice[] {
+  const choices = copies.flatMap((copy): RestoreChoice[] => {
+    const same = copies.filter(({ source }) => source === copy.source);
+    return same.length > 1 && same[0] === copy ? [{ source: copy.source, store: copy.source }, copy] : [copy];
+  });
+  const isShown = ({ source, store }: RestoreChoice): number => Number(source === shown || store === shown);
+  return choices.toSorted((left, right) => isShown(right) - isShown(left));
+}

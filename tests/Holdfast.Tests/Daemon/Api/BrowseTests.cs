@@ -156,6 +156,26 @@ public sealed class BrowseTests
         Assert.Equal(["d/small=content"], received);
     }
 
+    [Fact]
+    public async Task A_download_does_not_take_an_older_version_of_the_same_size_from_the_next_copy()
+    {
+        await using var stage = await ApiFixture.OpenAsync(configure: config => config with
+        {
+            Stores = [.. config.Stores, config.Stores[1] with { Name = config.Stores[1].Name + "-2" }],
+            Jobs = [config.Jobs[0] with { To = [config.Stores[1].Name, config.Stores[1].Name + "-2"] }],
+        });
+        await stage.WriteAsync("f", "version 1");
+        await RunAsync(stage);
+        await stage.WriteAsync("f", "version 2");
+        await stage.Parts.Services.Runner.RunAsync(stage.Config.Jobs[0] with { To = [stage.Config.Stores[1].Name] }, RunTrigger.Schedule, Scope.All, false, null, Cancellation);
+        await DamageAsync(stage, "f");
+        var client = await stage.TokenAsync(Role.Operator);
+
+        using var answer = await client.GetAsync($"/api/v1/files/download?store={stage.Config.Stores[1].Name}&path=f", Cancellation);
+
+        Assert.Equal(HttpStatusCode.BadGateway, answer.StatusCode);
+    }
+
     [Theory]
     [InlineData("tar")]
     [InlineData("zip")]

@@ -105,6 +105,12 @@ public sealed class RestoresTests
         await MirrorAsync(stage, "dumps");
         await stage.DeleteAsync("d/text");
         await stage.DeleteAsync("d/dump");
+        var client = await stage.TokenAsync(Role.Operator);
+        var archive = await client.GetStringAsync(
+            $"/api/v1/files/download?store={source}&path=d&saved=true",
+            Cancellation
+        );
+        Assert.All(["d/text", "d/dump"], name => Assert.Contains(name, archive, StringComparison.Ordinal));
 
         var (preview, report) = await RestoreAsync(
             stage,

@@ -64,11 +64,15 @@ function Name({ entry, directory }: { readonly entry: Entry; readonly directory:
 
 function Actions({ place, entry, directory }: { readonly place: Place; readonly entry: Entry; readonly directory: Place }): ReactNode {
   // A limited account restores from one snapshot.
-  const restored = useIsLimited() ? place : { ...place, at: restoreTime(entry, directory.at) };
+  const isLimited = useIsLimited();
+  const restored = isLimited ? place : { ...place, at: restoreTime(entry, directory.at) };
+  const inOrigin = entry.origin === directory.store ? { path: entry.path, bytes: entry.path_b64 } : undefined;
+  // Each job may have saved another part of a directory.
+  const isSaved = !isLimited && inOrigin !== undefined && entry.kind === "directory";
   return (
     <span className={css.actions}>
-      <DownloadButton place={place} isDirectory={entry.kind === "directory"} size="xs" />
-      <FileRestore place={restored} origin={entry.origin} inOrigin={entry.origin === directory.store ? { path: entry.path, bytes: entry.path_b64 } : undefined} isDirectory={entry.kind === "directory"} size="xs" />
+      <DownloadButton place={isSaved ? { ...restored, ...inOrigin, store: directory.store } : place} isSaved={isSaved} isDirectory={entry.kind === "directory"} size="xs" />
+      <FileRestore place={restored} origin={entry.origin} inOrigin={inOrigin} isDirectory={entry.kind === "directory"} size="xs" />
     </span>
   );
 }

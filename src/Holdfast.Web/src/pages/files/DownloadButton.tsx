@@ -11,14 +11,16 @@ import { placeQuery, type Place } from "../../formatting/places";
 interface Props {
   readonly place: Place;
   readonly isDirectory: boolean;
+  /** Whether the place is in a source, and is read from its copies. */
+  readonly isSaved?: boolean;
   readonly size?: string;
 }
 
 /** Downloads a file as it is, or a directory as an archive. */
-export function DownloadButton({ place, isDirectory, size = "sm" }: Props): ReactNode {
+export function DownloadButton({ place, isDirectory, isSaved = false, size = "sm" }: Props): ReactNode {
   const role = useFileRole();
   const may = useHasRole(role);
-  const query = { store: place.store, ...placeQuery(place) };
+  const query = { store: place.store, ...placeQuery(place), ...(isSaved && { saved: true }) };
   // The browser says nothing of why a download is refused, so it is asked for first.
   const start = useAction({
     act: async (format: "zip" | "tar" | undefined) => {

@@ -5,7 +5,7 @@ import type { ReactNode } from "react";
 import { Link, useNavigate, useSearchParams } from "react-router";
 import { holdfast } from "../../api/holdfast";
 import { Card } from "../../components/Card";
-import { copiesOf, type SourceCopy } from "../../components/copies";
+import { choicesOf, copiesOf } from "../../components/copies";
 import layout from "../../components/layout.module.css";
 import { Loading } from "../../components/Loading";
 import { Notice } from "../../components/Notice";
@@ -23,8 +23,6 @@ import css from "./FilesPage.module.css";
 import { PathLinks } from "./PathLinks";
 import { SearchResults } from "./SearchResults";
 import { TimeField } from "./TimeField";
-
-const isOf = ({ source, store }: SourceCopy, name: string): boolean => source === name || store === name;
 
 /** The directories of a store as they are, or were at any time, and a search over all of them. */
 export default function FilesPage(): ReactNode {
@@ -54,7 +52,7 @@ export default function FilesPage(): ReactNode {
               Deleted files
             </Button>
           )}
-          {copies.length > 0 && <RestoreEverything copies={copies.toSorted((left, right) => Number(isOf(right, place.store)) - Number(isOf(left, place.store)))} />}
+          {copies.length > 0 && <RestoreEverything copies={choicesOf(copies, place.store)} />}
         </>
       }
     >

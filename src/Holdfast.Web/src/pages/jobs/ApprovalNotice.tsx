@@ -18,7 +18,7 @@ export function ApprovalNotice({ job }: { readonly job: Pick<Job, "source" | "wa
       <p>
         <strong>Needs approval.</strong> {run.message !== undefined && <Message text={run.message} />}
       </p>
-      {job.source !== undefined && hasLostFiles(run) && <RestoreEverything copies={[{ source: job.source, store: run.destination }]} size="xs" />}
+      {job.source !== undefined && hasLostFiles(run) && <RestoreEverything copies={[{ source: job.source, store: job.source }]} size="xs" />}
       {run.plan_digest !== undefined && asksOnlyForRoom(run) && <MakeRoom run={run} digest={run.plan_digest} />}
       <Button component={Link} to={`/runs/${encodeURIComponent(run.id)}`} size="xs" color="brand">
         Review

@@ -31,7 +31,7 @@ export function ApprovalCard({ run }: { readonly run: Run }): ReactNode {
         <p>{run.message}</p>
         <p className={css.more}>Everything else was done. Review the changes below, and approve the run if they are correct. If not, fix the cause: the next run makes a new plan.</p>
       </div>
-      {run.source !== undefined && hasLostFiles(run) && <RestoreEverything copies={[{ source: run.source, store: run.destination }]} />}
+      {run.source !== undefined && hasLostFiles(run) && <RestoreEverything copies={[{ source: run.source, store: run.source }]} />}
       {digest !== "" && (
         <ActionButton needs="operator" variant="filled" onClick={asking.open}>
           Approve…
