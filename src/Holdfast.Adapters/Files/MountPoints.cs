@@ -33,10 +33,13 @@ internal static class MountPoints
     }
 
     /// <summary>The mount points below an open directory.</summary>
-    public static IEnumerable<TreePath> Below(ISystemCalls calls, int directory)
+    public static IEnumerable<TreePath> Below(ISystemCalls calls, int directory) =>
+        PlaceOf(calls, directory) is { Length: > 0 } target ? Below(calls, Encoding.UTF8.GetString(target)) : [];
+
+    /// <summary>The same for an absolute path without links.</summary>
+    public static IEnumerable<TreePath> Below(ISystemCalls calls, string directory)
     {
-        if (PlaceOf(calls, directory) is not { Length: > 0 } target) return [];
-        var top = Encoding.UTF8.GetString(target).TrimEnd('/') + "/";
+        var top = directory.TrimEnd('/') + "/";
         return Encoding.UTF8.GetString(ProcFile.Read(calls, "/proc/self/mountinfo"u8)).Split('\n')
             .Select(line => line.Split(' ') is [_, _, _, _, var place, ..] ? Unescape(place) : "")
             .Where(place => place.Length > top.Length && place.StartsWith(top, StringComparison.Ordinal))

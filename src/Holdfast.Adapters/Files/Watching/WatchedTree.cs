@@ -20,6 +20,9 @@ internal sealed class WatchedTree : IDisposable
     private readonly WatchTree _tree = new();
     private readonly Stack<(WatchedDirectory? Parent, byte[] Name)> _waiting = new();
     private readonly List<TreePath> _arrived = [];
+
+    // They are tried again when their owner or mode changes.
+    private readonly HashSet<TreePath> _unreadable = [];
     private readonly byte[] _buffer = new byte[32 << 10];
     private bool _isGrowing;
 
@@ -207,7 +210,8 @@ internal sealed class WatchedTree : IDisposable
         if (!IsOurs(node, happened.Name, path, isDirectory)) return;
         if (!isDirectory) _open.Follow(path, happened);
         if (happened.Has(InotifyFlags.Names)) _dirty.Add(above, false);
-        if (isDirectory && happened.Has(InotifyFlags.Create | InotifyFlags.MovedTo))
+        var wasUnreadable = isDirectory && _unreadable.Remove(path) && !happened.Has(InotifyFlags.Names);
+        if (wasUnreadable || (isDirectory && happened.Has(InotifyFlags.Create | InotifyFlags.MovedTo)))
         {
             _waiting.Push((node, happened.Name.ToArray()));
             _arrived.Add(path);
@@ -233,6 +237,7 @@ internal sealed class WatchedTree : IDisposable
     private void Fail(TreePath path, string call, int error)
     {
         // A directory that cannot be read is reported by each run. Those beside it are watched.
+        if (error == Errno.EACCES) _unreadable.Add(path);
         if (!path.IsRoot && error is not (Errno.ENOSPC or Errno.ENOMEM or Errno.EMFILE or Errno.ENFILE)) return;
         if (error == Errno.ENOSPC)
         {

@@ -70,4 +70,7 @@ internal interface IWatchSource
 {
     /// <summary>Starts to watch a store; null when stores of its kind cannot be watched.</summary>
     ValueTask<IStoreWatcher?> OpenAsync(string store, CancellationToken cancellation);
+
+    /// <summary>Stands for the directories that a store is in now; null if they cannot change unnoticed.</summary>
+    string? Identify(string store) => null;
 }

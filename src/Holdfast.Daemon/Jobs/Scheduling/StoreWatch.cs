@@ -16,6 +16,7 @@ internal sealed class StoreWatch(string store, IWatchSource source, TimeProvider
     private static readonly TimeSpan Pace = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan Reopen = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan ReopenUnhealthy = TimeSpan.FromMinutes(10);
+    private static readonly TimeSpan CheckIdentity = TimeSpan.FromSeconds(10);
     private readonly Lock _lock = new();
     private volatile IStoreWatcher? _watcher;
     private volatile string? _trouble;
@@ -59,6 +60,7 @@ internal sealed class StoreWatch(string store, IWatchSource source, TimeProvider
     {
         try
         {
+            var identity = source.Identify(store);
             await using var watcher = await source.OpenAsync(store, cancellation);
             if (watcher is null)
             {
@@ -66,7 +68,7 @@ internal sealed class StoreWatch(string store, IWatchSource source, TimeProvider
                 Report(null);
                 return false;
             }
-            await FollowAsync(watcher, cancellation);
+            await FollowAsync(watcher, identity, cancellation);
         }
         catch (Exception e) when (e is not OperationCanceledException || !cancellation.IsCancellationRequested)
         {
@@ -76,37 +78,37 @@ internal sealed class StoreWatch(string store, IWatchSource source, TimeProvider
         return true;
     }
 
-    private async Task FollowAsync(IStoreWatcher watcher, CancellationToken cancellation)
+    private async Task FollowAsync(IStoreWatcher watcher, string? identity, CancellationToken cancellation)
     {
+        using var ended = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        var moved = identity is null ? Task.Delay(Timeout.InfiniteTimeSpan, time, ended.Token)
+            : PeriodicTask.PollAsync(CheckIdentity, time, () => Task.FromResult(source.Identify(store) != identity), ended.Token);
         _watcher = watcher;
         try
         {
             // Changes made between two attempts were missed.
             Report(WasTried ? StoreChanges.Of(Scope.All) : null);
-            while (await WaitAsync(watcher, cancellation))
+            while (await WaitAsync(watcher, moved, cancellation))
             {
                 Flush();
                 await Task.Delay(Pace, time, cancellation);
             }
-            _trouble = watcher.Trouble ?? "restarting the watch";
+            _trouble = watcher.Trouble ?? "its directory or a file system in it was replaced; restarting the watch";
         }
         finally
         {
             lock (_lock) _watcher = null;
+            ended.Cancel();
         }
     }
 
-    // False when the watcher has been unhealthy for long: a new one may work, for example after a limit was raised or a disk was mounted.
-    private async Task<bool> WaitAsync(IStoreWatcher watcher, CancellationToken cancellation)
+    // False when the store has moved, or the watcher has been unhealthy for long: a new one may work, for example after a limit was raised.
+    private async Task<bool> WaitAsync(IStoreWatcher watcher, Task moved, CancellationToken cancellation)
     {
-        if (watcher.IsHealthy)
-        {
-            await watcher.WaitAsync(cancellation);
-            return true;
-        }
         using var enough = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        var longest = watcher.IsHealthy ? Timeout.InfiniteTimeSpan : ReopenUnhealthy;
         var change = watcher.WaitAsync(enough.Token);
-        var first = await Task.WhenAny(change, Task.Delay(ReopenUnhealthy, time, enough.Token));
+        var first = await Task.WhenAny(moved, change, Task.Delay(longest, time, enough.Token));
         await first;
         enough.Cancel();
         return first == change;

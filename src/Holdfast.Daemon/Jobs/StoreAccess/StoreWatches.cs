@@ -1,3 +1,4 @@
+using Holdfast.Adapters.Files;
 using Holdfast.Daemon.Configuration;
 using Holdfast.Daemon.Jobs.Scheduling;
 using Holdfast.Engine.Abstractions;
@@ -18,6 +19,10 @@ internal sealed class StoreWatches(HoldfastConfig config, StoreOpener stores) : 
         var filters = jobs is [var only] ? only.Filters.Within(directory) : FilterSet.Empty;
         return await OpenAsync(name, filters, cancellation) is { } watcher ? new ListedWatcher(watcher, directory) : null;
     }
+
+    /// <inheritdoc/>
+    public string? Identify(string store) =>
+        config.FindStore(SourceList.StoresOf(store).Single()) is { IsLocal: true, Path: { } path } local ? TreeIdentity.Of(path, local.Mounts) : null;
 
     private ValueTask<IStoreWatcher?> OpenAsync(string store, FilterSet filters, CancellationToken cancellation) =>
         OwningWatcher.OpenAsync(stores.Releases, store, token => stores.OpenAsync(store, null, writable: false, token),

@@ -25,6 +25,7 @@ internal sealed class SchedulerFixture : IJobRunner, IWatchSource, IJobSwitches,
     public Dictionary<string, JobSwitch> Switches { get; } = [];
     public Dictionary<string, DateTimeOffset?> Pauses { get; } = [];
     public Dictionary<string, Exception> Refusals { get; } = [];
+    public string? Identity { get; set; } = "first disk";
     public Task? Ended { get; private set; }
 
     public IEnumerable<StageRun> Running => _runs.Where(run => !run.End.Task.IsCompleted);
@@ -90,6 +91,8 @@ internal sealed class SchedulerFixture : IJobRunner, IWatchSource, IJobSwitches,
         _runs.Add(run);
         return await run.End.Task;
     }
+
+    public string? Identify(string store) => Identity;
 
     public ValueTask<IStoreWatcher?> OpenAsync(string store, CancellationToken cancellation)
     {

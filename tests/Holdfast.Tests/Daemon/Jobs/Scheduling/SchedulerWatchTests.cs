@@ -76,6 +76,22 @@ public sealed class SchedulerWatchTests
     }
 
     [Fact]
+    public void A_store_that_was_mounted_since_is_watched_anew_and_scanned()
+    {
+        using var stage = Watched();
+        stage.Watchers.Remove("lab", out var watcher);
+        stage.Advance(10);
+        Assert.False(watcher!.IsDisposed);
+
+        stage.Identity = "second disk";
+        stage.Advance(10);
+        stage.Advance(60);
+
+        Assert.True(watcher.IsDisposed);
+        Assert.Equal(["a Watch all"], stage.Fresh());
+    }
+
+    [Fact]
     public void What_changes_during_a_run_is_handled_by_the_next()
     {
         using var stage = Watched();
