@@ -1,6 +1,8 @@
 using System.Collections.Concurrent;
 using Holdfast.Contracts;
 using Holdfast.Contracts.Commands;
+using Holdfast.Daemon.Jobs.Running;
+using Holdfast.Daemon.Jobs.Scheduling;
 using Holdfast.Engine.Model;
 
 namespace Holdfast.Daemon.Api.Commands;
@@ -17,6 +19,12 @@ internal static class RunHandler
         var worst = ExitCode.Done;
         foreach (var name in names)
         {
+            if (call.Request.Args.Count == 0 && call.Has("report") && await AwaitsFirstRunAsync(services, name, cancellation))
+            {
+                await call.Sink.ErrorAsync($"{name} was not run: it is paused and has never run. See 'holdfast plan {name}', then 'holdfast resume {name}'", cancellation);
+                worst = Worse(worst, ExitCode.Failed);
+                continue;
+            }
             var runs = await OneAsync(call, name, cancellation);
             foreach (var run in runs)
             {
@@ -33,6 +41,11 @@ internal static class RunHandler
 
     /// <summary>The code that needs a person most: cancelled, then refused, then failed.</summary>
     public static ExitCode Worse(ExitCode left, ExitCode right) => Weight(right) > Weight(left) ? right : left;
+
+    // An import pauses its jobs, and the crontab of the old system may call --once, which is 'run --report', before anybody has seen their plans.
+    private static async Task<bool> AwaitsFirstRunAsync(Services services, string name, CancellationToken cancellation) =>
+        new JobSwitches(services.Config.StateDirectory).Load(name) is { Switch: JobSwitch.Paused, Until: null }
+        && await services.State.Runs.ListAsync(name, 1, cancellation) is [];
 
     private static async Task<IReadOnlyList<RunRecord>> OneAsync(CommandCall call, string name, CancellationToken cancellation)
     {
