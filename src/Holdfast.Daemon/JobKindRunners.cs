@@ -1,3 +1,4 @@
+using Holdfast.Adapters.Files;
 using Holdfast.Adapters.Merging;
 using Holdfast.Daemon.Api.Commands;
 using Holdfast.Daemon.Cluster.Agent;
@@ -77,7 +78,7 @@ internal sealed class JobKindRunners : IDisposable
                 {
                     Finder = () => services.Parts?.Sets,
                 },
-                JobKind.Archive => new ArchiveJob(_consolidation.FindMergedAsync, _archiver),
+                JobKind.Archive => new ArchiveJob(_consolidation.FindMergedAsync, _archiver, new SystemPathResolver()),
             };
 #pragma warning restore CS8524
     }

@@ -65,10 +65,11 @@ public sealed record StoreConfig
     /// <summary>The key or password without which its data cannot be read; null for none.</summary>
     internal Secret? Protection => Encrypt?.Keys[0] ?? Repository?.Password;
 
-    /// <summary>The files with its keys, their passphrase or its password, and the configuration of its remote.</summary>
+    /// <summary>The files without which it cannot be reached or read.</summary>
     internal IEnumerable<string> SecretFiles =>
-        new[] { Encrypt?.Passphrase, Repository?.Password }.Concat(Encrypt?.Keys ?? []).Where(one => one?.Place == SecretPlace.File).Select(one => one!.Value)
-            .Concat(Rclone?.ConfigFile is { } file ? [file] : []);
+        new[] { Encrypt?.Passphrase, Repository?.Password, S3?.AccessKey, S3?.SecretKey, Sftp?.Password, Rclone?.Password }.Concat(Encrypt?.Keys ?? [])
+            .Select(one => one?.Place == SecretPlace.File ? one.Value : null)
+            .Concat([Sftp?.Identity, Sftp?.ConfigFile, Rclone?.ConfigFile]).OfType<string>();
 
     /// <summary>What its provider charges; null when nobody said.</summary>
     public PricesConfig? Prices { get; init; }

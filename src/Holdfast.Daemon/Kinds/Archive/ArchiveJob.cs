@@ -20,7 +20,8 @@ internal delegate Task<IReadOnlySet<TreePath>> FindMerged(
 /// </summary>
 /// <param name="findMerged">Evaluates <c>only-if</c>.</param>
 /// <param name="copies">Archives the copies; null where there are none.</param>
-internal sealed class ArchiveJob(FindMerged? findMerged, CopyArchiver? copies) : IJobKind
+/// <param name="paths">Resolves links.</param>
+internal sealed class ArchiveJob(FindMerged? findMerged, CopyArchiver? copies, IPathResolver paths) : IJobKind
 {
     /// <inheritdoc/>
     public async Task<RunRecord> RunAsync(JobRun run, CancellationToken cancellation)
@@ -104,8 +105,8 @@ internal sealed class ArchiveJob(FindMerged? findMerged, CopyArchiver? copies) :
         // An archive cannot be opened with a key that is only in it.
         var own = config.FindStore(job.From!)?.Path is { } source
             ? config
-                .FindOwnFiles(new SystemPathResolver())
-                .Select(file => OverlapValidator.Below(file, source))
+                .FindOwnFiles(paths)
+                .Select(file => OverlapValidator.Below(file, paths.Resolve(source).Path))
                 .OfType<TreePath>()
                 .ToHashSet()
             : [];

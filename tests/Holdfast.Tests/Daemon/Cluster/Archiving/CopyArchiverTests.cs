@@ -425,7 +425,7 @@ public sealed class CopyArchiverTests : CopyFixture
             Time = Time,
         };
         Time.Advance(TimeSpan.FromSeconds(1));
-        return (await Runner(config, stores, new RunnerOptions { Kinds = _ => new ArchiveJob(null, archiver) }).RunAsync(_job with { MaxAttempts = 1 }, RunTrigger.Command, Scope.All, planOnly, null, Cancellation))[0];
+        return (await Runner(config, stores, new RunnerOptions { Kinds = _ => new ArchiveJob(null, archiver, new SystemPathResolver()) }).RunAsync(_job with { MaxAttempts = 1 }, RunTrigger.Command, Scope.All, planOnly, null, Cancellation))[0];
     }
 
     private JobRunner Runner(HoldfastConfig config, StoreOpener stores, RunnerOptions? options) =>

@@ -302,7 +302,7 @@ public sealed class ArchiveTests : IAsyncDisposable
 
     private StoreOpener Opener() => new(_config, _time);
 
-    private JobRunner Runner(FindMerged? merged = null) => new(_config, _state, Opener(), new JobRequests(_config, new SystemAccounts(), _time), _ids, new LiveRuns(), _time, new RunnerOptions { Kinds = kind => kind == JobKind.Archive ? new ArchiveJob(merged, null) : new SyncJob() });
+    private JobRunner Runner(FindMerged? merged = null) => new(_config, _state, Opener(), new JobRequests(_config, new SystemAccounts(), _time), _ids, new LiveRuns(), _time, new RunnerOptions { Kinds = kind => kind == JobKind.Archive ? new ArchiveJob(merged, null, new SystemPathResolver()) : new SyncJob() });
 
     private async Task<RunRecord> RunAsync(int count = 1, FindMerged? merged = null)
     {
