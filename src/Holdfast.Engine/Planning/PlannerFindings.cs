@@ -33,9 +33,9 @@ internal static class PlannerFindings
         "restore it from another copy if there is one; acknowledge this, and the next run forgets the file"));
 
     public static void LostVersion(Change change, IPlanSink sink) => sink.Report(new Finding(
-        Finding.LostCopy, Severity.Warning, change.Path,
+        Finding.LostVersion, Severity.Error, change.Path,
         "its copy was missing, and the source has changed it since, so earlier snapshots of this store lack it",
-        "'holdfast versions' shows other copies; find out who deletes files in the backup"));
+        "'holdfast versions' shows other copies; find out who deletes files in this store, and acknowledge this"));
 
     public static void Special(Change change, IPlanSink sink) => sink.Report(change.Source?.Unlisted is { } reason
         ? new Finding("special", Severity.Warning, change.Path, reason, "rename it")

@@ -45,7 +45,7 @@ internal sealed class PlanBuilder : IPlanSink
     private readonly HashSet<TreePath> _busyDirectories = [];
     private readonly Dictionary<string, int> _reported = new(StringComparer.Ordinal);
     private readonly ConcurrentDictionary<TreePath, Finding> _warnings = new();
-    private HashSet<TreePath> _acknowledgedLosses = [];
+    private readonly HashSet<TreePath> _acknowledgedLosses = [];
     private long _unchangedBytes;
     private bool _isSourceUnknown;
     private long _seq;
@@ -133,7 +133,7 @@ internal sealed class PlanBuilder : IPlanSink
             HasFailed = _request.Joined is { } joined ? joined.HasFailed : null,
             IsUnchecked = _inspector.IsUnchecked,
         });
-        if (_request.KeepsVersions) _acknowledgedLosses = await FindAcknowledgedLossesAsync(cancellation);
+        if (_request.KeepsVersions) await ReadLossesAsync(cancellation);
         await scan.BeginAsync(cancellation);
         while (!scan.IsAtEnd)
         {
@@ -281,14 +281,17 @@ internal sealed class PlanBuilder : IPlanSink
         change is { Source: null, DestinationState: SideState.Removed }
         && !_request.Filters.DecideFromRoot(change.Path, change.IsDirectory).Included;
 
-    private async ValueTask<HashSet<TreePath>> FindAcknowledgedLossesAsync(CancellationToken cancellation)
+    private async ValueTask ReadLossesAsync(CancellationToken cancellation)
     {
         var errors = new FindingFilter { Job = _request.FindingsJob, MinSeverity = Severity.Error };
-        return (await _state.Findings.ListAsync(errors, KeptFindings, cancellation))
-            .Where(known => known is { Finding.Code: Finding.LostCopy, Mark: { Until: null } })
-            .Where(known => known.Finding.Store == _request.Destination.Facts.Name)
-            .Select(known => known.Finding.Path)
-            .ToHashSet();
+        foreach (var known in await _state.Findings.ListAsync(errors, KeptFindings, cancellation))
+        {
+            if (known.Finding.Store != _request.Destination.Facts.Name) continue;
+            var isAcknowledged = known.Mark is { Until: null };
+            if (isAcknowledged && known.Finding.Code == Finding.LostCopy) _acknowledgedLosses.Add(known.Finding.Path);
+            // No later run can find it again.
+            else if (!isAcknowledged && known.Finding.Code == Finding.LostVersion) Report(known.Finding);
+        }
     }
 
     // Listed twice, reported once. What vanished meanwhile has no reason, and is no failure.

@@ -55,6 +55,7 @@ public sealed class LastingDamageTests : IDisposable
         _stage.Write("data/thesis", "second one");
 
         await _stage.TryAsync("run");
+        await _stage.TryAsync("run");
 
         Assert.Contains("earlier snapshots", (await _stage.TryAsync("findings")).Told, StringComparison.Ordinal);
         await _stage.RunAsync(ExitCode.Failed, "verify", "--backup", "./one");

@@ -269,8 +269,8 @@ internal static class VerifyHandler
 
         // The number of findings is limited, so each file that failed must have one.
         bool IsAcknowledged(RunRecord run) =>
-            run is { State: RunState.Partial, Reasons: RunReasons.None, Tally.Failed: > 0 }
-            && run.Tally.Failed <= counts[false].Count(open => open.Finding.Store == run.Destination);
+            run is { State: RunState.Partial, Reasons: RunReasons.None }
+            && Math.Max(run.Tally.Failed, 1) <= counts[false].Count(open => open.Finding.Store == run.Destination);
     }
 
     // Damage that this check has repaired is new, whatever was acknowledged before.
