@@ -267,7 +267,7 @@ public sealed class CaptureSite : IDisposable
     {
         foreach (var suffix in (byte[][])[[.. DatabaseFiles.Log], [.. DatabaseFiles.Journal]])
         {
-            if (Calls.StatX(Directory, [.. Name.Span, .. suffix], At.SymlinkNoFollow, EntryStat.Mask, out var stat) >= 0) return stat;
+            if (Calls.StatX(Directory, [.. Name.Span, .. suffix], At.SymlinkNoFollow, EntryStat.Mask, out var stat) >= 0 && stat.Size > 0) return stat;
         }
         return null;
     }

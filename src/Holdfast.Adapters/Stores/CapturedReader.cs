@@ -28,7 +28,7 @@ internal sealed class CapturedReader(CapturedDatabase captured, Entry entry, str
                 return default;
             }
             var read = captured.Read(buffer.Span[..wanted], _offset);
-            if (read == 0) throw new IOException($"{Entry.Path}: the copy made of it ended after {_offset} of {captured.Size} bytes");
+            if (read == 0) throw new CaptureException(CaptureFault.Damaged, $"it ends after {_offset} of {captured.Size} bytes");
             _offset += read;
             return new ContentBlock(read, 0);
         }

@@ -428,6 +428,8 @@ def find_reader(file):
             log = os.lstat(path + end)
         except OSError:
             continue
+        if log.st_size == 0:
+            continue
         is_readable = log.st_mode & (0o040 if log.st_gid in [file.st_gid] + groups_of(file) else 0o004)
         return file if is_readable or log.st_uid in (0, file.st_uid) else log
     return file
