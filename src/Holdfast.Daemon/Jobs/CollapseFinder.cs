@@ -100,18 +100,15 @@ internal sealed class CollapseFinder(IStateDb state, string store)
         {
             if (file is [.., var last] && last.Row.Path != next?.Row.Path)
             {
-                var good = file.Count > 1 ? Collapse.FindLastBefore([.. file.Select(one => one.Row.Size)]) : -1;
-                var large = good >= 0 ? file[good] : last;
+                var good = file.Count > 1 ? Collapse.FindLastBefore(file.ConvertAll(one => one.Row.Size)) : [];
+                var large = good.Select(i => file[i]).DefaultIfEmpty(last).Where(IsGoing).ToList();
                 if (last.Until > 0 && IsGoing(last))
+                    deleted.AddRange(large.Where(one => one.Row.Size >= Collapse.MinSize));
+                else if (large is [var first, ..] && good is [.., var before])
                 {
-                    if (large.Row.Size >= Collapse.MinSize && IsGoing(large))
-                        deleted.Add(large);
-                }
-                else if (good >= 0 && IsGoing(large))
-                {
-                    needed.Add(large);
+                    needed.AddRange(large);
                     if (last.Until == 0)
-                        Note(last.Row, large.Row.Size, file[good + 1].Row.Source.Mtime / 1_000_000_000);
+                        Note(last.Row, first.Row.Size, file[before + 1].Row.Source.Mtime / 1_000_000_000);
                 }
                 file.Clear();
             }

@@ -17,19 +17,28 @@ public static class Collapse
     /// <summary>Whether all that has followed some bytes is next to nothing.</summary>
     public static bool Follows(long size, long largestLater) => size >= MinSize && largestLater < size / Factor;
 
-    /// <summary>The index of the last size before a collapse; -1 for none.</summary>
+    /// <summary>
+    /// The indexes of the last size before a collapse, and before it of the last full size: the dump may have been cut
+    /// off first. None without a collapse.
+    /// </summary>
     /// <param name="sizes">The sizes, the oldest first.</param>
-    public static int FindLastBefore(ReadOnlySpan<long> sizes)
+    public static int[] FindLastBefore(List<long> sizes)
     {
         var later = 0L;
-        for (var i = sizes.Length - 2; i >= 0; i--)
+        for (var i = sizes.Count - 2; i >= 0; i--)
         {
             later = Math.Max(later, sizes[i + 1]);
-            if (Follows(sizes[i], later))
-                return i;
+            if (!Follows(sizes[i], later))
+                continue;
+            var largest = sizes.Take(i + 1).Max();
+            var full = sizes.FindLastIndex(i, size => !IsCutOff(size, largest));
+            return full == i ? [i] : [full, i];
         }
-        return -1;
+        return [];
     }
+
+    /// <summary>Whether a size is so much below an earlier one that the file may be incomplete.</summary>
+    public static bool IsCutOff(long size, long earlier) => size < earlier / 10 * 9;
 
     /// <summary>The directory of the series that a file may be one of: the one above the numbered ones around it.</summary>
     public static TreePath FindSeries(TreePath file)

@@ -60,21 +60,17 @@ public sealed class RetentionPlanner(KeepRules rules, SteadyTime now, TimeZoneIn
     {
         ArgumentNullException.ThrowIfNull(versions);
         var keeps = Keeps([.. versions.Select(one => one.Version.Span)], exists).ToArray();
-        // Copies of a file that was still being written must not push its complete versions out.
         List<(VersionSpan Span, long Size)> states =
         [
             .. versions.Select(one => (one.Version.Span, one.Version.Was?.Size ?? 0)),
         ];
-        var lasting = Enumerable.Range(0, states.Count).Where(i => i + 1 == states.Count || !MayBePartial(states, i));
-        foreach (var i in lasting.TakeLast(exists ? rules.Last ?? 0 : 0))
-            keeps[i] = true;
-        KeepCompleted(keeps, states);
+        KeepCompleted(keeps, states, size, exists ? rules.Last ?? 0 : 0);
         // A deleted file gets here early if its name, or that of its directory, is needed for another kind of entry.
         if (!exists && versions is [.., { Version: { WasDeleted: true, Span: var last } }])
             keeps[^1] |= KeepsDeleted(last);
         var intact =
-            size is null || IsTrash ? -1 : Collapse.FindLastBefore([.. states.Select(one => one.Size), size.Value]);
-        var thinnable = versions.Where((one, i) => keeps[i] && i != intact && MayThin(one)).ToArray();
+            size is null || IsTrash ? [] : Collapse.FindLastBefore([.. states.Select(one => one.Size), size.Value]);
+        var thinnable = versions.Where((one, i) => keeps[i] && !intact.Contains(i) && MayThin(one)).ToArray();
         var spaced = VersionSpacing.Thin([.. thinnable.Select(StateOf)], now.Seconds);
         var thinned = thinnable.Where((_, i) => !spaced[i]).Select(one => one.Version.Place).ToHashSet();
         return [.. versions.Select((one, i) => one.With(ReasonOf(one.Version, i)))];
@@ -82,14 +78,15 @@ public sealed class RetentionPlanner(KeepRules rules, SteadyTime now, TimeZoneIn
         RetentionReason ReasonOf(TrashedVersion version, int i) =>
             version switch
             {
-                _ when i == intact => RetentionReason.BeforeCollapse,
+                _ when intact.Contains(i) => RetentionReason.BeforeCollapse,
                 { Was.IsDirectory: false } when !keeps[i] => RetentionReason.NoRule,
                 _ when thinned.Contains(version.Place) => RetentionReason.Thinned,
                 { Was.IsFile: true, Span: { From: > 0 } span }
                     when IsTrash && i < versions.Count - 1 && span.Until - span.From is >= 0 and < Hour =>
                     RetentionReason.Dispensable,
                 _ when !IsReplacedFile(version) => RetentionReason.LastState,
-                { Was.Size: >= LargeSize } when rules.MayThin && !IsTrash && versions.Count == 1 =>
+                { Was.Size: >= LargeSize and var was }
+                    when rules.MayThin && !IsTrash && versions.Count == 1 && !Collapse.IsCutOff(size ?? was, was) =>
                     RetentionReason.FirstVersion,
                 _ => RetentionReason.Kept,
             };
@@ -129,7 +126,12 @@ public sealed class RetentionPlanner(KeepRules rules, SteadyTime now, TimeZoneIn
         }
         foreach (var i in FindWithDeletedFiles(snapshots, spans))
             keeps[i] = true;
-        KeepCompleted(keeps, [.. spans.Zip(snapshots, (span, one) => (span, one.Bytes))]);
+        KeepCompleted(
+            keeps,
+            [.. spans.Zip(snapshots, (span, one) => (span, one.Bytes))],
+            snapshots[^1].Bytes,
+            rules.Last ?? 0
+        );
         // What an incomplete snapshot lacks may be in the one before it.
         for (var (i, lacks) = (keeps.Length - 1, false); i >= 0; i--)
         {
@@ -205,9 +207,15 @@ public sealed class RetentionPlanner(KeepRules rules, SteadyTime now, TimeZoneIn
     private bool KeepsDeleted(VersionSpan last) =>
         rules.Deleted is not { } time || last.Until > View(last).Now - (long)time.TotalSeconds;
 
-    // An hour or a day can end while a dump is being written. The calendar rules then also keep the last complete one.
-    private void KeepCompleted(bool[] keeps, List<(VersionSpan Span, long Size)> states)
+    // Copies of a file that was still being written must not push its complete versions out. An hour or a day can end
+    // while a dump is being written: the calendar rules then also keep the last complete one.
+    private void KeepCompleted(bool[] keeps, List<(VersionSpan Span, long Size)> states, long? current, int last)
     {
+        var lasting = Enumerable
+            .Range(0, states.Count)
+            .Where(i => !MayBePartial(states, i) || (i + 1 == states.Count && !(current > states[i].Size)));
+        foreach (var i in lasting.TakeLast(last))
+            keeps[i] = true;
         var isWanted = false;
         for (var i = states.Count - 1; i >= 0; i--)
         {

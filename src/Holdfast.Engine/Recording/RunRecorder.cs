@@ -189,7 +189,7 @@ public sealed class RunRecorder(IStateDb state, RunRecord run, SyncPair? pair, b
         if (outcome.Kind is OutcomeKind.Failed or OutcomeKind.Changed && _missed.Count < KeptFailing) _missed.Add(outcome.Operation.Path);
         if (outcome.Kind != OutcomeKind.Done && _unsaved.Count < KeptFailing) _unsaved.AddRange(MissedName.Of(outcome));
         if (WithoutAcl(outcome) is { } limited && _findings.Count < KeptMessages) _findings.Add(limited);
-        if (OfUsedDatabase(outcome) is { } torn && _findings.Count < KeptMessages) _findings.Add(torn);
+        if ((OfUsedDatabase(outcome) ?? OfUnfinishedDump(outcome)) is { } torn && _findings.Count < KeptMessages) _findings.Add(torn);
         if (Reduced(outcome) is { } reduced && _findings.Count < KeptMessages) _findings.Add(reduced);
         if (WithoutHeaders(outcome) is { } headless && _findings.Count < KeptMessages) _findings.Add(headless);
         if (outcome.Kind is OutcomeKind.Done or OutcomeKind.Planned || outcome.IsToldAbove || _findings.Count >= KeptMessages) return;
@@ -222,6 +222,13 @@ public sealed class RunRecorder(IStateDb state, RunRecord run, SyncPair? pair, b
             "database-in-use", Severity.Warning, log.Path,
             "it is the log of a database in use, whose files are copied one by one and may not match each other",
             "back up a dump of it, or read it through a store of the kind 'local' or 'sftp'");
+
+    // The beginning of a log is of use, that of a dump is not. It needs a person if no later run finds the file complete.
+    private static Finding? OfUnfinishedDump(Outcome outcome) =>
+        outcome is not { Kind: OutcomeKind.Done, IsDue: true, Operation.Path: var path }
+        || Path.GetExtension(TreePath.Show(path.Name)) is not (".sql" or ".dump" or ".tar" or ".gz" or ".tgz" or ".zst" or ".xz" or ".bz2" or ".zip") ? null : new Finding(
+            "being-written", Severity.Info, path, "it was still being written, so its copy has only its beginning",
+            "run the job after the program that writes it, or watch the source") { WarnAfter = TimeSpan.FromHours(12) };
 
     private static Finding? WithoutAcl(Outcome outcome) =>
         outcome is not { Kind: OutcomeKind.Done, Written.Xattrs.IsAclUnknown: true } ? null : new Finding(

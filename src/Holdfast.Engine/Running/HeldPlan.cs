@@ -136,7 +136,8 @@ internal sealed class HeldPlan
         ValueTask<HashSet<TreePath>> UpdatesAsync(IEnumerable<Reclaimable> deleted, bool fits)
         {
             var budget = new RoomBudget(demand, Reclaimable.After(deleted, room));
-            return RestAsync(cancellation).Where(operation => budget.Takes(operation) == fits && operation.Kind == OperationKind.Replace)
+            // The size of a generated file is a guess, and its program may fail.
+            return RestAsync(cancellation).Where(operation => budget.Takes(operation) == fits && operation is { Kind: OperationKind.Replace, Source.IsGenerated: false })
                 .Select(operation => operation.Path).ToHashSetAsync(null, cancellation);
         }
     }

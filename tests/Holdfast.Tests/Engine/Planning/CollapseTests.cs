@@ -40,6 +40,14 @@ public sealed class CollapseTests
     public void A_series_includes_the_numbered_directories_around_its_files(string file, string series) =>
         Assert.Equal(series, Collapse.FindSeries(TreePath.From(file)).ToString());
 
+    [Theory]
+    [InlineData(new long[] { 4_000_000, 4_100_000, 20, 20 }, new[] { 1 })]
+    [InlineData(new long[] { 4_000_000, 1_000_000, 20 }, new[] { 0, 1 })]
+    [InlineData(new long[] { 20_000_000, 150_000, 0 }, new[] { 0, 1 })]
+    [InlineData(new long[] { 4_000_000, 20, 4_000_000 }, new int[0])]
+    public void The_last_dump_of_full_size_stays_beside_one_that_was_cut_off(long[] sizes, int[] kept) =>
+        Assert.Equal(kept, Collapse.FindLastBefore([.. sizes]));
+
     private static BaselineEntry Row(string name, long size, long placedAt) =>
         new()
         {
