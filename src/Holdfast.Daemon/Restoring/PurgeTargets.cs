@@ -122,38 +122,31 @@ internal sealed class PurgeTargets(
         var (found, own) = (new List<PurgeTarget>(), SavedNames.InStore(path));
         if (config.FindStore(own.Store)?.Location is not { } location)
             return found;
-        foreach (var store in config.Stores.Select(one => one.Name).Where(name => !known.Contains(name)))
+        var former = config.Stores.Select(one => one.Name).Except([.. known, own.Store]).ToList();
+        // Of a store that no job uses, the state may know nothing, or another name.
+        var unused = former.Where(name => !config.Jobs.Any(job => job.Needs(name) || job.Sources.Contains(name)));
+        await using var catalogs = await CatalogRecords.ReadAsync(
+            state,
+            OpenAsync,
+            unused,
+            new HashSet<string>(),
+            time,
+            cancellation
+        );
+        foreach (var store in former)
         {
-            IReadOnlyList<RecordedCopy> copies;
-            try
+            var records = catalogs?.Stores.Contains(store) == true ? catalogs.State : state;
+            var copies = await records.Versions.CopiesAsync(store, cancellation);
+            foreach (var copy in copies.Where(one => one.Destination == store))
             {
-                copies = store == own.Store ? [] : await FindCopiesAsync(store, cancellation);
-            }
-            catch (StoreException e)
-            {
-                found.Add(new PurgeTarget(store, own) { Failure = e });
-                continue;
-            }
-            foreach (var copy in copies)
-            {
-                var tree = new SavedTree(state, [new SavedPart(copy, null)]);
-                if ((await RecordedNames.ReadAsync(state, tree, cancellation)).PathOf(location) is { } top)
+                var tree = new SavedTree(records, [new SavedPart(copy, null)]);
+                if ((await RecordedNames.ReadAsync(records, tree, cancellation)).PathOf(location) is { } top)
                     found.Add(new PurgeTarget(store, new StorePath(copy.Source, SourceList.Join(top, own.Path))));
             }
         }
         return [.. found.Distinct()];
-    }
 
-    // Of a store that no job uses, the state may know nothing, or another name.
-    private async Task<IReadOnlyList<RecordedCopy>> FindCopiesAsync(string name, CancellationToken cancellation)
-    {
-        var known = (await state.Versions.CopiesAsync(name, cancellation))
-            .Where(one => one.Destination == name)
-            .ToList();
-        if (known.Count > 0 || config.Jobs.Any(job => job.Store == name || job.Sources.Concat(job.To).Contains(name)))
-            return known;
-        await using var store = await stores.OpenAsync(name, writable: false, cancellation);
-        await StoreRecords.ReadAsync(state, time, store, null, cancellation);
-        return await state.Versions.CopiesToAsync(store.Facts.Uuid, cancellation);
+        ValueTask<IStore> OpenAsync(string name, bool writable, CancellationToken token) =>
+            stores.OpenAsync(name, writable, token);
     }
 }

@@ -83,13 +83,20 @@ internal sealed record SavedPlace(
         )
         {
             var around = ordered.FindAll(other => other.Tree != place.Tree && other.PathOf(place) is not null);
-            var newer = around.FindAll(other => other.Time > place.Time && !other.IsArchive);
+            var newer = around.FindAll(other => other.Time >= place.Time && !other.IsArchive);
             if (!place.IsArchive && await newer.ToAsyncEnumerable().AnyAsync(HasAllAsync, cancellation))
                 continue;
-            var request =
-                around.Count == 0 ? place.Request
-                : place.IsArchive || newer.Count > 0 ? place.Request with { IsAddition = true, IsExact = false }
-                : place.Request with { Updates = !place.Request.Force };
+            var request = place.Request;
+            if (newer.Count > 0 || (place.IsArchive && around.Count > 0))
+                request = request with { IsAddition = true, IsExact = false };
+            else if (
+                around.Count > 0
+                && !around.Exists(other => other.IsArchive)
+                && await place.HasAllAsync(place, cancellation)
+            )
+                ordered = ordered.ConvertAll(other => around.Contains(other) ? other.Without(place) : other);
+            else if (around.Count > 0)
+                request = request with { Updates = !request.Force };
             ordered.Add(place with { Request = request });
 
             ValueTask<bool> HasAllAsync(SavedPlace other, CancellationToken token) => other.HasAllAsync(place, token);
@@ -112,9 +119,17 @@ internal sealed record SavedPlace(
         : OverlapValidator.Below(inner.Directory, Directory) is { } inside ? SourceList.Join(Request.Top, inside)
         : (TreePath?)null;
 
+    private SavedPlace Without(SavedPlace inner)
+    {
+        var path = OverlapValidator.Below(inner.Directory, Directory)!.Value;
+        var rule = FilterRule.OfContent($"/{path.Utf8}", "a later job has saved it");
+        return this with { Request = Request with { Filters = new FilterSet([rule, .. Request.Filters.Rules]) } };
+    }
+
     // Of a mount point it has only the empty directory.
     private async ValueTask<bool> HasAllAsync(SavedPlace inner, CancellationToken cancellation) =>
         Tree.Parts[0].Found?.Snapshot.IsComplete == true
+        && Recorded.Top?.Skipped.Any(mount => TreePath.From(mount).IsBelow(PathOf(inner)!.Value)) != true
         && (await Tree.FindSelectionsAsync(cancellation)).Exists(Selection.All.Equals)
         && await Tree.ReadAsync(Scope.Of([new ScopeItem(PathOf(inner)!.Value, true)]), cancellation)
             .AnyAsync(one => !one.Row.IsDirectory, cancellation);

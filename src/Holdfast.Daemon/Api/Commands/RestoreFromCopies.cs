@@ -106,7 +106,7 @@ internal sealed class RestoreFromCopies(
                             .Select(job => new Selection(job.Filters, JobRules.Limits(job))),
                     ],
                     Filters = request.KeepsPath
-                        ? SelfBackupArchives.LeaveOut(services.Config, FilterSet.Empty, copy.Store)
+                        ? SelfBackupArchives.LeaveOut(services.Config, request.Filters, copy.Store)
                         : FilterSet.Empty,
                     IsNewPlace = isNewPlace,
                     Created = created,

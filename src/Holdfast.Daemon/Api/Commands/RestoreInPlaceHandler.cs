@@ -21,7 +21,8 @@ internal static class RestoreInPlaceHandler
         {
             var places = await SavedPlace.ListAsync(call.Services.State, tree, own, cancellation);
             all.AddRange(places);
-            var listed = request.IsEverything ? places[0].Recorded.Top?.List ?? tree.Parts[0].Copy.Source : null;
+            var (recorded, source) = (places[0].Recorded, tree.Parts[0].Copy.Source);
+            var listed = request.IsEverything && SourceList.Is(recorded.Location) ? recorded.Top?.List ?? source : null;
             foreach (var name in SourceList.StoresOf(listed).Except(places.Select(one => one.Name)))
             {
                 await call.Sink.ErrorAsync($"{name} was not restored: no run has saved it", cancellation);

@@ -52,7 +52,8 @@ internal static class RemovedCopies
             // Another job may have removed a directory of that name from its own store.
             await using var records =
                 others.Count == 0 ? null : await RemovedRecords.ReadAsync(store, copy, time, cancellation);
-            if (!others.Exists(job => job.Name == records?.Pair?.Job))
+            var runs = records is null ? [] : await records.State.Runs.ListAsync(null, 1, cancellation);
+            if (!others.Exists(job => runs.Any(run => run.Job == job.Name || run.Source == job.Store)))
                 found.Add(copy);
         }
         return found;

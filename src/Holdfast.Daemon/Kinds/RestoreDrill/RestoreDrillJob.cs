@@ -34,23 +34,28 @@ internal sealed class RestoreDrillJob(IStateDb state, CopyChecks copies, TimePro
         var writer = requests.WriterOf(job, run.Destination);
         var store = await drill.OpenAsync(run.Destination, writable: false, cancellation);
         await drill.BeginAsync(cancellation);
-        var outcomes = new List<Outcome>();
+        List<Outcome>? outcomes = null;
         foreach (var one in requests.WritersOf(job, run.Destination).Skip(1).Prepend(writer))
-            outcomes.AddRange(await DrillAsync(drill, one, store, cancellation));
+        {
+            if (await DrillAsync(drill, one, store, cancellation) is { } own)
+                (outcomes ??= []).AddRange(own);
+        }
+        if (outcomes is null)
+            throw new JobException($"job '{job.Name}': no records of {run.Destination} yet; run '{writer.Name}' first");
         outcomes = [.. outcomes.Select((one, i) => one with { Operation = one.Operation with { Seq = i + 1 } })];
         await state.Runs.CommitAsync(run.Id, null, outcomes, [], cancellation);
         return await ReportAsync(job, run, outcomes, cancellation);
     }
 
-    private async Task<List<Outcome>> DrillAsync(
+    // Null if the job has saved nothing yet.
+    private async Task<List<Outcome>?> DrillAsync(
         JobRun drill,
         JobConfig writer,
         IStore store,
         CancellationToken cancellation
     )
     {
-        var (job, run, requests) = (drill.Job, drill.Record, drill.Services.Requests);
-        writer = writer.InParts(requests.PartsOf(writer, store.Facts));
+        writer = writer.InParts(drill.Services.Requests.PartsOf(writer, store.Facts));
         if (writer.Parts > 1)
         {
             lock (_gate)
@@ -64,11 +69,8 @@ internal sealed class RestoreDrillJob(IStateDb state, CopyChecks copies, TimePro
             ? await CatalogRecords.ReadAsync(state, store, time, cancellation)
             : null;
         var records = catalogs?.State ?? state;
-        var pair =
-            await records.Baselines.FindPairAsync(writer.Name, store.Facts.Uuid, cancellation)
-            ?? throw new JobException(
-                $"job '{job.Name}': no records of {run.Destination} yet; run '{writer.Name}' first"
-            );
+        if (await records.Baselines.FindPairAsync(writer.Name, store.Facts.Uuid, cancellation) is not { } pair)
+            return null;
         for (var attempt = 1; ; attempt++)
         {
             var snapshot = await FindLatestAsync(records, pair, cancellation);

@@ -60,8 +60,10 @@ public sealed class SeveralSeriesTests : IDisposable
         );
         Stage.Write("data/f", "outer");
         Stage.Write("data/in/f", "old");
+        Stage.Write("data/in/gone", "deleted later");
         await RunAsync("backup");
         Stage.Write("data/in/f", "current");
+        File.Delete(Stage.Place("data/in/gone"));
         await RunAsync("hourly");
         Directory.Delete(Stage.Place("data"), recursive: true);
 
@@ -106,6 +108,7 @@ public sealed class SeveralSeriesTests : IDisposable
         Stage.Write("data/f", "of data");
         Stage.Write("two/g", "of two");
         await RunAsync("backup");
+        await RunAsync("drill");
         var first = _repository.Files("data");
         await RunAsync("second");
         foreach (var pack in _repository.Files("data").Except(first))
