@@ -6,6 +6,7 @@ using Holdfast.Daemon.Configuration;
 using Holdfast.Daemon.Jobs.Logging;
 using Holdfast.Daemon.Jobs.Running;
 using Holdfast.Daemon.Restoring;
+using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
 using Holdfast.Formatting;
 
@@ -208,23 +209,38 @@ internal static class RestoresApi
     {
         var (runs, problems, left, isDone) = (new List<RunRecord>(), new List<string>(), new List<Finding>(), true);
         var notes = new List<string>();
-        var saved = await FindSavedAsync(services, request, to, WarnAsync, cancellation);
-        foreach (
-            var (part, store) in request
-                .ForStoresOf(to)
-                .OrderBy(one => !OwnerMap.HasAccounts(services.Config.FindStore(one.Store)?.Path))
-        )
+        var inner = services
+            .Names.Below(new StorePath(to, request.Path))
+            .Where(_ => request is { Path.IsRoot: false, Chosen: null });
+        var stores = inner
+            .Where(one => one.Name.Store == to)
+            .Select(one => request with { Path = one.Name.Path })
+            .Prepend(request)
+            .SelectMany(one => one.ForStoresOf(to))
+            .OrderBy(one => !OwnerMap.HasAccounts(services.Config.FindStore(one.Store)?.Path))
+            .ToList();
+        string? copy = null;
+        foreach (var (part, store) in stores)
         {
-            var (ended, found) = await CopyToStoreAsync(services, part, store, saved, begun, cancellation);
-            runs.AddRange(ended.Runs);
-            problems.AddRange(ended.Problems);
-            notes.AddRange(ended.Notes);
-            left.AddRange(found);
-            isDone &= ended.IsComplete;
+            try
+            {
+                var saved = await FindSavedAsync(services, part, to, WarnAsync, cancellation);
+                copy ??= saved is [var best, ..] ? best.Store : request.Store!;
+                var (ended, found) = await CopyToStoreAsync(services, part, store, saved, begun, cancellation);
+                runs.AddRange(ended.Runs);
+                problems.AddRange(ended.Problems);
+                notes.AddRange(ended.Notes);
+                left.AddRange(found);
+                isDone &= ended.IsComplete;
+            }
+            catch (Exception e) when (stores.Count > 1 && e is StoreException or RestoreException)
+            {
+                await WarnAsync($"{store} was not restored: {e.Message}");
+                left.Add(new Finding("failed", Severity.Error, TreePath.From(store), $"not restored: {e.Message}"));
+            }
         }
-        var copy = saved is [var best, ..] ? best.Store : request.Store!;
         foreach (
-            var separate in begun is null
+            var separate in begun is null || copy is null
                 ? []
                 : await RestoreToOriginHandler.JoinAsync(services, request, to, copy, cancellation)
         )
@@ -260,7 +276,7 @@ internal static class RestoresApi
                 : null;
         }
         var isEverything =
-            request.Path.IsRoot
+            (request.Path.IsRoot || (request.IsWhole && SourceList.Is(source)))
             && request is { WithDeleted: true } or { At: not null, Snapshot: null, IsExact: false }
             && destinations.Contains(request.Store);
         if (request.Store != source && !isEverything)

@@ -37,8 +37,8 @@ internal sealed class CopyBackPlanner(
 
     public required HashSet<TreePath> Standing { get; init; }
 
-    /// <summary>The access control lists of directories that the listing of the target does not show.</summary>
-    public required Dictionary<TreePath, Xattrs> HiddenLists { get; init; }
+    /// <summary>The directories of a server, with what its listing does not show.</summary>
+    public required Dictionary<TreePath, Entry> Examined { get; init; }
 
     public void Take(Change change, IPlanSink sink)
     {
@@ -142,21 +142,14 @@ internal sealed class CopyBackPlanner(
         if (change.Source is { Mtime: 0, Ctime: 0 })
             return true;
         // One that a new system has made would show what is restored into it to those whom the original kept out.
-        var there = HiddenLists.TryGetValue(change.Path, out var lists)
-            ? change.Destination! with
-            {
-                Xattrs = lists,
-            }
-            : change.Destination!;
+        var there = Examined.GetValueOrDefault(change.Path, change.Destination!);
         var exposes =
             (request.KeepsPath || !change.Path.IsRoot) && common.Mode && AccessLimit.IsMoreOpen(there, change.Source!);
-        // Servers report no birth time. A directory with an ACL of its own may have had rights revoked, so it is not new.
-        var isNew =
-            there.Btime == 0 ? request.At is null && lists is null : there.Btime > FileTimes.LastChange(change.Source!);
+        var isNew = IsNew(there, change.Source!);
         if (!isPart)
         {
             var isClosed = exposes && isNew && !(request.KeepsAccess && AccessLimit.GivesMore(change.Source!, there));
-            if (exposes && !isClosed && (isNew || there.Btime == 0))
+            if (exposes && !isClosed && (isNew || change.Destination!.Btime == 0))
                 Wrap(sink).ReportMetadata(change.Source!, there, exposes);
             return !isClosed;
         }
@@ -175,6 +168,7 @@ internal sealed class CopyBackPlanner(
         // Newer files stay in it, which it may never have shown to those whom it keeps out now.
         var isOfOther =
             request.IsAddition
+            && !(request.HasLaterFiles && exposes && isNew)
             && (
                 !request.IsExact
                 || change.Path == _top
@@ -195,4 +189,12 @@ internal sealed class CopyBackPlanner(
             Wrap(sink).ReportMetadata(change.Source!, there, exposes);
         return true;
     }
+
+    // Whether a directory was made after the saved one. Servers have no status times, and some tell no birth times:
+    // there it may also be one that was opened on purpose, unless an earlier state is wanted or it has its own list.
+    private bool IsNew(Entry there, Entry saved) =>
+        there.Ctime != 0 && there.Btime != 0
+            ? there.Btime > FileTimes.LastChange(saved)
+            : there.Btime > Math.Max(saved.Mtime, (saved.Saved?.PlacedAt ?? 0) * 1_000_000_000)
+                || (request.At is null && there.Xattrs is not { HasAcl: true });
 }

@@ -35,7 +35,7 @@ internal readonly record struct FoundCopy(string Store, DateTimeOffset? At)
         if (copies.FirstOrDefault(copy => copy.Part is not null).Part is not { } first) yield break;
         // What it leaves out as superseded comes from the other backups, each of which leaves out its own.
         foreach (var other in copies.Where(copy => copy.Part is { Selection: not null } && copies[0].Superseded?.Any(path => copy.Superseded?.Contains(path.Rebase(copies[0].Name?.Path ?? request.Path, copy.Name?.Path ?? request.Path)) != true) == true))
-            yield return (request with { IsAddition = true, Covered = [], IsExact = false, IsNewPlace = false }, [other with { Newer = null }]);
+            yield return (request with { IsAddition = true, HasLaterFiles = true, Covered = [], IsExact = false, IsNewPlace = false }, [other with { Newer = null }]);
         // Jobs with other rules have other files. Archived ones were in the source at no moment that a backup has saved.
         List<CopyPart> covered = first.Selection is null ? [] : [first];
         foreach (var same in copies.Where(copy => copy.Part is not null && copy.Part != first).GroupBy(copy => copy.Part!))
@@ -116,12 +116,12 @@ internal sealed class CopyFinder(HoldfastConfig config, IStateDb state)
                 }
                 // A source around this one has only the empty directory if that is a mount point, or is left out.
                 if (name != own && !await RowsAsync(records, pair, name.Path, moment, cancellation).AnyAsync(row => !row.IsDirectory, cancellation)) continue;
-                var content = await ContentAsync(records, pair, name.Path, moment, cancellation) ?? (at is null ? null : (0, 0));
+                var content = await ContentAsync(records, pair, name.Path, moment, cancellation) ?? (at is null ? null : (0, 0, 0));
                 if (content is { } copied) standing.Add(new Copy(found, name.Path, records, pair, moment is { } wanted ? await RunAtAsync(records, pair, wanted, cancellation) : await LastCompleteAsync(records, pair, destination, name.Path, cancellation), copied)
                 {
                     IsArchive = job.KindInfo.RemovesSource,
                     Lags = await LagsAsync(records, pair, destination, moment ?? Moment.Latest, cancellation),
-                    Part = copied == (0, 0) ? null : job.KindInfo.RemovesSource ? new CopyPart(null, copied.All) : CopyPart.Of(job, name.Path),
+                    Part = copied == default ? null : job.KindInfo.RemovesSource ? new CopyPart(null, copied.All) : CopyPart.Of(job, name.Path),
                 });
                 else if (await UntilAsync(records, pair.DestinationUuid, name.Path, cancellation) is { } until) trashed.Add((found, until));
                 else if (await IsInOtherSeriesAsync(records, pair, name.Store, name.Path, cancellation)) unknown.Add(found);
@@ -175,7 +175,7 @@ internal sealed class CopyFinder(HoldfastConfig config, IStateDb state)
     private static async Task<HashSet<TreePath>?> SupersededAsync(Copy copy, IEnumerable<Copy> all, CancellationToken cancellation)
     {
         var found = new HashSet<TreePath>();
-        foreach (var other in all.Where(other => other.Content.All != copy.Content.All || (other.IsArchive && !copy.IsArchive)))
+        foreach (var other in all.Where(other => other.Content.All != copy.Content.All || other.Content.Access != copy.Content.Access || (other.IsArchive && !copy.IsArchive)))
         {
             var rows = SortedStreams.JoinAsync(
                 RowsAsync(copy.Records, copy.Pair, copy.Path, null, cancellation),
@@ -231,7 +231,7 @@ internal sealed class CopyFinder(HoldfastConfig config, IStateDb state)
 
     // A job copies to one destination after the other: the first of them is not older than the last.
     private static bool IsAsNew(Copy copy, Copy newest) =>
-        copy == newest || (copy.Content == newest.Content && copy.Run is { } run && newest.Run!.Started <= (run.Ended ?? run.Started) + Snapshot.SameRound);
+        copy == newest || ((copy.Content.All, copy.Content.Present) == (newest.Content.All, newest.Content.Present) && copy.Run is { } run && newest.Run!.Started <= (run.Ended ?? run.Started) + Snapshot.SameRound);
 
     // Files that keep changing are held back from servers, while new ones are saved at once.
     private async ValueTask<bool> LagsAsync(
@@ -261,18 +261,19 @@ internal sealed class CopyFinder(HoldfastConfig config, IStateDb state)
         await records.Runs.OutcomesAsync(run.Id, cancellation).AnyAsync(outcome => outcome.Kind is OutcomeKind.Failed or OutcomeKind.Changed && (path.IsRoot || outcome.Operation.Path == path || outcome.Operation.Path.IsBelow(path)), cancellation);
 
     /// <summary>
-    /// Stands for the content of a path as it was copied, with and without what the source had lost: equal where copies
-    /// are; null when there is none.
+    /// Stands for the content of a path as it was copied, with and without what the source had lost, and for its access:
+    /// equal where copies are; null when there is none.
     /// </summary>
-    private static async ValueTask<(int All, int Present)?> ContentAsync(
+    private static async ValueTask<(int All, int Present, int Access)?> ContentAsync(
         IStateDb records, SyncPair pair, TreePath path, Moment? at, CancellationToken cancellation)
     {
-        (int All, int Present)? content = null;
+        (int All, int Present, int Access)? content = null;
         await foreach (var row in RowsAsync(records, pair, path, at, cancellation))
         {
-            var (all, present) = content ?? (0, 0);
+            var (all, present, access) = content ?? default;
             var own = HashCode.Combine(row.Path.Rebase(path, TreePath.Root), row.Size, row.Source.Mtime);
-            content = (HashCode.Combine(all, own), row.GoneAt > 0 ? present : HashCode.Combine(present, own));
+            content = (HashCode.Combine(all, own), row.GoneAt > 0 ? present : HashCode.Combine(present, own),
+                HashCode.Combine(access, row.Source.Ctime));
         }
         return content;
     }
@@ -300,7 +301,7 @@ internal sealed class CopyFinder(HoldfastConfig config, IStateDb state)
         return newest;
     }
 
-    private sealed record Copy(FoundCopy Found, TreePath Path, IStateDb Records, SyncPair Pair, RunRecord? Run, (int All, int Present) Content)
+    private sealed record Copy(FoundCopy Found, TreePath Path, IStateDb Records, SyncPair Pair, RunRecord? Run, (int All, int Present, int Access) Content)
     {
         public string Store => Found.Store;
 

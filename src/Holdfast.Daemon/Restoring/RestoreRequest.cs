@@ -118,6 +118,9 @@ public sealed record RestoreRequest
     /// <summary>Whether the copy of another job was restored before, and this one only adds what that lacks.</summary>
     internal bool IsAddition { get; init; }
 
+    /// <summary>Whether it adds later states of files than that copy has, which its directories may never have shown.</summary>
+    internal bool HasLaterFiles { get; init; }
+
     /// <summary>What those jobs save. Without any, the files that are there are left out.</summary>
     internal IReadOnlyList<CopyPart> Covered { get; init; } = [];
 

@@ -113,7 +113,7 @@ internal sealed class RestoreRun(IStateDb state, IStateDb record, Func<string> n
                 Databases = databases,
                 Empty = empty,
                 Standing = standing,
-                HiddenLists = await ReadHiddenListsAsync(to, scope, cancellation),
+                Examined = await ExamineAsync(to, scope, cancellation),
             },
             // A restore overwrites only with --force, so it needs no further approval.
             Guards = new GuardRules
@@ -267,21 +267,18 @@ internal sealed class RestoreRun(IStateDb state, IStateDb record, Func<string> n
         return (refused, databases, empty);
     }
 
-    private static async Task<Dictionary<TreePath, Xattrs>> ReadHiddenListsAsync(
+    private static async Task<Dictionary<TreePath, Entry>> ExamineAsync(
         IStore to,
         Scope scope,
         CancellationToken cancellation
     )
     {
-        var lists = new Dictionary<TreePath, Xattrs>();
         if (to.GetCapability<IMetadataStore>() is not { SetsAclsLater: true } server)
-            return lists;
-        await foreach (var there in to.ListAsync(new ListRequest(scope, FilterSet.Empty), cancellation))
-        {
-            if (there.IsDirectory && (await server.ReadAclsAsync(there, cancellation)).Xattrs is { HasAcl: true } own)
-                lists[there.Path] = own;
-        }
-        return lists;
+            return [];
+        var directories = await to.ListAsync(new ListRequest(scope, FilterSet.Empty), cancellation)
+            .Where(there => there.IsDirectory)
+            .ToListAsync(cancellation);
+        return (await server.ExamineAsync(directories, cancellation)).ToDictionary(there => there.Path);
     }
 
     /// <summary>What interrupted restores have left behind in a store.</summary>

@@ -44,7 +44,7 @@ internal sealed class SnapshotStore : IAsyncDisposable
         };
         _substitutes = new Substitutes(store, state, tree, _contents);
         _hashes = new RecordedHashes(state, store);
-        Leftovers = new Leftovers(tree, _contents, request.Path);
+        Leftovers = new Leftovers(state, tree, _contents, request.Path);
     }
 
     /// <summary>The store that has the contents.</summary>
@@ -97,7 +97,7 @@ internal sealed class SnapshotStore : IAsyncDisposable
         foreach (var (path, saved) in past._added)
         {
             if (
-                await past.Leftovers.IsStrayLogAsync(saved, past._added, cancellation)
+                await past.Leftovers.IsStrayAsync(saved, past._added, cancellation)
                 || (request.Limit is { } limit && !await limit.AllowsAsync(state, saved, cancellation))
             )
                 past._added.Remove(path);
@@ -275,7 +275,7 @@ internal sealed class SnapshotStore : IAsyncDisposable
             return null;
         if (_request.At is null && await Leftovers.IsOfGitAsync(saved.Row, cancellation))
             return null;
-        if (await Leftovers.IsStrayLogAsync(saved, _added, cancellation))
+        if (await Leftovers.IsStrayAsync(saved, _added, cancellation))
             return null;
         if (
             saved.Row.Kind == EntryKind.File

@@ -154,6 +154,9 @@ public interface IMetadataStore
     /// <summary>The entry with its access control lists, also where they are only set afterwards.</summary>
     ValueTask<Entry> ReadAclsAsync(Entry entry, CancellationToken cancellation) => ReadXattrsAsync(entry, cancellation);
 
+    /// <summary>Some directories with the access control lists and birth times that a listing does not show.</summary>
+    ValueTask<IReadOnlyList<Entry>> ExamineAsync(IReadOnlyList<Entry> directories, CancellationToken cancellation) => ValueTask.FromResult(directories);
+
     /// <summary>The entry with its extended attributes.</summary>
     ValueTask<Entry> ReadXattrsAsync(Entry entry, CancellationToken cancellation);
 

@@ -199,6 +199,48 @@ public sealed class DeletedFilesTests : IDisposable
         Assert.Equal(good, _stage.Read("back/dump-0.sql"));
     }
 
+    [Theory]
+    [InlineData("")]
+    [InlineData("format: restic, password: 'file:password'")]
+    public async Task Copies_of_a_dump_that_was_being_written_do_not_push_the_complete_one_out(string store)
+    {
+        _stage.Write("password", "a long password, so that the key is quickly opened");
+        File.SetUnixFileMode(_stage.Place("password"), UnixFileMode.UserRead);
+        _stage.Configure("keep: { last: 1 }", store);
+        _stage.Write("data/dump", "the complete dump");
+        await _stage.DayAsync();
+        foreach (var part in new[] { "t", "the", "the next" })
+        {
+            _stage.Write("data/dump", part);
+            await _stage.RunAsync(ExitCode.Done, "run");
+            _stage.Time.Advance(TimeSpan.FromMinutes(1));
+        }
+        _stage.Time.Advance(TimeSpan.FromDays(1));
+        await _stage.DayAsync();
+
+        await _stage.RunAsync(ExitCode.Done, "restore", "one:dump", "--at", "1", "--to", "./back");
+
+        Assert.Equal("the complete dump", _stage.Read("back/dump"));
+    }
+
+    [Fact]
+    public async Task A_log_that_outlived_its_database_within_a_second_does_not_come_back_beside_it()
+    {
+        _stage.Write("data/other", "other");
+        _stage.Write("data/app.db", "encrypted pages".PadRight(512));
+        await _stage.RunAsync(ExitCode.Done, "run");
+        File.Delete(_stage.Place("data/app.db"));
+        File.WriteAllBytes(_stage.Place("data/app.db-wal"), [0x37, 0x7f, 0x06, 0x82, .. new byte[100]]);
+        await _stage.RunAsync(ExitCode.Done, "run");
+        File.Delete(_stage.Place("data/app.db-wal"));
+        await _stage.RunAsync(ExitCode.Done, "run");
+
+        await _stage.RunAsync(ExitCode.Done, "restore", "data:.");
+
+        Assert.True(File.Exists(_stage.Place("data/app.db")));
+        Assert.False(File.Exists(_stage.Place("data/app.db-wal")));
+    }
+
     [Fact]
     public async Task The_last_versions_of_a_file_stay_when_it_is_renamed()
     {

@@ -460,6 +460,27 @@ public sealed class SeveralJobsRestoreTests : IDisposable
         Assert.Contains("two", plans.Select(row => row.GetProperty("destination").GetString()));
     }
 
+    [Theory]
+    [InlineData("data/d", Modes.O700)]
+    [InlineData("data/d/f", Modes.O600)]
+    public async Task What_was_closed_after_the_older_copy_comes_back_closed(string path, int mode)
+    {
+        Configure("weekly: { kind: backup, from: data, to: one }", "hourly: { kind: backup, from: data, to: two }");
+        _stage.Write("data/other", "other");
+        _stage.Write("data/d/f", "public");
+        await RunAsync("weekly");
+        File.SetUnixFileMode(_stage.Place(path), (UnixFileMode)mode);
+        if (path == "data/d")
+            _stage.Write("data/d/f", "now a secret");
+        await RunAsync("hourly");
+        Directory.Delete(_stage.Place("data/d"), recursive: true);
+        await RunAsync("hourly", "weekly");
+
+        await _stage.RunAsync(ExitCode.Done, "restore", "data:d");
+
+        Assert.Equal(mode, (int)File.GetUnixFileMode(_stage.Place(path)));
+    }
+
     private void Configure(params string[] jobs) =>
         _stage.Write(
             "holdfast.yaml",

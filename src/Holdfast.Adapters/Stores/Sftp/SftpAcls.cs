@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Runtime.CompilerServices;
 using System.Text;
 using Holdfast.Engine.Abstractions;
@@ -59,6 +60,28 @@ internal sealed class SftpAcls(SftpCommands shell, SftpPaths places)
             path.IsRoot ? "." : $"./{Encoding.Latin1.GetString(path.Name)}",
             Xattrs.None
         );
+    }
+
+    /// <inheritdoc cref="IMetadataStore.ExamineAsync"/>
+    public async Task<List<Entry>> ExamineAsync(IReadOnlyList<Entry> directories, CancellationToken cancellation)
+    {
+        var examined = new List<Entry>();
+        foreach (var chunk in directories.Chunk(NamesAtOnce))
+        {
+            var lists = await FindAsync(chunk, "", cancellation);
+            var born = await shell.RunAsync(TreePath.Root, $"{NamesOf(chunk)} | xargs -0 stat -c %W", cancellation);
+            // A directory may be gone, and not every stat and file system knows the time.
+            var times = born.Where(line => line.Length > 0).Select(ParseSeconds).ToList();
+            foreach (var (i, entry) in chunk.Index())
+            {
+                var time = times.Count == chunk.Length ? times[i] : 0;
+                examined.Add(entry with { Xattrs = lists.GetValueOrDefault(TextOf(entry)), Btime = time });
+            }
+        }
+        return examined;
+
+        static long ParseSeconds(string text) =>
+            long.TryParse(text, CultureInfo.InvariantCulture, out var seconds) ? seconds * 1_000_000_000 : 0;
     }
 
     /// <inheritdoc cref="IMetadataStore.SetAclsAsync"/>

@@ -96,6 +96,11 @@ internal sealed partial class SftpStore
                     : await _acls.ReadAsync(entry.Path, cancellation),
         };
 
+    public async ValueTask<IReadOnlyList<Entry>> ExamineAsync(
+        IReadOnlyList<Entry> directories,
+        CancellationToken cancellation
+    ) => _acls is null ? directories : await _acls.ExamineAsync(directories, cancellation);
+
     public async ValueTask<Entry> ReadXattrsAsync(Entry entry, CancellationToken cancellation) =>
         SourceAcls is null ? entry with { Xattrs = Xattrs.None } : await ReadAclsAsync(entry, cancellation);
 

@@ -29,4 +29,5 @@ it("a deleted directory is restored with all its files, and a deleted file as it
   expect(restoreTime({ kind: "directory", deleted }, undefined)).toBeUndefined();
   expect(restoreTime({ kind: "directory", deleted }, "2026-11-22T00:00:00Z")).toBe(before(deleted));
   expect(restoreTime({ kind: "file", deleted }, undefined)).toBe(before(deleted));
+  expect(restoreTime({ kind: "file", deleted }, undefined, true)).toBeUndefined();
 });

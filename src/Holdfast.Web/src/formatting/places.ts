@@ -79,10 +79,11 @@ export function versionAt(at: string | undefined): { at?: string; with_deleted: 
 }
 
 /** The time at which an entry of a directory is restored; undefined for the last version of each file. */
-export function restoreTime(entry: { kind: string; deleted?: string | undefined }, shownAt: string | undefined): string | undefined {
+export function restoreTime(entry: { kind: string; deleted?: string | undefined }, shownAt: string | undefined, isInOrigin = false): string | undefined {
   if (entry.deleted === undefined) return shownAt;
   // The files of a directory can have been deleted over several runs, so that no single time has them all.
-  return entry.kind === "directory" && shownAt === undefined ? undefined : before(entry.deleted);
+  // The last version of a file can be in an archive, which is of no time.
+  return (entry.kind === "directory" || isInOrigin) && shownAt === undefined ? undefined : before(entry.deleted);
 }
 
 /** The last second in which something was there that was deleted or replaced at this time. */

@@ -65,8 +65,8 @@ function Name({ entry, directory }: { readonly entry: Entry; readonly directory:
 function Actions({ place, entry, directory }: { readonly place: Place; readonly entry: Entry; readonly directory: Place }): ReactNode {
   // A limited account restores from one snapshot.
   const isLimited = useIsLimited();
-  const restored = isLimited ? place : { ...place, at: restoreTime(entry, directory.at) };
   const inOrigin = entry.origin === directory.store ? { path: entry.path, bytes: entry.path_b64 } : undefined;
+  const restored = isLimited ? place : { ...place, at: restoreTime(entry, directory.at, inOrigin !== undefined) };
   // Each job may have saved another part of a directory.
   const isSaved = !isLimited && inOrigin !== undefined && entry.kind === "directory";
   return (
