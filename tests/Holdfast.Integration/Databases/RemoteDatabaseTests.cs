@@ -52,8 +52,8 @@ public sealed class RemoteDatabaseTests : IAsyncDisposable
         Assert.True(seen[^1] > seen[0], $"no transfer was made between the first run and the last: {string.Join(", ", seen)}");
         Assert.Equal([lab.Copy("bank.db")], Directory.GetFiles(lab.Copy("")));
         bank.Stop();
-        // As it is when the log was written after the last checkpoint.
-        Shell.Run("touch -d '1 minute ago' \"$1/bank.db\"", _server.Root);
+        // As it is when the log was written after the last checkpoint. One that was written just now is read again.
+        Shell.Run("cd \"$1\"; touch -d '1 minute ago' bank.db; touch -c -d '30 seconds ago' bank.db-wal", _server.Root);
         var last = (await lab.RunAsync("run")).Ended(0).Output;
         var files = Shell.Run("stat -c '%n %s %y' \"$1\"/*", _server.Root);
         var next = (await lab.RunAsync("run")).Ended(0).Output;

@@ -39,7 +39,7 @@ internal sealed class StoreWatch(string store, IWatchSource source, TimeProvider
     {
         try
         {
-            while (await WatchOnceAsync(cancellation)) await Task.Delay(Reopen, time, cancellation);
+            await PeriodicTask.RunAsync(time, () => WatchOnceAsync(cancellation), cancellation);
         }
         catch (OperationCanceledException) when (cancellation.IsCancellationRequested)
         {
@@ -56,7 +56,8 @@ internal sealed class StoreWatch(string store, IWatchSource source, TimeProvider
         }
     }
 
-    private async Task<bool> WatchOnceAsync(CancellationToken cancellation)
+    // Returns the pause until the next attempt; null for none.
+    private async Task<TimeSpan?> WatchOnceAsync(CancellationToken cancellation)
     {
         try
         {
@@ -66,16 +67,17 @@ internal sealed class StoreWatch(string store, IWatchSource source, TimeProvider
             {
                 _trouble = "stores of this kind cannot be watched";
                 Report(null);
-                return false;
+                return null;
             }
             await FollowAsync(watcher, identity, cancellation);
+            if (source.Identify(store) != identity) return TimeSpan.Zero;
         }
         catch (Exception e) when (e is not OperationCanceledException || !cancellation.IsCancellationRequested)
         {
             _trouble = e.Message;
         }
         Report(null);
-        return true;
+        return Reopen;
     }
 
     private async Task FollowAsync(IStoreWatcher watcher, string? identity, CancellationToken cancellation)
@@ -93,7 +95,7 @@ internal sealed class StoreWatch(string store, IWatchSource source, TimeProvider
                 Flush();
                 await Task.Delay(Pace, time, cancellation);
             }
-            _trouble = watcher.Trouble ?? "its directory or a file system in it was replaced; restarting the watch";
+            _trouble = watcher.Trouble ?? "restarting the watch";
         }
         finally
         {

@@ -22,10 +22,16 @@ internal sealed class StoreWatches(HoldfastConfig config, StoreOpener stores) : 
 
     /// <inheritdoc/>
     public string? Identify(string store) =>
-        config.FindStore(SourceList.StoresOf(store).Single()) is { IsLocal: true, Path: { } path } local ? TreeIdentity.Of(path, local.Mounts) : null;
+        config.FindStore(SourceList.StoresOf(store).Single()) is { IsLocal: true, Path: { } path } local
+            ? TreeIdentity.Of(path, FindWithMounts(local.Name)?.Mounts ?? local.Mounts)
+            : null;
+
+    // A job can include the file systems that its store skips.
+    private JobConfig? FindWithMounts(string store) =>
+        config.Jobs.FirstOrDefault(job => job.Mounts == MountRule.Include && (job.Store == store || job.Sources.Contains(store)) && config.Watches(job));
 
     private ValueTask<IStoreWatcher?> OpenAsync(string store, FilterSet filters, CancellationToken cancellation) =>
-        OwningWatcher.OpenAsync(stores.Releases, store, token => stores.OpenAsync(store, null, writable: false, token),
+        OwningWatcher.OpenAsync(stores.Releases, store, token => stores.OpenAsync(store, FindWithMounts(store), writable: false, token),
             async opened => opened.GetCapability<IWatchingStore>() is { } watching ? await watching.WatchAsync(filters, cancellation) : null, cancellation);
 
     // Jobs of one store may filter differently; a watcher may leave out only what no job wants, which is known when there is one job.

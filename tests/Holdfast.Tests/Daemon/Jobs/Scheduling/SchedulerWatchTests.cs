@@ -85,7 +85,6 @@ public sealed class SchedulerWatchTests
 
         stage.Identity = "second disk";
         stage.Advance(10);
-        stage.Advance(60);
 
         Assert.True(watcher.IsDisposed);
         Assert.Equal(["a Watch all"], stage.Fresh());
