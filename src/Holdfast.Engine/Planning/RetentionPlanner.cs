@@ -211,9 +211,16 @@ public sealed class RetentionPlanner(KeepRules rules, SteadyTime now, TimeZoneIn
     // while a dump is being written: the calendar rules then also keep the last complete one.
     private void KeepCompleted(bool[] keeps, List<(VersionSpan Span, long Size)> states, long? current, int last)
     {
+        // The newest one counts, unless it looks like the beginning of a large one.
+        var largest = states.Select(one => one.Size).DefaultIfEmpty().Max();
+        var isBegun =
+            states is [.., (_, var size)]
+            && current > size
+            && largest >= Collapse.MinSize
+            && Collapse.IsCutOff(size, largest);
         var lasting = Enumerable
             .Range(0, states.Count)
-            .Where(i => !MayBePartial(states, i) || (i + 1 == states.Count && !(current > states[i].Size)));
+            .Where(i => !MayBePartial(states, i) || (i + 1 == states.Count && !isBegun));
         foreach (var i in lasting.TakeLast(last))
             keeps[i] = true;
         var isWanted = false;

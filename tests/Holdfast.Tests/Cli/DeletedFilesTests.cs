@@ -207,11 +207,12 @@ public sealed class DeletedFilesTests : IDisposable
         _stage.Write("password", "a long password, so that the key is quickly opened");
         File.SetUnixFileMode(_stage.Place("password"), UnixFileMode.UserRead);
         _stage.Configure("keep: { last: 1 }", store);
-        _stage.Write("data/dump", "the complete dump");
+        var complete = new string('c', 200_000);
+        _stage.Write("data/dump", complete);
         await _stage.DayAsync();
-        foreach (var part in new[] { "t", "the", "the next" })
+        foreach (var part in new[] { 20_000, 50_000, 90_000 })
         {
-            _stage.Write("data/dump", part);
+            _stage.Write("data/dump", new string('p', part));
             await _stage.RunAsync(ExitCode.Done, "run");
             _stage.Time.Advance(TimeSpan.FromMinutes(1));
         }
@@ -220,7 +221,7 @@ public sealed class DeletedFilesTests : IDisposable
 
         await _stage.RunAsync(ExitCode.Done, "restore", "one:dump", "--at", "1", "--to", "./back");
 
-        Assert.Equal("the complete dump", _stage.Read("back/dump"));
+        Assert.Equal(complete, _stage.Read("back/dump"));
     }
 
     [Fact]
