@@ -153,6 +153,7 @@ internal sealed class LimitedRestore(Services services, RestoreRequest request, 
         var store = services.Config.FindStore(_limit.Directory.Store)!;
         await using var saved = await DownloadsApi.FindAsync(services, request, isSaved: true, cancellation);
         using var tree = UserTree.Open(store.Path!, store.Mounts, _limit.Directory);
+        await using var source = await services.Restorer.OpenAsync(store.Name, writable: false, cancellation);
         TreePath? blocked = null;
         await foreach (var (entry, part) in saved.ListAsync(cancellation))
         {
@@ -169,6 +170,14 @@ internal sealed class LimitedRestore(Services services, RestoreRequest request, 
             string? problem;
             try
             {
+                // An earlier version gives no more access than the file that it goes over or beside.
+                var place = _limit.InStore(entry.Path);
+                if (
+                    entry.IsFile
+                    && tree.Find(place) is { IsFile: true }
+                    && await RestoreElsewhere.WithAccessAsync(source, place, cancellation) is { } current
+                )
+                    wanted = AccessLimit.Common(wanted, current);
                 problem = await CopyAsync(tree, wanted, () => part.OpenIntactAsync(entry, cancellation), cancellation);
             }
             catch (IOException e)

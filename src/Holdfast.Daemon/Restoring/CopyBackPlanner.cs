@@ -174,7 +174,7 @@ internal sealed class CopyBackPlanner(
                 || change.Path == _top
                 || request.IsCovered(request.Base.Child(change.Path.Bytes), change.Source!)
             );
-        if (isOfOther || (request.KeepsAccess && AccessLimit.GivesMore(change.Source!, change.Destination!)))
+        if (isOfOther || (request.KeepsAccess && AccessLimit.GivesMore(change.Source!, there)))
             return true;
         if (exposes && (isNew || (!change.Path.IsRoot && Empty.Contains(change.Path))))
             return false;

@@ -117,12 +117,7 @@ internal sealed class RestoreElsewhere(IStateDb state, IStateDb record, Func<str
                     ? OuterDirectories.For(recorded, to, givesTop ? null : await TopAsync(to, cancellation))
                     : null,
             Present = request is { IsAddition: true, Covered.Count: 0 } ? to : null,
-            Current =
-                request.KeepsAccess
-                && await WithAccessAsync(to, (request with { NewName = null }).Outside(request.Path), cancellation)
-                    is { IsFile: true } current
-                    ? current
-                    : null,
+            FindCurrent = request.KeepsAccess ? (path, token) => WithAccessAsync(to, path, token) : null,
             OuterDepth = givesTop ? 0 : 1,
             Owners = owners,
             IncludesTop = request.IsWhole || request.KeepsPath,
@@ -224,6 +219,7 @@ internal sealed class RestoreElsewhere(IStateDb state, IStateDb record, Func<str
                 .. newer is null ? [] : new[] { newer },
                 .. owners?.Findings(request.Path) ?? [],
                 .. past.HasLimited ? [Limited(request, to.Facts)] : Array.Empty<Finding>(),
+                .. past.HasKeptAccess ? [KeptAccess(request)] : Array.Empty<Finding>(),
                 .. inexact.Select(one => OfOtherTime(past.Outside(one.Key), one.Value, request.At!.Value)),
                 .. others
                     .Take(MaxLeft)
@@ -349,7 +345,8 @@ internal sealed class RestoreElsewhere(IStateDb state, IStateDb record, Func<str
         };
 
     // Null if the entry is missing, or the store has no modes.
-    private static async ValueTask<Entry?> WithAccessAsync(IStore store, TreePath path, CancellationToken cancellation)
+    /// <summary>An entry of a store with its access control lists; null if there is none, or the store has no modes.</summary>
+    public static async ValueTask<Entry?> WithAccessAsync(IStore store, TreePath path, CancellationToken cancellation)
     {
         if (!store.Facts.Fidelity.Mode || await store.StatAsync(path, cancellation) is not { } entry)
             return null;
@@ -359,6 +356,14 @@ internal sealed class RestoreElsewhere(IStateDb state, IStateDb record, Func<str
             ? await metadata.ReadAclsAsync(entry, cancellation)
             : entry;
     }
+
+    private static Finding KeptAccess(RestoreRequest request) =>
+        new(
+            Protected,
+            Severity.Info,
+            request.Path,
+            "files that were closed or given away since stay so; only an exact restore gives that access back"
+        );
 
     private static Finding Limited(RestoreRequest request, StoreFacts to) =>
         to.Fidelity.Mode

@@ -134,7 +134,7 @@ public sealed record RestoreRequest
     /// <summary>Files that are left out, because another copy has a later state of them; null for none.</summary>
     internal IReadOnlySet<TreePath>? Superseded { get; init; }
 
-    /// <summary>Whether an earlier version of the file <see cref="Path"/> gives no more access than the present one, and no directory is opened.</summary>
+    /// <summary>Whether earlier versions of files give no more access than the present ones, and no directory is opened.</summary>
     internal bool KeepsAccess { get; init; }
 
     /// <summary>Leaves out what the store has besides the copies.</summary>

@@ -72,8 +72,11 @@ internal sealed class RestoredView(SnapshotStore past, RestoreRequest request)
     /// <summary>The target, if names that it has are left out.</summary>
     public IStore? Present { get; init; }
 
-    /// <summary>See <see cref="RestoreRequest.KeepsAccess"/>; null if there is no such file.</summary>
-    public Entry? Current { get; init; }
+    /// <summary>Finds the present entry of a name, for <see cref="RestoreRequest.KeepsAccess"/>; null without that.</summary>
+    public Func<TreePath, CancellationToken, ValueTask<Entry?>>? FindCurrent { get; init; }
+
+    /// <summary>Whether a file gets less access than it had, because the present one gives less.</summary>
+    public bool HasKeptAccess { get; private set; }
 
     /// <summary>The depth of the entries that are closed in their stead.</summary>
     public int OuterDepth { get; init; }
@@ -306,17 +309,30 @@ internal sealed class RestoredView(SnapshotStore past, RestoreRequest request)
             CountLink(entry, path);
         }
         entry = await WithOwnersAsync(entry, cancellation);
-        if (Current is not null && entry.Path == request.Path)
-            entry = WithAccessOf(Current, await ReadXattrsAsync(entry, cancellation));
+        entry = await KeepAccessAsync(entry, path, cancellation);
         var shown = entry.Path == path ? entry : entry with { Path = path };
         return path.Depth == 1 ? await ProtectAsync(shown, entry.Path, Target, cancellation) : shown;
     }
 
-    // A version with the same content is wanted for its metadata.
+    private async ValueTask<Entry> KeepAccessAsync(Entry entry, TreePath path, CancellationToken cancellation)
+    {
+        var isNamed = entry.Path == request.Path;
+        if (FindCurrent is null || !entry.IsFile || (!isNamed && request.At is null))
+            return entry;
+        var name = isNamed ? (request with { NewName = null }).Outside(entry.Path) : path;
+        // A single version with the same content is wanted for its metadata.
+        if (
+            await FindCurrent(name, cancellation) is not { IsFile: true } current
+            || (isNamed && (entry.Size, entry.Mtime) == (current.Size, current.Mtime))
+        )
+            return entry;
+        var version = await ReadXattrsAsync(entry, cancellation);
+        HasKeptAccess |= version.Uid != current.Uid || AccessLimit.GivesMore(version, current);
+        return WithAccessOf(current, version);
+    }
+
     private static Entry WithAccessOf(Entry current, Entry version)
     {
-        if (!version.IsFile || (version.Size, version.Mtime) == (current.Size, current.Mtime))
-            return version;
         version = version with { Uid = current.Uid };
         if (AccessLimit.Within(version, current).Mode == version.Mode)
             return version;

@@ -201,6 +201,27 @@ public sealed class RestoresTests
         Assert.Equal("good", await stage.ReadAsync(source, "ada/thesis"));
     }
 
+    [Fact]
+    public async Task A_directory_of_an_earlier_time_opens_no_file_that_was_closed_since()
+    {
+        await using var stage = await ApiFixture.OpenAsync();
+        await stage.WriteAsync("d/exam", "questions");
+        await MirrorAsync(stage);
+        var (then, source, path) = (stage.Time.GetUtcNow(), stage.Config.Stores[0].Name, TreePath.From("d/exam"));
+        await stage.WriteAsync("d/exam", "questions and answers");
+        await using var store = new MemoryStore(source, MemoryDisk.Shared(source, stage.Time));
+        var open = (await store.StatAsync(path, Cancellation))!;
+        var closed = Metadata.Of(open with { Mode = Modes.O600 }, MetadataParts.Mode);
+        await store.SetMetadataAsync(open, closed, AclRule.Skip, Cancellation);
+
+        var (_, report) = await RestoreAsync(stage, ToSource(stage, "d") with { Force = true, At = then });
+
+        Assert.NotEqual(Modes.O600, open.Mode);
+        Assert.Equal("questions", await stage.ReadAsync(source, "d/exam"));
+        Assert.Equal(Modes.O600, (await store.StatAsync(path, Cancellation))!.Mode);
+        Assert.Contains(report.Notes, note => note.Contains("stay so", StringComparison.Ordinal));
+    }
+
     private static FileRestore ToSource(ApiFixture stage, string path) =>
         new()
         {
