@@ -320,11 +320,7 @@ internal sealed class RestoredView(SnapshotStore past, RestoreRequest request)
         if (FindCurrent is null || !entry.IsFile || (!isNamed && request.At is null))
             return entry;
         var name = isNamed ? (request with { NewName = null }).Outside(entry.Path) : path;
-        // A single version with the same content is wanted for its metadata.
-        if (
-            await FindCurrent(name, cancellation) is not { IsFile: true } current
-            || (isNamed && (entry.Size, entry.Mtime) == (current.Size, current.Mtime))
-        )
+        if (await FindCurrent(name, cancellation) is not { IsFile: true } current)
             return entry;
         var version = await ReadXattrsAsync(entry, cancellation);
         HasKeptAccess |= version.Uid != current.Uid || AccessLimit.GivesMore(version, current);

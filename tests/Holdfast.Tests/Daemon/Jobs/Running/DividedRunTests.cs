@@ -113,7 +113,8 @@ public sealed class DividedRunTests : IAsyncDisposable
     [Fact]
     public async Task A_destination_that_was_written_as_a_whole_is_not_divided()
     {
-        await RunAsync(_first, "copy", job => job with { Parts = 1 });
+        var whole = await RunAsync(_first, "copy", job => job with { Parts = 1 });
+        Assert.True(whole.State == RunState.Succeeded, whole.Message);
         var refused = await RunAsync(_first, "copy");
         Assert.Equal(RunState.Failed, refused.State);
         Assert.Contains("rename its directory .holdfast", refused.Message, StringComparison.Ordinal);
