@@ -163,7 +163,7 @@ internal sealed class CopyBackPlanner(
         if (request.IsResumed && !change.Path.IsRoot && change.Destination!.Mode == UnfinishedDirectories.NewMode)
             return false;
         // One that is as it was saved stays so when files are added, as by a second try after a full disk.
-        if (IsAsSaved(change.Source!, change.Destination!))
+        if (IsAsSaved(change.Source!, there))
             return false;
         // Newer files stay in it, which it may never have shown to those whom it keeps out now.
         var isOfOther =

@@ -190,11 +190,8 @@ internal sealed class RestoredMetadata(IStateDb state, IStore past, IStore to, R
                     is not { Kind: OutcomeKind.Done, Operation: { Source: { } source } operation, Written: { } written }
                 || source.Kind == EntryKind.Symlink
                 || operation.Kind == OperationKind.MakeDirectory
+                || !IsOurs(operation)
             )
-                continue;
-            var isUnfinished =
-                source.IsDirectory && !_target.SameMtime(source.Mtime, operation.Destination?.Mtime ?? 0);
-            if (!request.Force && !IsWritten(operation) && !isUnfinished)
                 continue;
             var isKnown = source.Xattrs is { ContainsAcl: true };
             if (isKnown && written.Gid != source.Gid)
