@@ -118,6 +118,13 @@ internal static class DownloadsApi
             // The source itself has all parts.
             foreach (var (addition, same) in download.Entry.IsDirectory && download.Store != where.Store ? FoundCopy.Additions(wanted, copies) : [])
                 download.Add(await OpenFirstAsync(services, [.. same], addition with { IsAddition = false }, cancellation));
+            // A job saves a source inside of another one only under its own name.
+            var inner = download.Entry.IsDirectory && wanted.Limit is null && !where.Path.IsRoot ? services.Names.Below(where) : [];
+            foreach (var source in inner.Where(one => one.Name.Store == where.Store && !inner.Any(other => one.Inside.IsBelow(other.Inside))))
+            {
+                if (await finder.FindAsync(where.Store, source.Name.Path, at, cancellation) is [_, ..])
+                    download.Add(await OpenAsync(services, wanted with { Path = source.Name.Path, Top = TreePath.Root }, isSaved: download.Store != where.Store, cancellation), source.Inside);
+            }
             return download;
         }
         catch

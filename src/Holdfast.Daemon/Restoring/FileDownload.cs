@@ -19,6 +19,7 @@ internal sealed class FileDownload : IAsyncDisposable
     private readonly List<FileDownload> _parts = [];
     private readonly RestoredView _store;
     private readonly TreePath _path;
+    private (TreePath From, TreePath To) _moved;
 
     private readonly IReadOnlyList<Func<CancellationToken, Task<FileDownload>>> _others;
 
@@ -53,10 +54,19 @@ internal sealed class FileDownload : IAsyncDisposable
     /// <summary>Adds the files that only the copy of another job has. It is closed with this download.</summary>
     public void Add(FileDownload part) => _parts.Add(part);
 
+    /// <summary>Adds a source that has its place at a path below this directory.</summary>
+    public void Add(FileDownload inner, TreePath inside)
+    {
+        var moved = (inner.Entry.Path, inside.Rebase(TreePath.Root, Entry.Path));
+        foreach (var part in inner._parts.Prepend(inner)) part._moved = moved;
+        _parts.AddRange(inner._parts.Prepend(inner));
+        inner._parts.Clear();
+    }
+
     /// <summary>The file, or the directory with all in it. Each entry comes with the part that opens it.</summary>
     public IAsyncEnumerable<DownloadedEntry> ListAsync(CancellationToken cancellation) =>
         _parts.Prepend(this)
-            .Select(part => ListAsync(part._store, cancellation).Select(entry => new DownloadedEntry(entry, part)))
+            .Select(part => ListAsync(part._store, cancellation).Select(entry => new DownloadedEntry(entry with { Path = entry.Path.Rebase(part._moved.From, part._moved.To) }, part)))
             .Aggregate((all, more) => SortedStreams.UnionAsync(all, more, (left, right) => CanonicalOrder.Compare(left.Entry, right.Entry), cancellation));
 
     /// <summary>Why it is not what was asked for; null if it is. A download cannot carry a warning.</summary>
@@ -125,7 +135,9 @@ internal sealed class FileDownload : IAsyncDisposable
 
     // Both formats are written without ACLs.
     private async ValueTask<Entry> WithoutAclAsync(Entry entry, CancellationToken cancellation) =>
-        (await _store.ReadXattrsAsync(entry, cancellation)).ForStore(keepsAcls: false);
+        (await _store.ReadXattrsAsync(AsListed(entry), cancellation)).ForStore(keepsAcls: false) with { Path = entry.Path };
+
+    private Entry AsListed(Entry entry) => entry with { Path = entry.Path.Rebase(_moved.To, _moved.From) };
 
     private async Task SendAsync(Entry entry, Stream to, CancellationToken cancellation)
     {
@@ -143,6 +155,7 @@ internal sealed class FileDownload : IAsyncDisposable
     // What was sent cannot be taken back: where another copy can replace a damaged one, content is read before it is sent.
     public async Task<IContentReader> OpenIntactAsync(Entry entry, CancellationToken cancellation)
     {
+        entry = AsListed(entry);
         if (_others.Count == 0 || entry.Size > MaxReadTwice || _store.GetCapability<IRemoteStore>() is not null) return await _store.OpenReadAsync(entry, cancellation);
         try
         {

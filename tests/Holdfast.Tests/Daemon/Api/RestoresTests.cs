@@ -1,8 +1,11 @@
+using System.IO.Compression;
 using System.Net.Http.Json;
 using Holdfast.Adapters.Stores.Memory;
 using Holdfast.Contracts.Api;
 using Holdfast.Daemon.Api.Accounts;
+using Holdfast.Daemon.Configuration;
 using Holdfast.Engine.Model;
+using Holdfast.TestKit;
 
 namespace Holdfast.Tests.Daemon.Api;
 
@@ -170,7 +173,7 @@ public sealed class RestoresTests
             return config with
             {
                 Stores = [.. config.Stores, other],
-                Jobs = [config.Jobs[0] with { Kind = Holdfast.Daemon.Configuration.JobKind.Backup, From = list }],
+                Jobs = [config.Jobs[0] with { Kind = JobKind.Backup, From = list }],
             };
         });
         var source = stage.Config.Stores[0].Name;
@@ -199,6 +202,50 @@ public sealed class RestoresTests
 
         Assert.Equal(("succeeded", 0, 1), (report.State, report.Added, report.Replaced));
         Assert.Equal("good", await stage.ReadAsync(source, "ada/thesis"));
+    }
+
+    [Fact]
+    public async Task The_download_of_a_directory_has_the_source_inside_of_it()
+    {
+        using var place = new TempDirectory();
+        (string Name, string Path)[] stores = [("outer", "s"), ("inner", "s/var/db"), ("disk", "disk")];
+        foreach (var (_, path) in stores)
+            place.Make(path);
+        File.WriteAllText($"{place.Path}/s/var/db/table", "rows");
+        await using var stage = await ApiFixture.OpenAsync(configure: config =>
+            config with
+            {
+                Stores =
+                [
+                    .. stores.Select(one => new StoreConfig
+                    {
+                        Name = one.Name,
+                        Kind = "local",
+                        Path = $"{place.Path}/{one.Path}",
+                    }),
+                ],
+                Jobs =
+                [
+                    config.Jobs[0] with
+                    {
+                        Kind = JobKind.Backup,
+                        From = SourceList.NameOf(["outer", "inner"]),
+                        To = ["disk"],
+                    },
+                ],
+            }
+        );
+        await MirrorAsync(stage);
+        var client = await stage.TokenAsync(Role.Operator);
+
+        var archive = await client.GetStreamAsync(
+            "/api/v1/files/download?store=outer&path=var&saved=true&format=zip",
+            Cancellation
+        );
+
+        await using var zip = new ZipArchive(archive);
+        using var table = new StreamReader(await zip.GetEntry("var/db/table")!.OpenAsync(Cancellation));
+        Assert.Equal("rows", await table.ReadToEndAsync(Cancellation));
     }
 
     [Fact]
