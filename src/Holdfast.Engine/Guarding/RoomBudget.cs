@@ -33,6 +33,8 @@ public sealed class RoomDemand
     /// <summary>Sizes are told apart by their highest bit.</summary>
     internal const int Classes = 65;
 
+    private const int MaxNewest = 1000;
+    private readonly PriorityQueue<(TreePath Path, long Size), long>?[] _newest = new PriorityQueue<(TreePath, long), long>?[Classes];
     private readonly long[] _bytes = new long[Classes];
     private readonly long[] _created = new long[Classes];
     private TreePath? _trashed;
@@ -66,6 +68,9 @@ public sealed class RoomDemand
         _bytes[ClassOf(operation)] += SizeOf(operation);
         // A replaced file keeps its inode in the trash.
         _created[ClassOf(operation)]++;
+        var newest = _newest[ClassOf(operation)] ??= new();
+        newest.Enqueue((operation.Path, SizeOf(operation)), operation.Source?.Mtime ?? 0);
+        if (newest.Count > MaxNewest) newest.Dequeue();
     }
 
     /// <summary>The bytes and inodes that are missing for it.</summary>
@@ -84,16 +89,22 @@ public sealed class RoomDemand
 
     internal static int ClassOf(Operation operation) => 64 - BitOperations.LeadingZeroCount((ulong)SizeOf(operation));
 
+    /// <summary>The files of a class that were modified last, the newest first.</summary>
+    internal IEnumerable<(TreePath Path, long Size)> NewestOf(int sizeClass) =>
+        _newest.ElementAtOrDefault(sizeClass)?.UnorderedItems.OrderByDescending(one => one.Priority).Select(one => one.Element) ?? [];
+
     internal (long Bytes, long Created) Of(int sizeClass) => (_bytes[sizeClass], _created[sizeClass]);
 }
 
 /// <summary>
-/// Divides room among new files that do not all fit: the smallest ones get it, because most files are saved that way. Asked in the same order, it gives the same answers.
+/// Divides room among new files that do not all fit: the smallest ones get it, because most files are saved that way. Of those with a similar size the newest
+/// come first, like the latest of several dumps. Asked in the same order, it gives the same answers.
 /// </summary>
 public sealed class RoomBudget
 {
     // All files below this class fit; those in it as long as there is room.
     private readonly int _class;
+    private readonly HashSet<TreePath> _reserved = [];
     private long _bytes;
     private long _files;
 
@@ -111,6 +122,10 @@ public sealed class RoomBudget
             if ((wanted.Bytes > 0 && wanted.Bytes > _bytes) || wanted.Created > _files) break;
             (_bytes, _files) = (_bytes - wanted.Bytes, _files - wanted.Created);
         }
+        foreach (var (path, size) in demand.NewestOf(_class))
+        {
+            if (TryTake(size)) _reserved.Add(path);
+        }
     }
 
     /// <summary>Whether there is room for an operation, which takes it.</summary>
@@ -118,8 +133,12 @@ public sealed class RoomBudget
     {
         ArgumentNullException.ThrowIfNull(operation);
         if (!RoomDemand.NeedsRoom(operation) || RoomDemand.ClassOf(operation) < _class) return true;
-        var size = RoomDemand.SizeOf(operation);
-        if (RoomDemand.ClassOf(operation) > _class || (size > 0 && size > _bytes) || _files == 0) return false;
+        return RoomDemand.ClassOf(operation) == _class && (_reserved.Contains(operation.Path) || TryTake(RoomDemand.SizeOf(operation)));
+    }
+
+    private bool TryTake(long size)
+    {
+        if ((size > 0 && size > _bytes) || _files == 0) return false;
         (_bytes, _files) = (_bytes - size, _files - 1);
         return true;
     }

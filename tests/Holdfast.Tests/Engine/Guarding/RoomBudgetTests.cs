@@ -25,6 +25,18 @@ public sealed class RoomBudgetTests
         Assert.Equal(operations.Count == fitting.Split(' ').Length, demand.FitsIn(new Room(room, inodes)));
     }
 
+    [Fact]
+    public void The_newest_of_similar_files_gets_the_room()
+    {
+        var operations = Enumerable.Range(1, 3).Select(day => Create($"db-{day}", 600 + day, mtime: day)).ToList();
+        var demand = new RoomDemand();
+        operations.ForEach(demand.Add);
+
+        var budget = new RoomBudget(demand, new Room(1000, 1000));
+
+        Assert.Equal("db-3", Assert.Single(operations.FindAll(budget.Takes)).Path.ToString());
+    }
+
     [Theory]
     [InlineData(1000, 100, "100 B free for new files")]
     [InlineData(2, 2000, "2 inodes free for new files")]
@@ -46,6 +58,6 @@ public sealed class RoomBudgetTests
         Assert.Equal(new Room(0, 4), demand.LackIn(new Room(100, 0)));
     }
 
-    private static Operation Create(string path, long size) =>
-        new() { Kind = OperationKind.Create, Path = TreePath.From(path), Source = new Entry { Path = TreePath.From(path), Kind = EntryKind.File, Size = size }, Reason = "" };
+    private static Operation Create(string path, long size, long mtime = 0) =>
+        new() { Kind = OperationKind.Create, Path = TreePath.From(path), Source = new Entry { Path = TreePath.From(path), Kind = EntryKind.File, Size = size, Mtime = mtime }, Reason = "" };
 }
