@@ -13,7 +13,10 @@ internal sealed class CollapseFinder(IStateDb state, string store)
     private const int MaxSeries = 50_000;
     private const long Hour = 3600;
     private readonly Dictionary<TreePath, Finding> _warnings = [];
-    private readonly Dictionary<TreePath, (List<BaselineEntry> Rows, long Least)> _series = [];
+    private readonly Dictionary<TreePath, Series> _series = [];
+
+    // The baseline of a repository has no deleted files.
+    private ILookup<TreePath, BaselineEntry>? _deleted;
 
     /// <summary>Notes a file that has collapsed. One that was emptied once is no broken dump, and gets no warning.</summary>
     /// <param name="current">Its record.</param>
@@ -22,10 +25,10 @@ internal sealed class CollapseFinder(IStateDb state, string store)
     public void Note(BaselineEntry current, long size, long since)
     {
         if (current.Source.Mtime / 1_000_000_000 > since + Hour)
-            Warn(current.Path, current.Path, size, $"is now written with {HumanFormat.Bytes(current.Size)}");
+            WarnShrunk(current.Path, current.Path, size, $"is now written with {HumanFormat.Bytes(current.Size)}");
     }
 
-    /// <summary>The deleted files of which the source has only later ones of their series with next to nothing in them.</summary>
+    /// <summary>The deleted files whose series has ended, or goes on with next to nothing in its files.</summary>
     public async Task<HashSet<BaselineEntry>> FindLastGoodAsync(
         SyncPair pair,
         IEnumerable<BaselineEntry> deleted,
@@ -55,24 +58,29 @@ internal sealed class CollapseFinder(IStateDb state, string store)
     )
     {
         var series = Collapse.FindSeries(path);
-        if (!_series.TryGetValue(series, out var present))
+        if (!_series.TryGetValue(series, out var known))
         {
             // Paths come in order, so only the series around this one come again.
             foreach (var done in _series.Keys.Where(other => !series.IsBelow(other)).ToList())
                 _series.Remove(done);
             var rows = await state
                 .Baselines.ReadAsync(pair, Scope.Of([new ScopeItem(series, true)]), cancellation)
-                .Where(row => row is { Kind: EntryKind.File, GoneAt: 0 } && Collapse.FindSeries(row.Path) == series)
+                .Where(row => row.Kind == EntryKind.File && Collapse.FindSeries(row.Path) == series)
                 .Take(MaxSeries)
                 .ToListAsync(cancellation);
-            _series[series] = present = (
-                rows,
-                rows.Count is 0 or MaxSeries ? long.MaxValue : rows.Min(row => row.Size)
-            );
+            _series[series] = known = new Series(rows.Count == MaxSeries ? [] : [.. rows, .. _deleted?[series] ?? []]);
         }
-        if (!Collapse.Follows(size, present.Least) || !Collapse.Follows(path, size, placedAt, present.Rows))
+        if (known.Ends.Contains(path))
+            Warn(
+                series,
+                "no-successor",
+                path,
+                "it was rotated out, and no later file follows it; it stays in the backup"
+            );
+        else if (Collapse.Follows(size, known.Least) && Collapse.Follows(path, size, placedAt, known.Present))
+            WarnShrunk(series, path, size, "the files that follow it are almost empty");
+        else
             return false;
-        Warn(series, path, size, "the files that follow it are almost empty");
         return true;
     }
 
@@ -89,7 +97,9 @@ internal sealed class CollapseFinder(IStateDb state, string store)
     )
     {
         var (needed, deleted, file) = (new List<SavedState>(), new List<SavedState>(), new List<SavedState>());
-        var staying = snapshots.Select(one => one.Number).Where(number => !going.Contains(number)).ToList();
+        var gone = new List<BaselineEntry>();
+        var numbers = snapshots.Select(one => one.Number).ToList();
+        var staying = numbers.Where(number => !going.Contains(number)).ToList();
         var states =
             going.Count == 0
                 ? AsyncEnumerable.Empty<SavedState>()
@@ -102,6 +112,8 @@ internal sealed class CollapseFinder(IStateDb state, string store)
             {
                 var good = file.Count > 1 ? Collapse.FindLastBefore(file.ConvertAll(one => one.Row.Size)) : [];
                 var large = good.Select(i => file[i]).DefaultIfEmpty(last).Where(IsGoing).ToList();
+                if (last is { Until: > 0, Row.Size: >= Collapse.MinSize })
+                    gone.Add(last.Row with { GoneAt = TimeOf(last.Until) });
                 if (last.Until > 0 && IsGoing(last))
                     deleted.AddRange(large.Where(one => one.Row.Size >= Collapse.MinSize));
                 else if (large is [var first, ..] && good is [.., var before])
@@ -115,9 +127,17 @@ internal sealed class CollapseFinder(IStateDb state, string store)
             if (next is not null)
                 file.Add(next);
         }
+        _deleted = gone.ToLookup(row => Collapse.FindSeries(row.Path));
         var followed = await FindLastGoodAsync(pair, deleted.Select(one => one.Row), cancellation);
         needed.AddRange(deleted.Where(one => followed.Contains(one.Row)));
         return [.. needed.SelectMany(one => going.Where(one.Spans).OrderDescending().Take(1))];
+
+        // A snapshot that was forgotten counts as the next one.
+        long TimeOf(long number)
+        {
+            var at = numbers.BinarySearch(number);
+            return snapshots[at >= 0 ? at : Math.Min(~at, numbers.Count - 1)].Time.ToUnixTimeSeconds();
+        }
 
         bool IsGoing(SavedState one) =>
             staying.BinarySearch(one.Since) is < 0 and var at && (~at == staying.Count || !one.Spans(staying[~at]));
@@ -134,15 +154,40 @@ internal sealed class CollapseFinder(IStateDb state, string store)
             cancellation
         );
 
-    private void Warn(TreePath subject, TreePath path, long size, string what) =>
-        _warnings[subject] = new Finding(
+    private void WarnShrunk(TreePath subject, TreePath path, long size, string what) =>
+        Warn(
+            subject,
             "shrunk",
+            path,
+            $"it had {HumanFormat.Bytes(size)}, and {what}; the large content stays in the backup"
+        );
+
+    private void Warn(TreePath subject, string code, TreePath path, string message) =>
+        _warnings[subject] = new Finding(
+            code,
             Severity.Warning,
             path,
-            $"it had {HumanFormat.Bytes(size)}, and {what}; the large content stays in the backup",
+            message,
             "check the program that writes it, or acknowledge this"
         )
         {
             Store = store,
         };
+
+    private sealed class Series
+    {
+        public Series(List<BaselineEntry> rows)
+        {
+            Present = rows.FindAll(row => row.GoneAt == 0);
+            Least = Present.Select(row => row.Size).DefaultIfEmpty(long.MaxValue).Min();
+            Ends = [.. Collapse.FindEndsOfRotations(rows)];
+        }
+
+        public List<BaselineEntry> Present { get; }
+
+        /// <summary>The size of the smallest of them.</summary>
+        public long Least { get; }
+
+        public HashSet<TreePath> Ends { get; }
+    }
 }

@@ -3,7 +3,7 @@ using Holdfast.Engine.Model;
 namespace Holdfast.Engine.Planning;
 
 /// <summary>
-/// Recognizes data that has shrunk to almost nothing and stayed so, like the dumps of a script that has broken.
+/// Recognizes data that has shrunk to almost nothing or has stopped coming, like the dumps of a script that has broken.
 /// What came before does not expire meanwhile.
 /// </summary>
 public static class Collapse
@@ -13,6 +13,7 @@ public static class Collapse
 
     private const int Factor = 100;
     private const int DateDigits = 6;
+    private const long MinInterval = 600;
 
     /// <summary>Whether all that has followed some bytes is next to nothing.</summary>
     public static bool Follows(long size, long largestLater) => size >= MinSize && largestLater < size / Factor;
@@ -75,6 +76,26 @@ public static class Collapse
         }
         return (IsNumbered(deleted) ? 3 : 2) * best.Name >= deleted.Name.Length && Follows(size, largest);
     }
+
+    /// <summary>
+    /// The last two files of each rotation that has run empty: their paths differ only in numbers, and they came and
+    /// were deleted one after the other. The earlier one stays too, as the evidence.
+    /// </summary>
+    /// <param name="series">The files of a series, deleted ones included.</param>
+    public static IEnumerable<TreePath> FindEndsOfRotations(IEnumerable<BaselineEntry> series) =>
+        series
+            .GroupBy(row => WithoutNumbers(row.Path))
+            .SelectMany<IGrouping<TreePath, BaselineEntry>, TreePath>(same =>
+                same.OrderBy(row => row.PlacedAt).TakeLast(2).ToList() is [var before, var last]
+                && last.PlacedAt >= before.PlacedAt + MinInterval
+                && before.GoneAt >= last.PlacedAt
+                && last.GoneAt >= before.GoneAt + MinInterval
+                    ? [before.Path, last.Path]
+                    : []
+            );
+
+    private static TreePath WithoutNumbers(TreePath path) =>
+        TreePath.Trusted(path.Bytes.ToArray().Where(one => !char.IsAsciiDigit((char)one)).ToArray());
 
     private static bool IsNumbered(TreePath path) => path.Name.ContainsAnyInRange((byte)'0', (byte)'9');
 

@@ -263,6 +263,35 @@ public sealed class DeletedFilesTests : IDisposable
     }
 
     [Theory]
+    [InlineData("")]
+    [InlineData("format: restic, password: 'file:password'")]
+    public async Task The_last_dump_stays_when_its_script_has_died_and_the_old_ones_are_deleted(string store)
+    {
+        _stage.Write("password", "a long password, so that the key is quickly opened");
+        File.SetUnixFileMode(_stage.Place("password"), UnixFileMode.UserRead);
+        _stage.Configure("keep: { days: 1, deleted: 1d }", store);
+        _stage.Write("data/other", new string('o', 900_000));
+        for (var night = 1; night < 12; night++)
+        {
+            if (night <= 4)
+                _stage.Write($"data/db-{night}.sql", new string((char)('0' + night), 200_000));
+            File.Delete(_stage.Place($"data/db-{night - 2}.sql"));
+            _stage.Write("data/log", $"{night}");
+            await _stage.DayAsync();
+        }
+
+        await _stage.RunAsync(ExitCode.Done, "restore", "one:db-4.sql", "--to", "./back");
+        Assert.Equal(new string('4', 200_000), _stage.Read("back/db-4.sql"));
+        Assert.Contains("no later file follows it", await _stage.RunAsync(null, "findings"), StringComparison.Ordinal);
+
+        _stage.Write("data/db-12.sql", new string('n', 200_000));
+        for (var day = 0; day < 4; day++)
+            await _stage.DayAsync();
+        Assert.DoesNotContain("no later file", await _stage.RunAsync(null, "findings"), StringComparison.Ordinal);
+        Assert.DoesNotContain("db-4", await _stage.RunAsync(null, "find", "db-"), StringComparison.Ordinal);
+    }
+
+    [Theory]
     [InlineData("dump.sql")]
     [InlineData("dump-{0}.sql")]
     [InlineData("dumps/{0}/db.sql")]

@@ -48,6 +48,37 @@ public sealed class CollapseTests
     public void The_last_dump_of_full_size_stays_beside_one_that_was_cut_off(long[] sizes, int[] kept) =>
         Assert.Equal(kept, Collapse.FindLastBefore([.. sizes]));
 
+    [Theory]
+    [InlineData("db-2.gz", 2, 3, 4, true)]
+    [InlineData("db-2.gz", 2, 3, 0, false)]
+    [InlineData("db-2.gz", 2, 4, 4, false)]
+    [InlineData("db-2.gz", 1, 3, 4, false)]
+    [InlineData("db-2.gz", 4, 3, 5, false)]
+    [InlineData("wiki-2.gz", 2, 3, 4, false)]
+    public void A_rotation_has_run_empty_if_its_files_came_and_went_one_by_one(
+        string last,
+        int placed,
+        int firstGone,
+        int lastGone,
+        bool isKept
+    )
+    {
+        const long Day = 86_400;
+        BaselineEntry[] series =
+        [
+            Row("db-1.gz", 1 << 20, Day) with
+            {
+                GoneAt = firstGone * Day,
+            },
+            Row(last, 1 << 20, placed * Day) with
+            {
+                GoneAt = lastGone * Day,
+            },
+        ];
+
+        Assert.Equal(isKept ? ["db-1.gz", last] : [], Collapse.FindEndsOfRotations(series).Select(one => $"{one}"));
+    }
+
     private static BaselineEntry Row(string name, long size, long placedAt) =>
         new()
         {
