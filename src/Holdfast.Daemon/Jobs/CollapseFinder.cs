@@ -15,9 +15,6 @@ internal sealed class CollapseFinder(IStateDb state, string store)
     private readonly Dictionary<TreePath, Finding> _warnings = [];
     private readonly Dictionary<TreePath, Series> _series = [];
 
-    // The baseline of a repository has no deleted files.
-    private ILookup<TreePath, BaselineEntry>? _deleted;
-
     /// <summary>Notes a file that has collapsed. One that was emptied once is no broken dump, and gets no warning.</summary>
     /// <param name="current">Its record.</param>
     /// <param name="size">The size that it had.</param>
@@ -68,7 +65,7 @@ internal sealed class CollapseFinder(IStateDb state, string store)
                 .Where(row => row.Kind == EntryKind.File && Collapse.FindSeries(row.Path) == series)
                 .Take(MaxSeries)
                 .ToListAsync(cancellation);
-            _series[series] = known = new Series(rows.Count == MaxSeries ? [] : [.. rows, .. _deleted?[series] ?? []]);
+            _series[series] = known = new Series(rows.Count == MaxSeries ? [] : rows);
         }
         if (known.Ends.Contains(path))
             Warn(
@@ -97,9 +94,7 @@ internal sealed class CollapseFinder(IStateDb state, string store)
     )
     {
         var (needed, deleted, file) = (new List<SavedState>(), new List<SavedState>(), new List<SavedState>());
-        var gone = new List<BaselineEntry>();
-        var numbers = snapshots.Select(one => one.Number).ToList();
-        var staying = numbers.Where(number => !going.Contains(number)).ToList();
+        var staying = snapshots.Select(one => one.Number).Where(number => !going.Contains(number)).ToList();
         var states =
             going.Count == 0
                 ? AsyncEnumerable.Empty<SavedState>()
@@ -112,8 +107,6 @@ internal sealed class CollapseFinder(IStateDb state, string store)
             {
                 var good = file.Count > 1 ? Collapse.FindLastBefore(file.ConvertAll(one => one.Row.Size)) : [];
                 var large = good.Select(i => file[i]).DefaultIfEmpty(last).Where(IsGoing).ToList();
-                if (last is { Until: > 0, Row.Size: >= Collapse.MinSize })
-                    gone.Add(last.Row with { GoneAt = TimeOf(last.Until) });
                 if (last.Until > 0 && IsGoing(last))
                     deleted.AddRange(large.Where(one => one.Row.Size >= Collapse.MinSize));
                 else if (large is [var first, ..] && good is [.., var before])
@@ -127,17 +120,9 @@ internal sealed class CollapseFinder(IStateDb state, string store)
             if (next is not null)
                 file.Add(next);
         }
-        _deleted = gone.ToLookup(row => Collapse.FindSeries(row.Path));
         var followed = await FindLastGoodAsync(pair, deleted.Select(one => one.Row), cancellation);
         needed.AddRange(deleted.Where(one => followed.Contains(one.Row)));
         return [.. needed.SelectMany(one => going.Where(one.Spans).OrderDescending().Take(1))];
-
-        // A snapshot that was forgotten counts as the next one.
-        long TimeOf(long number)
-        {
-            var at = numbers.BinarySearch(number);
-            return snapshots[at >= 0 ? at : Math.Min(~at, numbers.Count - 1)].Time.ToUnixTimeSeconds();
-        }
 
         bool IsGoing(SavedState one) =>
             staying.BinarySearch(one.Since) is < 0 and var at && (~at == staying.Count || !one.Spans(staying[~at]));
