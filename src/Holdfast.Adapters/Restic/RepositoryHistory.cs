@@ -105,6 +105,17 @@ internal sealed class RepositoryHistory(StoreFacts store, RepositoryOptions opti
         var findings = await ReaderOf(state).ReadAsync(job, cancellation);
         // A damaged index costs nothing.
         var damage = Repository.Damage.Where(one => Open.Snapshots.Unreadable.Contains(one.Path));
+        if (Repository.Config.Damage is { } cause)
+            findings =
+            [
+                .. findings,
+                new Finding(
+                    Finding.Repository,
+                    Severity.Warning,
+                    RepositoryOpener.Config,
+                    $"{store.Name}: config: {cause}; no backup can be added until it is restored from a copy"
+                ),
+            ];
         return [.. findings, .. damage, .. job is null ? [] : FindObstacles()];
     }
 

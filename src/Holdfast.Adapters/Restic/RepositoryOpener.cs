@@ -11,14 +11,20 @@ internal sealed class RepositoryOpener(RepositoryFiles files, string password)
 {
     private const int MaxKeys = 100;
     private const int MaxConfig = 4096;
-    private static readonly TreePath Config = TreePath.From("config");
+    private const string Remedy =
+        "Restore this file from a copy of the repository; 'holdfast restore --backup' works without it";
+
+    public static TreePath Config { get; } = TreePath.From("config");
+
+    /// <summary>Whether a lost configuration is replaced by one that suffices for reading.</summary>
+    public bool ReadsWithoutConfig { get; init; }
 
     /// <summary>Reads them; null if there is no configuration.</summary>
     /// <exception cref="StoreException">The password is wrong, a file is damaged, or the format is newer.</exception>
     public async Task<(RepositoryKey Key, RepositoryConfig Config)?> ReadAsync(CancellationToken cancellation)
     {
         var listing = files.ListAsync(RepositoryFiles.Keys, cancellation);
-        var stored = new byte[MaxConfig];
+        byte[]? stored = new byte[MaxConfig];
         try
         {
             stored = stored[..await files.Objects.ReadObjectAsync(Config, 0, stored, cancellation)];
@@ -27,17 +33,18 @@ internal sealed class RepositoryOpener(RepositoryFiles files, string password)
         {
             if ((await listing).Count == 0 || (await files.ListAsync(RepositoryFiles.Index, cancellation)).Count == 0)
                 return null;
-            throw Refused(
-                Config,
-                "it is missing, although the rest of a repository is there. Restore this file from a copy of the repository"
-            );
+            stored = null;
         }
         var (keys, problems) = (await listing, new List<string>());
-        string? damage = null;
+        var damage = stored is null ? "it is missing, although the rest of a repository is there" : null;
+        RepositoryKey? opened = null;
         foreach (var file in keys.Values.Take(MaxKeys))
         {
             if (await TryOpenAsync(file, problems, cancellation) is not { } key)
                 continue;
+            opened ??= key;
+            if (stored is null)
+                break;
             try
             {
                 var config = RepositoryConfig.Read(key.Open(stored));
@@ -50,11 +57,13 @@ internal sealed class RepositoryOpener(RepositoryFiles files, string password)
             }
             catch (DamageException e)
             {
-                damage = e.Message;
+                damage = $"it is damaged: {e.Message}";
             }
         }
-        throw damage is not null
-            ? Refused(Config, $"it is damaged: {damage}. Restore this file from a copy of the repository")
+        // Only writers need the polynomial, and each file tells whether it is compressed.
+        if (ReadsWithoutConfig && opened is not null)
+            return (opened, RepositoryConfig.Create(ObjectId.Of(opened.Bytes)) with { Damage = damage });
+        throw damage is not null ? Refused(Config, $"{damage}. {Remedy}")
         : keys.Count == 0
             ? Refused(
                 TreePath.From(RepositoryFiles.Keys),

@@ -88,7 +88,10 @@ internal sealed class RepositoryStore
                 inner as IObjectStore
                 ?? throw Refused(settings.Name, $"stores of kind {kind.Name} cannot hold a repository");
             var files = new RepositoryFiles(settings.Name, objects, inner.GetCapability<IRemoteStore>()?.Parallel);
-            var opener = new RepositoryOpener(files, await ReadPasswordAsync(settings, cancellation));
+            var opener = new RepositoryOpener(files, await ReadPasswordAsync(settings, cancellation))
+            {
+                ReadsWithoutConfig = settings is { Writable: false, Repository.ReadsWithoutConfig: true },
+            };
             var found = await opener.ReadAsync(cancellation);
             var store = new RepositoryStore(inner, files, opener, found?.Config.Id, settings, time);
             if (found is var (key, config))

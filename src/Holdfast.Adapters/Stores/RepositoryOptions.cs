@@ -22,6 +22,9 @@ public sealed record RepositoryOptions
     /// <summary>The state whose rows the store shows; null for none.</summary>
     public IStateDb? State { get; init; }
 
+    /// <summary>Whether it is read without an intact <c>config</c>. It then has another id, which no lasting state may record.</summary>
+    public bool ReadsWithoutConfig { get; init; }
+
     /// <summary>Opens the index of the repository with some id.</summary>
     public Func<ObjectId, IRepositoryIndex>? OpenIndex { get; init; }
 }

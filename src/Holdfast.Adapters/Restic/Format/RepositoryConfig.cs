@@ -16,6 +16,9 @@ internal sealed record RepositoryConfig(int Version, ObjectId Id, ulong Polynomi
     /// <summary>Whether the format has compression.</summary>
     public bool Compresses => Version >= 2;
 
+    /// <summary>What is wrong with the file for which this one stands in; null if it was read.</summary>
+    public string? Damage { get; init; }
+
     /// <summary>That of a new repository.</summary>
     public static RepositoryConfig Create(ObjectId id) =>
         new(Newest, id, Format.Polynomial.Create(() => BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(8))));

@@ -238,6 +238,7 @@ public sealed class StoreOpener(HoldfastConfig config, TimeProvider time, string
                 .Select(job => new RepositoryJob(job.Name, job.From!, config.FindStore(job.From!)?.Path)),
         ],
         State = State,
+        ReadsWithoutConfig = config.IsOfLocation,
         // Only the process that owns the state adds to its directory.
         OpenIndex = id => RepositoryIndex.Open(config.StateDirectory, id, mayCreate: holder.Length > 0),
     };

@@ -46,6 +46,25 @@ public sealed class DamagedRepositoryTests : IDisposable
     }
 
     [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Files_are_restored_without_an_intact_configuration(bool isMissing)
+    {
+        Stage.Write("data/file", "content");
+        await Stage.DayAsync();
+        RepositoryFixture.Damage(_repository.Place("one/config"));
+        if (isMissing)
+            File.Delete(_repository.Place("one/config"));
+        string[] backup = ["--backup", "./one", "--password-file", "password"];
+
+        var told = await Stage.RunAsync(ExitCode.Done, ["restore", .. backup, "--to", "./back"]);
+
+        Assert.Equal(["file=content"], Stage.Tree("back"));
+        Assert.Contains("config: it is", told, StringComparison.Ordinal);
+        await Stage.RunAsync(ExitCode.Failed, ["verify", .. backup]);
+    }
+
+    [Theory]
     [InlineData("dump.sql")]
     [InlineData("dump-{0}.sql")]
     public async Task The_snapshot_with_the_last_good_dump_stays_until_there_is_another(string name)
