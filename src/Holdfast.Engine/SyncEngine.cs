@@ -114,7 +114,8 @@ public sealed class SyncEngine(IStateDb state, TimeProvider time)
     {
         var store = request.Destination.Facts;
         request = request with { Run = request.Run with { DestinationUuid = store.Uuid } };
-        if (request.Before.HasLostMarker(store))
+        // A source gets its marker from a restore, and loses no versions with it.
+        if (request.HasBaseline && request.Before.HasLostMarker(store))
             request = request with { Noted = [.. request.Noted, LostMarker] };
         var wasHeld =
             request.Question is { Latest.Reasons: var reasons }

@@ -69,8 +69,8 @@ internal sealed class ClusterView(Screen screen, TimeProvider time, bool isSumma
         }
         var wanted = row.Trees.Where(tree => tree.Job is not null && tree.State is not ("removing" or "vanished")).ToArray();
         var safe = wanted.Count(tree => tree.State == "safe");
-        var atRisk = row.FilesAtRisk == 0 ? "" : $"; {HumanFormat.Of(row.FilesAtRisk, "file")}, {HumanFormat.Bytes(row.BytesAtRisk)}, with too few";
-        screen.Line($"{screen.Paint("copies  ", safe == wanted.Length ? Tone.Good : Tone.Warning)} {HumanFormat.Count(safe)} of {HumanFormat.Of(wanted.Length, "share")} have all{atRisk}");
+        var atRisk = row.FilesAtRisk == 0 ? "" : $"; {HumanFormat.Of(row.FilesAtRisk, "file")}, {HumanFormat.Bytes(row.BytesAtRisk)}, with too few copies";
+        screen.Line($"{screen.Paint("copies  ", safe == wanted.Length ? Tone.Good : Tone.Warning)} {HumanFormat.Count(safe)} of {HumanFormat.Of(wanted.Length, "share")} {(wanted.Length == 1 ? "is" : "are")} safe{atRisk}");
         var others = row.Trees.Where(tree => tree.State == "not_replicated").Select(tree => $"{tree.Share} of {tree.Node}").ToArray();
         if (others.Length > 0) screen.Line($"{screen.Paint("no job  ", Tone.Warning)} {Printable.Text($"copies {string.Join(", ", others.Take(MaxNames))}{(others.Length > MaxNames ? $" and {HumanFormat.Count(others.Length - MaxNames)} more" : "")}")}");
     }

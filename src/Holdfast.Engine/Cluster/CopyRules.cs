@@ -229,7 +229,7 @@ public static class CopyRules
         if (copies.FirstOrDefault(copy => copy.Missing > 0) is { } lacking) return $"{HumanFormat.Of(lacking.Missing, "file")} could not be copied to {lacking.Holder?.ToString() ?? lacking.Store}";
         if (copies.All(copy => copy.Session is null) && !tree.IsThere) return $"{end}, and there was no complete copy";
         if (!tree.IsThere && copies.All(copy => copy.Session != tree.Session || copy.Generation < tree.Generation)) return $"{end}, and its last changes were not copied";
-        if (copies.FirstOrDefault(copy => copy.Session != tree.Session || copy.Generation < tree.Generation) is { } late) return $"{late.Holder?.ToString() ?? late.Store} is being updated";
+        if (copies.FirstOrDefault(copy => copy.Session != tree.Session || copy.Generation < tree.Generation) is { } late) return $"the copy in {late.Holder?.ToString() ?? late.Store} is being updated";
         return Covered(tree, copies, needed) >= tree.Generation ? "files that keep changing are copied at intervals" : "a store for a copy is being chosen";
     }
 }

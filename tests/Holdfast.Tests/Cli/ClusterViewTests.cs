@@ -43,7 +43,7 @@ public sealed class ClusterViewTests
             """
             nodes    40 of 41 online
             silent   vast-7, last report 3 h ago
-            copies   39 of 40 shares have all; 3 files, 5.0 kB, with too few
+            copies   39 of 40 shares are safe; 3 files, 5.0 kB, with too few copies
             no job   copies notes of gpu-3
             at risk  games of gpu-1: 3 files, 5.0 kB, with fewer than 2 copies; no store has room for 5.0 kB
                      a.db (5.0 kB, 1 copy)

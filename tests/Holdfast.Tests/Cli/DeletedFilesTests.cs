@@ -122,6 +122,42 @@ public sealed class DeletedFilesTests : IDisposable
     }
 
     [Fact]
+    public async Task A_deletion_that_waits_in_a_mirror_is_not_shown_as_done()
+    {
+        _stage.Configure("", jobs: "  m: { kind: mirror, from: one, to: two, extraneous: delete, max-delete: 0 }");
+        _stage.Write(
+            "holdfast.yaml",
+            _stage.Read("holdfast.yaml").Replace("[one, two]", "one", StringComparison.Ordinal)
+        );
+        _stage.Write("one/gone", "1");
+        _stage.Write("one/kept", "2");
+        await _stage.DayAsync("m");
+        File.Delete(_stage.Place("one/gone"));
+
+        Assert.Contains(
+            "needs approval  1 to delete",
+            await _stage.RunAsync(ExitCode.Refused, "run", "m"),
+            StringComparison.Ordinal
+        );
+    }
+
+    [Fact]
+    public async Task A_restore_succeeds_after_the_marker_of_an_earlier_one_was_deleted()
+    {
+        _stage.Write("data/photo", "1");
+        _stage.Write("data/other", "2");
+        await _stage.DayAsync();
+        for (var i = 0; i < 2; i++)
+        {
+            File.Delete(_stage.Place("data/photo"));
+            await _stage.RunAsync(ExitCode.Done, "restore", "data:.", "--at", "last");
+            Directory.Delete(_stage.Place("data/.holdfast"), recursive: true);
+        }
+
+        Assert.Equal(["other=2", "photo=1"], _stage.Tree("data"));
+    }
+
+    [Fact]
     public async Task A_backup_that_cannot_save_a_file_for_a_conflict_does_not_succeed()
     {
         _stage.Write("data/notes", "precious");
@@ -280,7 +316,8 @@ public sealed class DeletedFilesTests : IDisposable
             await _stage.DayAsync();
         }
 
-        await _stage.RunAsync(ExitCode.Done, "restore", "one:db-4.sql", "--to", "./back");
+        string[] moment = store.Length > 0 ? ["--at", "5"] : [];
+        await _stage.RunAsync(ExitCode.Done, ["restore", "one:db-4.sql", .. moment, "--to", "./back"]);
         Assert.Equal(new string('4', 200_000), _stage.Read("back/db-4.sql"));
         Assert.Contains("no later file follows it", await _stage.RunAsync(null, "findings"), StringComparison.Ordinal);
 
