@@ -94,6 +94,16 @@ internal sealed class Ledger(Connection connection, TableTree tree, string keyTa
             );
     }
 
+    /// <summary>Whether a merged database has games that were not merged into it.</summary>
+    public static bool LacksGames(Connection connection, MergeRule rule) =>
+        TableShape
+            .ReadAll(connection)
+            .Any(table => TableShape.IsSame(table.Name, rule.Table) && table.IndexOf(rule.Key) >= 0)
+        && connection.Scalar(
+            $"SELECT EXISTS (SELECT 1 FROM main.{TableShape.Quote(rule.Table)} t WHERE NOT EXISTS "
+                + $"(SELECT 1 FROM holdfast_ledger WHERE subject = t.{TableShape.Quote(rule.Key)}))"
+        ) != 0;
+
     /// <summary>Columns with the numbers of rows. The schema may not declare them as foreign keys.</summary>
     public static List<Reference> ReadReferences(Connection connection)
     {

@@ -325,7 +325,7 @@ internal sealed class MergeTargets(MergeRule rule, MergePlaces places, bool isPl
         {
             using var merged = OpenExisting(FileOf(name));
             merged.Execute("BEGIN");
-            if (MergeMarker.Read(merged) is not { HasLedger: true })
+            if (MergeMarker.Read(merged) is not { HasLedger: true } marker || IsCopy(name, marker))
                 return false;
             read(merged);
             return true;
@@ -364,7 +364,11 @@ internal sealed class MergeTargets(MergeRule rule, MergePlaces places, bool isPl
                 .Select(one => Invariant($"{one.Length}-{one.LastWriteTimeUtc.Ticks}"))
         );
 
-    private bool IsMarked(string name) => ReadMarker(name, out _) is not null;
+    private bool IsMarked(string name) => ReadMarker(name, out _) is { } marker && !IsCopy(name, marker);
+
+    // People save a merged database beside itself before they edit it.
+    private bool IsCopy(string name, MergeMarker marker) =>
+        !Notes.ContainsKey(name) && Notes.Values.Any(note => note.Marker.Id == marker.Id);
 
     // What is wrong with one that cannot be read is reported at the end of the run.
     private bool Continues(string name, MergeMarker known) =>

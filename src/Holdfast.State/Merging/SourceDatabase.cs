@@ -99,7 +99,7 @@ internal sealed partial class SourceDatabase : IDisposable
     private string Condition => $"CASE WHEN ({_rule.Where ?? "1"}\n) THEN 1 ELSE 0 END";
 
     /// <summary>Opens a database.</summary>
-    /// <returns>Null when it has no table to merge, or is a merged database itself.</returns>
+    /// <returns>Null when it has no table to merge, or is a merged database without games of its own.</returns>
     /// <exception cref="StateException">It cannot be read.</exception>
     /// <exception cref="MergeException">It cannot be merged.</exception>
     public static SourceDatabase? Open(
@@ -118,7 +118,7 @@ internal sealed partial class SourceDatabase : IDisposable
             connection.Execute(
                 "PRAGMA temp.cache_size = -8192; PRAGMA temp.journal_mode = OFF; PRAGMA main.cache_size = -4096"
             );
-            return opened = ReadTree(connection, rule, known) is { } tree
+            return opened = ReadTree(connection, source, rule, known) is { } tree
                 ? new SourceDatabase(connection, tree, source, rule) { Origin = origin, Exists = exists }
                 : null;
         }
@@ -137,7 +137,7 @@ internal sealed partial class SourceDatabase : IDisposable
     )
     {
         using var connection = Connect(source, fileSystem);
-        return ReadTree(connection, rule, []) is { } tree
+        return ReadTree(connection, source, rule, []) is { } tree
             ? (
                 [.. tree.Links],
                 (connection.Scalar("PRAGMA main.user_version") << 24)
@@ -445,6 +445,15 @@ internal sealed partial class SourceDatabase : IDisposable
         }
     }
 
-    private static TableTree? ReadTree(Connection connection, MergeRule rule, IEnumerable<Reference> known) =>
-        MergeMarker.Read(connection) is null ? TableTree.Build(TableShape.ReadAll(connection), rule, known) : null;
+    // A worker may begin with a copy of a merged database, and add its games to that.
+    private static TableTree? ReadTree(
+        Connection connection,
+        MergeSource source,
+        MergeRule rule,
+        IEnumerable<Reference> known
+    ) =>
+        MergeMarker.Read(connection) is not { } marker
+        || (marker.HasLedger && !source.IsBesideMerged && Ledger.LacksGames(connection, rule))
+            ? TableTree.Build(TableShape.ReadAll(connection), rule, known)
+            : null;
 }

@@ -52,6 +52,7 @@ internal sealed partial class TableTree
         while (_others.Find(table => rule.Tables is not null || IsReferenced(table)) is { } shared)
             Add(new MergedTable(shared, -1, null));
         LeftOut = [.. tables.Where(table => IndexOf(table.Name) < 0)];
+        _links = [.. _links, .. _tables.Take(Members).Where(table => table.Parent <= 0).SelectMany(LinkNumbersByName)];
         Tables = [.. _tables.Select(Describe)];
     }
 
@@ -174,6 +175,26 @@ internal sealed partial class TableTree
         var isKey = table.PrimaryKey is [var only] && TableShape.IsSame(only, key);
         return isKey == isWholeKey ? new Reference(table.Name, [key], Root.Name, [key]) : null;
     }
+
+    // A column like player_id would point at the player of another game once the players have new numbers.
+    private IEnumerable<Reference> LinkNumbersByName(MergedTable table) =>
+        from column in table.Shape.Columns
+        where column is { Affinity: Affinity.Numeric or Affinity.None, IsGenerated: false }
+        where !TableShape.IsSame(table.Shape.Numbered, column.Name)
+        where
+            !ReferencesOf(table)
+                .Append(table.Link)
+                .Any(link => link?.Columns.Any(one => TableShape.IsSame(one, column.Name)) == true)
+        let other = _tables
+            .Select(one => one.Shape)
+            .FirstOrDefault(one => one.Numbered is not null && IsNamedAfter(column.Name, one.Name))
+        where other is not null
+        select new Reference(table.Shape.Name, [column.Name], other.Name, [other.Numbered!]);
+
+    private static bool IsNamedAfter(string column, string table) =>
+        column.EndsWith("_id", StringComparison.OrdinalIgnoreCase)
+        && column[..^3] is var one
+        && new[] { one, $"{one}s", $"{one}es", $"{one.TrimEnd('y')}ies" }.Any(name => TableShape.IsSame(name, table));
 
     private IEnumerable<Reference> ReferencesOf(MergedTable table) =>
         _links.Where(link => link.From == table.Shape.Name && IndexOf(link.Table) >= 0);

@@ -379,6 +379,54 @@ public sealed class DatabaseMergerTests : IDisposable
     }
 
     [Fact]
+    public void A_column_that_is_named_after_a_table_follows_its_new_numbers()
+    {
+        foreach (var name in (string[])["a", "b"])
+            MergeFixture.Execute(_lab.From($"{name}.db"), $"""
+                CREATE TABLE games (game_id TEXT PRIMARY KEY, board_type, num_players);
+                CREATE TABLE players (id INTEGER PRIMARY KEY, game_id TEXT REFERENCES games, name TEXT);
+                CREATE TABLE moves (game_id TEXT REFERENCES games, player_id INT);
+                INSERT INTO games VALUES ('{name}', 'hex8', 2);
+                INSERT INTO players VALUES (1, '{name}', '{name}-white'), (2, '{name}', '{name}-black');
+                INSERT INTO moves VALUES ('{name}', 2);
+                """);
+
+        _lab.Merge();
+
+        Assert.Equal(["a a-black", "b b-black"], _lab.Query("merged_hex8_2p.db", "SELECT m.game_id || ' ' || name FROM moves m JOIN players ON id = player_id ORDER BY 1"));
+    }
+
+    [Fact]
+    public void Games_that_a_worker_adds_to_a_copy_of_a_merged_database_are_merged()
+    {
+        _lab.Create("a.db", 3, new Game("1", 5));
+        _lab.Merge();
+        File.Copy(_lab.To("merged_hex8_2p.db"), _lab.From("worker.db"));
+        _lab.Merge();
+        Assert.True(_lab.Results["worker.db"].IsOther);
+
+        MergeFixture.Execute(_lab.From("worker.db"), "INSERT INTO games (game_id, board_type, num_players, status) VALUES ('2', 'hex8', 2, 'completed')");
+
+        Assert.Equal((1, 0), (_lab.Merge().Added, _lab.Results["worker.db"].Replaced));
+        Assert.Equal(2, _lab.Rows["merged_hex8_2p.db"]);
+    }
+
+    [Fact]
+    public void A_copy_beside_a_merged_database_is_neither_changed_nor_counted()
+    {
+        _lab.Create("a.db", 3, new Game("1", 5), new Game("2", 5));
+        _lab.Merge();
+        File.Copy(_lab.To("merged_hex8_2p.db"), _lab.To("merged_saved_hex8_2p.db"));
+        var saved = File.ReadAllBytes(_lab.To("merged_saved_hex8_2p.db"));
+        MergeFixture.Execute(_lab.From("a.db"), "UPDATE games SET status = 'rated' WHERE game_id = '2'");
+
+        _lab.Merge();
+
+        Assert.Equal(["merged_hex8_2p.db"], _lab.Rows.Keys);
+        Assert.Equal(saved, File.ReadAllBytes(_lab.To("merged_saved_hex8_2p.db")));
+    }
+
+    [Fact]
     public void Tables_without_row_numbers_are_merged()
     {
         using var database = _lab.Open("a.db", schema: "CREATE TABLE games (game_id TEXT PRIMARY KEY, board_type, num_players, status) WITHOUT ROWID; CREATE TABLE moves (game_id TEXT REFERENCES games, move_number INTEGER, move TEXT)");
