@@ -158,8 +158,7 @@ internal sealed partial class TreeCopier
     )
     {
         var copy = _copy!;
-        var pairs = await services.Baselines.PairsAsync(copy.Rule, cancellation);
-        var pair = pairs.Last(one => one.Store == CopyRuns.NameOf(copy)).Pair;
+        var pair = await FindPairAsync(copy, cancellation);
         var scope = Scope.Of(wanted.Select(path => new ScopeItem(path, false)));
         var found = new List<ScopeItem>();
         await using (var source = await open(cancellation))
@@ -176,16 +175,7 @@ internal sealed partial class TreeCopier
 
         if (found.Count == 0)
             return;
-        await services.Runs.RunAsync(
-            copy,
-            Rule,
-            $"{_tree.Share}@{NameOf(_tree.Node)}",
-            open,
-            Scope.Of(found),
-            _ => { },
-            (store, token) => services.Room.OfferAsync(copy, store, token),
-            cancellation
-        );
+        await TakeAsync(copy, open, found, cancellation);
         await CheckAsync(cancellation);
     }
 

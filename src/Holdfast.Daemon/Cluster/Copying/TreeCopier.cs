@@ -105,7 +105,8 @@ internal sealed partial class TreeCopier(Assignment assignment, CopyServices ser
             {
                 problem = await CopyAsync(node, waiting, cancellation);
                 hasOrigin = node == _tree.Node && problem is null;
-                break;
+                // The next one may have what is still missing.
+                if (node == _tree.Node || problem is not null || !_gleaned.ContainsKey(node)) break;
             }
             catch (Exception e) when (!IsAsked(e, waiting))
             {
@@ -150,7 +151,8 @@ internal sealed partial class TreeCopier(Assignment assignment, CopyServices ser
     {
         var changes = await services.Network.ChangesAsync(node, _tree, Position, PatienceFor(node == _tree.Node), waiting);
         var isOrigin = node == _tree.Node && !changes.IsOfCopy;
-        if (!isOrigin && Position is { } position && HasNoUseFor(position, changes.Position)) return null;
+        if (!isOrigin && Position is { } position && !IsAhead(changes.Position, position)) return await GleanAsync(node, changes.Position, waiting, cancellation);
+        _gleaned.Remove(node);
         if (ScopeOf(changes.Scope).Items is { Count: 0 })
         {
             if (isOrigin) _pace?.OriginAnswered();
@@ -168,7 +170,7 @@ internal sealed partial class TreeCopier(Assignment assignment, CopyServices ser
         // That may have taken long: more has changed, or the tree is no longer shared, which is no failed run.
         changes = await services.Network.ChangesAsync(node, _tree, Position, TimeSpan.Zero, waiting);
         if (isOrigin && changes.IsOfCopy) return "its node has just stopped sharing it";
-        if (!isOrigin && Position is { } now && HasNoUseFor(now, changes.Position)) return null;
+        if (!isOrigin && Position is { } now && !IsAhead(changes.Position, now)) return null;
         var scope = ScopeOf(changes.Scope);
         var (opened, basis) = ((IStore?)null, (IStore?)null);
         try
@@ -252,11 +254,6 @@ internal sealed partial class TreeCopier(Assignment assignment, CopyServices ser
         if (_copy is not { Position: not null, Missing.Count: 0, Lost.Count: 0 }) return TimeSpan.Zero;
         return isOrigin ? Patience : Detour;
     }
-
-    // An update from a damaged copy would record the files that it has lost as deleted.
-    private static bool HasNoUseFor(TreePosition copy, TreePosition other) =>
-        other.Session.EndsWith(HeldCopy.Damaged, StringComparison.Ordinal)
-        || (other.Session == copy.Session && other.Generation <= copy.Generation);
 
     // What changed and what is missing; everything once an hour.
     private Scope ScopeOf(Scope changed)

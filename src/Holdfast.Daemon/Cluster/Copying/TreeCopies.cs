@@ -14,6 +14,9 @@ internal sealed record HeldCopy
     /// <summary>Ends the session under which a copy is served that has lost files.</summary>
     public const string Damaged = "-damaged";
 
+    /// <summary>Ends the session under which a copy is served that could not get some files.</summary>
+    public const string Incomplete = "-incomplete";
+
     /// <summary>Id of the tree's node.</summary>
     public required string Node { get; init; }
 

@@ -15,8 +15,6 @@ namespace Holdfast.Daemon.Cluster.Trees;
 /// <param name="hosts">What it reads of other hosts; null for nothing.</param>
 internal sealed class NodeTrees(string node, IReadOnlyList<ShareWatch> shares, TreeCopies copies, CopyRuns runs, IBaselines baselines, TimeProvider time, HostShares? hosts = null) : ISharedTrees
 {
-    private const string Incomplete = "-incomplete";
-
     /// <summary>Checks copies before others read them; null to serve them unchecked.</summary>
     public CopyInspector? Inspector { get; init; }
 
@@ -75,7 +73,7 @@ internal sealed class NodeTrees(string node, IReadOnlyList<ShareWatch> shares, T
 
         // What is copied from a copy that lacks files must not pass for the whole tree.
         private static TreePosition PositionOf(HeldCopy copy) => IsWhole(copy) ? copy.Position!
-            : copy.Position! with { Session = copy.Session + (copy.Lost.Count > 0 ? HeldCopy.Damaged : Incomplete) };
+            : copy.Position! with { Session = copy.Session + (copy.Lost.Count > 0 ? HeldCopy.Damaged : HeldCopy.Incomplete) };
 
         public async ValueTask<TreeChanges> ChangesAsync(TreePosition? after, TimeSpan patience, CancellationToken cancellation)
         {

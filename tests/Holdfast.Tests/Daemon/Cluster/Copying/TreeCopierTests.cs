@@ -103,6 +103,54 @@ public sealed class TreeCopierTests : CopyFixture
     }
 
     [Fact]
+    public async Task From_an_incomplete_copy_only_newer_files_are_taken()
+    {
+        Write("games", "later", minute: 2);
+        var network = new Network(In("games")) { IsThere = true, Waits = false };
+        using var end = CancellationTokenSource.CreateLinkedTokenSource(Cancellation);
+        var assignment = new Assignment(new TreeId("n1", "games"), "copies", "keep", ["n1"]);
+        var copier = new TreeCopier(assignment, Services(network, new Lines()));
+        var copying = copier.RunAsync(CancellationToken.None, end.Token);
+        await AdvanceUntilAsync(() => Copies.All is [{ Session: not null }], "the first copy");
+
+        Write("held", "earlier", minute: 1);
+        Write("held", "new", minute: 3, "two");
+        network.Holder = (In("held"), new TreePosition("session-incomplete", 2));
+        copier.Update(assignment with { From = ["holder"] });
+        await AdvanceUntilAsync(() => File.Exists(In("copies/n1/games/two")), "the new file");
+        await end.CancelAsync();
+        await copying;
+
+        Assert.Equal("later", await File.ReadAllTextAsync(In("copies/n1/games/one"), Cancellation));
+        Assert.Equal((new TreePosition("session", 1), true), Copies.All.Select(copy => (copy.Position, copy.HasMore)).Single());
+    }
+
+    [Fact]
+    public async Task An_incomplete_copy_takes_newer_files_from_one_that_is_behind_it()
+    {
+        Write("games", "first", minute: 1);
+        var network = new Network(In("games")) { IsThere = true, Waits = false };
+        using var end = CancellationTokenSource.CreateLinkedTokenSource(Cancellation);
+        var assignment = new Assignment(new TreeId("n1", "games"), "copies", "keep", ["n1"]);
+        var copier = new TreeCopier(assignment, Services(network, new Lines()));
+        var copying = copier.RunAsync(CancellationToken.None, end.Token);
+        await AdvanceUntilAsync(() => Copies.All is [{ Session: not null }], "the first copy");
+        network.Faults.Fail(StoreCall.OpenRead, forEver: true, path: TreePath.From("one"));
+        Write("games", "the third", minute: 3);
+        network.Generation = 3;
+        await AdvanceUntilAsync(() => Copies.All is [{ Missing.Count: 1 }], "the update to fail");
+
+        Write("held", "second", minute: 2);
+        network.Holder = (In("held"), new TreePosition("session", 2));
+        copier.Update(assignment with { From = ["holder"] });
+        await AdvanceUntilAsync(() => File.ReadAllText(In("copies/n1/games/one")) == "second", "the newer file");
+        await end.CancelAsync();
+        await copying;
+
+        Assert.Single(Assert.Single(Copies.All).Missing);
+    }
+
+    [Fact]
     public async Task A_complete_copy_is_updated_while_first_copies_take_all_their_slots()
     {
         Directory.CreateDirectory(In("games"));
@@ -183,6 +231,13 @@ public sealed class TreeCopierTests : CopyFixture
         Assert.Empty(Copies.FindChecked(copy.Tree, TimeSpan.FromSeconds(4)));
     }
 
+    private void Write(string directory, string content, int minute, string name = "one")
+    {
+        var path = Path.Combine(Directory.CreateDirectory(In(directory)).FullName, name);
+        File.WriteAllText(path, content);
+        File.SetLastWriteTimeUtc(path, DateTime.UnixEpoch.AddMinutes(minute));
+    }
+
     private async Task AdvanceUntilAsync(Func<bool> condition, string what) =>
         await Eventually.PollAsync(
             () =>
@@ -242,11 +297,15 @@ public sealed class TreeCopierTests : CopyFixture
 
         public Faults Faults { get; } = new();
 
+        /// <summary>The copy that the node "holder" has, if it is not the same directory.</summary>
+        public (string Directory, TreePosition Position)? Holder { get; set; }
+
         /// <summary>The earlier copy that the last reading had.</summary>
         public IStore? Basis { get; private set; }
 
         public ValueTask<IStore> OpenTreeAsync(string node, TreeId tree, IStore? basis, CancellationToken cancellation)
         {
+            if (node == "holder" && Holder is { } held) return ValueTask.FromResult<IStore>(LocalStore.Open(tree.Share, held.Directory, new LocalStoreOptions()));
             if (!IsThere) throw new StoreException(tree.Share, TreePath.Root, StoreFault.Unavailable, "the directory does not exist");
             (Basis, _hasVanished) = (basis, VanishesWhenRead);
             return ValueTask.FromResult<IStore>(new FaultyStore(LocalStore.Open(tree.Share, directory, new LocalStoreOptions()), Faults));
@@ -254,6 +313,7 @@ public sealed class TreeCopierTests : CopyFixture
 
         public async ValueTask<TreeChanges> ChangesAsync(string node, TreeId tree, TreePosition? after, TimeSpan patience, CancellationToken cancellation)
         {
+            if (node == "holder" && Holder is { } held) return new TreeChanges(held.Position, Scope.All) { IsOfCopy = true };
             if (_hasVanished) throw new StoreException(tree.Share, TreePath.Root, StoreFault.Unavailable, "the node cannot be reached");
             if (after?.Generation == Generation && !Waits) return new TreeChanges(after, Scope.Of([]));
             if (after?.Generation == Generation) await Task.Delay(Timeout.Infinite, cancellation);
