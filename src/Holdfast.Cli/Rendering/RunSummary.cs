@@ -21,7 +21,7 @@ internal static class RunSummary
         var changes = tally.Creates + tally.Replaces + tally.Removes + tally.Moves + tally.Links + tally.Directories + tally.Metadata;
         var total = changes + tally.Adopts + tally.Checks;
         // The times of directories count as done, and must not stand in for deletions that wait.
-        if (run.State == "refused" && run.Reasons?.Any(reason => reason is "max-delete" or "emptied-directory") == true)
+        if (run.State == "refused" && run.Reasons?.Intersect(["max-delete", "emptied-directory"]).Any() == true)
             tally = tally with { Done = Math.Min(tally.Done, total - tally.Removes) };
         var isPlan = run.State is "planned" or "running" || (run.State == "refused" && tally.Done == 0);
         if (!isPlan && changes > 0 && tally.Done < total) parts.Add(tally.Done == 0 ? "nothing was changed" : $"{HumanFormat.Count(tally.Done)} of {HumanFormat.Of(total, "change")} made");

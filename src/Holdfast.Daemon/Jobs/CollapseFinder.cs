@@ -14,6 +14,7 @@ internal sealed class CollapseFinder(IStateDb state, string store)
     private const long Hour = 3600;
     private readonly Dictionary<TreePath, Finding> _warnings = [];
     private readonly Dictionary<TreePath, Series> _series = [];
+    private long? _complete;
 
     /// <summary>Notes a file that has collapsed. One that was emptied once is no broken dump, and gets no warning.</summary>
     /// <param name="current">Its record.</param>
@@ -65,7 +66,10 @@ internal sealed class CollapseFinder(IStateDb state, string store)
                 .Where(row => row.Kind == EntryKind.File && Collapse.FindSeries(row.Path) == series)
                 .Take(MaxSeries)
                 .ToListAsync(cancellation);
-            _series[series] = known = new Series(rows.Count == MaxSeries ? [] : rows);
+            _complete ??=
+                (await RetentionPlan.FindLastCompleteAsync(state, pair, cancellation))?.Time.ToUnixTimeSeconds()
+                ?? long.MaxValue;
+            _series[series] = known = new Series(rows.Count == MaxSeries ? [] : rows, _complete.Value);
         }
         if (known.Ends.Contains(path))
             Warn(
@@ -161,11 +165,11 @@ internal sealed class CollapseFinder(IStateDb state, string store)
 
     private sealed class Series
     {
-        public Series(List<BaselineEntry> rows)
+        public Series(List<BaselineEntry> rows, long complete)
         {
             Present = rows.FindAll(row => row.GoneAt == 0);
             Least = Present.Select(row => row.Size).DefaultIfEmpty(long.MaxValue).Min();
-            Ends = [.. Collapse.FindEndsOfRotations(rows)];
+            Ends = [.. Collapse.FindEndsOfRotations(rows, complete)];
         }
 
         public List<BaselineEntry> Present { get; }

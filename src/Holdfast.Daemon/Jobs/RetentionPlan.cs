@@ -3,6 +3,7 @@ using Holdfast.Daemon.Configuration;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
 using Holdfast.Engine.Planning;
+using Holdfast.Engine.Running;
 
 namespace Holdfast.Daemon.Jobs;
 
@@ -55,20 +56,22 @@ internal sealed record RetentionPlan(
                 cancellation
             );
         var deleter = await Deleter.OpenAsync(state, store, jobs, cancellation);
-        var bursts = new List<(long, long)>();
-        foreach (var pair in deleter.Pairs.Where(_ => rules.MayThin))
-            bursts.AddRange(
-                RetentionPlanner.FindBursts(
-                    await state.Snapshots.ListAsync(pair, long.MaxValue, snapshots, cancellation),
-                    now.Clock
-                )
-            );
+        var (bursts, incomplete, moments) = (new List<(long, long)>(), new List<IncompleteSpan>(), new List<long>());
+        foreach (var pair in deleter.Pairs)
+        {
+            var newest = await state.Snapshots.ListAsync(pair, long.MaxValue, snapshots, cancellation);
+            bursts.AddRange(rules.MayThin ? RetentionPlanner.FindBursts(newest, now.Clock) : []);
+            incomplete.AddRange(IncompleteSpan.Find(newest));
+            moments.AddRange(await InheritedSnapshot.FindAsync(state, pair, now.Clock, cancellation));
+        }
         var planner = new RetentionPlanner(rules, now, config.TimeZone)
         {
             IsTrash = Retention.HasTrash(config, store),
             ThinsSince = since.Bytes,
             StoresDeltas = store.GetCapability<IVersionReducingStore>() is not null,
             Bursts = bursts,
+            Incomplete = incomplete,
+            Moments = moments,
         };
         return new RetentionPlan(state, store, rules, now, planner, deleter);
     }
@@ -216,9 +219,16 @@ internal sealed record RetentionPlan(
 
     /// <summary>The last complete snapshot of the job, if incomplete ones follow it.</summary>
     public async Task<Snapshot?> FindLastCompleteAsync(CancellationToken cancellation) =>
-        Deleter.Own is { } pair
-        && await State.Snapshots.ListAsync(pair, long.MaxValue, 1, cancellation) is [{ IsComplete: false }]
-            ? (await State.Snapshots.ListAsync(pair, long.MaxValue, int.MaxValue, cancellation)).FirstOrDefault(one =>
+        Deleter.Own is { } pair ? await FindLastCompleteAsync(State, pair, cancellation) : null;
+
+    /// <summary>The same for any pair.</summary>
+    public static async Task<Snapshot?> FindLastCompleteAsync(
+        IStateDb state,
+        SyncPair pair,
+        CancellationToken cancellation
+    ) =>
+        await state.Snapshots.ListAsync(pair, long.MaxValue, 1, cancellation) is [{ IsComplete: false }]
+            ? (await state.Snapshots.ListAsync(pair, long.MaxValue, int.MaxValue, cancellation)).FirstOrDefault(one =>
                 one.IsComplete
             )
             : null;

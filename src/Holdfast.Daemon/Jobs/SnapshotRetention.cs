@@ -140,6 +140,7 @@ internal sealed class SnapshotRetention(HoldfastConfig config, IStateDb state, T
         var planner = new RetentionPlanner(rules, now, config.TimeZone)
         {
             Bursts = [.. RetentionPlanner.FindBursts(newestFirst, now.Clock)],
+            Moments = await InheritedSnapshot.FindAsync(state, pair, now.Clock, cancellation),
         };
         return (snapshots, spans, planner);
     }

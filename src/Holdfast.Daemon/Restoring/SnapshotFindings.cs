@@ -29,13 +29,18 @@ internal static class SnapshotFindings
         // The bucket as it was at an earlier time cannot show that a run of that time ended.
         if (
             request is { IsServerVersion: true } or { Snapshot: not null, WantsLatest: false }
-            || snapshots.MaxBy(snapshot => snapshot.Time) is not { IsDoubtful: false } newest
+            || snapshots.MaxBy(snapshot => snapshot.Time) is var newest && newest is { IsDoubtful: true }
             || await UnrecordedPlaces.FindUnfinishedAsync(store, state, cancellation) is not { IsSaving: true } last
             || (!request.WantsLatest && request.At < last.Started)
             // A state that has the run also has a snapshot of whatever it saved.
             || await state.Runs.FindAsync(last.Run, cancellation) is not null
         )
             return [];
+        if (newest is null)
+            return
+                request.At is null && request.Snapshot is null && store.Facts.Fidelity.Mode && !store.Facts.IsRepository
+                ? [OfUnfinishedDirectories(last, request)]
+                : [];
         var isAlive = await IsAliveAsync(last, store, state, time, cancellation);
         var message = isAlive
             ? $"run {last.Run} was saving changes meanwhile; this is snapshot {newest.Number}, the last one before it"
@@ -45,6 +50,15 @@ internal static class SnapshotFindings
             ? [new Finding(Note, Severity.Info, request.Path, message)]
             : [new Finding(Doubtful, Severity.Warning, request.Path, message, advice)];
     }
+
+    private static Finding OfUnfinishedDirectories(WriterRecord last, RestoreRequest request) =>
+        new(
+            Doubtful,
+            Severity.Warning,
+            request.Path,
+            $"run {last.Run} did not end, so the owners and modes of directories that it created may not be saved",
+            "look for such directories with: find . -type d -perm 700 -user root"
+        );
 
     /// <summary>Reports unapproved mass changes that the restored snapshot includes.</summary>
     public static async Task<IEnumerable<Finding>> OfMassChangesAsync(

@@ -82,7 +82,11 @@ public static class Collapse
     /// were deleted one after the other. The earlier one stays too, as the evidence.
     /// </summary>
     /// <param name="series">The files of a series, deleted ones included.</param>
-    public static IEnumerable<TreePath> FindEndsOfRotations(IEnumerable<BaselineEntry> series) =>
+    /// <param name="complete">Since when snapshots are incomplete: a later file may be there, and wait for room.</param>
+    public static IEnumerable<TreePath> FindEndsOfRotations(
+        IEnumerable<BaselineEntry> series,
+        long complete = long.MaxValue
+    ) =>
         series
             .GroupBy(row => WithoutNumbers(row.Path))
             .SelectMany<IGrouping<TreePath, BaselineEntry>, TreePath>(same =>
@@ -90,6 +94,7 @@ public static class Collapse
                 && last.PlacedAt >= before.PlacedAt + MinInterval
                 && before.GoneAt >= last.PlacedAt
                 && last.GoneAt >= before.GoneAt + MinInterval
+                && last.GoneAt <= complete
                     ? [before.Path, last.Path]
                     : []
             );

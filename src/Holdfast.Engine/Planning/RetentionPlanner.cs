@@ -30,6 +30,12 @@ public sealed class RetentionPlanner(KeepRules rules, SteadyTime now, TimeZoneIn
     /// <summary>The snapshots before bursts of changes, with their last seconds. Thinning leaves them whole.</summary>
     public IReadOnlyList<(long Number, long End)> Bursts { get; init; } = [];
 
+    /// <summary>Seconds whose state stays as if a period of a calendar rule had ended with them.</summary>
+    public IReadOnlyList<long> Moments { get; init; } = [];
+
+    /// <summary>The times of incomplete snapshots. What they lack is in the complete one before, which stays with them.</summary>
+    public IReadOnlyList<IncompleteSpan> Incomplete { get; init; } = [];
+
     /// <summary>Finds the snapshots before bursts; of many, those that lasted longest for their age.</summary>
     /// <param name="snapshots">The snapshots of a job, the newest first.</param>
     /// <param name="now">The present moment.</param>
@@ -279,10 +285,13 @@ public sealed class RetentionPlanner(KeepRules rules, SteadyTime now, TimeZoneIn
         // Nobody knows whether the last jump of the clock was a pause, so the rules hold with and without it.
         var nows = new[] { seconds, seconds - now.UnsureOf(ahead) }.Distinct().ToArray();
         var hours = nows.SelectMany(at => Enumerable.Range(0, 25).Select(n => (((at / Hour) - n) * Hour) - 1));
+        long[] ends = [.. nows.SelectMany(at => Ends(rules, at)), .. Moments];
+        var complete = Incomplete.Where(one => Array.Exists(ends, one.Contains)).Select(one => one.LastComplete);
+        long[] added = [.. Moments, .. complete];
         return _views[ahead] = (
             nows[^1],
-            [.. nows.SelectMany(at => Ends(rules, at))],
-            [.. hours, .. nows.SelectMany(at => Ends(WholeDays, at)), .. Bursts.Select(one => one.End)]
+            [.. ends.Union(added)],
+            [.. hours, .. nows.SelectMany(at => Ends(WholeDays, at)), .. Bursts.Select(one => one.End), .. added]
         );
     }
 

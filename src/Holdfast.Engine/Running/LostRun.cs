@@ -6,7 +6,7 @@ namespace Holdfast.Engine.Running;
 /// <summary>
 /// Records what a run did whose machine was lost before it wrote the catalog. Its trash tells: the files in it become
 /// versions, and those that replaced them are the job's own and no conflicts. Copies that it renamed are found by their
-/// contents. Whatever is at or below a name that it emptied is its work too.
+/// contents. Whatever is at or below a name that it emptied is its work too, and in a backup so is whatever is new.
 /// </summary>
 /// <param name="state">The records, with the catalog.</param>
 /// <param name="request">The first run after it.</param>
@@ -17,7 +17,7 @@ internal sealed class LostRun(IStateDb state, RunRequest request, WriterRecord l
     private const int ChunkSize = 1000;
 
     /// <summary>Records it.</summary>
-    /// <returns>Whether it had replaced, renamed or removed anything.</returns>
+    /// <returns>Whether it had changed anything.</returns>
     public async Task<bool> RecordAsync(SyncPair pair, CancellationToken cancellation)
     {
         if (pair.Entries == 0 || await state.Runs.FindAsync(last.Run, cancellation) is not null)
@@ -56,7 +56,7 @@ internal sealed class LostRun(IStateDb state, RunRequest request, WriterRecord l
         {
             Path = entry.Path,
             Kind = entry.Kind,
-            Source = Stamp.Of(entry) with { Inode = 0, Ctime = 0 },
+            Source = Stamp.Of(operation.Source!) with { Inode = 0, Ctime = 0 },
             Destination = default,
         };
         var written = known with
@@ -81,6 +81,7 @@ internal sealed class LostRun(IStateDb state, RunRequest request, WriterRecord l
         var trash = request.Destination.GetCapability<ITrashStore>();
         var (outcomes, missing, unknown) = (new List<Outcome>(), new List<BaselineEntry>(), new List<Entry>());
         var (touched, alike) = (new HashSet<TreePath> { TreePath.Root }, new List<(BaselineEntry Row, Entry Found)>());
+        var isSameDisk = false;
         var both = SortedStreams.JoinAsync(
             state.Baselines.ReadAsync(pair, Scope.All, cancellation),
             request.Destination.ListAsync(ListRequest.Everything, cancellation),
@@ -96,6 +97,7 @@ internal sealed class LostRun(IStateDb state, RunRequest request, WriterRecord l
                 continue;
             if (found is not null && IsCopy(found, row))
             {
+                isSameDisk |= !row.IsDirectory && found.Inode != 0;
                 // Without inode numbers, only the trash tells of a replacement with the same size and time.
                 if (trash is null || found.Inode != 0 || !touched.Contains(row.Path.Parent))
                     continue;
@@ -124,28 +126,89 @@ internal sealed class LostRun(IStateDb state, RunRequest request, WriterRecord l
             if (await copies.TakeAsync(row, cancellation) is { } file)
                 outcomes.Add(Done(row, file, "found under another name"));
         }
-        outcomes.AddRange(FindAdded(outcomes, missing, unknown));
+        outcomes.AddRange(
+            FindAdded(outcomes, missing, unknown, await FindNewAsync(pair, unknown, isSameDisk, cancellation))
+        );
         return [.. outcomes.Select((one, index) => one with { Operation = one.Operation with { Seq = index + 1 } })];
     }
 
-    // What took the place of something that the run removed or renamed, and the directories of what it renamed.
+    // New files of a backup that no other job writes to. Without them, the files that it replaced may be of no use.
+    private async Task<HashSet<TreePath>> FindNewAsync(
+        SyncPair pair,
+        List<Entry> unknown,
+        bool isSameDisk,
+        CancellationToken cancellation
+    )
+    {
+        if (
+            request is not { KeepsVersions: true, EmptiesSource: false }
+            || !last.IsSaving
+            || (await state.Versions.CopiesToAsync(pair.DestinationUuid, cancellation)).Any(copy =>
+                copy.Pair.Id != pair.Id
+            )
+            || await state.Snapshots.ListAsync(pair, long.MaxValue, 1, cancellation) is not [var before]
+        )
+            return [];
+        // A copy of the disk has other status times.
+        return
+        [
+            .. unknown
+                .Where(entry =>
+                    entry.Mtime >= Nanoseconds(before.Time) || (isSameDisk && entry.Ctime >= Nanoseconds(last.Started))
+                )
+                .Where(entry => request.Filters.DecideFromRoot(entry.Path, entry.IsDirectory).Included)
+                .Select(entry => entry.Path),
+        ];
+
+        static long Nanoseconds(DateTimeOffset moment) => moment.ToUnixTimeSeconds() * 1_000_000_000;
+    }
+
+    // What is new, or took the place of something that the run removed or renamed, with the directories of these.
     // Other unknown entries may be somebody else's.
-    private static List<Outcome> FindAdded(List<Outcome> outcomes, List<BaselineEntry> missing, List<Entry> unknown)
+    private static List<Outcome> FindAdded(
+        List<Outcome> outcomes,
+        List<BaselineEntry> missing,
+        List<Entry> unknown,
+        HashSet<TreePath> created
+    )
     {
         var emptied = outcomes.Select(one => one.Operation.Baseline!.Path).ToHashSet();
         var above = emptied.SelectMany(path => path.Parent.AndAbove()).ToHashSet();
         var directories = missing.FindAll(row => row.IsDirectory && above.Contains(row.Path));
         emptied.UnionWith(directories.Select(row => row.Path));
         var placed = outcomes.Select(one => one.Written?.Path).OfType<TreePath>().ToHashSet();
-        var parents = placed.SelectMany(path => path.Parent.AndAbove()).ToHashSet();
+        var added = placed
+            .SelectMany(path => path.Parent.AndAbove())
+            .Concat(created.SelectMany(path => path.AndAbove()))
+            .ToHashSet();
+        var firstFiles = new Dictionary<TreePath, Entry>();
+        foreach (var file in unknown.Where(entry => !entry.IsDirectory))
+        {
+            foreach (var directory in file.Path.Parent.AndAbove())
+                firstFiles.TryAdd(directory, file);
+        }
         return
         [
             .. directories.Select(row => Done(row, null, "its files were removed")),
             .. unknown
                 .Where(entry => !placed.Contains(entry.Path))
-                .Where(entry => parents.Contains(entry.Path) || entry.Path.AndAbove().Any(emptied.Contains))
-                .Select(entry => Done(null, entry, "found in the place of a recorded entry")),
+                .Where(entry => added.Contains(entry.Path) || entry.Path.AndAbove().Any(emptied.Contains))
+                .Select(Added),
         ];
+
+        // A new directory belongs to root until its run ends. Its files tell whose it is.
+        Outcome Added(Entry entry)
+        {
+            var done = Done(null, entry, "found in the store");
+            return
+                entry is { IsDirectory: true, Uid: 0, Mode: Modes.O700 }
+                && firstFiles.TryGetValue(entry.Path, out var file)
+                ? done with
+                {
+                    Operation = done.Operation with { Source = entry with { Uid = file.Uid, Gid = file.Gid } },
+                }
+                : done;
+        }
     }
 
     private static Outcome Done(BaselineEntry? row, Entry? written, string reason)

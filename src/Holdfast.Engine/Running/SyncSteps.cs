@@ -45,6 +45,7 @@ internal sealed class SyncSteps(
     {
         if (await InheritedRules.CheckAsync(state, request, pair, cancellation) is { } reduced)
             request = request with { Noted = [.. request.Noted, reduced] };
+        await InheritedSnapshot.NoteAsync(state, request, pair, cancellation);
         if (pair is not null && request.Destination.GetCapability<IRepository>() is { } repository)
             await TrustRowsAsync(repository, pair, cancellation);
         request = request with { Scope = request.Missed?.Widen(request.Scope) ?? request.Scope };

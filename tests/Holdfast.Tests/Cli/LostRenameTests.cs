@@ -122,6 +122,49 @@ public sealed class LostRenameTests : IDisposable
         Assert.Equal(["log=another", "notes=needed"], _stage.Tree("one"));
     }
 
+    [Fact]
+    public async Task An_update_brings_the_files_that_it_added_with_those_that_it_replaced()
+    {
+        _stage.Write("data/head", "objects/1");
+        _stage.Write("data/objects/1", "first");
+        await _stage.DayAsync();
+        var written = Directory.GetFiles(_stage.Place("one/.holdfast/catalog"));
+        _stage.Write("data/head", "objects/new/2");
+        _stage.Write("data/objects/new/2", "second");
+        await _stage.DayAsync();
+        var truth = _stage.Tree("data");
+        LoseRunAfter(written);
+        _stage.Write("one/notes.tmp", "of somebody else");
+        Directory.Delete(_stage.Place("data"), recursive: true);
+        _stage.Write("holdfast.yaml", _stage.Read("holdfast.yaml").Replace("[one, two]", "[one]"));
+        await _stage.RunAsync(null, "restore", "--backup", "one", "--at", "1", "--in-place");
+        await _stage.RunAsync(null, "run", "backup");
+
+        await _stage.RunAsync(null, "restore", "data:.", "--from", "one", "--at", "last", "--update");
+
+        Assert.Equal(truth, _stage.Tree("data"));
+    }
+
+    [Fact]
+    public async Task The_last_snapshot_of_a_lost_state_stays_for_a_month()
+    {
+        _stage.Configure("keep: { daily: 2 }");
+        _stage.Write("data/orders", "all of them");
+        await _stage.RunAsync(ExitCode.Done, "run", "backup");
+        Directory.Delete(_stage.Place("state"), true);
+        _stage.Time.Advance(TimeSpan.FromHours(2));
+        _stage.Write("data/orders", "none");
+        for (var day = 0; day < 4; day++)
+            await _stage.DayAsync();
+
+        await _stage.RunAsync(ExitCode.Done, "restore", "--backup", "one", "--at", "1", "--to", "./back");
+        Assert.Equal("all of them", _stage.Read("back/orders"));
+
+        _stage.Time.Advance(TimeSpan.FromDays(27));
+        await _stage.DayAsync();
+        Assert.Empty(Directory.GetFiles(_stage.Place("one/.holdfast"), "orders", SearchOption.AllDirectories));
+    }
+
     private void LoseRunAfter(string[] written)
     {
         File.Delete(Directory.GetFiles(_stage.Place("one/.holdfast/catalog")).Except(written).Single());

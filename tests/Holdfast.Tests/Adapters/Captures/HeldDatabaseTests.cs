@@ -204,7 +204,7 @@ public sealed class HeldDatabaseTests : IDisposable
     {
         var script = $"""
             read request; staging=$(echo "$request" | sed 's/.*"staging":"\([^"]*\)".*/\1/'); echo "$request" >> {_asked}
-            case "$request" in *'"hold":true'*) cp {_logged} $staging/snapshot; echo held; read end && echo "$end" > {_ended};; *) cp {_database} $staging/snapshot;; esac
+            case "$request" in *'"hold":true'*) cp {_logged} $staging/snapshot || exit; echo held; read end && echo "$end" > {_ended};; *) cp {_database} $staging/snapshot;; esac
             {answer}
             """;
         return new DatabaseCaptures(["/bin/sh", "-c", script], _directory.Make("state"), _time) { Spare = spare, MaxHeldAtFirst = atFirst };

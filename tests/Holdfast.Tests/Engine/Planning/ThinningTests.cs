@@ -104,6 +104,33 @@ public sealed class ThinningTests
         );
     }
 
+    [Theory]
+    [InlineData(false, true)]
+    [InlineData(true, false)]
+    public void A_day_that_ends_with_an_incomplete_snapshot_keeps_the_complete_one_before(bool isComplete, bool stays)
+    {
+        var (night, evening, next) = (Midnight - (20 * Hour), Midnight - Hour, Midnight + Hour);
+        Snapshot[] snapshots = [At(3, next, true), At(2, evening, isComplete), At(1, night, true)];
+        var now = new SteadyTime(DateTimeOffset.FromUnixTimeSeconds(next), next);
+        var planner = new RetentionPlanner(new KeepRules { Daily = 1 }, now, TimeZoneInfo.Utc)
+        {
+            Incomplete = [.. IncompleteSpan.Find(snapshots)],
+        };
+
+        var verdicts = planner.Plan([Version(night, evening), Version(evening, next)], exists: true);
+
+        Assert.Equal([stays, true], verdicts.Select(one => !one.IsExpired));
+
+        static Snapshot At(long number, long time, bool isComplete) =>
+            new()
+            {
+                Number = number,
+                Run = "",
+                Time = DateTimeOffset.FromUnixTimeSeconds(time),
+                IsComplete = isComplete,
+            };
+    }
+
     private static RetentionPlanner Planner(long now) =>
         new(KeepRules.Default, new SteadyTime(DateTimeOffset.FromUnixTimeSeconds(now), now), TimeZoneInfo.Utc)
         {
