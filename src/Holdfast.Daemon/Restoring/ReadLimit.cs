@@ -57,8 +57,20 @@ public sealed class ReadLimit(AllowedDirectory directory, StorePath saved, bool 
     /// <summary>Whether an entry may be downloaded and restored.</summary>
     internal async ValueTask<bool> AllowsAsync(IStateDb state, SavedEntry entry, CancellationToken cancellation) =>
         entry.Part.Copy.Source == saved.Store
-        && (entry.Row.Kind != EntryKind.File || Allows(entry.Row, AccessKinds.Read))
+        && (entry.Row.Kind != EntryKind.File || await IsReadableAsync(state, entry, cancellation))
         && await ShowsAsync(state, entry.Part.Copy.Pair, entry.State, cancellation);
+
+    // Who closes a file closes its past too.
+    private async ValueTask<bool> IsReadableAsync(IStateDb state, SavedEntry file, CancellationToken cancellation) =>
+        Allows(file.Row, AccessKinds.Read)
+        && (
+            file.State.Until == 0
+            || file.Row.Source.Uid == directory.Uid
+            || await ReadAsync(state, file.Part.Copy.Pair, file.State.Row.Path, cancellation)
+                .LastOrDefaultAsync(one => one.Row.Kind == EntryKind.File, cancellation)
+                is not { } last
+            || Allows(last.Row, AccessKinds.Read)
+        );
 
     // What a directory had only while it was closed stays hidden when it is opened, or another one gets its name.
     private static bool Outlasts(SavedState one, long closed) =>

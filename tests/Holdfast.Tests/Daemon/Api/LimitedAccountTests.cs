@@ -296,6 +296,21 @@ public sealed partial class LimitedAccountTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_file_that_its_owner_has_closed_is_closed_in_earlier_snapshots_too()
+    {
+        Write("al/salaries", Secret, Alice);
+        await BackUpAsync();
+        var earlier = $"/api/v1/files/download?store=homes&path=al/salaries&snapshot={_runs[^1]}";
+        Assert.Equal(Secret, await _al.GetStringAsync(earlier, Cancellation));
+        Posix.Chmod(Bytes("al/salaries"), Modes.O600);
+        await BackUpAsync();
+
+        using var answer = await _al.GetAsync(earlier, Cancellation);
+
+        Assert.False(answer.IsSuccessStatusCode);
+    }
+
+    [Fact]
     public async Task A_file_comes_back_with_the_directories_above_it()
     {
         await BackUpAsync();
