@@ -1,3 +1,4 @@
+using System.Text.RegularExpressions;
 using Holdfast.Engine.Model;
 
 namespace Holdfast.Engine.Planning;
@@ -6,7 +7,7 @@ namespace Holdfast.Engine.Planning;
 /// Recognizes data that has shrunk to almost nothing or has stopped coming, like the dumps of a script that has broken.
 /// What came before does not expire meanwhile.
 /// </summary>
-public static class Collapse
+public static partial class Collapse
 {
     /// <summary>Smaller files do not collapse.</summary>
     public const long MinSize = 100_000;
@@ -14,6 +15,8 @@ public static class Collapse
     private const int Factor = 100;
     private const int DateDigits = 6;
     private const long MinInterval = 600;
+    private const string DayOrMonth =
+        "(?<![A-Za-z])(Mon|Tue|Wed|Thu|Fri|Sat|Sun|Jan|Feb|Mar|Apr|May|Jun|Jul|Aug|Sep|Oct|Nov|Dec)[a-z]{0,6}";
 
     /// <summary>Whether all that has followed some bytes is next to nothing.</summary>
     public static bool Follows(long size, long largestLater) => size >= MinSize && largestLater < size / Factor;
@@ -78,29 +81,43 @@ public static class Collapse
     }
 
     /// <summary>
-    /// The last two files of each rotation that has run empty: their paths differ only in numbers, and they came and
-    /// were deleted one after the other. The earlier one stays too, as the evidence.
+    /// The last two files of each rotation that has run empty: their paths differ only in numbers and dates, and they
+    /// came and were deleted one after the other. The earlier one stays too, as the evidence.
     /// </summary>
     /// <param name="series">The files of a series, deleted ones included.</param>
     /// <param name="complete">Since when snapshots are incomplete: a later file may be there, and wait for room.</param>
     public static IEnumerable<TreePath> FindEndsOfRotations(
-        IEnumerable<BaselineEntry> series,
+        IReadOnlyList<BaselineEntry> series,
         long complete = long.MaxValue
     ) =>
-        series
-            .GroupBy(row => WithoutNumbers(row.Path))
-            .SelectMany<IGrouping<TreePath, BaselineEntry>, TreePath>(same =>
-                same.OrderBy(row => row.PlacedAt).TakeLast(2).ToList() is [var before, var last]
-                && last.PlacedAt >= before.PlacedAt + MinInterval
-                && before.GoneAt >= last.PlacedAt
-                && last.GoneAt >= before.GoneAt + MinInterval
-                && last.GoneAt <= complete
-                    ? [before.Path, last.Path]
-                    : []
-            );
+        new[] { Numbers(), NumbersOutsideWords() }
+            .SelectMany(numbers =>
+                series.GroupBy(row => numbers.Replace(row.Path.ToString(), ""), StringComparer.Ordinal)
+            )
+            .SelectMany(same => FindEnd([.. same.OrderBy(row => (row.PlacedAt, row.Source.Mtime))], complete))
+            .Distinct();
 
-    private static TreePath WithoutNumbers(TreePath path) =>
-        TreePath.Trusted(path.Bytes.ToArray().Where(one => !char.IsAsciiDigit((char)one)).ToArray());
+    // Several files can come, or go, between two runs.
+    private static TreePath[] FindEnd(List<BaselineEntry> rotation, long complete)
+    {
+        var last = rotation[^1];
+        var before = rotation.FindLast(row =>
+            row.PlacedAt + MinInterval <= last.PlacedAt
+            && row.GoneAt >= last.PlacedAt
+            && row.GoneAt + MinInterval <= last.GoneAt
+        );
+        return before is not null && last.GoneAt <= complete ? [before.Path, last.Path] : [];
+    }
+
+    [GeneratedRegex($"[0-9]+|{DayOrMonth}", RegexOptions.CultureInvariant)]
+    private static partial Regex Numbers();
+
+    // The dumps of db1 can stop while those of db2 go on.
+    [GeneratedRegex(
+        $"(?<![A-Za-z0-9])[0-9]+|[0-9]{{4,}}|(?<=[0-9][Thms])[0-9]+|{DayOrMonth}",
+        RegexOptions.CultureInvariant
+    )]
+    private static partial Regex NumbersOutsideWords();
 
     private static bool IsNumbered(TreePath path) => path.Name.ContainsAnyInRange((byte)'0', (byte)'9');
 

@@ -225,8 +225,7 @@ public sealed class RunRecorder(IStateDb state, RunRecord run, SyncPair? pair, b
 
     // The beginning of a log is of use, that of a dump is not. It needs a person if no later run finds the file complete.
     private static Finding? OfUnfinishedDump(Outcome outcome) =>
-        outcome is not { Kind: OutcomeKind.Done, IsDue: true, Operation.Path: var path }
-        || Path.GetExtension(TreePath.Show(path.Name)) is not (".sql" or ".dump" or ".tar" or ".gz" or ".tgz" or ".zst" or ".xz" or ".bz2" or ".zip") ? null : new Finding(
+        outcome is not { Kind: OutcomeKind.Done, IsDue: true, Operation.Path: var path } || !DumpFiles.Has(path) ? null : new Finding(
             "being-written", Severity.Info, path, "it was still being written, so its copy has only its beginning",
             "run the job after the program that writes it, or watch the source") { WarnAfter = TimeSpan.FromHours(12) };
 

@@ -7,7 +7,7 @@ namespace Holdfast.Engine.Transferring;
 /// <param name="Operation">The operation it belongs to.</param>
 /// <param name="Write">The write.</param>
 /// <param name="SourceRead">The source as it was opened.</param>
-/// <param name="HasGrown">Whether the source has grown since; the next run copies the appended data.</param>
+/// <param name="HasGrown">Whether the source has grown since, or is about to; the next run copies the appended data.</param>
 internal sealed record StagedOperation(Operation Operation, IStagedWrite Write, Entry SourceRead, bool HasGrown = false)
 {
     /// <summary>Its outcome once it has its final name.</summary>
@@ -64,6 +64,7 @@ internal sealed class FileTransfer(TransferJob job)
                     return (null, new Outcome(operation, OutcomeKind.Failed, $"{operation.Path}: the copy is damaged, and so is the source: neither has the recorded content") { Advice = "restore it from another copy or an earlier version; 'holdfast versions' lists them" });
                 }
                 if (isMalformed) staged = staged with { SourceRead = staged.SourceRead with { Uncopied = UncopiedAttributes.Malformed } };
+                if (await IsUnfinishedDumpAsync(staged, cancellation)) staged = staged with { HasGrown = true };
                 if (known is null || staged.HasGrown || !known.Equals(staged.Write.Hash)) return (staged, null);
                 await staged.Write.DisposeAsync();
                 return (null, await KeepAsync(operation, staged.SourceRead, known, cancellation));
@@ -76,6 +77,12 @@ internal sealed class FileTransfer(TransferJob job)
             }
         }
     }
+
+    // Its writer may just have paused.
+    private async ValueTask<bool> IsUnfinishedDumpAsync(StagedOperation staged, CancellationToken cancellation) =>
+        staged is { HasGrown: false, SourceRead: { HasNoWriters: false, Size: >= FileTimes.LongWriteFrom } file }
+        && DumpFiles.Has(file.Path)
+        && _source.GetCapability<IMetadataStore>() is { } local && await local.HasWritersAsync(file.Path, cancellation);
 
     /// <exception cref="StoreException">It would replace an intact copy, and is damaged or cannot be checked.</exception>
     private async ValueTask<bool> IsMalformedAsync(IFormatCheckingStore formats, Operation operation, Entry file, CancellationToken cancellation)

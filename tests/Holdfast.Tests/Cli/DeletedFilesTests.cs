@@ -11,6 +11,24 @@ public sealed class DeletedFilesTests : IDisposable
     public void Dispose() => _stage.Dispose();
 
     [Fact]
+    public async Task A_dump_whose_writer_pauses_is_reported_until_it_is_complete()
+    {
+        await using (var dump = File.Create(_stage.Place("data/db.sql.gz")))
+        await using (var log = File.Create(_stage.Place("data/db.log")))
+        {
+            RandomAccess.Write(dump.SafeFileHandle, new byte[100_000], 0);
+            RandomAccess.Write(log.SafeFileHandle, new byte[100_000], 0);
+            await _stage.DayAsync();
+        }
+        var found = await _stage.RunAsync(null, "findings");
+        await _stage.DayAsync();
+
+        Assert.Contains("db.sql.gz", found, StringComparison.Ordinal);
+        Assert.DoesNotContain("db.log", found, StringComparison.Ordinal);
+        Assert.DoesNotContain("db.sql.gz", await _stage.RunAsync(null, "findings"), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_file_that_is_excluded_later_is_kept_and_checked_like_a_deleted_one_and_then_expires()
     {
         _stage.Write("data/cache/token", "stale");

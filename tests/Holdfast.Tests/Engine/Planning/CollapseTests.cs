@@ -79,6 +79,32 @@ public sealed class CollapseTests
         Assert.Equal(isKept ? ["db-1.gz", last] : [], Collapse.FindEndsOfRotations(series).Select(one => $"{one}"));
     }
 
+    [Theory]
+    [InlineData("shop-01_Monday.gz", "shop-02_Tuesday.gz", "wiki-05_Friday.gz")]
+    [InlineData("db1-20261201.gz", "db1-20261202.gz", "db2-20261205.gz")]
+    public void A_rotation_is_told_from_one_that_goes_on(string before, string last, string other)
+    {
+        const long Day = 86_400;
+        BaselineEntry[] series =
+        [
+            Row(before, 1 << 20, Day) with
+            {
+                GoneAt = 3 * Day,
+            },
+            Row(last.Replace("02", "00"), 1 << 20, 2 * Day) with
+            {
+                GoneAt = 4 * Day,
+            },
+            Row(last, 1 << 20, 2 * Day) with
+            {
+                GoneAt = 4 * Day,
+            },
+            Row(other, 1 << 20, 5 * Day),
+        ];
+
+        Assert.Equal([before, last], Collapse.FindEndsOfRotations(series).Select(one => $"{one}"));
+    }
+
     private static BaselineEntry Row(string name, long size, long placedAt) =>
         new()
         {
