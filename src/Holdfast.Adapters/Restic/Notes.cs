@@ -12,6 +12,9 @@ internal static class Notes
     /// <summary>Whether there is something to prune.</summary>
     public const string HasGarbage = "garbage";
 
+    /// <summary>Whether the last run that saved files had no room for all of them.</summary>
+    public const string IsFull = "full";
+
     /// <summary>Whether data of a purged path is left.</summary>
     public const string HasPurged = "purged";
 

@@ -22,7 +22,7 @@ internal sealed class Pruner(Repository repository, RepositoryLock held, bool is
     private const int SmallPack = 2 << 20;
     private const int ManySmallPacks = 20;
 
-    // Until then an interrupted backup can continue with the packs that it has uploaded.
+    // Until then an interrupted backup can continue with the packs that it has uploaded, unless they filled the disk.
     private const long UnlistedFor = 7 * Notes.Day;
 
     private readonly IRepositoryIndex _index = repository.Index;
@@ -38,7 +38,8 @@ internal sealed class Pruner(Repository repository, RepositoryLock held, bool is
         await FindUsesAsync(cancellation);
         var unlisted = _index.ListPacks(onlyUnlisted: true).ToHashSet();
         var unused = _uses.Where(use => use.Used == 0).Select(use => use.Id).ToHashSet();
-        unused.RemoveWhere(id => unlisted.Contains(id) && IsRecent(id));
+        if (repository.Note(Notes.IsFull) == 0)
+            unused.RemoveWhere(id => unlisted.Contains(id) && IsRecent(id));
         var (candidates, before) = (ChooseRepacked(), _index.ListPacks().ToHashSet());
         await CheckRemainingAsync(_uses.Where(use => use.Used == 0).Concat(candidates), cancellation);
         var repacked = await RepackAsync(candidates, cancellation);

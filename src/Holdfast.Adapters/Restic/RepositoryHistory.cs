@@ -293,6 +293,20 @@ internal sealed class RepositoryHistory(StoreFacts store, RepositoryOptions opti
         );
     }
 
+    public bool IsFull
+    {
+        get => Exists && Repository.Note(Notes.IsFull) != 0;
+        set
+        {
+            if (!Exists || value == IsFull)
+                return;
+            Repository.Note(Notes.IsFull, value ? 1 : 0);
+            // The beginning of the file that did not fit takes the room of others.
+            if (value)
+                Repository.Note(Notes.HasGarbage, 1);
+        }
+    }
+
     public async ValueTask<long?> FindRoomAsync(CancellationToken cancellation) =>
         disk is null ? null : IObjectStore.RoomForBulk(await disk.CapacityAsync(cancellation));
 

@@ -76,7 +76,7 @@ internal sealed class ChangeInspector(RunRequest request, Fidelity common, TimeP
     // Versions must not be deleted for a guess: a dump has no size yet, and a repository stores only its new blocks, compressed.
     private async ValueTask<Entry> MeasureAsync(Entry file, CancellationToken cancellation)
     {
-        var repository = request.IsAssumedFull ? request.Destination.GetCapability<IRepository>() : null;
+        var repository = request.IsShortOfRoom ? request.Destination.GetCapability<IRepository>() : null;
         if (repository is null && !file.IsGenerated) return file;
         await using var reader = await _source!.OpenReadAsync(file, cancellation);
         await using var content = new GeneratedContent(reader, null);

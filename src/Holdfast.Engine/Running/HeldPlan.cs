@@ -75,7 +75,7 @@ internal sealed class HeldPlan
     public async Task FitAsync(bool mayEmptyRecent, CancellationToken cancellation)
     {
         var store = _request.Destination.GetCapability<ICapacityStore>();
-        if (store is null && !_request.IsAssumedFull) return;
+        if (store is null && !_request.IsShortOfRoom) return;
         var demand = await DemandAsync(_ => true, cancellation);
         var reported = await FindRoomAsync(cancellation);
         // The free space says nothing if files that fit into it have just been refused: there is a quota.

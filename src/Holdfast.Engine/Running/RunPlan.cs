@@ -67,7 +67,7 @@ internal sealed class RunPlan(IStateDb state, RunRequest request, SyncPair? pair
         if (pair is { Entries: 0 } && request is { EmptiesSource: false, IsReadOnly: false } && request.Destination.GetCapability<IRepository>() is { } repository)
             _predecessor = await repository.FindPredecessorAsync(state, request.Run.Job, cancellation);
         Streams = request is { IsReadOnly: true, PlanOnly: false }
-            || request is { MayStream: true, PlanOnly: false } && (IsOfOneStore ? CanListWhatItChanges : pair is null or { Entries: 0 } && _predecessor is null && await FitsAsync(cancellation));
+            || request is { MayStream: true, PlanOnly: false, WasFull: false } && (IsOfOneStore ? CanListWhatItChanges : pair is null or { Entries: 0 } && _predecessor is null && await FitsAsync(cancellation));
     }
 
     /// <summary>Makes and stores the whole plan.</summary>
@@ -131,16 +131,16 @@ internal sealed class RunPlan(IStateDb state, RunRequest request, SyncPair? pair
     /// <param name="cancellation">Gives up.</param>
     public async Task<HeldPlan?> HoldAsync(IReadOnlyList<Refusal> refusals, CancellationToken cancellation)
     {
-        if (refusals.Count == 0 && !request.IsAssumedFull && request is not { Scope.IsAll: false, Question: not null }) return null;
+        if (refusals.Count == 0 && !request.IsShortOfRoom && request is not { Scope.IsAll: false, Question: not null }) return null;
         var held = await HeldPlan.FindAsync(state, request, _stored, [.. refusals.Where(refusal => refusal.MayBeApproved)], cancellation);
-        if (request.IsAssumedFull || refusals.Any(refusal => !refusal.MayBeApproved)) await held.FitAsync(request.MayEmptyRecent, cancellation);
+        if (request.IsShortOfRoom || refusals.Any(refusal => !refusal.MayBeApproved)) await held.FitAsync(request.MayEmptyRecent, cancellation);
         return held is { Count: 0, Refusals.Count: 0, Shortage: null, Reclaimed: null } ? null : held;
     }
 
     /// <summary>Ends a run that only plans, with what a run would ask about, delete to make room, and leave out.</summary>
     public async Task<RunRecord> PreviewAsync(RunRecord run, IReadOnlyList<Refusal> refusals, CancellationToken cancellation)
     {
-        if (!request.IsAssumedFull && refusals.All(refusal => refusal.MayBeApproved)) return run.PlannedWith(refusals);
+        if (!request.IsShortOfRoom && refusals.All(refusal => refusal.MayBeApproved)) return run.PlannedWith(refusals);
         var held = await HoldAsync(refusals, cancellation);
         if (held is null) return run.PlannedWith([]);
         run = run.PlannedWith(held.Shortage is { } shortage ? [.. held.Refusals, shortage] : held.Refusals);

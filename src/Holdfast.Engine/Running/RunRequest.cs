@@ -66,6 +66,12 @@ public sealed record RunRequest
     /// <summary>Whether a destination that does not tell its free space is taken to have none.</summary>
     public bool IsAssumedFull { get; init; }
 
+    /// <summary>Whether the destination is a repository that reports its room, and had too little of it last time.</summary>
+    public bool WasFull { get; init; }
+
+    /// <summary>Whether the room is divided before anything is written, although no guard has found it lacking.</summary>
+    internal bool IsShortOfRoom => IsAssumedFull || WasFull;
+
     /// <summary>A directory that <see cref="Filters"/> exclude without a rule of the user; null for none.</summary>
     public ReservedDirectory? Reserved { get; init; }
 

@@ -85,6 +85,35 @@ public sealed class MakeRoomTests : IDisposable
         Assert.Equal([3, 4], await RestorableAsync());
     }
 
+    [Fact]
+    public async Task A_file_that_does_not_fit_into_a_repository_keeps_no_others_out()
+    {
+        Assert.SkipUnless(Posix.IsRoot, "needs root, to mount a small disk");
+        File.WriteAllText(
+            _lab.ConfigFile,
+            $$"""
+            stores:
+              lab: { kind: local, path: {{_lab.Source("")}} }
+              copy: { kind: local, path: copy{{Repository}} }
+            jobs:
+              backup: { kind: backup, from: lab, to: copy, retries: 1 }
+            """
+        );
+        Shell.Run("mount -t tmpfs -o size=24m disk \"$1\"", _lab.Copy(""));
+        _isMounted = true;
+        Dump(40_000_000);
+        Shell.Run("head -c 9000000 /dev/urandom > \"$1\"", _lab.Source("thesis"));
+        Shell.Run("touch -d '1 hour ago' \"$1\" \"$2\"", _lab.Source("dump"), _lab.Source("thesis"));
+
+        (await _lab.RunAsync("run")).Ended(1);
+        Assert.Contains("for 1 file with 40", (await _lab.RunAsync("run")).Ended(1).Output, StringComparison.Ordinal);
+
+        (await _lab.RunAsync("restore", "copy:thesis", "--to", $"{_lab.Directory}/back")).Ended(0);
+        Assert.Equal(File.ReadAllBytes(_lab.Source("thesis")), File.ReadAllBytes($"{_lab.Directory}/back/thesis"));
+        Dump(1000);
+        (await _lab.RunAsync("run")).Ended(0);
+    }
+
     private async Task FillAsync(string format)
     {
         Assert.SkipUnless(Posix.IsRoot, "needs root, to mount a small disk");

@@ -83,6 +83,10 @@ internal sealed class SyncJob(Func<RunRequest, RunRequest>? adjust = null) : IJo
             MountsAreGone = order.MountsAreGone,
             MayEmptyRecent = order.MakesRoom,
             IsAssumedFull = order.FullStores.Contains(order.Destination),
+            WasFull =
+                !job.IsReadOnly
+                && stores.Destination.GetCapability<IRepository>() is { IsFull: true } repository
+                && await repository.FindRoomAsync(cancellation) is not null,
             // A repository shows nothing of a run before its end.
             FindChanges =
                 order.FindChanges is null || job.KindInfo.RemovesSource || stores.Destination.Facts.IsRepository
@@ -145,6 +149,7 @@ internal sealed class SyncJob(Func<RunRequest, RunRequest>? adjust = null) : IJo
         // same.
         catch (StoreException e) when (e.Fault == StoreFault.Full && !request.PlanOnly)
         {
+            store.GetCapability<IRepository>()?.IsFull = true;
             await services.Trash.AfterAsync(job, request.Run, store, cancellation);
             await retention.AfterAsync(job, store, 0, cancellation);
             await snapshots.AfterAsync(job, store, isFull: true, cancellation);
@@ -154,6 +159,8 @@ internal sealed class SyncJob(Func<RunRequest, RunRequest>? adjust = null) : IJo
         if (request.PlanOnly || ended.State is RunState.Failed or RunState.Cancelled)
             return ended;
 
+        if (request is { WasFull: true, Scope.IsAll: true })
+            store.GetCapability<IRepository>()!.IsFull = ended.Reasons.HasFlag(RunReasons.FreeSpace);
         await SettleAsync(run, request, ended, cancellation);
         // Nothing can have expired in a new store. On a server, finding that out takes many round trips.
         if (store.Facts.MarkerIsNew && ended.Trashed == 0 && store.GetCapability<IRemoteStore>() is not null)
