@@ -65,6 +65,13 @@ public sealed class UserTree : IDisposable
         }
     }
 
+    /// <summary>Whether a file that the user may read begins with some bytes, and is open for writing.</summary>
+    public bool IsInUse(TreePath path, ReadOnlySpan<byte> start)
+    {
+        using var file = TryOpenFile(path);
+        return file is { HasWriters: true } && file.Read(start.Length).Span.SequenceEqual(start);
+    }
+
     /// <summary>Whether a file that the user may read has a content.</summary>
     public async Task<bool> HasContentAsync(TreePath path, IContentReader content, CancellationToken cancellation)
     {
@@ -281,6 +288,8 @@ public sealed class UserTree : IDisposable
 
         /// <summary>That size.</summary>
         public long Size => _entry.Size;
+
+        internal bool HasWriters => Calls.TestWriters(_file.Number) > 0;
 
         /// <summary>The next bytes, valid until the next call; none at the end.</summary>
         public ReadOnlyMemory<byte> Read(long limit)

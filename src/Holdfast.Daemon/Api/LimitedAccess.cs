@@ -63,7 +63,10 @@ internal static class LimitedAccess
             throw Refusal();
         var where = FilesApi.Find(parts, path ?? ".", bytes, store!);
         var paths = new StorePaths(parts.Services.Config, parts.Services.Paths);
-        var limits = own.Select(one => new ReadLimit(one, paths.AsSaved(new(one.Store, one.Path)), source.IsLocal));
+        var limits = own.Select(one => new ReadLimit(one, paths.AsSaved(new(one.Store, one.Path)), source.IsLocal)
+        {
+            Created = who.Created,
+        });
         var limit = limits.Where(one => one.Contains(where.Path)).MaxBy(one => one.Saved.Path.Depth);
         return (where, limit ?? throw Refusal());
     }

@@ -216,9 +216,12 @@ internal sealed class LimitedRestore(Services services, RestoreRequest request, 
             return "another version is there, and replacing was not asked for";
         if (
             wanted.IsFile
-            && DatabaseFiles
-                .LogsOf(path)
-                .Any(each => tree.Find(each.Sign) is { Size: > 0 } && tree.Find(each.Log) is not null)
+            && (
+                DatabaseFiles
+                    .LogsOf(path)
+                    .Any(each => tree.Find(each.Sign) is { Size: > 0 } && tree.Find(each.Log) is not null)
+                || (there is not null && tree.IsInUse(path, DatabaseFiles.Magic))
+            )
         )
             return "it is a database in use or with a log, which would damage it; download it instead";
         tree.CheckWritable(path);

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Runtime.CompilerServices;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
 
@@ -16,6 +17,10 @@ public sealed class ReadLimit(AllowedDirectory directory, StorePath saved, bool 
 {
     private readonly ConcurrentDictionary<(long Pair, TreePath Directory), long> _closedUntil = new();
     private IReadOnlyList<RecordedCopy>? _copies;
+    private Dictionary<long, long>? _predecessors;
+
+    /// <summary>When the account was created. What a directory had that was deleted before is somebody else's.</summary>
+    public DateTimeOffset Created { get; init; }
 
     /// <summary>The directory of the account.</summary>
     public AllowedDirectory Directory => directory;
@@ -35,11 +40,12 @@ public sealed class ReadLimit(AllowedDirectory directory, StorePath saved, bool 
         foreach (var copy in _copies ??= await state.Versions.CopiesAsync(saved.Store, cancellation))
         {
             var closed = await ClosedUntilAsync(state, copy.Pair, path.Parent, cancellation);
-            if (closed == 0)
+            var former = await FindPredecessorAsync(state, copy.Pair, cancellation);
+            if (closed == 0 && former == 0)
                 continue;
             // A job that never had the entry, such as one that no longer runs, does not hide it.
             var states = await ReadAsync(state, copy.Pair, path, cancellation).ToListAsync(cancellation);
-            if (states.Count > 0 && !states.Exists(one => Outlasts(one, closed)))
+            if (states.Count > 0 && !states.Exists(one => Outlasts(one, closed) && Follows(one, former)))
                 return false;
         }
         return Contains(path);
@@ -52,7 +58,9 @@ public sealed class ReadLimit(AllowedDirectory directory, StorePath saved, bool 
         SavedState one,
         CancellationToken cancellation
     ) =>
-        Contains(one.Row.Path) && Outlasts(one, await ClosedUntilAsync(state, pair, one.Row.Path.Parent, cancellation));
+        Contains(one.Row.Path)
+        && await FollowsAsync(state, pair, one, cancellation)
+        && Outlasts(one, await ClosedUntilAsync(state, pair, one.Row.Path.Parent, cancellation));
 
     /// <summary>Whether an entry may be downloaded and restored.</summary>
     internal async ValueTask<bool> AllowsAsync(IStateDb state, SavedEntry entry, CancellationToken cancellation) =>
@@ -71,6 +79,68 @@ public sealed class ReadLimit(AllowedDirectory directory, StorePath saved, bool 
                 is not { } last
             || Allows(last.Row, AccessKinds.Read)
         );
+
+    // Rows of the present copies do not tell since when they are there.
+    private async ValueTask<bool> FollowsAsync(
+        IStateDb state,
+        SyncPair pair,
+        SavedState one,
+        CancellationToken cancellation
+    ) =>
+        await FindPredecessorAsync(state, pair, cancellation) is not (> 0 and var former)
+        || (
+            one.Since > 0
+                ? Follows(one, former)
+                : await ReadAsync(state, pair, one.Row.Path, cancellation)
+                    .AnyAsync(other => Follows(other, former), cancellation)
+        );
+
+    // An archive keeps the directories, which the new user may have too.
+    private static bool Follows(SavedState one, long former) =>
+        former == 0 || one.Since > former || one is { Row.IsDirectory: true, Until: 0 };
+
+    // The last snapshot that has only what a former user of the directory had; 0 for none.
+    private async ValueTask<long> FindPredecessorAsync(IStateDb state, SyncPair pair, CancellationToken cancellation)
+    {
+        if (_predecessors is null)
+        {
+            var (copies, found) = (
+                _copies ??= await state.Versions.CopiesAsync(saved.Store, cancellation),
+                new Dictionary<long, long>()
+            );
+            var deleted = await copies
+                .ToAsyncEnumerable()
+                .SelectMany(copy => FindDeletionsAsync(state, copy.Pair, cancellation))
+                .ToListAsync(cancellation);
+            foreach (var copy in deleted.Count > 0 ? copies : [])
+                found[copy.Pair.Id] =
+                    (await state.Snapshots.FindAsync(copy.Pair, deleted.Max(), cancellation)) is { Snapshot: var last }
+                    && last.Time <= deleted.Max()
+                        ? last.Number
+                        : 0;
+            _predecessors = found;
+        }
+        return _predecessors.GetValueOrDefault(pair.Id);
+    }
+
+    private async IAsyncEnumerable<DateTimeOffset> FindDeletionsAsync(
+        IStateDb state,
+        SyncPair pair,
+        [EnumeratorCancellation] CancellationToken cancellation
+    )
+    {
+        var states = saved.Path.IsRoot
+            ? []
+            : await ReadAsync(state, pair, saved.Path, cancellation).ToListAsync(cancellation);
+        foreach (var ended in states.Where(one => one.Until > 0 && !states.Exists(next => next.Spans(one.Until))))
+        {
+            if (
+                await state.Snapshots.ListAsync(pair, ended.Until + 1, 1, cancellation) is [var lacking]
+                && lacking.Time < Created
+            )
+                yield return lacking.Time;
+        }
+    }
 
     // What a directory had only while it was closed stays hidden when it is opened, or another one gets its name.
     private static bool Outlasts(SavedState one, long closed) =>

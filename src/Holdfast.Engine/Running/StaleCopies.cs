@@ -14,6 +14,7 @@ internal sealed class StaleCopies(IStateDb state, RunRequest request, SyncPair p
     private readonly List<Operation> _opening = [];
     private readonly Dictionary<TreePath, Entry> _closed = [];
     private readonly Dictionary<TreePath, BaselineEntry> _vanished = [];
+    private readonly HashSet<TreePath> _returned = [];
 
     /// <summary>Whether a run has copies that it could close.</summary>
     public static bool AppliesTo(RunRequest request) =>
@@ -43,6 +44,7 @@ internal sealed class StaleCopies(IStateDb state, RunRequest request, SyncPair p
             {
                 _opening.Add(operation);
                 _closed[operation.Path] = closed;
+                _returned.UnionWith(WasTaken(operation) ? [operation.Path] : []);
             }
             else
             {
@@ -178,6 +180,11 @@ internal sealed class StaleCopies(IStateDb state, RunRequest request, SyncPair p
         }
 
         var was = row.WithSafeMode(row.AsSeen(row.Source));
+        if (WasTaken(operation))
+        {
+            return was with { Uid = 0, Mode = was.Mode & ~Modes.O77 };
+        }
+
         // The copy of a source's top may have been closed for the directories above that.
         if (
             operation.Path.Depth <= 1
@@ -189,6 +196,11 @@ internal sealed class StaleCopies(IStateDb state, RunRequest request, SyncPair p
 
         return was.Uid != now.Uid || AccessLimit.IsMoreOpen(now, was) ? was : null;
     }
+
+    // The copy was given to root, and the source has a directory of that name again.
+    private static bool WasTaken(Operation operation) =>
+        operation.Baseline is { Destination.Uid: 0, Source.Uid: not 0 }
+        && operation.Metadata!.Parts.HasFlag(MetadataParts.Owner);
 
     // Closing a copy changes its status time, which must not count as a change by somebody else.
     private async ValueTask<Operation> AsRecordedAsync(Operation operation, CancellationToken cancellation) =>
@@ -274,6 +286,11 @@ internal sealed class StaleCopies(IStateDb state, RunRequest request, SyncPair p
         for (var above = row.Path; !above.IsRoot; above = above.Parent)
         {
             closed = _closed.TryGetValue(above.Parent, out var was) ? AccessLimit.Below(closed, was) : closed;
+        }
+
+        if (!isOutdated && row.Path.AndAbove().Any(_returned.Contains))
+        {
+            (closed, parts) = (closed with { Uid = 0 }, parts | MetadataParts.Owner);
         }
 
         if (closed.Mode == copy.Mode && closed.Uid == copy.Uid)

@@ -38,7 +38,7 @@ public sealed partial class LocalStore
             OwnInode = _tree.Own.Inode,
             WantsXattrs = request.WantsXattrs,
             LeavesOut = request.LeavesOut,
-            SawReserved = _options.IsSource && request.Warn is { } warn ? path => warn(Reserved(path)) : null,
+            SawReserved = _options.IsSource && request.Warn is { } warn ? path => Report(path, warn) : null,
             // Files of a database are listed together with it.
             KeepsUnpacked = Packs(request) ? DatabaseFiles.CanBePart : null,
             SpillFrom = _options.SpillFrom,
@@ -63,6 +63,13 @@ public sealed partial class LocalStore
         {
             if (request.IsBasisOfChanges) _tree.IsBeingListed = false;
         }
+    }
+
+    // Another job may have made the store's own directory since the store was opened.
+    private void Report(TreePath reserved, Action<Finding> warn)
+    {
+        if (reserved.Parent.IsRoot) ReadMarker(_tree, _options, out _);
+        if (!reserved.Parent.IsRoot || _tree.Own.Inode == 0) warn(Reserved(reserved));
     }
 
     private static Finding Reserved(TreePath path) => path.Parent.IsRoot

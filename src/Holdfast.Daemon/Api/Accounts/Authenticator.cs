@@ -104,7 +104,7 @@ internal sealed class Authenticator(IAccountsDb accounts, Passwords passwords, T
         var end = signIn.Since + Longest;
         if (now >= end || now >= signIn.Seen + Idle) return null;
         if (now >= signIn.Seen + NotedEvery) await accounts.SeenSignInAsync(digest, now, cancellation);
-        var principal = new Principal(user.Name, role, IsToken: false) { Directories = user.Directories };
+        var principal = new Principal(user.Name, role, IsToken: false) { Directories = user.Directories, Created = user.Created };
         return new Known(principal, Earlier(now + NotedEvery, end));
     }
 

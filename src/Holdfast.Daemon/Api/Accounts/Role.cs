@@ -53,6 +53,9 @@ internal sealed record Principal(string Name, Role Role, bool IsToken)
     /// <summary>The directories of a limited account.</summary>
     public IReadOnlyList<AllowedDirectory> Directories { get; init; } = [];
 
+    /// <summary>When a limited account was created.</summary>
+    public DateTimeOffset Created { get; init; }
+
     /// <summary>How it stands in the audit log.</summary>
     public string Who => IsToken ? $"token {Name}" : IsLocal ? $"{Name} on this machine" : Name;
 }

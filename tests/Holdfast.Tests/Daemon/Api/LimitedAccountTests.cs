@@ -311,6 +311,60 @@ public sealed partial class LimitedAccountTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_newcomer_gets_nothing_of_a_former_user_with_the_same_name_and_id()
+    {
+        const int Guest = 61003;
+        Write("guest/docs/review", Secret, Guest);
+        await BackUpAsync();
+        Directory.Delete(Home("guest"), recursive: true);
+        await BackUpAsync();
+        Write("guest/own", "her own", Guest);
+        await BackUpAsync();
+        var guest = await AddAsync("guest");
+
+        using var former = await guest.GetAsync(
+            "/api/v1/files/download?store=homes&path=guest/docs/review",
+            Cancellation
+        );
+        var listed = await guest.GetStringAsync(
+            "/api/v1/files/browse?store=homes&path=guest&deleted=true",
+            Cancellation
+        );
+        var archive = await guest.GetStringAsync("/api/v1/files/download?store=homes&path=guest", Cancellation);
+
+        Assert.False(former.IsSuccessStatusCode);
+        Assert.Contains("her own", archive, StringComparison.Ordinal);
+        Assert.DoesNotContain(Secret, archive, StringComparison.Ordinal);
+        Assert.Contains("guest/own", listed, StringComparison.Ordinal);
+        Assert.DoesNotContain("docs", listed, StringComparison.Ordinal);
+        var copy = Posix.Lstat(Posix.Join(_place.Path, "disk/guest/docs"u8))!;
+        Assert.Equal((0, 0), (copy.Uid, copy.Mode & Modes.O77));
+    }
+
+    [Fact]
+    public async Task A_database_that_is_open_is_not_replaced()
+    {
+        Write("al/games.db", "SQLite format 3\0first".PadRight(512), Al);
+        await BackUpAsync();
+        Write("al/games.db", "SQLite format 3\0later".PadRight(1024), Al);
+        await using var open = File.OpenWrite(Home("al/games.db"));
+
+        var ended = await RestoreAsync(
+            _al,
+            new
+            {
+                store = "homes",
+                path = "al/games.db",
+                snapshot = _runs[^1],
+                force = true,
+            }
+        );
+
+        Assert.Contains("database in use", ended.ToString(), StringComparison.Ordinal);
+        Assert.Equal(1024, new FileInfo(Home("al/games.db")).Length);
+    }
+
+    [Fact]
     public async Task A_file_comes_back_with_the_directories_above_it()
     {
         await BackUpAsync();
