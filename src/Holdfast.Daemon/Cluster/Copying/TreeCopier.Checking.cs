@@ -158,13 +158,12 @@ internal sealed partial class TreeCopier
     )
     {
         var copy = _copy!;
-        var pair = await FindPairAsync(copy, cancellation);
         var scope = Scope.Of(wanted.Select(path => new ScopeItem(path, false)));
         var found = new List<ScopeItem>();
         await using (var source = await open(cancellation))
         {
             // A run would record the names that the other copy lacks as deleted.
-            await foreach (var row in services.Baselines.ReadAsync(pair, scope, cancellation))
+            await foreach (var row in ReadRowsAsync(copy, scope, cancellation))
             {
                 if (await source.StatAsync(row.Path, cancellation) is not { } entry || entry.Kind != row.Kind)
                     continue;

@@ -1,3 +1,5 @@
+using System.Runtime.CompilerServices;
+using Holdfast.Daemon.Jobs.Logging;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Cluster;
 using Holdfast.Engine.Model;
@@ -8,8 +10,14 @@ namespace Holdfast.Daemon.Cluster.Copying;
 // Between such a copy and another one, only files go that are newer, or absent.
 internal sealed partial class TreeCopier
 {
+    private const long GapMargin = 3600 * 1_000_000_000L;
+
     // The positions of other holders whose newer files this copy has.
     private readonly Dictionary<string, TreePosition> _gleaned = [];
+    private bool _isCurrent;
+
+    // The earliest modification time of files that this copy may have missed; null if it has missed none.
+    private long? _gap;
 
     private bool IsIncomplete => _copy!.Missing.Count > 0 || IsOf(_copy.Position!, HeldCopy.Incomplete);
 
@@ -37,23 +45,71 @@ internal sealed partial class TreeCopier
         var hasMore = IsOf(other, HeldCopy.Incomplete);
         if (IsOf(other, HeldCopy.Damaged) || !(hasMore || IsIncomplete) || _gleaned.GetValueOrDefault(node) == other)
             return null;
+        var (_, problem) = await TakeNewerAsync(node, other, long.MinValue, waiting, cancellation);
+        if (problem is null)
+            _gleaned[node] = other;
+        return problem;
+    }
+
+    private async Task NoteGapAsync(CancellationToken cancellation)
+    {
+        if (_isCurrent || _gap is not null || Position is null || _assignment.From.Count < 2)
+            return;
+        var newest = 0L;
+        await foreach (var row in ReadRowsAsync(_copy!, Scope.All, cancellation))
+            newest = row.IsDirectory ? newest : Math.Max(newest, row.Source.Mtime);
+        _gap = Math.Min(newest, services.Time.GetUtcNow().ToUnixTimeSeconds() * 1_000_000_000) - GapMargin;
+    }
+
+    // Files that came and went while this copy was not updated are in the copies of others.
+    private async Task FillGapAsync(CancellationToken waiting, CancellationToken cancellation)
+    {
+        if (_gap is not { } since)
+            return;
+        _gap = null;
+        foreach (var node in _assignment.From.Where(node => node != _tree.Node))
+        {
+            try
+            {
+                var other = await services.Network.ChangesAsync(node, _tree, null, TimeSpan.Zero, waiting);
+                var (hasTaken, problem) = await TakeNewerAsync(node, other.Position, since, waiting, cancellation);
+                // The next update records them as deleted.
+                _compared = hasTaken ? 0 : _compared;
+                _gap = problem is null ? _gap : since;
+            }
+            catch (StoreException e)
+            {
+                services.Log.Warn(
+                    "cluster",
+                    "could not ask another copy for files that this one has missed",
+                    ("copy", _copy!.Place.Name),
+                    ("error", e.Message)
+                );
+            }
+        }
+    }
+
+    private async Task<(bool HasTaken, string? Problem)> TakeNewerAsync(
+        string node,
+        TreePosition other,
+        long since,
+        CancellationToken waiting,
+        CancellationToken cancellation
+    )
+    {
         using var turn = await _turn.EnterAsync(0, waiting);
         using var slot = await services.Slots.EnterAsync(Urgency(), waiting);
         var copy = _copy!;
-        if (await FindNewerAsync(copy, OpenAsync, waiting) is { Count: > 0 } newer)
-        {
-            var content = CopyContent.Add(copy.Content ?? "", other.Session, other.Generation, isOrigin: false);
-            services.Copies.Note(_copy = copy = copy with { HasMore = copy.HasMore || hasMore, Content = content });
-            var run = await TakeAsync(copy, OpenAsync, newer, cancellation);
-            services.Copies.Note(
-                _copy = copy with { Bytes = copy.Bytes + run.Tally.BytesDone, Files = copy.Files + run.Tally.Creates }
-            );
-            services.Changed();
-            if (run.State != RunState.Succeeded)
-                return run.Message ?? "some files could not be copied";
-        }
-        _gleaned[node] = other;
-        return null;
+        if (await FindNewerAsync(copy, OpenAsync, since, waiting) is not { Count: > 0 } newer)
+            return (false, null);
+        var content = CopyContent.Add(copy.Content ?? "", other.Session, other.Generation, isOrigin: false);
+        services.Copies.Note(_copy = copy = copy with { HasMore = true, Content = content });
+        var run = await TakeAsync(copy, OpenAsync, newer, cancellation);
+        services.Copies.Note(
+            _copy = copy with { Bytes = copy.Bytes + run.Tally.BytesDone, Files = copy.Files + run.Tally.Creates }
+        );
+        services.Changed();
+        return (true, run.State == RunState.Succeeded ? null : run.Message ?? "some files could not be copied");
 
         ValueTask<IStore> OpenAsync(CancellationToken token) =>
             services.Network.OpenTreeAsync(node, _tree, null, token);
@@ -62,27 +118,40 @@ internal sealed partial class TreeCopier
     private async Task<List<ScopeItem>> FindNewerAsync(
         HeldCopy copy,
         Func<CancellationToken, ValueTask<IStore>> open,
+        long since,
         CancellationToken cancellation
     )
     {
         await using var source = await open(cancellation);
         return await SortedStreams
             .JoinAsync(
-                services.Baselines.ReadAsync(await FindPairAsync(copy, cancellation), Scope.All, cancellation),
+                ReadRowsAsync(copy, Scope.All, cancellation),
                 source.ListAsync(ListRequest.Everything, cancellation),
                 (row, entry) =>
                     CanonicalOrder.Compare(row.Path.Bytes, row.IsDirectory, entry.Path.Bytes, entry.IsDirectory),
                 cancellation
             )
-            .Where(both => both.Right is { IsDirectory: false } file && !(both.Left?.Source.Mtime >= file.Mtime))
+            .Where(both =>
+                both.Right is { IsDirectory: false } file
+                && file.Mtime >= since
+                && !(both.Left?.Source.Mtime >= file.Mtime)
+            )
             .Select(both => new ScopeItem(both.Right!.Path, false))
             .ToListAsync(cancellation);
     }
 
-    private async Task<SyncPair> FindPairAsync(HeldCopy copy, CancellationToken cancellation) =>
-        (await services.Baselines.PairsAsync(copy.Rule, cancellation))
-            .Last(one => one.Store == CopyRuns.NameOf(copy))
-            .Pair;
+    private async IAsyncEnumerable<BaselineEntry> ReadRowsAsync(
+        HeldCopy copy,
+        Scope scope,
+        [EnumeratorCancellation] CancellationToken cancellation
+    )
+    {
+        var pairs = await services.Baselines.PairsAsync(copy.Rule, cancellation);
+        if (pairs.LastOrDefault(one => one.Store == CopyRuns.NameOf(copy)).Pair is not { } pair)
+            yield break;
+        await foreach (var row in services.Baselines.ReadAsync(pair, scope, cancellation))
+            yield return row;
+    }
 
     private Task<RunRecord> TakeAsync(
         HeldCopy copy,

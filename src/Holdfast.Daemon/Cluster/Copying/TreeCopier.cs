@@ -103,6 +103,7 @@ internal sealed partial class TreeCopier(Assignment assignment, CopyServices ser
         {
             try
             {
+                await NoteGapAsync(waiting);
                 problem = await CopyAsync(node, waiting, cancellation);
                 hasOrigin = node == _tree.Node && problem is null;
                 // The next one may have what is still missing.
@@ -120,7 +121,7 @@ internal sealed partial class TreeCopier(Assignment assignment, CopyServices ser
             if (isAway && !_hasClosedFailures && _copy is { } copy)
                 await services.Inspector.CloseFailuresAsync(copy, waiting);
             _hasClosedFailures = isAway;
-            if (!hasOrigin) await RepairAsync(waiting);
+            await (hasOrigin ? FillGapAsync(waiting, cancellation) : RepairAsync(waiting));
         }
         catch (Exception e) when (!IsAsked(e, waiting)) { problem = e.Message; }
 
@@ -128,7 +129,7 @@ internal sealed partial class TreeCopier(Assignment assignment, CopyServices ser
         catch (Exception e) when (!IsAsked(e, waiting)) { problem = e.Message; }
         if (problem is not null && problem != _lastProblem) services.Log.Warn("cluster", "could not copy a tree; trying again", ("share", _tree.Share), ("node", NameOf(_tree.Node)), ("error", problem));
         if (problem is null && _lastProblem is not null) services.Log.Info("cluster", "copying a tree again", ("share", _tree.Share), ("node", NameOf(_tree.Node)));
-        _lastProblem = problem;
+        (_lastProblem, _isCurrent) = (problem, hasOrigin);
         return problem is null;
     }
 

@@ -151,6 +151,31 @@ public sealed class TreeCopierTests : CopyFixture
     }
 
     [Fact]
+    public async Task Files_that_came_and_went_while_a_holder_was_stopped_are_taken_from_another()
+    {
+        Write("games", "stays", minute: 600);
+        var network = new Network(In("games")) { IsThere = true, Waits = false };
+        var assignment = new Assignment(new TreeId("n1", "games"), "copies", "keep", ["n1", "holder"]);
+        await CopyUntilAsync(() => Copies.All is [{ Session: not null }]);
+
+        Write("held", "missed", minute: 601, "rotated");
+        Write("held", "purged here", minute: 1, "old");
+        (network.Holder, network.Generation) = ((In("held"), new TreePosition("session", 3)), 3);
+        await CopyUntilAsync(() => File.Exists(In("copies/n1/games/rotated")) && Copies.All is [{ HasMore: false }]);
+
+        Assert.False(File.Exists(In("copies/n1/games/old")));
+
+        async Task CopyUntilAsync(Func<bool> isDone)
+        {
+            using var end = CancellationTokenSource.CreateLinkedTokenSource(Cancellation);
+            var copying = new TreeCopier(assignment, Services(network, new Lines())).RunAsync(end.Token, Cancellation);
+            await AdvanceUntilAsync(isDone, "the copy");
+            await end.CancelAsync();
+            await copying;
+        }
+    }
+
+    [Fact]
     public async Task A_complete_copy_is_updated_while_first_copies_take_all_their_slots()
     {
         Directory.CreateDirectory(In("games"));
