@@ -12,6 +12,7 @@ namespace Holdfast.Engine.Recording;
 /// <param name="time">The clock.</param>
 public sealed class RunRecorder(IStateDb state, RunRecord run, SyncPair? pair, bool keepsVersions, TimeProvider time)
 {
+    private const int MaxVanished = 100_000;
     /// <summary>The most findings that are kept.</summary>
     public const int KeptMessages = 1000;
 
@@ -88,6 +89,9 @@ public sealed class RunRecorder(IStateDb state, RunRecord run, SyncPair? pair, b
     /// <summary>Called with what was recorded and announced; optional.</summary>
     public Func<IReadOnlyList<Outcome>, IReadOnlyList<BaselineChange>, Announcement, CancellationToken, ValueTask>? Recorded { get; init; }
 
+    /// <summary>The first operations whose files were gone when their turn came.</summary>
+    public List<Operation> Vanished { get; } = [];
+
     /// <summary>The git repositories that were saved while they were in use.</summary>
     public BusyGitDirectories Git { get; } = new();
 
@@ -159,6 +163,7 @@ public sealed class RunRecorder(IStateDb state, RunRecord run, SyncPair? pair, b
         if (outcome.HasVanished)
         {
             _undone.Add(outcome.Operation);
+            if (Vanished.Count < MaxVanished) Vanished.Add(outcome.Operation);
             return;
         }
         // The size of a document that is exported is only known after it was read.

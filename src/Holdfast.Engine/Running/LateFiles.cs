@@ -63,6 +63,22 @@ internal sealed class LateFiles(IStateDb state, RunRequest request, SyncPair? pa
         catch (StoreException) { return []; }
     }
 
+    /// <summary>Returns the operations that copy the new mails which were read or flagged since the scan, and so were renamed.</summary>
+    /// <param name="vanished">The operations whose files were gone.</param>
+    /// <param name="cancellation">Gives up.</param>
+    public async ValueTask<IReadOnlyList<Operation>> FindMailAsync(IEnumerable<Operation> vanished, CancellationToken cancellation)
+    {
+        Entry[] mails = [.. vanished.Where(one => one.Kind == OperationKind.Create && IsInMaildir(one.Path)).Select(one => one.Source!)];
+        if (pair is null || mails.Length == 0 || request is not { KeepsVersions: true, EmptiesSource: false, Claim: null }) return [];
+        var scope = Scope.Of(mails.Select(mail => new ScopeItem(mail.Path.Parent.Parent.Child("cur"u8), true)).Distinct());
+        var wanted = mails.Select(mail => (mail.Size, mail.Mtime)).ToHashSet();
+        try { return await PlanAsync(request with { Scope = scope }, entry => !wanted.Contains((entry.Size, entry.Mtime)), cancellation); }
+        // The next run finds them again, and reports what is wrong.
+        catch (StoreException) { return []; }
+
+        static bool IsInMaildir(TreePath path) => path.Depth > 1 && (path.Parent.Name.SequenceEqual("new"u8) || path.Parent.Name.SequenceEqual("cur"u8));
+    }
+
     private async ValueTask<IReadOnlyList<Operation>> PlanAsync(
         RunRequest changes, Predicate<Entry>? isPlanned, CancellationToken cancellation)
     {
