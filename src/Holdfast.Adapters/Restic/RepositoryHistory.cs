@@ -323,11 +323,12 @@ internal sealed class RepositoryHistory(StoreFacts store, RepositoryOptions opti
             Repository.Note(Notes.CheckedOf(pair)) == Repository.Index.Generation && !Repository.Index.HasDamage;
         try
         {
-            var isDone = await new Pruner(
-                Repository,
-                _lock!,
-                isThorough: Repository.Note(Notes.HasPurged) != 0
-            ).RunAsync(cancellation);
+            // In a full store, the first step makes the room for the second.
+            var isDone = await StepAsync() || (isFull && await StepAsync());
+            Task<bool> StepAsync() =>
+                new Pruner(Repository, _lock!, isThorough: Repository.Note(Notes.HasPurged) != 0).RunAsync(
+                    cancellation
+                );
             Repository.Note(Notes.PruningBlocked, 0);
             if (wasChecked && !Repository.Index.HasDamage)
                 Repository.Note(Notes.CheckedOf(pair), Repository.Index.Generation);

@@ -10,6 +10,7 @@ internal sealed class RoomMeter(OpenRepository open)
 {
     // At most so much of the header of a pack is due to one blob.
     private const int HeaderBytes = 80;
+    private const int MaxRewritten = 32 << 10;
     private readonly Repository _repository = open.Repository;
 
     /// <summary>The bytes of the blobs of a content that the repository lacks, as they would be stored.</summary>
@@ -34,8 +35,8 @@ internal sealed class RoomMeter(OpenRepository open)
     }
 
     /// <summary>
-    /// The bytes of the packs that only some snapshots need, by the number of the newest of these. Packs of which a part
-    /// stays do not count: a full store has no room to rewrite them.
+    /// The bytes of the packs that only some snapshots need, by the number of the newest of these. Packs of which more
+    /// than a few small files stay do not count: a full store has no room to rewrite them.
     /// </summary>
     /// <param name="going">The snapshots, the oldest first.</param>
     /// <param name="staying">Rows whose contents stay even without a snapshot.</param>
@@ -49,6 +50,7 @@ internal sealed class RoomMeter(OpenRepository open)
     {
         await _repository.LoadAsync(cancellation);
         var (users, number) = (new ConcurrentDictionary<ObjectId, long>(), 0L);
+        var kept = new ConcurrentDictionary<ObjectId, long>();
         var walk = new TreeWalk(_repository, open.Reader) { SawBlob = blob => Use(blob.Id) };
         await foreach (var row in staying.Where(row => row.Kind == EntryKind.File).WithCancellation(cancellation))
             Array.ForEach(await open.FindIntactAsync(row, cancellation) ?? [], Use);
@@ -63,14 +65,24 @@ internal sealed class RoomMeter(OpenRepository open)
             ? []
             : going.ToDictionary(
                 one => one.Own!.Number,
-                one => users.Where(user => user.Value == one.Own!.Number).Sum(user => SizeOf(user.Key))
+                one => users.Where(user => user.Value == one.Own!.Number).Sum(user => FreedBy(user.Key))
             );
 
         void Use(ObjectId blob)
         {
             foreach (var copy in _repository.Index.Find(blob.Bytes, isTree: false))
-                users.TryAdd(copy.Pack, number);
+            {
+                if (number == 0)
+                    kept.AddOrUpdate(copy.Pack, copy.Packed.Length, (_, bytes) => bytes + copy.Packed.Length);
+                else
+                    users.TryAdd(copy.Pack, number);
+            }
         }
+
+        long FreedBy(ObjectId pack) =>
+            kept.GetValueOrDefault(pack) is var rest && rest <= Math.Min(MaxRewritten, SizeOf(pack) / 100)
+                ? SizeOf(pack) - rest
+                : 0;
     }
 
     private long SizeOf(ObjectId pack) => _repository.Index.FindPack(pack)!.Blobs.Sum(one => (long)one.Length);
