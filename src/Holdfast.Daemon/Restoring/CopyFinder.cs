@@ -103,7 +103,7 @@ internal sealed class CopyFinder(HoldfastConfig config, IStateDb state)
     {
         var (standing, trashed, unknown) = (new List<Copy>(), new List<(FoundCopy Copy, long Until)>(), new List<FoundCopy>());
         Moment? moment = at is not { } time ? null : WantsLatest ? Moment.Latest : new Moment(time);
-        var own = new StorePath(store, path);
+        var (own, former) = (new StorePath(store, path), new List<(string Name, Snapshot Last)>());
         foreach (var (name, job) in Names.Prepend(own).Distinct().SelectMany(name => Copying(name.Store), (name, job) => (name, job)))
         {
             foreach (var destination in job.To.Where(to => to != store))
@@ -112,6 +112,7 @@ internal sealed class CopyFinder(HoldfastConfig config, IStateDb state)
                 if (await FindPairAsync(records, job.Name, destination, cancellation) is not { } pair)
                 {
                     unknown.Add(found);
+                    if (at is null || WantsLatest) former.AddRange(await FindFormerAsync(records, job.Name, destination, cancellation));
                     continue;
                 }
                 // A source around this one has only the empty directory if that is a mount point, or is left out.
@@ -131,10 +132,15 @@ internal sealed class CopyFinder(HoldfastConfig config, IStateDb state)
         }
         for (var i = 0; at is null && i < standing.Count; i++)
             standing[i] = standing[i] with { Superseded = await SupersededAsync(standing[i], standing, cancellation) };
+        for (var i = 0; former.Count > 0 && i < standing.Count; i++)
+        {
+            if (await standing[i].Records.Snapshots.ListAsync(standing[i].Pair, long.MaxValue, 1, cancellation) is [var last])
+                standing[i] = standing[i] with { Found = standing[i].Found with { Newer = former.Find(one => one.Last.IsAheadOf(last)).Name } };
+        }
         // A copy of a single file that is superseded comes last, and gives nothing.
         return
         [
-            .. Sorted(standing).OrderBy(copy => copy.IsSuperseded).Select(copy => copy.Found with { Newer = NewerThan(copy, standing.Where(other => !other.IsSuperseded)), Part = copy.Part, Superseded = copy.Superseded })
+            .. Sorted(standing).OrderBy(copy => copy.IsSuperseded).Select(copy => copy.Found with { Newer = NewerThan(copy, standing.Where(other => !other.IsSuperseded)) ?? copy.Found.Newer, Part = copy.Part, Superseded = copy.Superseded })
                 .Concat(trashed.OrderByDescending(copy => copy.Until).Select(copy => copy.Copy with { At = DateTimeOffset.FromUnixTimeSeconds(copy.Until - 1) }))
                 // A store whose records were lost has a catalog of its own.
                 .Concat(unknown).DistinctBy(copy => copy.Store)
@@ -206,6 +212,18 @@ internal sealed class CopyFinder(HoldfastConfig config, IStateDb state)
         ?? (await records.Versions.CopiesAsync(destination, cancellation))
             .Where(copy => !IsAbsent(copy.Pair) && !Series.IsForeign(copy.Pair.Job))
             .FirstOrDefault(copy => copy.Destination == destination && config.FindJob(copy.Pair.Job) is null)?.Pair;
+
+    // On a new machine with another name, the snapshots that a repository has of a job are another machine's.
+    private static async Task<List<(string, Snapshot)>> FindFormerAsync(IStateDb records, string job, string destination, CancellationToken cancellation)
+    {
+        var found = new List<(string, Snapshot)>();
+        foreach (var pair in (await records.Versions.CopiesAsync(destination, cancellation)).Select(copy => copy.Pair).Where(pair => pair.Job.StartsWith($"{job}@", StringComparison.Ordinal)))
+        {
+            if (await records.Snapshots.ListAsync(pair, long.MaxValue, 1, cancellation) is [var last])
+                found.Add(($"{destination}, which needs 'snapshot-host: {Series.HostOf(pair.Job)[1..]}' if this machine replaces that one,", last));
+        }
+        return found;
+    }
 
     // A repository can also have it among the deleted files of the source, in what restic saved of that, or in an earlier archive.
     private static async ValueTask<bool> IsInOtherSeriesAsync(IStateDb records, SyncPair pair, string store, TreePath path, CancellationToken cancellation) =>

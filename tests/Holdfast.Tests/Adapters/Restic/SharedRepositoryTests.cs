@@ -189,6 +189,31 @@ public sealed class SharedRepositoryTests : IDisposable
     }
 
     [Fact]
+    public async Task A_new_machine_is_told_that_the_repository_is_ahead_of_the_disk_that_it_restores()
+    {
+        Directory.CreateDirectory(_repository.Place("two"));
+        Stage.Write("data/f", "old");
+        Configure("old", "[one, two]");
+        await Stage.DayAsync();
+        Stage.Write("data/f", "newer");
+        Configure("old", "one");
+        await Stage.DayAsync();
+        _repository.LoseState();
+        File.Delete(_repository.Place("data/f"));
+        Configure("new", "[one, two]");
+
+        var told = await Stage.RunAsync(ExitCode.Failed, "restore", "data:.", "--at", "last");
+
+        Assert.Contains("'snapshot-host: old'", told, StringComparison.Ordinal);
+
+        void Configure(string host, string to)
+        {
+            _repository.Configure("", $"snapshot-host: {host}");
+            Stage.Write("holdfast.yaml", Stage.Read("holdfast.yaml").Replace("to: one", $"to: {to}"));
+        }
+    }
+
+    [Fact]
     public async Task A_recovered_state_continues_its_history_under_another_host_name()
     {
         const string Own = "own: { kind: self-backup, to: [two], passphrase: \"file:password\" }";
