@@ -20,7 +20,7 @@ internal static class DownloadsApi
     public static async Task SendAsync(ApiContext parts, HttpContext context, StorePath where, DateTimeOffset? at, string? snapshot, string? format, bool isCheck, bool isSaved)
     {
         if (format is not null && !Formats.Contains(format)) throw ProblemDetailsException.Wrong($"format must be one of {string.Join(", ", Formats)}");
-        var past = await SnapshotsApi.FindMomentAsync(parts, where.Store, at, snapshot, context.RequestAborted);
+        var past = await SnapshotsApi.FindMomentAsync(parts, where, at, snapshot, context.RequestAborted);
         AuthorizationMiddleware.SetDetail(context, $"{where.Store}:{where.Path}{(past?.Time is { } moment ? $" at {moment:yyyy-MM-dd HH:mm:ss zzz}" : "")}");
         if (isCheck) AuthorizationMiddleware.LeaveOut(context);
         var wanted = new RestoreRequest { Store = where.Store, Path = where.Path, Limit = LimitedAccess.Of(context) };
@@ -103,7 +103,7 @@ internal static class DownloadsApi
     private static async Task<FileDownload> OpenAsync(Services services, RestoreRequest wanted, bool isSaved, CancellationToken cancellation)
     {
         var (where, at) = (new StorePath(wanted.Store!, wanted.Path), wanted.At);
-        var finder = new CopyFinder(services.Config, services.State);
+        var finder = new CopyFinder(services.Config, services.State) { Names = services.Names.InAllJobs(where) };
         // A limited account reads only copies: the record tells whose files they are.
         var isSource = finder.IsSource(where.Store) || wanted.Limit is not null;
         FoundCopy[] copies = [.. (at is null && !isSaved) || !isSource ? [new FoundCopy(where.Store, at)] : Array.Empty<FoundCopy>(), .. isSource ? await finder.FindAsync(where.Store, where.Path, at, cancellation) : finder.Siblings(where.Store).Select(other => new FoundCopy(other, at))];
@@ -163,7 +163,7 @@ internal static class DownloadsApi
             var isLive = copy.At is null && new CopyFinder(services.Config, services.State).IsSource(copy.Store);
             if (isLive && await new StaleLogs(opened).FindLogsAsync(wanted.Path, cancellation) is [var log, ..])
                 throw new RestoreException($"{copy.Store}:{wanted.Path} is incomplete without {log}");
-            return await FileDownload.OpenAsync(store, wanted.Path, copy.At, others, cancellation);
+            return await FileDownload.OpenAsync(store, request.Path, copy.At, others, cancellation);
         }
         catch
         {

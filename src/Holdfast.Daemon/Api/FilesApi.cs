@@ -145,10 +145,14 @@ internal sealed class FilesApi(ApiContext parts)
     )
     {
         var most = Paging.Limit(limit);
-        var moment = await SnapshotsApi.FindMomentAsync(parts, where.Store, at, snapshot, cancellation);
-        await using var returned = moment is null ? parts.Services.ReturnedTo(where.Store) : null;
-        await using var records = await parts.Records.OpenAsync(where.Store, cancellation);
-        var tree = new RecordedTree(records.State, where.Store, moment ?? Moment.Latest, returned);
+        var moment = await SnapshotsApi.FindMomentAsync(parts, where, at, snapshot, cancellation);
+        await using var listing = new JoinedListing(where, own);
+        await listing.OpenAsync(
+            parts,
+            SourceList.Is(store) ? [where] : parts.Services.Names.InAllJobs(where),
+            moment,
+            cancellation
+        );
         var order =
             EntryOrder.Find(sort)
             ?? throw ProblemDetailsException.Wrong($"sort must be one of {string.Join(", ", EntryOrder.Names)}");
@@ -164,14 +168,12 @@ internal sealed class FilesApi(ApiContext parts)
         EntryRow Row(ListedEntry listed)
         {
             var row = where.Store == store ? Rows.Of(listed) : InSource(listed);
+            if (listed.CopyPath is { } saved)
+                row = row with { Origin = store, CopyPath = Rows.Text(saved), CopyPathB64 = Rows.Base64(saved) };
             return own is null ? row : row with { Copy = store, Origin = store, CopyPath = null, CopyPathB64 = null };
         }
 
-        IAsyncEnumerable<ListedEntry> List(byte[]? key)
-        {
-            var all = tree.ListAsync(where.Path, deleted, key, cancellation);
-            return own is null ? all : all.Where((one, token) => own.ShowsAsync(records.State, one.Entry.Path, token));
-        }
+        IAsyncEnumerable<ListedEntry> List(byte[]? key) => listing.ListAsync(deleted, key, cancellation);
 
         // One source of a list was asked for.
         EntryRow InSource(ListedEntry listed)
@@ -265,9 +267,7 @@ internal sealed class FilesApi(ApiContext parts)
             IsExact = asked.Exact,
             KeepsAccess = !asked.Exact && (asked.Force || asked.KeepBoth),
         };
-        if (
-            await SnapshotsApi.FindMomentAsync(parts, where.Store, asked.At, asked.Snapshot, cancellation) is { } moment
-        )
+        if (await SnapshotsApi.FindMomentAsync(parts, where, asked.At, asked.Snapshot, cancellation) is { } moment)
             request = request.Of(moment);
         if (asked.KeepBoth)
         {

@@ -63,10 +63,14 @@ internal static class LimitedAccess
             throw Refusal();
         var where = FilesApi.Find(parts, path ?? ".", bytes, store!);
         var paths = new StorePaths(parts.Services.Config, parts.Services.Paths);
-        var limits = own.Select(one => new ReadLimit(one, paths.AsSaved(new(one.Store, one.Path)), source.IsLocal)
-        {
-            Created = who.Created,
-        });
+        var limits =
+            from one in own
+            let saved = paths.AsSaved(new(one.Store, one.Path))
+            select new ReadLimit(one, saved, source.IsLocal)
+            {
+                Created = who.Created,
+                Names = parts.Services.Names.InAllJobs(saved),
+            };
         var limit = limits.Where(one => one.Contains(where.Path)).MaxBy(one => one.Saved.Path.Depth);
         return (where, limit ?? throw Refusal());
     }

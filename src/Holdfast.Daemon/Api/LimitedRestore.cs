@@ -60,13 +60,14 @@ internal sealed class LimitedRestore(Services services, RestoreRequest request, 
         {
             Store = where.Store,
             Path = where.Path,
+            Top = where.Store == asked.Store ? TreePath.Root : TreePath.From(asked.Store),
             At = asked.At,
             Force = asked.Force,
             KeepsPath = true,
             Limit = limit,
         };
         var token = context.RequestAborted;
-        if (await SnapshotsApi.FindMomentAsync(parts, where.Store, asked.At, asked.Snapshot, token) is { } moment)
+        if (await SnapshotsApi.FindMomentAsync(parts, where, asked.At, asked.Snapshot, token) is { } moment)
             request = request.Of(moment);
         if (asked.KeepBoth && (request.At is null || asked.Force))
             throw ProblemDetailsException.Wrong("keep_both requires at or snapshot, and cannot be combined with force");
@@ -157,10 +158,10 @@ internal sealed class LimitedRestore(Services services, RestoreRequest request, 
         TreePath? blocked = null;
         await foreach (var (entry, part) in saved.ListAsync(cancellation))
         {
-            if (!entry.Path.IsBelow(_limit.Saved.Path) || (blocked is { } above && entry.Path.IsBelow(above)))
+            if (!entry.Path.IsBelow(_limit.Directory.Path) || (blocked is { } above && entry.Path.IsBelow(above)))
                 continue;
-            var wanted = entry with { Path = _limit.InStore(entry.Path) };
-            if (asked.KeepBoth && entry.Path == request.Path)
+            var wanted = entry;
+            if (asked.KeepBoth && entry.Path == _limit.InStore(request.Path))
                 wanted = entry.IsDirectory
                     ? throw ProblemDetailsException.Wrong("keep_both requires a file")
                     : wanted with
@@ -171,11 +172,10 @@ internal sealed class LimitedRestore(Services services, RestoreRequest request, 
             try
             {
                 // An earlier version gives no more access than the file that it goes over or beside.
-                var place = _limit.InStore(entry.Path);
                 if (
                     entry.IsFile
-                    && tree.Find(place) is { IsFile: true }
-                    && await RestoreElsewhere.WithAccessAsync(source, place, cancellation) is { } current
+                    && tree.Find(entry.Path) is { IsFile: true }
+                    && await RestoreElsewhere.WithAccessAsync(source, entry.Path, cancellation) is { } current
                 )
                     wanted = AccessLimit.Common(wanted, current);
                 problem = await CopyAsync(tree, wanted, () => part.OpenIntactAsync(entry, cancellation), cancellation);

@@ -178,7 +178,13 @@ internal static class RestoresApi
             parts,
             async (begun, token) =>
             {
-                var moment = await SnapshotsApi.FindMomentAsync(parts, asked.Store, null, asked.Snapshot, token);
+                var moment = await SnapshotsApi.FindMomentAsync(
+                    parts,
+                    new(asked.Store, TreePath.Root),
+                    null,
+                    asked.Snapshot,
+                    token
+                );
                 var request = new RestoreRequest
                 {
                     Store = asked.Store,

@@ -75,7 +75,7 @@ internal sealed class SnapshotsApi(ApiContext parts)
     /// <summary>The moment that a request names by a time or by a snapshot; null if it names none.</summary>
     public static async Task<Moment?> FindMomentAsync(
         ApiContext parts,
-        string store,
+        StorePath where,
         DateTimeOffset? at,
         string? snapshot,
         CancellationToken cancellation
@@ -85,7 +85,18 @@ internal sealed class SnapshotsApi(ApiContext parts)
             return at is { } time ? new Moment(time) : null;
         if (at is not null)
             throw ProblemDetailsException.Wrong("pass either at or snapshot, not both");
-        return (await FindAsync(parts, store, snapshot, cancellation)).Moment;
+        var names = parts.Services.Names.InAllJobs(where);
+        for (var i = 0; ; i++)
+        {
+            try
+            {
+                return (await FindAsync(parts, names[i].Store, snapshot, cancellation)).Moment;
+            }
+            catch (RestoreException) when (i + 1 < names.Count)
+            {
+                // A job that saves the path under another name may have made it.
+            }
+        }
     }
 
     /// <summary>The snapshot with a name, of a store or of its copies.</summary>

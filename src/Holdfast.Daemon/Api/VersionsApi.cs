@@ -68,11 +68,16 @@ internal sealed class VersionsApi(ApiContext parts)
     )
     {
         await using var records = await parts.Records.OpenAsync(where.Store, cancellation);
-        var versions = new SavedVersions(records.State, where) { Limit = own };
+        var versions = new SavedVersions(records.State, where)
+        {
+            Limit = own,
+            Others = parts.Services.Names.InAllJobs(where),
+        };
         var page = await Paging.SkipAsync(versions.ListAsync(cancellation), after, limit, cancellation);
         if (page.Items is not [var newest, ..])
             return new FileVersions { Items = [], State = "unknown" };
-        var (source, path) = (own?.Directory.Store ?? newest.Copy.Source, own?.InStore(where.Path) ?? where.Path);
+        var origin = IsOther(newest) ? where.Store : newest.Copy.Source;
+        var (source, path) = (own?.Directory.Store ?? origin, own?.InStore(where.Path) ?? where.Path);
         // Servers follow links, which can lead out of the directory of a limited account.
         var (state, current) =
             own is not null && parts.Services.Config.FindStore(source) is not { IsLocal: true }
@@ -85,9 +90,9 @@ internal sealed class VersionsApi(ApiContext parts)
             rows.Add(
                 new VersionRow
                 {
-                    Store = own is null ? version.Copy.Destination : source,
-                    Origin = own is null ? version.Copy.Source : source,
-                    Snapshot = SnapshotNames.NameOf(version.Snapshot),
+                    Store = own is null && !IsOther(version) ? version.Copy.Destination : source,
+                    Origin = own is null && !IsOther(version) ? version.Copy.Source : source,
+                    Snapshot = SnapshotNames.NameOf(await versions.FindLastAsync(version, cancellation)),
                     Saved = version.Snapshot.Time,
                     Kind = Rows.Word(row.Kind),
                     Bytes = row.Size,
@@ -109,6 +114,10 @@ internal sealed class VersionsApi(ApiContext parts)
             State = state,
             Bytes = current?.Size,
         };
+
+        // Its copy has it under another path.
+        bool IsOther(SavedVersion version) =>
+            version.Copy.Source != where.Store && versions.Others.Any(name => name.Store == version.Copy.Source);
     }
 
     private static DateTimeOffset TimeOf(long nanoseconds) => DateTimeOffset.UnixEpoch.AddTicks(nanoseconds / 100);

@@ -16,11 +16,15 @@ namespace Holdfast.Daemon.Restoring;
 public sealed class ReadLimit(AllowedDirectory directory, StorePath saved, bool hasOwners)
 {
     private readonly ConcurrentDictionary<(long Pair, TreePath Directory), long> _closedUntil = new();
+    private readonly ConcurrentDictionary<string, ReadLimit> _others = new(StringComparer.Ordinal);
+    private readonly ConcurrentDictionary<long, long> _predecessors = new();
     private IReadOnlyList<RecordedCopy>? _copies;
-    private Dictionary<long, long>? _predecessors;
 
     /// <summary>When the account was created. What a directory had that was deleted before is somebody else's.</summary>
     public DateTimeOffset Created { get; init; }
+
+    /// <summary>All names that jobs record the directory under.</summary>
+    public IReadOnlyList<StorePath> Names { get; init; } = [saved];
 
     /// <summary>The directory of the account.</summary>
     public AllowedDirectory Directory => directory;
@@ -33,6 +37,16 @@ public sealed class ReadLimit(AllowedDirectory directory, StorePath saved, bool 
 
     /// <summary>The path in the store of a path of the record, which has a directory for each source of a list.</summary>
     public TreePath InStore(TreePath path) => saved.Store == directory.Store ? path : SourceList.Within(path);
+
+    /// <summary>The same limit for the record of another of the <see cref="Names"/>; null if a source is none of them.</summary>
+    internal ReadLimit? For(string source) =>
+        source == saved.Store ? this
+        : Names.FirstOrDefault(name => name.Store == source) is { Store: not null } other
+            ? _others.GetOrAdd(
+                source,
+                _ => new ReadLimit(directory, other, hasOwners) { Created = Created, Names = Names }
+            )
+        : null;
 
     /// <summary>Whether the name of an entry may be shown.</summary>
     internal async ValueTask<bool> ShowsAsync(IStateDb state, TreePath path, CancellationToken cancellation)
@@ -64,9 +78,9 @@ public sealed class ReadLimit(AllowedDirectory directory, StorePath saved, bool 
 
     /// <summary>Whether an entry may be downloaded and restored.</summary>
     internal async ValueTask<bool> AllowsAsync(IStateDb state, SavedEntry entry, CancellationToken cancellation) =>
-        entry.Part.Copy.Source == saved.Store
+        For(entry.Part.Copy.Source) is { } own
         && (entry.Row.Kind != EntryKind.File || await IsReadableAsync(state, entry, cancellation))
-        && await ShowsAsync(state, entry.Part.Copy.Pair, entry.State, cancellation);
+        && await own.ShowsAsync(state, entry.Part.Copy.Pair, entry.State, cancellation);
 
     // Who closes a file closes its past too.
     private async ValueTask<bool> IsReadableAsync(IStateDb state, SavedEntry file, CancellationToken cancellation) =>
@@ -102,43 +116,36 @@ public sealed class ReadLimit(AllowedDirectory directory, StorePath saved, bool 
     // The last snapshot that has only what a former user of the directory had; 0 for none.
     private async ValueTask<long> FindPredecessorAsync(IStateDb state, SyncPair pair, CancellationToken cancellation)
     {
-        if (_predecessors is null)
-        {
-            var (copies, found) = (
-                _copies ??= await state.Versions.CopiesAsync(saved.Store, cancellation),
-                new Dictionary<long, long>()
-            );
-            var deleted = await copies
-                .ToAsyncEnumerable()
-                .SelectMany(copy => FindDeletionsAsync(state, copy.Pair, cancellation))
-                .ToListAsync(cancellation);
-            foreach (var copy in deleted.Count > 0 ? copies : [])
-                found[copy.Pair.Id] =
-                    (await state.Snapshots.FindAsync(copy.Pair, deleted.Max(), cancellation)) is { Snapshot: var last }
-                    && last.Time <= deleted.Max()
-                        ? last.Number
-                        : 0;
-            _predecessors = found;
-        }
-        return _predecessors.GetValueOrDefault(pair.Id);
+        if (_predecessors.TryGetValue(pair.Id, out var known))
+            return known;
+        var deleted = await FindDeletionsAsync(state, cancellation)
+            .Select(time => (DateTimeOffset?)time)
+            .MaxAsync(null, cancellation);
+        var last = deleted is { } time ? (await state.Snapshots.FindAsync(pair, time, cancellation))?.Snapshot : null;
+        return _predecessors[pair.Id] = last?.Time <= deleted ? last!.Number : 0;
     }
 
     private async IAsyncEnumerable<DateTimeOffset> FindDeletionsAsync(
         IStateDb state,
-        SyncPair pair,
         [EnumeratorCancellation] CancellationToken cancellation
     )
     {
-        var states = saved.Path.IsRoot
-            ? []
-            : await ReadAsync(state, pair, saved.Path, cancellation).ToListAsync(cancellation);
-        foreach (var ended in states.Where(one => one.Until > 0 && !states.Exists(next => next.Spans(one.Until))))
+        foreach (var name in Names.Where(name => !name.Path.IsRoot))
         {
-            if (
-                await state.Snapshots.ListAsync(pair, ended.Until + 1, 1, cancellation) is [var lacking]
-                && lacking.Time < Created
-            )
-                yield return lacking.Time;
+            foreach (var copy in await state.Versions.CopiesAsync(name.Store, cancellation))
+            {
+                var states = await ReadAsync(state, copy.Pair, name.Path, cancellation).ToListAsync(cancellation);
+                foreach (
+                    var ended in states.Where(one => one.Until > 0 && !states.Exists(next => next.Spans(one.Until)))
+                )
+                {
+                    if (
+                        await state.Snapshots.ListAsync(copy.Pair, ended.Until + 1, 1, cancellation) is [var lacking]
+                        && lacking.Time < Created
+                    )
+                        yield return lacking.Time;
+                }
+            }
         }
     }
 

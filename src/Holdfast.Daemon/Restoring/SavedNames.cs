@@ -17,10 +17,22 @@ internal sealed record InnerSource(StorePath Name, string Directory, TreePath In
 /// </summary>
 internal sealed class SavedNames(HoldfastConfig config, IPathResolver paths)
 {
-    /// <summary>The name of a path in the directory of its own store in a list, if jobs save that only in lists.</summary>
-    public StorePath InList(StorePath where) => ListOf(where.Store) is { } job ? NameIn(job, where) : where;
+    /// <summary>The name of a path in the directory of its own store in a list, if jobs back that up only in lists.</summary>
+    public StorePath InList(StorePath where)
+    {
+        var jobs = JobsOf(where.Store)
+            .GroupBy(job => (job.KindInfo.RemovesSource, !job.KindInfo.KeepsVersions))
+            .MinBy(same => same.Key);
+        return !config.IsDestination(where.Store) && jobs?.All(job => SourceList.Is(job.From)) == true
+            ? NameIn(jobs.First(), where)
+            : where;
+    }
 
-    /// <summary>The name by which commands read a path: as <see cref="InList"/>, but in the innermost source that has it.</summary>
+    /// <summary>A name, and those that the other jobs of its store give the path.</summary>
+    public IReadOnlyList<StorePath> InAllJobs(StorePath name) =>
+        config.IsDestination(InStore(name).Store) ? [name] : [.. InJobs(InStore(name)).Prepend(name).Distinct()];
+
+    /// <summary>The name by which commands read a path: in the innermost source of a list, if jobs save it only in lists.</summary>
     public StorePath Choose(StorePath where) =>
         ListOf(where.Store) is { } job
             ? NameIn(job, PlacesOf(where).Where(one => job.Sources.Contains(one.Store)).MinBy(one => one.Path.Depth))

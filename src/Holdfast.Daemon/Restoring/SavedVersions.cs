@@ -17,17 +17,29 @@ internal sealed class SavedVersions(IStateDb state, StorePath where)
     /// <summary>Leaves out the versions that a limited account may not see; null for none.</summary>
     public ReadLimit? Limit { get; init; }
 
+    /// <summary>Further names that jobs save the file under.</summary>
+    public IReadOnlyList<StorePath> Others { get; init; } = [];
+
     /// <summary>The versions, the newest first. One that several destinations have is listed once.</summary>
     public async IAsyncEnumerable<SavedVersion> ListAsync([EnumeratorCancellation] CancellationToken cancellation)
     {
         var all = AsyncEnumerable.Empty<SavedVersion>();
-        foreach (var copy in await RecordedTree.CopiesAsync(state, where.Store, cancellation))
-            all = SortedStreams.UnionAsync(
-                all,
-                ListAsync(copy, cancellation),
-                (one, other) => one.Snapshot.Time >= other.Snapshot.Time ? -1 : 1,
-                cancellation
-            );
+        foreach (
+            var name in Others
+                .Prepend(where)
+                .Distinct()
+                .Where(name => Limit is null || Limit.For(name.Store) is not null)
+        )
+        {
+            var named = new SavedVersions(state, name) { Limit = Limit?.For(name.Store) };
+            foreach (var copy in await RecordedTree.CopiesAsync(state, name.Store, cancellation))
+                all = SortedStreams.UnionAsync(
+                    all,
+                    named.ListAsync(copy, cancellation),
+                    (one, other) => one.Snapshot.Time >= other.Snapshot.Time ? -1 : 1,
+                    cancellation
+                );
+        }
         // Whether a version with this size and time is listed already, and still has its content there.
         var listed = new Dictionary<(long, long), SavedVersion>();
         await foreach (var version in all.WithCancellation(cancellation))
@@ -72,6 +84,10 @@ internal sealed class SavedVersions(IStateDb state, StorePath where)
         }
         return found;
     }
+
+    /// <summary>The last snapshot with a version. It has the access that the file and its directories were given last.</summary>
+    public async ValueTask<Snapshot> FindLastAsync(SavedVersion version, CancellationToken cancellation) =>
+        await FindLastAsync(version.Copy.Pair, version.State, cancellation) ?? version.Snapshot;
 
     /// <summary>Whether the store still has the content of a version.</summary>
     public async ValueTask<bool> IsKeptAsync(SavedVersion version, CancellationToken cancellation) =>
@@ -145,8 +161,12 @@ internal sealed class SavedVersions(IStateDb state, StorePath where)
     )
     {
         var number = saved.Since.ToString(CultureInfo.InvariantCulture);
-        if (await state.Snapshots.FindAsync(pair, number, cancellation) is { } first)
-            return first;
+        return await state.Snapshots.FindAsync(pair, number, cancellation)
+            ?? await FindLastAsync(pair, saved, cancellation);
+    }
+
+    private async ValueTask<Snapshot?> FindLastAsync(SyncPair pair, SavedState saved, CancellationToken cancellation)
+    {
         var before = await state.Snapshots.ListAsync(
             pair,
             saved.Until == 0 ? long.MaxValue : saved.Until,

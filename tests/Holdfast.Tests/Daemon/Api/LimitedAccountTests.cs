@@ -32,7 +32,7 @@ public sealed partial class LimitedAccountTests : IAsyncLifetime
     public async ValueTask InitializeAsync()
     {
         Assert.SkipUnless(Environment.IsPrivilegedProcess, "needs root");
-        string[] stores = ["homes", "disk"];
+        string[] stores = ["homes", "disk", "usb"];
         foreach (var store in stores)
             _place.Make(store);
         _stage = await ApiFixture.OpenAsync(configure: config =>
@@ -47,7 +47,22 @@ public sealed partial class LimitedAccountTests : IAsyncLifetime
                         Path = $"{_place.Path}/{name}",
                     }),
                 ],
-                Jobs = [config.Jobs[0] with { Kind = JobKind.Backup, From = "homes", To = ["disk"] }],
+                Jobs =
+                [
+                    config.Jobs[0] with
+                    {
+                        Kind = JobKind.Backup,
+                        From = "homes",
+                        To = ["disk"],
+                    },
+                    config.Jobs[0] with
+                    {
+                        Name = "nightly",
+                        Kind = JobKind.Backup,
+                        From = SourceList.NameOf(["homes"]),
+                        To = ["usb"],
+                    },
+                ],
             }
         );
         _admin = await _stage.TokenAsync(Role.Admin);
@@ -342,6 +357,93 @@ public sealed partial class LimitedAccountTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_deleted_file_comes_back_as_closed_as_it_was_last()
+    {
+        Write("al/hr/pay", "secret", Al);
+        await BackUpAsync();
+        Posix.Chmod(Bytes("al/hr/pay"), Modes.O600);
+        await BackUpAsync();
+        Posix.Chmod(Bytes("al/hr"), Modes.O700);
+        await BackUpAsync();
+        Directory.Delete(Home("al/hr"), recursive: true);
+        await BackUpAsync();
+
+        var version = (await GetAsync("files/versions?store=homes&path=al/hr/pay")).GetProperty("items")[0];
+        await RestoreAsync(
+            _al,
+            new
+            {
+                store = "homes",
+                path = "al/hr/pay",
+                snapshot = version.GetProperty("snapshot").GetString(),
+            }
+        );
+
+        Assert.Equal(
+            [Modes.O700, Modes.O600],
+            new[] { "al/hr", "al/hr/pay" }.Select(path => Posix.Lstat(Bytes(path))!.Mode & Modes.O777)
+        );
+    }
+
+    [Fact]
+    public async Task A_directory_that_was_deleted_over_several_runs_comes_back_whole()
+    {
+        string[] files = ["al/project/a/1", "al/project/a/2", "al/project/b"];
+        Array.ForEach(files, file => Write(file, file, Al));
+        await BackUpAsync();
+        foreach (var file in files)
+        {
+            File.Delete(Home(file));
+            if (file == files[1])
+                Directory.Delete(Home("al/project/a"));
+            await BackUpAsync();
+        }
+        Directory.Delete(Home("al/project"));
+        await BackUpAsync();
+
+        var row = (await GetAsync("files/browse?store=homes&path=al&deleted=true")).GetProperty("items")[0];
+        await RestoreAsync(
+            _al,
+            new
+            {
+                store = "homes",
+                path = "al/project",
+                at = row.GetProperty("deleted").GetDateTimeOffset().AddSeconds(-1),
+            }
+        );
+
+        Assert.All(files, file => Assert.Equal(file, File.ReadAllText(Home(file))));
+    }
+
+    [Fact]
+    public async Task A_user_gets_what_a_job_has_saved_with_a_list_of_sources_too()
+    {
+        await BackUpAsync();
+        Write("al/work/Analysis.ipynb", "the second", Al);
+        Write("al/work/new", "only in the list", Al);
+        await BackUpAsync("nightly");
+        Directory.Delete(Home("al/work"), recursive: true);
+
+        var first = await GetAsync("files/browse?store=homes&path=al/work&limit=1");
+        var next = await GetAsync(
+            $"files/browse?store=homes&path=al/work&after={Uri.EscapeDataString(first.GetProperty("next").GetString()!)}"
+        );
+        var versions = await GetAsync("files/versions?store=homes&path=al/work/Analysis.ipynb");
+        var ended = await RestoreAsync(_al, new { store = "homes", path = "al/work" });
+
+        Assert.Equal(
+            "al/work/new",
+            next.GetProperty("items").EnumerateArray().Single().GetProperty("path").GetString()
+        );
+        Assert.Equal(2, versions.GetProperty("items").GetArrayLength());
+        Assert.Equal("succeeded", State(ended));
+        Assert.Equal(
+            ["the second", "only in the list"],
+            new[] { "Analysis.ipynb", "new" }.Select(name => File.ReadAllText(Home($"al/work/{name}")))
+        );
+    }
+
+    [Fact]
     public async Task A_database_that_is_open_is_not_replaced()
     {
         Write("al/games.db", "SQLite format 3\0first".PadRight(512), Al);
@@ -605,11 +707,11 @@ public sealed partial class LimitedAccountTests : IAsyncLifetime
         return client;
     }
 
-    private async Task BackUpAsync()
+    private async Task BackUpAsync(string job = "mirror")
     {
-        using var asked = await _admin.PostAsync("/api/v1/jobs/mirror/run", null, Cancellation);
+        using var asked = await _admin.PostAsync($"/api/v1/jobs/{job}/run", null, Cancellation);
         await _stage.QuietAsync();
-        var run = (await _stage.Parts.Services.State.Runs.ListAsync("mirror", 1, Cancellation))[0];
+        var run = (await _stage.Parts.Services.State.Runs.ListAsync(job, 1, Cancellation))[0];
         Assert.True(run.State is RunState.Succeeded or RunState.Partial, run.Message);
         _runs.Add(run.Id);
         _stage.Time.Advance(TimeSpan.FromSeconds(5));
