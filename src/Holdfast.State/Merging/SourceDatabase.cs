@@ -384,7 +384,18 @@ internal sealed partial class SourceDatabase : IDisposable
             if (table > 0 && all > inGames)
                 found.Add(new LeftOutRows(shape.Name, all - inGames, $"they belong to no row of {Tree.Root.Name}"));
         }
-        // With 'tables', the operator has decided about the others.
+        // With 'tables', the operator has decided about these columns, and about the other tables.
+        foreach (var (table, column, other) in _rule.Tables is null ? Tree.FindUndeclared() : [])
+        {
+            if (HasRows(Tree.Tables[Tree.IndexOf(table)].Shape) && !found.Exists(rows => rows.Table == table))
+                found.Add(
+                    new LeftOutRows(
+                        table,
+                        0,
+                        $"{column} keeps its values, while {other} gets new numbers. If it refers to that, declare the foreign key in a source"
+                    )
+                );
+        }
         foreach (
             var table in Tree.LeftOut.Where(table => _rule.Tables is null && !Metadata.Any(one => one.Table == table))
         )

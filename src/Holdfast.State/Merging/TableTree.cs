@@ -52,7 +52,6 @@ internal sealed partial class TableTree
         while (_others.Find(table => rule.Tables is not null || IsReferenced(table)) is { } shared)
             Add(new MergedTable(shared, -1, null));
         LeftOut = [.. tables.Where(table => IndexOf(table.Name) < 0)];
-        _links = [.. _links, .. _tables.Take(Members).Where(table => table.Parent <= 0).SelectMany(LinkNumbersByName)];
         Tables = [.. _tables.Select(Describe)];
     }
 
@@ -116,6 +115,18 @@ internal sealed partial class TableTree
     public bool HasKeyColumn(MergedTable table) =>
         table is { Parent: 0, Link.Referenced: [var column] } && Root.IndexOf(column) == Key;
 
+    /// <summary>
+    /// The columns like <c>player_id</c> that no foreign key maps, although a table of that name gets new numbers.
+    /// Their values stay as they are, which is wrong if they are references.
+    /// </summary>
+    public IEnumerable<(string Table, string Column, string Other)> FindUndeclared() =>
+        from table in Tables.Take(Members)
+        from column in table.Content.Where(at => table.Numbers[at] < 0).Select(at => table.Shape.Columns[at])
+        where column.Affinity is Affinity.Numeric or Affinity.None
+        from other in Tables
+        where other != table && other.OwnNumber >= 0 && IsNamedAfter(column.Name, other.Shape.Name)
+        select (table.Shape.Name, column.Name, other.Shape.Name);
+
     /// <summary>Whether numbers are those of a member other than the key table.</summary>
     public bool IsInGame(int numbers) => numbers > 0 && numbers < Members;
 
@@ -175,21 +186,6 @@ internal sealed partial class TableTree
         var isKey = table.PrimaryKey is [var only] && TableShape.IsSame(only, key);
         return isKey == isWholeKey ? new Reference(table.Name, [key], Root.Name, [key]) : null;
     }
-
-    // A column like player_id would point at the player of another game once the players have new numbers.
-    private IEnumerable<Reference> LinkNumbersByName(MergedTable table) =>
-        from column in table.Shape.Columns
-        where column is { Affinity: Affinity.Numeric or Affinity.None, IsGenerated: false }
-        where !TableShape.IsSame(table.Shape.Numbered, column.Name)
-        where
-            !ReferencesOf(table)
-                .Append(table.Link)
-                .Any(link => link?.Columns.Any(one => TableShape.IsSame(one, column.Name)) == true)
-        let other = _tables
-            .Select(one => one.Shape)
-            .FirstOrDefault(one => one.Numbered is not null && IsNamedAfter(column.Name, one.Name))
-        where other is not null
-        select new Reference(table.Shape.Name, [column.Name], other.Name, [other.Numbered!]);
 
     private static bool IsNamedAfter(string column, string table) =>
         column.EndsWith("_id", StringComparison.OrdinalIgnoreCase)

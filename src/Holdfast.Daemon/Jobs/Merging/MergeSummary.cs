@@ -121,7 +121,7 @@ internal sealed class MergeSummary(IReadOnlyList<MergeReport> reports)
             .GroupBy(one => one.rows.Table, StringComparer.OrdinalIgnoreCase)
             .Select(same => new Finding(
                 "table-left-out", Severity.Info, TreePath.From($"table {string.Concat(same.Key.Where(c => c != '/' && !char.IsControl(c)))}"),
-                $"{HumanFormat.Of(same.Sum(one => one.rows.Rows), "row")} of {same.Key} not merged, in "
+                (same.Sum(one => one.rows.Rows) is > 0 and var count ? $"{HumanFormat.Of(count, "row")} of {same.Key} not merged, in " : $"{same.Key} may not be merged as it is meant, in ")
                     + $"{HumanFormat.Of(same.Count(), "database")} such as {same.First().Database}: {same.First().rows.Reason}",
                 "these databases are not archived as merged. To decide which tables are merged, list them in 'tables'")),
     ];

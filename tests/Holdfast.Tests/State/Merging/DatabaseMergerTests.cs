@@ -379,7 +379,7 @@ public sealed class DatabaseMergerTests : IDisposable
     }
 
     [Fact]
-    public void A_column_that_is_named_after_a_table_follows_its_new_numbers()
+    public void A_column_that_is_named_after_a_renumbered_table_keeps_its_values_and_is_reported()
     {
         foreach (var name in (string[])["a", "b"])
             MergeFixture.Execute(_lab.From($"{name}.db"), $"""
@@ -393,7 +393,8 @@ public sealed class DatabaseMergerTests : IDisposable
 
         _lab.Merge();
 
-        Assert.Equal(["a a-black", "b b-black"], _lab.Query("merged_hex8_2p.db", "SELECT m.game_id || ' ' || name FROM moves m JOIN players ON id = player_id ORDER BY 1"));
+        Assert.Equal(["2", "2"], _lab.Query("merged_hex8_2p.db", "SELECT player_id FROM moves"));
+        Assert.StartsWith("player_id keeps its values", Assert.Single(_lab.Results["b.db"].LeftOut).Reason, StringComparison.Ordinal);
     }
 
     [Fact]
