@@ -163,7 +163,7 @@ internal static class DownloadsApi
             var isLive = copy.At is null && new CopyFinder(services.Config, services.State).IsSource(copy.Store);
             if (isLive && await new StaleLogs(opened).FindLogsAsync(wanted.Path, cancellation) is [var log, ..])
                 throw new RestoreException($"{copy.Store}:{wanted.Path} is incomplete without {log}");
-            return await FileDownload.OpenAsync(store, request.Path, copy.At, others, cancellation);
+            return await FileDownload.OpenAsync(store, wanted.Path.IsRoot ? wanted.Path : request.Path, copy.At, others, cancellation);
         }
         catch
         {

@@ -302,12 +302,15 @@ internal sealed class FilesApi(ApiContext parts)
             throw ProblemDetailsException.NotFound("store not found");
         if (to == where.Store && asked.Snapshot is { } name)
         {
-            var holder = (await SnapshotsApi.FindAsync(parts, to, name, cancellation)).Copy.Destination;
+            var (found, saved) = await SnapshotsApi.FindAsync(parts, where, name, cancellation);
+            var holder = found.Copy.Destination;
             if (holder == to)
                 throw ProblemDetailsException.Wrong("to must be another store than the one with the snapshot");
             // As with the command, the last one is chosen among all copies.
             request =
-                name == SnapshotNames.Last ? request with { WantsLatest = true } : request with { Store = holder };
+                name == SnapshotNames.Last ? request with { WantsLatest = true }
+                : saved == where ? request with { Store = holder }
+                : request;
         }
         if (to == where.Store && !new CopyFinder(parts.Services.Config, parts.Services.State).Destinations(to).Any())
             throw ProblemDetailsException.Wrong("to must be another store, unless a job saves it");

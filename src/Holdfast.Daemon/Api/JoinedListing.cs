@@ -57,7 +57,13 @@ internal sealed class JoinedListing(StorePath where, ReadLimit? own) : IAsyncDis
                             (left, right) => left.Entry.Key.AsSpan().SequenceCompareTo(right.Entry.Key),
                             cancellation
                         )
-                        .Select(both => RecordedTree.Choose([.. new[] { both.Left, both.Right }.OfType<ListedEntry>()]))
+                        .Select(both =>
+                            RecordedTree.Choose([
+                                .. new[] { both.Left, both.Right }
+                                    .OfType<ListedEntry>()
+                                    .OrderByDescending(one => one.Copy.Latest),
+                            ])
+                        )
             )
             .Where(listed => withDeleted || listed.Entry.DeletedAt == 0);
 

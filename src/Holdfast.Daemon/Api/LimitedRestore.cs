@@ -64,6 +64,7 @@ internal sealed class LimitedRestore(Services services, RestoreRequest request, 
             At = asked.At,
             Force = asked.Force,
             KeepsPath = true,
+            WithDeleted = asked is { At: null, Snapshot: null },
             Limit = limit,
         };
         var token = context.RequestAborted;

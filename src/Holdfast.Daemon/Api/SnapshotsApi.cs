@@ -85,12 +85,23 @@ internal sealed class SnapshotsApi(ApiContext parts)
             return at is { } time ? new Moment(time) : null;
         if (at is not null)
             throw ProblemDetailsException.Wrong("pass either at or snapshot, not both");
+        return (await FindAsync(parts, where, snapshot, cancellation)).Found.Moment;
+    }
+
+    /// <summary>The snapshot with a name among all that have a path, and the name of the path in it.</summary>
+    public static async Task<(StoredSnapshot Found, StorePath Name)> FindAsync(
+        ApiContext parts,
+        StorePath where,
+        string snapshot,
+        CancellationToken cancellation
+    )
+    {
         var names = parts.Services.Names.InAllJobs(where);
         for (var i = 0; ; i++)
         {
             try
             {
-                return (await FindAsync(parts, names[i].Store, snapshot, cancellation)).Moment;
+                return (await FindAsync(parts, names[i].Store, snapshot, cancellation), names[i]);
             }
             catch (RestoreException) when (i + 1 < names.Count)
             {

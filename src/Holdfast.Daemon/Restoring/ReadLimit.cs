@@ -79,20 +79,39 @@ public sealed class ReadLimit(AllowedDirectory directory, StorePath saved, bool 
     /// <summary>Whether an entry may be downloaded and restored.</summary>
     internal async ValueTask<bool> AllowsAsync(IStateDb state, SavedEntry entry, CancellationToken cancellation) =>
         For(entry.Part.Copy.Source) is { } own
-        && (entry.Row.Kind != EntryKind.File || await IsReadableAsync(state, entry, cancellation))
+        && (entry.Row.Kind != EntryKind.File || await own.IsReadableAsync(state, entry, cancellation))
         && await own.ShowsAsync(state, entry.Part.Copy.Pair, entry.State, cancellation);
 
     // Who closes a file closes its past too.
     private async ValueTask<bool> IsReadableAsync(IStateDb state, SavedEntry file, CancellationToken cancellation) =>
         Allows(file.Row, AccessKinds.Read)
         && (
-            file.State.Until == 0
-            || file.Row.Source.Uid == directory.Uid
-            || await ReadAsync(state, file.Part.Copy.Pair, file.State.Row.Path, cancellation)
-                .LastOrDefaultAsync(one => one.Row.Kind == EntryKind.File, cancellation)
-                is not { } last
-            || Allows(last.Row, AccessKinds.Read)
+            file.Row.Source.Uid == directory.Uid
+            || await FindLastAsync(state, file.State.Row.Path, EntryKind.File, cancellation) is not { } last
+            || Allows(last, AccessKinds.Read)
         );
+
+    // The last state of an entry that any job has seen.
+    private async ValueTask<BaselineEntry?> FindLastAsync(
+        IStateDb state,
+        TreePath path,
+        EntryKind kind,
+        CancellationToken cancellation
+    )
+    {
+        BaselineEntry? last = null;
+        foreach (var other in Names.Select(name => For(name.Store)!))
+        {
+            foreach (var copy in other._copies ??= await state.Versions.CopiesAsync(other.Saved.Store, cancellation))
+            {
+                var own = await ReadAsync(state, copy.Pair, path.Rebase(saved.Path, other.Saved.Path), cancellation)
+                    .LastOrDefaultAsync(one => one.Row.Kind == kind, cancellation);
+                if (own is not null && !(last?.Source.Ctime >= own.Row.Source.Ctime))
+                    last = own.Row;
+            }
+        }
+        return last;
+    }
 
     // Rows of the present copies do not tell since when they are there.
     private async ValueTask<bool> FollowsAsync(
@@ -181,6 +200,11 @@ public sealed class ReadLimit(AllowedDirectory directory, StorePath saved, bool 
             if (one.Row.IsDirectory && !Allows(one.Row, AccessKinds.Read | AccessKinds.Enter))
                 until = Math.Max(until, one.Until == 0 ? long.MaxValue : one.Until);
         }
+        if (
+            await FindLastAsync(state, path, EntryKind.Directory, cancellation) is { } last
+            && !Allows(last, AccessKinds.Read | AccessKinds.Enter)
+        )
+            until = long.MaxValue;
         return _closedUntil[(pair.Id, path)] = until;
     }
 

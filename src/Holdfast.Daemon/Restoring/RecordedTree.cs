@@ -22,7 +22,6 @@ internal sealed record ListedEntry(RecordedEntry Entry, RecordedCopy Copy)
 internal sealed class RecordedTree(IStateDb state, string store, Moment at, ReturnedEntries? returned = null)
 {
     private const int PageSize = 1000;
-    private const int MaxPause = 30;
 
     /// <summary>The jobs that copy to a store; for a source those that copy from it.</summary>
     public static async Task<IReadOnlyList<RecordedCopy>> CopiesAsync(IStateDb state, string store, CancellationToken cancellation)
@@ -92,8 +91,6 @@ internal sealed class RecordedTree(IStateDb state, string store, Moment at, Retu
                 var same = Enumerable.Range(0, listings.Count).Where(i => KeyComparer.Instance.Compare(listings[i].Entries.Current, first) == 0).ToArray();
                 var listed = Choose([.. same.Select(i => new ListedEntry(listings[i].Entries.Current, listings[i].Copy))]);
                 if (returned is not null) listed = await returned.UpdateAsync(listed, cancellation);
-                if (withDeleted && listed.Entry is { IsDirectory: true, DeletedAt: > 0 } && parts.FirstOrDefault(one => one.Copy == listed.Copy) is { } own)
-                    listed = listed with { Entry = listed.Entry with { DeletedAt = await FindBeginningAsync(own, listed.Entry, cancellation) } };
                 if (withDeleted || listed.Entry.DeletedAt == 0) yield return listed;
                 foreach (var i in same.Reverse()) if (!await listings[i].Entries.MoveNextAsync()) await RemoveAsync(listings, i);
             }
@@ -102,20 +99,6 @@ internal sealed class RecordedTree(IStateDb state, string store, Moment at, Retu
         {
             foreach (var (_, entries) in listings) await entries.DisposeAsync();
         }
-    }
-
-    // A watching job saves a directory again and again while it is being deleted. It was whole before the first of these runs.
-    private async Task<long> FindBeginningAsync(SavedPart part, RecordedEntry directory, CancellationToken cancellation)
-    {
-        var query = new DirectoryQuery(part.Copy.Pair, part.Found!.Snapshot.Number, directory.Path, PageSize) { WithDeleted = true };
-        var entries = await state.Snapshots.ListAsync(query, cancellation);
-        var written = entries.Where(entry => !entry.IsDirectory).Select(entry => entry.Mtime / 1_000_000_000).DefaultIfEmpty().Max();
-        var (began, first) = (directory.DeletedAt, default(RecordedEntry));
-        foreach (var entry in entries.Where(entry => entry.DeletedAt > written + 1).OrderByDescending(entry => entry.DeletedAt))
-        {
-            if (entry.DeletedAt <= began && entry.DeletedAt >= began - MaxPause) (began, first) = (entry.DeletedAt, entry);
-        }
-        return first is { IsDirectory: true } ? await FindBeginningAsync(part, first, cancellation) : began;
     }
 
     // In a repository they outlive the snapshots of their job.

@@ -23,7 +23,7 @@ internal sealed class SavedVersions(IStateDb state, StorePath where)
     /// <summary>The versions, the newest first. One that several destinations have is listed once.</summary>
     public async IAsyncEnumerable<SavedVersion> ListAsync([EnumeratorCancellation] CancellationToken cancellation)
     {
-        var all = AsyncEnumerable.Empty<SavedVersion>();
+        var lists = new List<IAsyncEnumerable<SavedVersion>>();
         foreach (
             var name in Others
                 .Prepend(where)
@@ -32,14 +32,39 @@ internal sealed class SavedVersions(IStateDb state, StorePath where)
         )
         {
             var named = new SavedVersions(state, name) { Limit = Limit?.For(name.Store) };
-            foreach (var copy in await RecordedTree.CopiesAsync(state, name.Store, cancellation))
-                all = SortedStreams.UnionAsync(
-                    all,
-                    named.ListAsync(copy, cancellation),
+            lists.AddRange(
+                (await RecordedTree.CopiesAsync(state, name.Store, cancellation)).Select(copy =>
+                    named.ListAsync(copy, cancellation)
+                )
+            );
+        }
+        var all = lists.Aggregate(
+            AsyncEnumerable.Empty<SavedVersion>(),
+            (some, more) =>
+                SortedStreams.UnionAsync(
+                    some,
+                    more,
                     (one, other) => one.Snapshot.Time >= other.Snapshot.Time ? -1 : 1,
                     cancellation
-                );
-        }
+                )
+        );
+        // Only one job may have seen that the last version got other permissions.
+        var lasts =
+            lists.Count < 2
+                ? []
+                : await lists
+                    .ToAsyncEnumerable()
+                    .SelectMany(list => list.Take(1))
+                    .Where(IsKeptAsync)
+                    .ToListAsync(cancellation);
+        all = all.Where(one =>
+            !lasts.Exists(last =>
+                last.Copy != one.Copy
+                && last.State.Row.Source.Ctime > one.State.Row.Source.Ctime
+                && last.State.Row.Source.Mtime == one.State.Row.Source.Mtime
+                && SavedState.HasSameContent(last.State.Row, one.State.Row)
+            )
+        );
         // Whether a version with this size and time is listed already, and still has its content there.
         var listed = new Dictionary<(long, long), SavedVersion>();
         await foreach (var version in all.WithCancellation(cancellation))
@@ -87,7 +112,10 @@ internal sealed class SavedVersions(IStateDb state, StorePath where)
 
     /// <summary>The last snapshot with a version. It has the access that the file and its directories were given last.</summary>
     public async ValueTask<Snapshot> FindLastAsync(SavedVersion version, CancellationToken cancellation) =>
-        await FindLastAsync(version.Copy.Pair, version.State, cancellation) ?? version.Snapshot;
+        // While it had an earlier name, another file may have had this one.
+        Others.Prepend(where).Any(name => name.Path == version.State.Row.Path)
+            ? await FindLastAsync(version.Copy.Pair, version.State, cancellation) ?? version.Snapshot
+            : version.Snapshot;
 
     /// <summary>Whether the store still has the content of a version.</summary>
     public async ValueTask<bool> IsKeptAsync(SavedVersion version, CancellationToken cancellation) =>

@@ -59,8 +59,8 @@ public static class BaselineUpdates
             case OperationKind.SetMetadata when operation is { Source: null, Baseline: { } kept } && outcome.Written is { } copy:
                 // A restore gives the recorded owner and mode of the source, so the copy's new limit is recorded there too.
                 var closed = kept.Source with { Mode = kept.Source.Mode & (copy.Mode | ~Modes.O77) };
-                // A directory that was taken from its owner is restored as it was.
-                if (operation.Metadata?.Parts.HasFlag(MetadataParts.Owner) == true) closed = kept.IsDirectory ? kept.Source : closed with { Uid = copy.Uid };
+                // What was taken from its owner is restored as it was.
+                if (operation.Metadata?.Parts.HasFlag(MetadataParts.Owner) == true) closed = kept.IsDirectory || copy.Uid == 0 ? kept.Source : closed with { Uid = copy.Uid };
                 yield return new BaselineChange(
                     operation.Path, kept.IsDirectory, kept with { Source = closed, Destination = Stamp.Of(copy) });
                 break;

@@ -326,6 +326,25 @@ public sealed partial class LimitedAccountTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task What_only_one_job_has_seen_closed_is_closed_in_the_copies_of_the_other_too()
+    {
+        Write("al/pay", Secret, Alice);
+        Write("al/hr/letter", Secret, Alice);
+        await BackUpAsync();
+        Posix.Chmod(Bytes("al/pay"), Modes.O600);
+        Posix.Chmod(Bytes("al/hr"), Modes.O700);
+        await BackUpAsync("nightly");
+
+        var archive = await _al.GetStringAsync(
+            $"/api/v1/files/download?store=homes&path=al&snapshot={_runs[0]}",
+            Cancellation
+        );
+
+        Assert.Contains("first", archive, StringComparison.Ordinal);
+        Assert.DoesNotContain(Secret, archive, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_newcomer_gets_nothing_of_a_former_user_with_the_same_name_and_id()
     {
         const int Guest = 61003;
@@ -354,6 +373,17 @@ public sealed partial class LimitedAccountTests : IAsyncLifetime
         Assert.DoesNotContain("docs", listed, StringComparison.Ordinal);
         var copy = Posix.Lstat(Posix.Join(_place.Path, "disk/guest/docs"u8))!;
         Assert.Equal((0, 0), (copy.Uid, copy.Mode & Modes.O77));
+        await RestoreAsync(
+            _admin,
+            new
+            {
+                store = "homes",
+                to = "homes",
+                path = "guest/docs",
+            },
+            wait: false
+        );
+        Assert.Equal(Guest, Posix.Lstat(Bytes("guest/docs/review"))!.Uid);
     }
 
     [Fact]
@@ -401,16 +431,7 @@ public sealed partial class LimitedAccountTests : IAsyncLifetime
         Directory.Delete(Home("al/project"));
         await BackUpAsync();
 
-        var row = (await GetAsync("files/browse?store=homes&path=al&deleted=true")).GetProperty("items")[0];
-        await RestoreAsync(
-            _al,
-            new
-            {
-                store = "homes",
-                path = "al/project",
-                at = row.GetProperty("deleted").GetDateTimeOffset().AddSeconds(-1),
-            }
-        );
+        await RestoreAsync(_al, new { store = "homes", path = "al/project" });
 
         Assert.All(files, file => Assert.Equal(file, File.ReadAllText(Home(file))));
     }

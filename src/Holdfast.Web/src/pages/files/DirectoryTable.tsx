@@ -63,16 +63,17 @@ function Name({ entry, directory }: { readonly entry: Entry; readonly directory:
 }
 
 function Actions({ place, entry, directory }: { readonly place: Place; readonly entry: Entry; readonly directory: Place }): ReactNode {
-  // A limited account restores from one snapshot.
   const isLimited = useIsLimited();
   const inOrigin = entry.origin === directory.store ? { path: entry.path, bytes: entry.path_b64 } : undefined;
-  const restored = isLimited ? place : { ...place, at: restoreTime(entry, directory.at, inOrigin !== undefined) };
+  const isDirectory = entry.kind === "directory";
+  const restored = isLimited && !isDirectory ? place : { ...place, at: restoreTime(entry, directory.at, inOrigin !== undefined) };
   // Each job may have saved another part of a directory.
-  const isSaved = !isLimited && inOrigin !== undefined && entry.kind === "directory";
+  const isSaved = !isLimited && inOrigin !== undefined && isDirectory;
+  const shown = isLimited ? restored : place;
   return (
     <span className={css.actions}>
-      <DownloadButton place={isSaved ? { ...restored, ...inOrigin, store: directory.store } : place} isSaved={isSaved} isDirectory={entry.kind === "directory"} size="xs" />
-      <FileRestore place={restored} origin={entry.origin} inOrigin={inOrigin} isDirectory={entry.kind === "directory"} size="xs" />
+      <DownloadButton place={isSaved ? { ...restored, ...inOrigin, store: directory.store } : shown} isSaved={isSaved} isDirectory={isDirectory} size="xs" />
+      <FileRestore place={restored} origin={entry.origin} inOrigin={inOrigin} isDirectory={isDirectory} size="xs" />
     </span>
   );
 }

@@ -11,7 +11,7 @@ import { PagedList } from "../../components/PagedList";
 import { DateTime, RelativeTime } from "../../components/RelativeTime";
 import { Table, type Column } from "../../components/Table";
 import { bytes } from "../../formatting/amounts";
-import { before, directoryAddress, pathInCopy, type Place } from "../../formatting/places";
+import { before, directoryAddress, pathInCopy, restoreTime, type Place } from "../../formatting/places";
 import css from "./DirectoryTable.module.css";
 import { DownloadButton } from "./DownloadButton";
 import { FileRestore } from "./FileRestore";
@@ -75,10 +75,11 @@ function Name({ file }: { readonly file: FileRow }): ReactNode {
 }
 
 function Actions({ file }: { readonly file: FileRow }): ReactNode {
+  const place = { ...placeOfFile(file), at: restoreTime({ kind: file.kind ?? "file", deleted: file.deleted }, undefined) };
   return (
     <span className={css.actions}>
-      <DownloadButton place={placeOfFile(file)} isDirectory={file.kind === "directory"} size="xs" />
-      <FileRestore place={placeOfFile(file)} origin={file.origin} isDirectory={file.kind === "directory"} size="xs" />
+      <DownloadButton place={place} isDirectory={file.kind === "directory"} size="xs" />
+      <FileRestore place={place} origin={file.origin} isDirectory={file.kind === "directory"} size="xs" />
     </span>
   );
 }
