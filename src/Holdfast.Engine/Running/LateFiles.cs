@@ -19,6 +19,8 @@ internal sealed class LateFiles(IStateDb state, RunRequest request, SyncPair? pa
     // Larger ones would hold up others in turn.
     private const long MaxSize = 64 << 20;
 
+    private const int SettledSeconds = 60;
+
     // No plan has as many operations.
     private const long FirstNumber = 1L << 40;
     private readonly HashSet<TreePath> _seen = [];
@@ -63,20 +65,22 @@ internal sealed class LateFiles(IStateDb state, RunRequest request, SyncPair? pa
         catch (StoreException) { return []; }
     }
 
-    /// <summary>Returns the operations that copy the new mails which were read or flagged since the scan, and so were renamed.</summary>
+    /// <summary>Returns the operations that copy the unsaved files which were renamed since the scan.</summary>
     /// <param name="vanished">The operations whose files were gone.</param>
     /// <param name="cancellation">Gives up.</param>
-    public async ValueTask<IReadOnlyList<Operation>> FindMailAsync(IEnumerable<Operation> vanished, CancellationToken cancellation)
+    public async ValueTask<IReadOnlyList<Operation>> FindRenamedAsync(IEnumerable<Operation> vanished, CancellationToken cancellation)
     {
-        Entry[] mails = [.. vanished.Where(one => one.Kind == OperationKind.Create && IsInMaildir(one.Path)).Select(one => one.Source!)];
-        if (pair is null || mails.Length == 0 || request is not { KeepsVersions: true, EmptiesSource: false, Claim: null }) return [];
-        var scope = Scope.Of(mails.Select(mail => new ScopeItem(mail.Path.Parent.Parent.Child("cur"u8), true)).Distinct());
-        var wanted = mails.Select(mail => (mail.Size, mail.Mtime)).ToHashSet();
-        try { return await PlanAsync(request with { Scope = scope }, entry => !wanted.Contains((entry.Size, entry.Mtime)), cancellation); }
+        // Young files are mostly temporary ones, and not worth another scan.
+        var settled = (request.Run.Started.ToUnixTimeSeconds() - SettledSeconds) * 1_000_000_000;
+        Entry[] files = [.. vanished.Where(one => one.Kind is OperationKind.Create or OperationKind.Replace).Select(one => one.Source!).Where(file => IsMail(file.Path) || (request.Scope.IsAll && file.Mtime < settled))];
+        if (pair is null || files.Length == 0 || request is not { KeepsVersions: true, EmptiesSource: false, Claim: null }) return [];
+        var scope = files.All(file => IsMail(file.Path)) ? Scope.Of(files.Select(mail => new ScopeItem(mail.Path.Parent.Parent.Child("cur"u8), true)).Distinct()) : Scope.All;
+        var wanted = files.Select(file => (file.Size, file.Mtime)).ToHashSet();
+        try { return await PlanAsync(request with { Scope = scope }, entry => !entry.IsDirectory && !wanted.Contains((entry.Size, entry.Mtime)), cancellation); }
         // The next run finds them again, and reports what is wrong.
         catch (StoreException) { return []; }
 
-        static bool IsInMaildir(TreePath path) => path.Depth > 1 && (path.Parent.Name.SequenceEqual("new"u8) || path.Parent.Name.SequenceEqual("cur"u8));
+        static bool IsMail(TreePath path) => path.Depth > 1 && (path.Parent.Name.SequenceEqual("new"u8) || path.Parent.Name.SequenceEqual("cur"u8));
     }
 
     private async ValueTask<IReadOnlyList<Operation>> PlanAsync(

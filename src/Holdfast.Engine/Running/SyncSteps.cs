@@ -164,8 +164,8 @@ internal sealed class SyncSteps(
             await log.ApplyAsync(transfer, RecentFiles.LastAsync(pending, time, cancellation), cancellation);
             if (_late is not null && await _late.FindGitObjectsAsync(Recorder.Git, cancellation) is [_, ..] objects)
                 await log.ApplyAsync(new Transfer(job), objects.ToAsyncEnumerable(), cancellation);
-            if (_late is not null && await _late.FindMailAsync(Recorder.Vanished, cancellation) is [_, ..] mails)
-                await log.ApplyAsync(new Transfer(job), mails.ToAsyncEnumerable(), cancellation);
+            if (_late is not null && await _late.FindRenamedAsync(Recorder.Vanished, cancellation) is [_, ..] renamed)
+                await log.ApplyAsync(new Transfer(job), renamed.ToAsyncEnumerable(), cancellation);
             if (stale is null)
                 return;
             var isIncomplete = held is { Count: > 0 } || Recorder.Tally.Failed + Recorder.Tally.Changed > 0;

@@ -33,7 +33,8 @@ internal static class ContentCheck
         {
             return new Outcome(operation, OutcomeKind.Failed, e.Message) { Advice = e.Advice, IsCopyDamaged = true };
         }
-        if (source is null || destination is null || (isSourceChanged && destination.Equals(recorded)))
+        if (isSourceChanged && destination?.Equals(recorded) == true) return new Outcome(operation, OutcomeKind.Skipped, "source: content differs from the record");
+        if (source is null || destination is null)
             return new Outcome(operation, OutcomeKind.Changed, $"{operation.Path}: changed while it was read");
         if (source.Equals(destination) && (recorded is null || recorded.Equals(source))) return new Outcome(operation, OutcomeKind.Done, Hash: source);
         // Not every server refuses to open a file that a run beside the check has replaced.
