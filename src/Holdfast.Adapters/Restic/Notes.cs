@@ -12,8 +12,8 @@ internal static class Notes
     /// <summary>Whether there is something to prune.</summary>
     public const string HasGarbage = "garbage";
 
-    /// <summary>Whether the last run that saved files had no room for all of them.</summary>
-    public const string IsFull = "full";
+    /// <summary>Whether a run has filled the store since it was pruned.</summary>
+    public const string HasOverflowed = "overflowed";
 
     /// <summary>Whether data of a purged path is left.</summary>
     public const string HasPurged = "purged";
@@ -50,4 +50,7 @@ internal static class Notes
 
     /// <summary>The generation of the index in which the rows and the last tree of a pair were found complete.</summary>
     public static string CheckedOf(SyncPair pair) => $"checked/{pair.Job}";
+
+    /// <summary>Whether the last run of a job had no room for all files.</summary>
+    public static string FullOf(string job) => $"full/{job}";
 }

@@ -38,7 +38,7 @@ internal sealed class Pruner(Repository repository, RepositoryLock held, bool is
         await FindUsesAsync(cancellation);
         var unlisted = _index.ListPacks(onlyUnlisted: true).ToHashSet();
         var unused = _uses.Where(use => use.Used == 0).Select(use => use.Id).ToHashSet();
-        if (repository.Note(Notes.IsFull) == 0)
+        if (repository.Note(Notes.HasOverflowed) == 0)
             unused.RemoveWhere(id => unlisted.Contains(id) && IsRecent(id));
         var (candidates, before) = (ChooseRepacked(), _index.ListPacks().ToHashSet());
         await CheckRemainingAsync(_uses.Where(use => use.Used == 0).Concat(candidates), cancellation);

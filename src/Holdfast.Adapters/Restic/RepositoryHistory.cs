@@ -293,18 +293,18 @@ internal sealed class RepositoryHistory(StoreFacts store, RepositoryOptions opti
         );
     }
 
-    public bool IsFull
+    public bool WasFull(string job) => Exists && Repository.Note(Notes.FullOf(job)) != 0;
+
+    public void NoteRoom(string job, bool isFull)
     {
-        get => Exists && Repository.Note(Notes.IsFull) != 0;
-        set
-        {
-            if (!Exists || value == IsFull)
-                return;
-            Repository.Note(Notes.IsFull, value ? 1 : 0);
-            // The beginning of the file that did not fit takes the room of others.
-            if (value)
-                Repository.Note(Notes.HasGarbage, 1);
-        }
+        if (!Exists || isFull == WasFull(job))
+            return;
+        Repository.Note(Notes.FullOf(job), isFull ? 1 : 0);
+        if (!isFull)
+            return;
+        // The beginning of the file that did not fit takes the room of others.
+        Repository.Note(Notes.HasOverflowed, 1);
+        Repository.Note(Notes.HasGarbage, 1);
     }
 
     public async ValueTask<long?> FindRoomAsync(CancellationToken cancellation) =>
@@ -335,6 +335,7 @@ internal sealed class RepositoryHistory(StoreFacts store, RepositoryOptions opti
             if (!isDone)
                 return;
             Repository.Note(Notes.HasGarbage, 0);
+            Repository.Note(Notes.HasOverflowed, 0);
             Repository.Note(Notes.HasPurged, 0);
         }
         catch (DamageException)

@@ -16,6 +16,9 @@ internal sealed class CollapseFinder(IStateDb state, string store)
     private readonly Dictionary<TreePath, Series> _series = [];
     private long? _complete;
 
+    /// <summary>Whether room is made for new files, among which the successor of a dump may be.</summary>
+    public bool IsForRoom { get; init; }
+
     /// <summary>Notes a file that has collapsed. One that was emptied once is no broken dump, and gets no warning.</summary>
     /// <param name="current">Its record.</param>
     /// <param name="size">The size that it had.</param>
@@ -67,8 +70,9 @@ internal sealed class CollapseFinder(IStateDb state, string store)
                 .Take(MaxSeries)
                 .ToListAsync(cancellation);
             _complete ??=
-                (await RetentionPlan.FindLastCompleteAsync(state, pair, cancellation))?.Time.ToUnixTimeSeconds()
-                ?? long.MaxValue;
+                (
+                    IsForRoom ? await RetentionPlan.FindLastCompleteAsync(state, pair, cancellation) : null
+                )?.Time.ToUnixTimeSeconds() ?? long.MaxValue;
             _series[series] = known = new Series(rows.Count == MaxSeries ? [] : rows, _complete.Value);
         }
         if (known.Ends.Contains(path))

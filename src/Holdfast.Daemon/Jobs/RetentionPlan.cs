@@ -22,7 +22,7 @@ internal sealed record RetentionPlan(
     private ILookup<TreePath, (int Index, Renamed Item)>? _renames;
 
     /// <summary>The collapses that the listings of this plan have met.</summary>
-    public CollapseFinder Collapses { get; } = new(State, Store.Facts.Name);
+    public CollapseFinder Collapses { get; init; } = new(State, Store.Facts.Name);
 
     /// <summary>Reads the rules of a job's destination. If several jobs write to it, each of them keeps what it asks for.</summary>
     public static Task<RetentionPlan> ReadAsync(

@@ -35,6 +35,7 @@ internal sealed class RoomMaker(
         if (Retention.IsArchive(config, store.Facts.Name) || store.GetCapability<ITrashStore>() is null)
             return [];
         var plan = await RetentionPlan.ReadAsync(config, state, job, store, time, cancellation);
+        plan = plan with { Collapses = new CollapseFinder(state, store.Facts.Name) { IsForRoom = true } };
         _deleters.Add(plan.Deleter);
         var own = plan.Planner.IsTrash
             ? await OfferTrashAsync(plan, cancellation)

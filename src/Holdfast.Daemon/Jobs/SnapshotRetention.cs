@@ -71,7 +71,7 @@ internal sealed class SnapshotRetention(HoldfastConfig config, IStateDb state, T
             .Take(snapshots.FindLastIndex(one => one.IsComplete))
             .Where((one, i) => !deleter.IsHeld(one.First, one.Second) && !withDeleted.Contains(i))
             .ToDictionary(one => one.First.Number);
-        var collapses = new CollapseFinder(state, store.Facts.Name);
+        var collapses = new CollapseFinder(state, store.Facts.Name) { IsForRoom = true };
         foreach (var needed in await collapses.FindNeededAsync(pair, snapshots, offered.Keys.ToHashSet(), cancellation))
             offered.Remove(needed);
         if (offered.Count == 0)

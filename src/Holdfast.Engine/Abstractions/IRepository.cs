@@ -120,6 +120,9 @@ public interface IRepository
     /// <summary>The bytes that new contents may take: negative if less is free than pruning needs, null if unknown.</summary>
     ValueTask<long?> FindRoomAsync(CancellationToken cancellation);
 
-    /// <summary>Whether a run had no room for all files, and none has saved everything since.</summary>
-    bool IsFull { get; set; }
+    /// <summary>Whether a run of a job had no room for all files, and none has saved everything since.</summary>
+    bool WasFull(string job);
+
+    /// <summary>Records <see cref="WasFull"/>.</summary>
+    void NoteRoom(string job, bool isFull);
 }

@@ -85,7 +85,7 @@ public static partial class Collapse
     /// came and were deleted one after the other. The earlier one stays too, as the evidence.
     /// </summary>
     /// <param name="series">The files of a series, deleted ones included.</param>
-    /// <param name="complete">Since when snapshots are incomplete: a later file may be there, and wait for room.</param>
+    /// <param name="complete">For making room, since when snapshots are incomplete: a later file may wait for it.</param>
     public static IEnumerable<TreePath> FindEndsOfRotations(
         IReadOnlyList<BaselineEntry> series,
         long complete = long.MaxValue
@@ -101,11 +101,14 @@ public static partial class Collapse
     private static TreePath[] FindEnd(List<BaselineEntry> rotation, long complete)
     {
         var last = rotation[^1];
-        var before = rotation.FindLast(row =>
-            row.PlacedAt + MinInterval <= last.PlacedAt
-            && row.GoneAt >= last.PlacedAt
-            && row.GoneAt + MinInterval <= last.GoneAt
-        );
+        var before = Enumerable
+            .Reverse(rotation)
+            .TakeWhile(row => row.GoneAt != 0)
+            .FirstOrDefault(row =>
+                row.PlacedAt + MinInterval <= last.PlacedAt
+                && row.GoneAt >= last.PlacedAt
+                && row.GoneAt + MinInterval <= last.GoneAt
+            );
         return before is not null && last.GoneAt <= complete ? [before.Path, last.Path] : [];
     }
 

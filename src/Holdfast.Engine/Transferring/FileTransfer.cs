@@ -19,6 +19,7 @@ internal sealed record StagedOperation(Operation Operation, IStagedWrite Write, 
 internal sealed class FileTransfer(TransferJob job)
 {
     private const int Attempts = 3;
+    private const int LongestPause = 3600;
 
     // Formats that are checked consist of pages. That saves reading the copies of most emptied logs.
     private const int SmallestPage = 512;
@@ -81,7 +82,7 @@ internal sealed class FileTransfer(TransferJob job)
     // Its writer may just have paused.
     private async ValueTask<bool> IsUnfinishedDumpAsync(StagedOperation staged, CancellationToken cancellation) =>
         staged is { HasGrown: false, SourceRead: { HasNoWriters: false, Size: >= FileTimes.LongWriteFrom } file }
-        && DumpFiles.Has(file.Path)
+        && file.Mtime / 1_000_000_000 > job.Time.GetUtcNow().ToUnixTimeSeconds() - LongestPause && DumpFiles.Has(file.Path)
         && _source.GetCapability<IMetadataStore>() is { } local && await local.HasWritersAsync(file.Path, cancellation);
 
     /// <exception cref="StoreException">It would replace an intact copy, and is damaged or cannot be checked.</exception>

@@ -111,6 +111,12 @@ public sealed class MakeRoomTests : IDisposable
         (await _lab.RunAsync("restore", "copy:thesis", "--to", $"{_lab.Directory}/back")).Ended(0);
         Assert.Equal(File.ReadAllBytes(_lab.Source("thesis")), File.ReadAllBytes($"{_lab.Directory}/back/thesis"));
         Dump(1000);
+        // Together with its earlier state it would not fit.
+        Shell.Run(
+            "head -c 6000000 /dev/urandom > \"$1\"; cat \"$2\" >> \"$1\"",
+            _lab.Source("longer"),
+            _lab.Source("thesis")
+        );
         (await _lab.RunAsync("run")).Ended(0);
     }
 

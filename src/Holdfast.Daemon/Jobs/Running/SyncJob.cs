@@ -85,7 +85,8 @@ internal sealed class SyncJob(Func<RunRequest, RunRequest>? adjust = null) : IJo
             IsAssumedFull = order.FullStores.Contains(order.Destination),
             WasFull =
                 !job.IsReadOnly
-                && stores.Destination.GetCapability<IRepository>() is { IsFull: true } repository
+                && stores.Destination.GetCapability<IRepository>() is { } repository
+                && repository.WasFull(job.Name)
                 && await repository.FindRoomAsync(cancellation) is not null,
             // A repository shows nothing of a run before its end.
             FindChanges =
@@ -149,7 +150,7 @@ internal sealed class SyncJob(Func<RunRequest, RunRequest>? adjust = null) : IJo
         // same.
         catch (StoreException e) when (e.Fault == StoreFault.Full && !request.PlanOnly)
         {
-            store.GetCapability<IRepository>()?.IsFull = true;
+            store.GetCapability<IRepository>()?.NoteRoom(job.Name, isFull: true);
             await services.Trash.AfterAsync(job, request.Run, store, cancellation);
             await retention.AfterAsync(job, store, 0, cancellation);
             await snapshots.AfterAsync(job, store, isFull: true, cancellation);
@@ -159,8 +160,8 @@ internal sealed class SyncJob(Func<RunRequest, RunRequest>? adjust = null) : IJo
         if (request.PlanOnly || ended.State is RunState.Failed or RunState.Cancelled)
             return ended;
 
-        if (request is { WasFull: true, Scope.IsAll: true })
-            store.GetCapability<IRepository>()!.IsFull = ended.Reasons.HasFlag(RunReasons.FreeSpace);
+        if (request is { IsReadOnly: false, Scope.IsAll: true })
+            store.GetCapability<IRepository>()?.NoteRoom(job.Name, ended.Reasons.HasFlag(RunReasons.FreeSpace));
         await SettleAsync(run, request, ended, cancellation);
         // Nothing can have expired in a new store. On a server, finding that out takes many round trips.
         if (store.Facts.MarkerIsNew && ended.Trashed == 0 && store.GetCapability<IRemoteStore>() is not null)

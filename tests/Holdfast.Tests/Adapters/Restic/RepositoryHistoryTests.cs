@@ -127,7 +127,8 @@ public sealed class RepositoryHistoryTests : IDisposable
         await _repository.RunAsync("approve", run.GetProperty("id").GetString()!);
         for (var day = 0; day < 3; day++)
             await Stage.DayAsync();
-        Assert.Equal(2, (await _repository.ListByResticAsync()).Length);
+        // The last snapshot of a lost state stays for a month.
+        Assert.Equal(losesState ? 3 : 2, (await _repository.ListByResticAsync()).Length);
         await _repository.AssertSavedAsync();
 
         void WriteAll(string text)

@@ -105,6 +105,26 @@ public sealed class CollapseTests
         Assert.Equal([before, last], Collapse.FindEndsOfRotations(series).Select(one => $"{one}"));
     }
 
+    [Fact]
+    public void Two_deleted_files_among_others_that_stay_are_no_rotation()
+    {
+        const long Day = 86_400;
+        BaselineEntry[] series =
+        [
+            Row("IMG_1.jpg", 1 << 20, Day) with
+            {
+                GoneAt = 4 * Day,
+            },
+            Row("IMG_2.jpg", 1 << 20, 2 * Day),
+            Row("IMG_3.jpg", 1 << 20, 3 * Day) with
+            {
+                GoneAt = 5 * Day,
+            },
+        ];
+
+        Assert.Empty(Collapse.FindEndsOfRotations(series));
+    }
+
     private static BaselineEntry Row(string name, long size, long placedAt) =>
         new()
         {
