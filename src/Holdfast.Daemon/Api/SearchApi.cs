@@ -1,7 +1,9 @@
+using System.Globalization;
 using Holdfast.Contracts.Api;
 using Holdfast.Contracts.Commands;
 using Holdfast.Daemon.Api.Accounts;
 using Holdfast.Daemon.Api.Commands;
+using Holdfast.Daemon.Restoring;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
 using Microsoft.AspNetCore.Builder;
@@ -13,6 +15,8 @@ namespace Holdfast.Daemon.Api;
 /// <summary>Where a file is, and what takes the space.</summary>
 internal sealed class SearchApi(ApiContext parts)
 {
+    private const char NameEnd = '~';
+
     public void Map(IEndpointRouteBuilder api)
     {
         api.MapGet("/files", SearchAsync)
@@ -67,22 +71,68 @@ internal sealed class SearchApi(ApiContext parts)
             throw ProblemDetailsException.Wrong("state must be kept, failed or deleted");
         if (hasPath && store is null)
             throw ProblemDetailsException.Wrong("path requires store");
-        var query = store is null
-            ? new FileQuery(q ?? "", null, false, null, most + 1)
-            : FindHandler.Query(
-                parts.Services.Config,
-                FilesApi.Find(parts, path ?? ".", path_b64, store),
-                q ?? "",
-                most + 1
-            );
-        query = query with
+        var where = store is null ? (StorePath?)null : FilesApi.Find(parts, path ?? ".", path_b64, store);
+        // Jobs that have the store in other lists are searched one after the other.
+        StorePath?[] names =
+            where is { } first && !SourceList.Is(store)
+                ? [.. parts.Services.Names.InAllJobs(first).Cast<StorePath?>()]
+                : [where];
+        var (rows, (index, cursor)) = (new List<FileRow>(), SplitCursor(after));
+        for (; index < names.Length; (index, cursor) = (index + 1, null))
         {
-            After = after,
-            Failed = state == "failed",
-            OnlyDeleted = state == "deleted",
-            IsDistinct = own is not null || distinct == true,
-            OnlyRecorded = own is not null,
-        };
+            var query = names[index] is { } name
+                ? FindHandler.Query(parts.Services.Config, name, q ?? "", Math.Max(most - rows.Count, 1) + 1)
+                : new FileQuery(q ?? "", null, false, null, most + 1);
+            query = query with
+            {
+                After = cursor,
+                Failed = state == "failed",
+                OnlyDeleted = state == "deleted",
+                IsDistinct = own is not null || distinct == true,
+                OnlyRecorded = own is not null,
+            };
+            var page = await ReadAsync(
+                query,
+                store,
+                isInList: hasPath && query.Store != store,
+                own?.For(query.Store!) ?? own,
+                cancellation
+            );
+            if (rows.Count == most && page.Items.Count > 0)
+                return new Listing<FileRow> { Items = rows, Next = $"{index}{NameEnd}" };
+            rows.AddRange(
+                query.IsDistinct
+                    ?
+                    [
+                        .. page.Items.ExceptBy(
+                            rows.Select(row => row.PathB64 ?? row.Path),
+                            row => row.PathB64 ?? row.Path
+                        ),
+                    ]
+                    : page.Items
+            );
+            if (page.Next is { } next)
+                return new Listing<FileRow> { Items = rows, Next = index == 0 ? next : $"{index}{NameEnd}{next}" };
+        }
+        return new Listing<FileRow> { Items = rows };
+    }
+
+    private static (int Index, string? Cursor) SplitCursor(string? after) =>
+        after?.Split(NameEnd, 2) is [var number, var rest]
+        && byte.TryParse(number, CultureInfo.InvariantCulture, out var index)
+            ? (index, rest.Length == 0 ? null : rest)
+            : (0, after);
+
+    // The limit of the query is one more than the page has.
+    private async Task<Listing<FileRow>> ReadAsync(
+        FileQuery query,
+        string? store,
+        bool isInList,
+        ReadLimit? own,
+        CancellationToken cancellation
+    )
+    {
+        var most = query.Limit - 1;
         await using var records =
             query.Store is null || query.Failed ? null : await parts.Records.OpenAsync(query.Store, cancellation);
         var recorded = records?.State ?? parts.Services.State;
@@ -99,7 +149,7 @@ internal sealed class SearchApi(ApiContext parts)
         foreach (var file in found.Take(most))
         {
             var isBack = file.Deleted is not null && await returned.HasAsync(file.Job, file.Path, cancellation);
-            var row = Row(isBack ? file with { Deleted = null } : file, hasPath && query.Store != store, store);
+            var row = Row(isBack ? file with { Deleted = null } : file, isInList, store);
             // A limited account knows only its source.
             if (!(isBack && query.OnlyDeleted))
                 rows.Add(

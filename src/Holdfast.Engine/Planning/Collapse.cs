@@ -67,7 +67,7 @@ public static partial class Collapse
     /// <param name="present">The files of its series.</param>
     public static bool Follows(TreePath deleted, long size, long placedAt, IEnumerable<BaselineEntry> present)
     {
-        var (best, largest) = ((Name: 0, Directory: 0), 0L);
+        var (best, largest, nearest) = ((Name: 0, Directory: 0), 0L, TreePath.Root);
         foreach (var later in present.Where(one => one.PlacedAt > placedAt))
         {
             var common = (
@@ -75,13 +75,16 @@ public static partial class Collapse
                 CommonLength(deleted.Parent.Bytes, later.Path.Parent.Bytes)
             );
             if (common.CompareTo(best) is >= 0 and var order)
-                (best, largest) = (common, order > 0 ? later.Size : Math.Max(largest, later.Size));
+                (best, largest, nearest) = (common, order > 0 ? later.Size : Math.Max(largest, later.Size), later.Path);
         }
-        return (IsNumbered(deleted) ? 3 : 2) * best.Name >= deleted.Name.Length && Follows(size, largest);
+        var isAlike =
+            (IsNumbered(deleted) ? 3 : 2) * best.Name >= deleted.Name.Length
+            || (best.Name > 0 && Numbers().Replace($"{deleted}", "") == Numbers().Replace($"{nearest}", ""));
+        return isAlike && Follows(size, largest);
     }
 
     /// <summary>
-    /// The last two files of each rotation that has run empty: their paths differ only in numbers and dates, and they
+    /// The last two files of each rotation that has run empty: their paths differ only in numbers, ids and dates, and they
     /// came and were deleted one after the other. The earlier one stays too, as the evidence.
     /// </summary>
     /// <param name="series">The files of a series, deleted ones included.</param>
@@ -112,7 +115,10 @@ public static partial class Collapse
         return before is not null && last.GoneAt <= complete ? [before.Path, last.Path] : [];
     }
 
-    [GeneratedRegex($"[0-9]+|{DayOrMonth}", RegexOptions.CultureInvariant)]
+    [GeneratedRegex(
+        $"(?<![A-Za-z0-9])[0-9a-f]{{4,}}(?![A-Za-z0-9])|[0-9]+|{DayOrMonth}",
+        RegexOptions.CultureInvariant
+    )]
     private static partial Regex Numbers();
 
     // The dumps of db1 can stop while those of db2 go on.

@@ -197,7 +197,7 @@ public sealed class RunRecorder(IStateDb state, RunRecord run, SyncPair? pair, b
         if ((OfUsedDatabase(outcome) ?? OfUnfinishedDump(outcome)) is { } torn && _findings.Count < KeptMessages) _findings.Add(torn);
         if (Reduced(outcome) is { } reduced && _findings.Count < KeptMessages) _findings.Add(reduced);
         if (WithoutHeaders(outcome) is { } headless && _findings.Count < KeptMessages) _findings.Add(headless);
-        if (outcome.Kind is OutcomeKind.Done or OutcomeKind.Planned || outcome.IsToldAbove || _findings.Count >= KeptMessages) return;
+        if (outcome.Kind is OutcomeKind.Done or OutcomeKind.Planned || outcome.IsToldAbove || outcome.IsDue || _findings.Count >= KeptMessages) return;
         if (Describe(outcome) is { } finding) _findings.Add(finding);
     }
 
@@ -230,8 +230,8 @@ public sealed class RunRecorder(IStateDb state, RunRecord run, SyncPair? pair, b
 
     // The beginning of a log is of use, that of a dump is not. It needs a person if no later run finds the file complete.
     private static Finding? OfUnfinishedDump(Outcome outcome) =>
-        outcome is not { Kind: OutcomeKind.Done, IsDue: true, Operation.Path: var path } || !DumpFiles.Has(path) ? null : new Finding(
-            "being-written", Severity.Info, path, "it was still being written, so its copy has only its beginning",
+        outcome is not { Kind: OutcomeKind.Done or OutcomeKind.Changed, IsDue: true, Operation.Path: var path } || !DumpFiles.Has(path) ? null : new Finding(
+            "being-written", Severity.Info, path, $"it was still being written, so its copy {(outcome.Kind == OutcomeKind.Done ? "has only its beginning" : "is the whole one from before")}",
             "run the job after the program that writes it, or watch the source") { WarnAfter = TimeSpan.FromHours(12) };
 
     private static Finding? WithoutAcl(Outcome outcome) =>

@@ -56,6 +56,10 @@ internal sealed class FileTransfer(TransferJob job)
             compared = null;
             if (job.IsPinned && !ContentComparer.SameContent(source, reader.Entry))
                 return (null, new Outcome(operation, OutcomeKind.Changed, $"{_source.Facts.Name}: {operation.Path}: changed in the source since the plan was made"));
+            var isShorter = operation is { Kind: OperationKind.Replace, Baseline: { IsUnfinished: false, IsDamaged: false } whole } && reader.Entry.Size < whole.Size;
+            var isUnfinished = (isShorter || reader.Entry.Size >= FileTimes.LongWriteFrom) && await IsUnfinishedDumpAsync(reader.Entry, cancellation);
+            // The beginning of a dump must not take the place of a whole one.
+            if (isShorter && isUnfinished) return (null, new Outcome(operation, OutcomeKind.Changed, $"{_source.Facts.Name}: {operation.Path}: is still being written") { IsDue = true });
             var isMalformed = _formats is not null && await IsMalformedAsync(_formats, operation, reader.Entry, cancellation);
             if (await TryStageAsync(operation, reader, directory, cancellation) is { } staged)
             {
@@ -65,7 +69,7 @@ internal sealed class FileTransfer(TransferJob job)
                     return (null, new Outcome(operation, OutcomeKind.Failed, $"{operation.Path}: the copy is damaged, and so is the source: neither has the recorded content") { Advice = "restore it from another copy or an earlier version; 'holdfast versions' lists them" });
                 }
                 if (isMalformed) staged = staged with { SourceRead = staged.SourceRead with { Uncopied = UncopiedAttributes.Malformed } };
-                if (await IsUnfinishedDumpAsync(staged, cancellation)) staged = staged with { HasGrown = true };
+                if (isUnfinished) staged = staged with { HasGrown = true };
                 if (known is null || staged.HasGrown || !known.Equals(staged.Write.Hash)) return (staged, null);
                 await staged.Write.DisposeAsync();
                 return (null, await KeepAsync(operation, staged.SourceRead, known, cancellation));
@@ -80,10 +84,9 @@ internal sealed class FileTransfer(TransferJob job)
     }
 
     // Its writer may just have paused.
-    private async ValueTask<bool> IsUnfinishedDumpAsync(StagedOperation staged, CancellationToken cancellation) =>
-        staged is { HasGrown: false, SourceRead: { HasNoWriters: false, Size: >= FileTimes.LongWriteFrom } file }
-        && file.Mtime / 1_000_000_000 > job.Time.GetUtcNow().ToUnixTimeSeconds() - LongestPause && DumpFiles.Has(file.Path)
-        && _source.GetCapability<IMetadataStore>() is { } local && await local.HasWritersAsync(file.Path, cancellation);
+    private async ValueTask<bool> IsUnfinishedDumpAsync(Entry file, CancellationToken cancellation) =>
+        !file.HasNoWriters && file.Mtime / 1_000_000_000 > job.Time.GetUtcNow().ToUnixTimeSeconds() - LongestPause && DumpFiles.Has(file.Path)
+        && _source.GetCapability<IMetadataStore>() is { } files && await files.HasWritersAsync(file.Path, cancellation);
 
     /// <exception cref="StoreException">It would replace an intact copy, and is damaged or cannot be checked.</exception>
     private async ValueTask<bool> IsMalformedAsync(IFormatCheckingStore formats, Operation operation, Entry file, CancellationToken cancellation)

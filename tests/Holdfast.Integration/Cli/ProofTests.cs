@@ -45,6 +45,8 @@ public sealed class ProofTests
         await ShellAsync(lab, "printf 'the second' > lab/$'caf\\xe9'");
         (await lab.RunAsync("run", "mirror")).Ended(0);
 
+        // The daemon would bring the copy up to date again.
+        (await lab.RunAsync("pause", "mirror")).Ended(0);
         var explained = await ShellAsync(lab, "holdfast explain --json copy/$'caf\\xe9'");
         Assert.Contains(explained.Rows("operation"), row => row.GetProperty("path_b64").GetString() == "Y2Fm6Q==");
         await ShellAsync(lab, "holdfast restore \"$PWD\"/copy/$'caf\\xe9'");

@@ -29,6 +29,21 @@ public sealed class DeletedFilesTests : IDisposable
     }
 
     [Fact]
+    public async Task The_beginning_of_a_dump_does_not_replace_a_whole_one()
+    {
+        var whole = new string('1', 200_000);
+        _stage.Write("data/db.sql", whole);
+        await _stage.DayAsync();
+        await using var dump = File.Create(_stage.Place("data/db.sql"));
+        RandomAccess.Write(dump.SafeFileHandle, new byte[100_000], 0);
+
+        await _stage.RunAsync(ExitCode.Failed, "run", "backup");
+
+        Assert.Equal(whole, _stage.Read("one/db.sql"));
+        Assert.Contains("still being written", await _stage.RunAsync(null, "findings"), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_file_that_is_excluded_later_is_kept_and_checked_like_a_deleted_one_and_then_expires()
     {
         _stage.Write("data/cache/token", "stale");

@@ -457,6 +457,11 @@ public sealed partial class LimitedAccountTests : IAsyncLifetime
             next.GetProperty("items").EnumerateArray().Single().GetProperty("path").GetString()
         );
         Assert.Equal(2, versions.GetProperty("items").GetArrayLength());
+        var found = (await GetAsync("files?store=homes&path=al&q=n")).GetProperty("items").EnumerateArray();
+        Assert.Equal(
+            ["al/work/Analysis.ipynb", "al/work/new"],
+            found.Select(row => row.GetProperty("path").GetString())
+        );
         Assert.Equal("succeeded", State(ended));
         Assert.Equal(
             ["the second", "only in the list"],

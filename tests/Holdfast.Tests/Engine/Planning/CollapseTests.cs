@@ -81,6 +81,7 @@ public sealed class CollapseTests
 
     [Theory]
     [InlineData("shop-01_Monday.gz", "shop-02_Tuesday.gz", "wiki-05_Friday.gz")]
+    [InlineData("db-02-af3c09be.gz", "db-02-7be1d0fa.gz", "wiki-05-c0ffee11.gz")]
     [InlineData("db1-20261201.gz", "db1-20261202.gz", "db2-20261205.gz")]
     public void A_rotation_is_told_from_one_that_goes_on(string before, string last, string other)
     {
@@ -104,6 +105,17 @@ public sealed class CollapseTests
 
         Assert.Equal([before, last], Collapse.FindEndsOfRotations(series).Select(one => $"{one}"));
     }
+
+    [Fact]
+    public void Dumps_with_random_ids_in_their_names_are_one_series() =>
+        Assert.True(
+            Collapse.Follows(
+                TreePath.From("db-897316929176464ebc9ad085f31e7284.gz"),
+                1 << 20,
+                1,
+                [Row("db-b026324c6904b2a9cb4b88d6d61c81d1.gz", 20, 2)]
+            )
+        );
 
     [Fact]
     public void Two_deleted_files_among_others_that_stay_are_no_rotation()
