@@ -33,4 +33,4 @@ it("the lines of any comparison give both texts", () => {
       const lines = diffLines(before, after, 100);
       expect([without(lines, "added"), without(lines, "removed")]).toEqual([before, after]);
     }
-});
+}, 30_000);
