@@ -188,6 +188,12 @@ public sealed class PinAndPurgeTests : IDisposable
         Assert.Equal(pinned, _stage.Tree("back"));
 
         await _stage.RunAsync(ExitCode.Done, "pin", "one", "1", "--remove");
+        // The last snapshot of a lost state stays for a month.
+        for (var days = 0; losesState && days < 30; days += 6)
+        {
+            _stage.Time.Advance(TimeSpan.FromDays(5));
+            await _stage.DayAsync();
+        }
         await _stage.DayAsync();
         Assert.Empty(Versions());
         Assert.False(File.Exists(_stage.Place("one", "deleted")));

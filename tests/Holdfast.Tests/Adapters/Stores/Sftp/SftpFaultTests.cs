@@ -55,7 +55,8 @@ public sealed class SftpFaultTests
             await FaultTrial.LayAsync(store);
             var (connections, (calls, tries)) = (bench.Server.Connections, store.Service.Calls.Count);
             faults.IsOn = true;
-            await trial.WorkAsync();
+            // Only the server moves the clock, so a call that misses its timeout would wait for ever.
+            await trial.WorkAsync().WaitAsync(TimeSpan.FromMinutes(3), Cancellation);
             faults.IsOn = false;
             var (callsAfter, triesAfter) = store.Service.Calls.Count;
             Assert.True(triesAfter - callsAfter <= Budget + 0.2 * callsAfter, $"{run}: {triesAfter} tries for {callsAfter} calls");
