@@ -29,7 +29,7 @@ internal sealed class CollapseFinder(IStateDb state, string store)
             WarnShrunk(current.Path, current.Path, size, $"is now written with {HumanFormat.Bytes(current.Size)}");
     }
 
-    /// <summary>The deleted files whose series has ended, or goes on with next to nothing in its files.</summary>
+    /// <summary>The deleted files whose series has ended, or continues with almost empty files.</summary>
     public async Task<HashSet<BaselineEntry>> FindLastGoodAsync(
         SyncPair pair,
         IEnumerable<BaselineEntry> deleted,

@@ -20,7 +20,7 @@ public sealed class ReadLimit(AllowedDirectory directory, StorePath saved, bool 
     private readonly ConcurrentDictionary<long, long> _predecessors = new();
     private IReadOnlyList<RecordedCopy>? _copies;
 
-    /// <summary>When the account was created. What a directory had that was deleted before is somebody else's.</summary>
+    /// <summary>When the account was created. If its directory was deleted earlier, that content is hidden.</summary>
     public DateTimeOffset Created { get; init; }
 
     /// <summary>All names that jobs record the directory under.</summary>
@@ -82,7 +82,7 @@ public sealed class ReadLimit(AllowedDirectory directory, StorePath saved, bool 
         && (entry.Row.Kind != EntryKind.File || await own.IsReadableAsync(state, entry, cancellation))
         && await own.ShowsAsync(state, entry.Part.Copy.Pair, entry.State, cancellation);
 
-    // Who closes a file closes its past too.
+    // Revoking access to a file also applies to its earlier versions.
     private async ValueTask<bool> IsReadableAsync(IStateDb state, SavedEntry file, CancellationToken cancellation) =>
         Allows(file.Row, AccessKinds.Read)
         && (

@@ -13,6 +13,7 @@ namespace Holdfast.Engine.Recording;
 public sealed class RunRecorder(IStateDb state, RunRecord run, SyncPair? pair, bool keepsVersions, TimeProvider time)
 {
     private const int MaxVanished = 100_000;
+
     /// <summary>The most findings that are kept.</summary>
     public const int KeptMessages = 1000;
 

@@ -22,7 +22,7 @@ public static class InheritedSnapshot
             ? [began.ToUnixTimeSeconds() - 1]
             : [];
 
-    /// <summary>Notes the first run that goes on from a catalog. The parts of a job do that whenever they change nodes.</summary>
+    /// <summary>Records the first run after a catalog was imported. Parts are left out: they import one on each node.</summary>
     internal static async Task NoteAsync(
         IStateDb state,
         RunRequest request,

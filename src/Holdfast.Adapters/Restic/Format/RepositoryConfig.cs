@@ -16,7 +16,7 @@ internal sealed record RepositoryConfig(int Version, ObjectId Id, ulong Polynomi
     /// <summary>Whether the format has compression.</summary>
     public bool Compresses => Version >= 2;
 
-    /// <summary>What is wrong with the file for which this one stands in; null if it was read.</summary>
+    /// <summary>Why the stored file could not be read, if this is a substitute for it; otherwise null.</summary>
     public string? Damage { get; init; }
 
     /// <summary>That of a new repository.</summary>

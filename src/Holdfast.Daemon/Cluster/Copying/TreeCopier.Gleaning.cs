@@ -7,7 +7,7 @@ using Holdfast.Engine.Model;
 namespace Holdfast.Daemon.Cluster.Copying;
 
 // An incomplete copy has older files than its position says, so positions cannot tell which of two copies is better.
-// Between such a copy and another one, only files go that are newer, or absent.
+// Between such a copy and another one, only newer or absent files are transferred.
 internal sealed partial class TreeCopier
 {
     private const long GapMargin = 3600 * 1_000_000_000L;
