@@ -107,7 +107,7 @@ internal sealed class SavedTree(IStateDb state, IReadOnlyList<SavedPart> parts)
         foreach (var part in parts)
         {
             var own = ReadAsync(part, scope, cancellation);
-            all = all is null ? own : SortedStreams.UnionAsync(all, own, Compare, cancellation);
+            all = all is null ? own : SortedStreams.JoinAsync(all, own, Compare, cancellation).Select(Newest);
         }
         await foreach (var entry in all ?? AsyncEnumerable.Empty<SavedEntry>())
         {
@@ -158,6 +158,14 @@ internal sealed class SavedTree(IStateDb state, IReadOnlyList<SavedPart> parts)
     public static int Compare(SavedEntry saved, Entry entry) =>
         CanonicalOrder.Compare(saved.Row.Path.Bytes, saved.Row.IsDirectory, entry.Path.Bytes, entry.IsDirectory);
 
+    // A repository keeps the last version of a deleted entry apart, while an older snapshot may have an earlier one.
+    private static SavedEntry Newest((SavedEntry? First, SavedEntry? Second) pair) =>
+        pair is ({ Row: { GoneAt: > 0 } gone }, { Row: var last } second)
+        && Series.HasDeletedFiles(second.Part.Copy.Pair.Job)
+        && (last.Source.Ctime, last.Source.Mtime).CompareTo((gone.Source.Ctime, gone.Source.Mtime)) > 0
+            ? second
+            : pair.First ?? pair.Second!;
+
     // A part has only some directories, and an archive has files that its source no longer has.
     private async ValueTask<bool> IsOfWholeSourceAsync(SavedPart part, CancellationToken cancellation) =>
         part.Found is { } found
@@ -193,7 +201,10 @@ internal sealed class SavedTree(IStateDb state, IReadOnlyList<SavedPart> parts)
             .ToAsyncEnumerable()
             .SelectMany(part => ReadAsync(part, scope, cancellation))
             .AnyAsync(
-                one => one.Row.Path == path || (!one.Row.IsDirectory && path.IsBelow(one.Row.Path)),
+                one =>
+                    one.Row.Path == path
+                        ? one.Row.IsDirectory != deleted.Row.IsDirectory
+                        : !one.Row.IsDirectory && path.IsBelow(one.Row.Path),
                 cancellation
             );
     }

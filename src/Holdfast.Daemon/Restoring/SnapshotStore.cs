@@ -140,7 +140,7 @@ internal sealed class SnapshotStore : IAsyncDisposable
     /// <summary>Whether a listed file is in the store, although its source had lost it.</summary>
     public bool WasDeleted(TreePath path) =>
         _listed.TryGetValue(path, out var item)
-            ? item.Saved?.Row.GoneAt > 0
+            ? item.Saved is { } saved && (saved.Row.GoneAt > 0 || Series.HasDeletedFiles(saved.Part.Copy.Pair.Job))
             : _request.WithDeleted && _added.ContainsKey(path);
 
     /// <summary>Opens a file. Reading it fails if it does not have the recorded content.</summary>

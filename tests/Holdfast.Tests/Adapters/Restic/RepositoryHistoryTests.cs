@@ -224,6 +224,36 @@ public sealed class RepositoryHistoryTests : IDisposable
         Assert.InRange((await _repository.ListByResticAsync()).Length, 1, 7);
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_deleted_file_comes_back_as_it_was_last_although_an_older_snapshot_stays(bool losesState)
+    {
+        _repository.Configure("keep: { last: 1 }");
+        Stage.Write("data/sub/gone", "first version");
+        await Stage.DayAsync();
+        await _repository.RunAsync("pin", "one", "1");
+        Stage.Write("data/sub/gone", "last version");
+        File.SetUnixFileMode(_repository.Place("data/sub/gone"), UnixFileMode.UserRead);
+        await Stage.DayAsync();
+        File.Delete(_repository.Place("data/sub/gone"));
+        for (var day = 0; day < 3; day++)
+        {
+            Stage.Write("data/busy", $"day {day}");
+            await Stage.DayAsync();
+        }
+        if (losesState)
+            _repository.LoseState();
+
+        var all = await _repository.RunAsync("restore", "one:.", "--to", "./all");
+        await _repository.RunAsync("restore", "data:sub/gone");
+
+        Assert.Contains("1 file had been deleted", all, StringComparison.Ordinal);
+        Assert.Equal(["busy=day 2", "sub/gone=last version"], Stage.Tree("all"));
+        Assert.Equal("last version", Stage.Read("data/sub/gone"));
+        Assert.Equal(UnixFileMode.UserRead, File.GetUnixFileMode(_repository.Place("data/sub/gone")));
+    }
+
     [Fact]
     public async Task Deleted_files_that_were_kept_without_a_rule_go_when_a_new_one_has_run_out()
     {
@@ -250,6 +280,19 @@ public sealed class RepositoryHistoryTests : IDisposable
                 await Stage.DayAsync();
             }
         }
+    }
+
+    [Fact]
+    public async Task A_source_is_restored_elsewhere_from_its_only_copy_after_the_state_was_lost()
+    {
+        Stage.Write("data/file", "saved");
+        await Stage.DayAsync();
+        _repository.LoseState();
+        Stage.Write("data/file", "garbage");
+
+        await _repository.RunAsync("restore", "data:.", "--to", "./back");
+
+        Assert.Equal(["file=saved"], Stage.Tree("back"));
     }
 
     [Fact]
