@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.Text;
 using Holdfast.Engine.Model;
 
 namespace Holdfast.Adapters.Files;
@@ -68,14 +67,14 @@ internal sealed class XattrAccess(ISystemCalls calls)
         foreach (var name in Names(file, path))
         {
             if (!name.StartsWith(Carried, StringComparison.Ordinal) || wanted.Values.ContainsKey(name)) continue;
-            var result = AsWriter(held, () => calls.RemoveXattr(file, Encoding.UTF8.GetBytes(name)));
+            var result = AsWriter(held, () => calls.RemoveXattr(file, EscapedNames.Bytes(name)));
             if (result != -Errno.ENODATA) SystemCallException.Check(result, "removexattr", path);
         }
         var kept = wanted.Values;
         foreach (var (name, value) in wanted.Values)
         {
             if (!name.StartsWith(Carried, StringComparison.Ordinal)) continue;
-            var bytes = Encoding.UTF8.GetBytes(name);
+            var bytes = EscapedNames.Bytes(name);
             var result = AsWriter(held, () => calls.SetXattr(file, bytes, value.AsSpan(), 0));
             if (result >= 0) continue;
             if (!CannotHold(held, -result)) throw new SystemCallException("setxattr", path, -result);
@@ -109,7 +108,7 @@ internal sealed class XattrAccess(ISystemCalls calls)
         return !wanted.ContainsAcl;
 
         // An empty value removes a list.
-        int Set(string name, ReadOnlySpan<byte> value) => calls.SetXattr(held.ProcPath, Encoding.UTF8.GetBytes(name), value, 0);
+        int Set(string name, ReadOnlySpan<byte> value) => calls.SetXattr(held.ProcPath, EscapedNames.Bytes(name), value, 0);
 
         bool TrySet(string name, ReadOnlySpan<byte> value)
         {
@@ -149,14 +148,14 @@ internal sealed class XattrAccess(ISystemCalls calls)
         foreach (var range in buffer.AsSpan(0, length).Split((byte)0))
         {
             var name = buffer.AsSpan(0, length)[range];
-            if (!name.IsEmpty) names.Add(Encoding.UTF8.GetString(name));
+            if (!name.IsEmpty) names.Add(EscapedNames.Text(name));
         }
         return names;
     }
 
     private ImmutableArray<byte>? Value(byte[] file, string name, TreePath path)
     {
-        var bytes = Encoding.UTF8.GetBytes(name);
+        var bytes = EscapedNames.Bytes(name);
         var buffer = new byte[256];
         int length;
         while ((length = calls.GetXattr(file, bytes, buffer)) == -Errno.ERANGE && buffer.Length < Maximum) buffer = new byte[buffer.Length * 4];

@@ -1,4 +1,3 @@
-using System.Text;
 using Holdfast.Adapters.Files;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
@@ -29,7 +28,7 @@ internal sealed class PrivilegeSetter(LocalTree tree, MetadataKeeper metadata)
             var cause =
                 name == Xattrs.Capability && doubt is not null
                     ? doubt
-                    : Cause(tree.Calls.SetXattr(held.ProcPath, Encoding.UTF8.GetBytes(name), value.AsSpan(), 0));
+                    : Cause(tree.Calls.SetXattr(held.ProcPath, EscapedNames.Bytes(name), value.AsSpan(), 0));
             Note(WithheldPart.Attribute, cause, name);
         }
 
@@ -38,7 +37,7 @@ internal sealed class PrivilegeSetter(LocalTree tree, MetadataKeeper metadata)
             var name in present.Keys.Except(attributes.Withheld.Keys).Where(name => removesOthers && IsRemovable(name))
         )
         {
-            var result = tree.Calls.RemoveXattr(held.ProcPath, Encoding.UTF8.GetBytes(name));
+            var result = tree.Calls.RemoveXattr(held.ProcPath, EscapedNames.Bytes(name));
             SystemCallException.Check(result, "removexattr", path);
         }
 

@@ -1,4 +1,5 @@
 using System.Text;
+using Holdfast.Adapters.Files;
 using Holdfast.Engine.Model;
 
 namespace Holdfast.Adapters.Stores.S3;
