@@ -23,6 +23,9 @@ internal sealed class HardLinkCounter(long since)
     /// <summary>The moment from which on names were counted.</summary>
     public long Since { get; } = since;
 
+    /// <summary>Whether the names were already counted a second time, and the store has made no link since.</summary>
+    public bool IsFinal { get; set; }
+
     /// <summary>Counts one name of a file. The same name in the same directory counts once, wherever that directory was moved meanwhile.</summary>
     public void Count(ulong inode, ulong directory, ReadOnlySpan<byte> name)
     {

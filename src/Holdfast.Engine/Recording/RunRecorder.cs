@@ -189,8 +189,7 @@ public sealed class RunRecorder(IStateDb state, RunRecord run, SyncPair? pair, b
         if (outcome.Kind != OutcomeKind.Done) _undone.Add(outcome.Operation);
         MayPass |= outcome.MayPass;
         if (outcome.IsLacking) Lacking++;
-        if (outcome is { Kind: OutcomeKind.Skipped, Operation.Kind: OperationKind.Create or OperationKind.Replace })
-            Blocked++;
+        if (outcome.Kind == OutcomeKind.Skipped && IsNeeded(outcome.Operation.Kind)) Blocked++;
         if ((outcome.MayPass || outcome.IsLacking) && _failing.Count < KeptFailing) _failing.Add(outcome.Operation.Path);
         if (outcome.Kind is OutcomeKind.Failed or OutcomeKind.Changed && _missed.Count < KeptFailing) _missed.Add(outcome.Operation.Path);
         if (outcome.Kind != OutcomeKind.Done && _unsaved.Count < KeptFailing) _unsaved.AddRange(MissedName.Of(outcome));
@@ -201,6 +200,11 @@ public sealed class RunRecorder(IStateDb state, RunRecord run, SyncPair? pair, b
         if (outcome.Kind is OutcomeKind.Done or OutcomeKind.Planned || outcome.IsToldAbove || outcome.IsDue || _findings.Count >= KeptMessages) return;
         if (Describe(outcome) is { } finding) _findings.Add(finding);
     }
+
+    // A mirror leaves metadata as its users want it. The snapshots of a backup are wrong without any change of a file.
+    private bool IsNeeded(OperationKind kind) =>
+        kind is OperationKind.Create or OperationKind.Replace
+        || (keepsVersions && kind is OperationKind.SetMetadata or OperationKind.Link or OperationKind.Move);
 
     // A file that is not recorded is found for the first time. Of others the time or the mode changed.
     private static Tally Recognize(Tally tally, Outcome outcome)

@@ -15,7 +15,6 @@ internal sealed class HardLinkCheck(LocalTree tree)
     private const long FarAhead = 1_000_000_000;
     private static ReadOnlySpan<byte> Nameless => "user."u8;
     private readonly Lock _lock = new();
-    private bool _walkedAgain;
     private HardLinkCounter? _withTrash;
 
     /// <summary>Returns if all links are inside the tree.</summary>
@@ -59,10 +58,10 @@ internal sealed class HardLinkCheck(LocalTree tree)
             var census = tree.Census ?? Walk(found);
             var now = AtRest(held, found.Path);
             // Counts the links once more if one was added after the scan, but only once. The next run handles files that keep changing.
-            if (!IsSettled(census, now) && !_walkedAgain)
+            if (!IsSettled(census, now) && !census.IsFinal)
             {
-                _walkedAgain = true;
                 census = Walk(found);
+                census.IsFinal = true;
                 now = AtRest(held, found.Path);
             }
             if (!census.HasAll(now.Inode, now.Links) && _withTrash != census)
@@ -72,11 +71,11 @@ internal sealed class HardLinkCheck(LocalTree tree)
                 _withTrash = census;
                 now = AtRest(held, found.Path);
             }
+            if (!IsSettled(census, now)) throw Unsteady(found.Path);
             if (!census.HasAll(now.Inode, now.Links))
             {
                 throw tree.Refused(found.Path, $"hard-link: it has {now.Links} hard links, and not all of them are in this directory tree; one may belong to another user");
             }
-            if (!IsSettled(census, now)) throw Unsteady(found.Path);
         }
     }
 

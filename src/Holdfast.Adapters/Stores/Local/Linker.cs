@@ -19,6 +19,7 @@ internal sealed class Linker(LocalTree tree, Publisher publisher)
             var made = tree.Look(tree.Own.Workspace, temporary, path);
             if (made is null || !EntryIdentity.IsSame(existing, made)) throw tree.Changed(existing.Path, EntryIdentity.Difference(existing, made));
             var (entry, trash) = publisher.Publish(temporary, made, path, replaces, trashRun);
+            tree.Census?.IsFinal = false;
             return new Written(entry, null, trash);
         }
         catch

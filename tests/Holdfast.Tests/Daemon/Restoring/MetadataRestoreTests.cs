@@ -15,6 +15,7 @@ public sealed class MetadataRestoreTests
     private const string Ordinary = """
         mkdir d; echo x > d/f; ln d/f twin; ln -s d/f link; mkfifo -m 640 d/fifo
         setfacl -m u:1001:rw,g::- d/f d/fifo; setfacl -m u:1002:rwx,d:g:1003:rx d; setfattr -n user.a -v 1 d/f d
+        setfattr -n "$(printf 'user.Pr\374fer')" -v 2 d/f
         echo head > image; truncate -s 1M image; echo middle >> image; truncate -s 2M image
         """;
 
@@ -209,6 +210,21 @@ public sealed class MetadataRestoreTests
         const string Groups = "stat -c '%i %n' * | awk '!($1 in first) { first[$1] = $2 } { print $2, first[$1] }'";
         Assert.Equal(lab.Shell("data", Groups), lab.Shell("back", Groups));
         Assert.Equal(untouched, lab.Shell("back", "stat -c %i g h"));
+    }
+
+    [Fact]
+    public async Task A_revoked_list_stays_revoked_when_the_same_run_links_and_renames_files()
+    {
+        await using var lab = new MetadataFixture(isLocal: true);
+        lab.Shell("data", "mkdir d; echo 1 > d/a; ln d/a d/l; echo 2 > d/pay; setfacl -m u:1001:rw d/pay");
+        await lab.BackUpAsync();
+        lab.Shell("data", "setfacl -b d/pay; ln d/pay z; mv d/a d/b; setfacl -m u:1002:r d/b");
+        lab.Shell("data", "rm d/l; mkdir d/l; echo 3 > d/l/a");
+        await lab.BackUpAsync();
+
+        Assert.Empty(await lab.RestoreAsync("back"));
+
+        Assert.Equal("", lab.Differences("back"));
     }
 
     [Fact]
