@@ -69,7 +69,7 @@ internal sealed class UnrecordedPlaces(IStore store, IStateDb state)
         return places;
     }
 
-    /// <summary>The same for the newest runs in the trash that no record knows.</summary>
+    /// <summary>The same for the newest runs in the trash that no record knows, or whose replacements may have failed.</summary>
     public async ValueTask<IEnumerable<ContentPlace>> FindInUnknownRunsAsync(
         BaselineEntry row,
         CancellationToken cancellation
@@ -124,7 +124,9 @@ internal sealed class UnrecordedPlaces(IStore store, IStateDb state)
             return await runs.Select(one => one.Run)
                 .OrderDescending(StringComparer.Ordinal)
                 .ToAsyncEnumerable()
-                .Where(async (run, token) => await state.Runs.FindAsync(run, token) is null)
+                .Where(
+                    async (run, token) => await state.Runs.FindAsync(run, token) is not { State: RunState.Succeeded }
+                )
                 .Take(MaxUnknownRuns)
                 .ToListAsync(cancellation);
         }

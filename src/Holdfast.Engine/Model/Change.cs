@@ -71,7 +71,7 @@ public sealed record Change
     /// <summary>Whether an ACL of the destination is removed even if this job did not put it there.</summary>
     public bool ReplacesAcl { get; init; }
 
-    /// <summary>Whether nobody expects its copy any more: the job excludes it, or its loss was acknowledged.</summary>
+    /// <summary>Whether nobody expects its copy any more: the job excludes it, it is in the trash, or its loss was acknowledged.</summary>
     public bool IsWrittenOff { get; init; }
 
     /// <summary>Whether the copy differs from the record only because it has lost its end: that is damage, no edit.</summary>

@@ -192,7 +192,7 @@ public sealed class MirrorPlanner(MirrorRules rules, Fidelity common) : IPlanner
     {
         if (change.Destination is null)
         {
-            if (rules.IsBackup && change is { SourceState: SideState.Content, DestinationState: SideState.Removed, Baseline: { Kind: EntryKind.File, GoneAt: 0 } })
+            if (rules.IsBackup && change is { SourceState: SideState.Content, DestinationState: SideState.Removed, IsWrittenOff: false, Baseline: { Kind: EntryKind.File, GoneAt: 0 } })
                 PlannerFindings.LostVersion(change, sink);
             Touching(OperationKind.Create, change, change.SourceState == SideState.Added ? "new in the source" : "missing in the destination", sink);
         }

@@ -149,6 +149,7 @@ internal sealed class PlanBuilder : IPlanSink
                 _unsaved.Take(found);
                 NoteMoves(found);
                 var change = _pair is { Entries: > 0 } && _keepsHardLinks ? await _linkedNames.CompareAsync(_pair, found, _fileSystems, cancellation) : found;
+                if (await IsCopyInTrashAsync(change, cancellation)) change = change with { IsWrittenOff = true };
                 if (await inspections.AddAsync(change, cancellation) is { } inspection) Decide(change, inspection);
             }
             while (inspections.IsBusy && await inspections.NextAsync(all: false) is { } next) Decide(next.Of, next.Inspection);
@@ -276,6 +277,12 @@ internal sealed class PlanBuilder : IPlanSink
     private bool IsWrittenOff(Change change) =>
         change is { Source: null, Baseline: { } row, DestinationState: SideState.Removed or SideState.Content }
         && (change.IsExcluded || (row.IsDamaged && _acknowledgedLosses.Contains(change.Path)));
+
+    // A replacement that fails on a server can leave the name empty.
+    private async ValueTask<bool> IsCopyInTrashAsync(Change change, CancellationToken cancellation) =>
+        _request.KeepsVersions
+        && change is { Source: not null, SourceState: not SideState.Same, DestinationState: SideState.Removed, Baseline: { Kind: EntryKind.File } row }
+        && (await _state.Snapshots.FindPlacesAsync(_pair!, row, cancellation)).Any(place => place.Copy is null);
 
     private bool IsExcluded(Change change) =>
         change is { Source: null, DestinationState: SideState.Removed }

@@ -64,7 +64,7 @@ internal sealed class MetadataFixture : IAsyncDisposable
     public string Differences(string directory) =>
         Shell(".", $"rsync -aHAXni --checksum --delete --exclude .holdfast data/ {directory}/");
 
-    public async Task<RunRecord> BackUpAsync()
+    public async Task<RunRecord> BackUpAsync(RunState expected = RunState.Succeeded)
     {
         await using var source = Open("data", isWritable: false);
         _time.Advance(TimeSpan.FromMinutes(1));
@@ -91,7 +91,7 @@ internal sealed class MetadataFixture : IAsyncDisposable
             Installation = _backup is LocalStore or MemoryStore ? null : new Installation("id", "machine"),
         };
         var run = await new SyncEngine(State, _time).RunAsync(request, Cancellation);
-        Assert.Equal(RunState.Succeeded, run.State);
+        Assert.Equal(expected, run.State);
         return run;
     }
 
