@@ -48,9 +48,26 @@ internal sealed class SftpUnconfirmedPieces(SftpService service, TreePath path, 
     }
 
     /// <summary>Reads all pieces back with a new handle, and writes them again.</summary>
+    /// <param name="session">The new connection.</param>
+    /// <param name="handle">The file.</param>
+    /// <param name="syncEvery">The bytes after which the file is synced, so that a further connection need not repeat them; null for never.</param>
+    /// <param name="cancellation">Cancels the call.</param>
     /// <exception cref="Engine.Abstractions.StoreException">The data has changed. The file must be sent again.</exception>
-    public Task RestoreAsync(SftpSession session, SftpHandle handle, CancellationToken cancellation) =>
-        Parallel.ForEachAsync(_notes, new ParallelOptions { MaxDegreeOfParallelism = AtOnce, CancellationToken = cancellation }, async (note, token) =>
+    public async Task RestoreAsync(SftpSession session, SftpHandle handle, long? syncEvery, CancellationToken cancellation)
+    {
+        while (Bytes >= syncEvery)
+        {
+            var taken = 0L;
+            var first = _notes.TakeWhile(note => (taken += note.Length) - note.Length < syncEvery).ToList();
+            await RestoreAsync(session, handle, first, cancellation);
+            (await session.PostSync(handle).WaitAsync(cancellation)).Expect(PacketKind.Status).Dispose();
+            for (var i = 0; i < first.Count; i++) Bytes -= _notes.Dequeue().Length;
+        }
+        await RestoreAsync(session, handle, _notes, cancellation);
+    }
+
+    private Task RestoreAsync(SftpSession session, SftpHandle handle, IEnumerable<Note> notes, CancellationToken cancellation) =>
+        Parallel.ForEachAsync(notes, new ParallelOptions { MaxDegreeOfParallelism = AtOnce, CancellationToken = cancellation }, async (note, token) =>
         {
             await bandwidth.TakeAsync(2L * note.Length, token);
             var buffer = ArrayPool<byte>.Shared.Rent(note.Length);

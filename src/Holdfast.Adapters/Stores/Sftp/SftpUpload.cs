@@ -31,6 +31,7 @@ internal sealed class SftpUpload(SftpService service, byte[] place, WriteRequest
     private readonly Queue<Piece> _sent = new();
     private readonly SftpUnconfirmedPieces _unsettled = new(service, request.Wanted.Path, bandwidth, options.Time);
     private readonly TreePath _path = request.Wanted.Path;
+    private long _syncEvery = options.SyncEvery;
     private long _unsynced;
     private long _offset;
     private long _acknowledged;
@@ -61,7 +62,7 @@ internal sealed class SftpUpload(SftpService service, byte[] place, WriteRequest
             await ResumeAsync(checkpoints, hasher, cancellation);
         while (true)
         {
-            var before = _acknowledged;
+            var (before, unsettled) = (_acknowledged, _unsettled.Bytes);
             try
             {
                 var made = await service.TransferAsync("write", _path, content.Entry.Size,
@@ -69,7 +70,7 @@ internal sealed class SftpUpload(SftpService service, byte[] place, WriteRequest
                 await (_checkpoint ?? Task.CompletedTask);
                 return (made, hasher.Finish());
             }
-            catch (StoreException e) when (IsDisconnection(e) && _acknowledged > before) { /* attempts that got further do not count */ }
+            catch (StoreException e) when (IsDisconnection(e) && (_acknowledged > before || _unsettled.Bytes < unsettled)) { /* attempts that got further do not count */ }
         }
     }
 
@@ -202,7 +203,9 @@ internal sealed class SftpUpload(SftpService service, byte[] place, WriteRequest
     {
         var there = await session.FStatAsync(handle, cancellation);
         if ((long)(there.Size ?? 0) < _acknowledged) throw service.Lost(_path, "the server restarted and lost data it had acknowledged");
-        try { await _unsettled.RestoreAsync(session, handle, cancellation); }
+        // What is not synced must cross the line twice more, and this connection may last no longer than the one before.
+        if (_unsettled.Bytes > 0) _syncEvery = Math.Min(_syncEvery, Math.Max(session.WritePiece, _unsettled.Bytes / 4));
+        try { await _unsettled.RestoreAsync(session, handle, CanSync(session) ? _syncEvery : null, cancellation); }
         catch (SftpProtocolException) { throw service.Lost(_path, "the connection was lost, and this server cannot continue a file"); }
         _unsynced = _unsettled.Bytes;
     }
@@ -215,7 +218,7 @@ internal sealed class SftpUpload(SftpService service, byte[] place, WriteRequest
         piece.Answer = session.PostWrite(handle, piece.Offset, piece.Bytes);
         _unsynced += piece.Length;
         piece.PostedAt = options.Time.GetTimestamp();
-        if ((_unsynced < options.SyncEvery && options.Time.GetElapsedTime(_syncedAt) < Interval) || !CanSync(session)) return;
+        if ((_unsynced < _syncEvery && options.Time.GetElapsedTime(_syncedAt) < Interval) || !CanSync(session)) return;
         piece.Sync = session.PostSync(handle);
         (_unsynced, _syncedAt) = (0, piece.PostedAt);
     }

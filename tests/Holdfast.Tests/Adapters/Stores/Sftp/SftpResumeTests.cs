@@ -188,6 +188,19 @@ public sealed class SftpResumeTests
     }
 
     [Fact]
+    public async Task An_upload_ends_although_no_connection_lasts_long_enough_to_read_back_what_was_not_synced()
+    {
+        await using var store = await _bench.OpenAsync(_bench.Options with { SyncEvery = Size, Rules = SftpFixture.Hasty with { MaxAttempts = 2 } });
+        await using var held = await store.TryLockAsync(Cancellation);
+        Server.Before = (line, request) => { if (request.Act is SftpAct.Write or SftpAct.Read && ++_seen % 20 == 0) line.Break(); };
+
+        await WriteAsync(store);
+
+        Server.Before = null;
+        await AssertOutlivesPowerAsync();
+    }
+
+    [Fact]
     public void Pieces_are_told_apart()
     {
         var checks = new HashSet<ulong> { PieceChecksum.Of([]) };
