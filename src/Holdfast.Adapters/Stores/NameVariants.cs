@@ -16,11 +16,18 @@ internal sealed class NameVariants(bool ignoresCase)
     private static readonly int EndLength = VariantOf([]).Length;
     private readonly Lock _gate = new();
     private Node _root = new();
+    private volatile bool _hasVariants;
+
+    /// <summary>Whether the server is known to ignore case.</summary>
+    public bool IgnoresCase => ignoresCase;
+
+    /// <summary>Whether a name or path can have a variant.</summary>
+    public bool MayVary(ReadOnlySpan<byte> path) => ignoresCase || !Ascii.IsValid(path);
 
     /// <summary>The path under which an entry is stored, once it was resolved or listed.</summary>
     public TreePath Stored(TreePath path)
     {
-        if (path.IsRoot)
+        if (path.IsRoot || !_hasVariants)
             return path;
         bool isVariant;
         lock (_gate)
@@ -38,10 +45,10 @@ internal sealed class NameVariants(bool ignoresCase)
         Func<TreePath, Task<bool>> finds
     )
     {
-        if (path.IsRoot)
+        if (path.IsRoot || !MayVary(path.Bytes))
             return;
         await ResolveAsync(path.Parent, list, finds);
-        if (!ignoresCase && Ascii.IsValid(path.Name))
+        if (!MayVary(path.Name))
             return;
         if (await SpellingsOfAsync(path.Parent, list) is { } names && !TryDecide(path, names, null))
             TryDecide(path, names, await finds(path));
@@ -54,7 +61,7 @@ internal sealed class NameVariants(bool ignoresCase)
         if (name.IsEmpty || !VariantOf(name).AsSpan().SequenceEqual(stored) || !TreePath.IsValid(name))
             return stored;
         lock (_gate)
-            Find(directory, creates: true)!.Variants.Add(TreePath.Trusted(name.ToArray()));
+            _hasVariants |= Find(directory, creates: true)!.Variants.Add(TreePath.Trusted(name.ToArray()));
         return name.ToArray();
     }
 
@@ -98,7 +105,7 @@ internal sealed class NameVariants(bool ignoresCase)
             if (variants.Contains(NameOf(path)) || names.Has(path.Name))
                 return true;
             if (isFound == true || (ignoresCase && names.HasInOtherCase(path.Name)))
-                variants.Add(NameOf(path));
+                _hasVariants |= variants.Add(NameOf(path));
             else if (isFound is null && names.HasSimilar(path.Name))
                 return false;
             else

@@ -58,7 +58,7 @@ internal sealed partial class SftpStore
                 "replace",
                 $"does not support {Extensions.PosixRename}: a file is missing for a moment while it is replaced"
             );
-        if (_places.Variants is not null)
+        if (_places.Variants is { IgnoresCase: true })
             yield return Fine(
                 "case",
                 "does not distinguish upper and lower case: of names that differ only in case, all but the first are stored with the ending '‛case-…'"

@@ -54,7 +54,7 @@ internal sealed partial class SftpStore
         var path = expected.Path;
         if (path.IsRoot || StoreChecks.IsReserved(path))
             throw StoreErrors.NotReadable(Name, path);
-        if (_places.Variants is not null)
+        if (_places.Variants?.MayVary(path.Bytes) == true)
             await _service.CallAsync(
                 "look at",
                 path,

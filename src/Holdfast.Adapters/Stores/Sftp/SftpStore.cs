@@ -289,8 +289,9 @@ internal sealed partial class SftpStore
             options.Writable ? (await DetectAsync(session, places, options, cancellation)).Owner
             : own is null ? null
             : (await own)?.Owner;
-        if (await IgnoresCaseAsync(session, places, options.Writable || marker is not null, cancellation))
-            places.Variants = new NameVariants(ignoresCase: true);
+        // A server can also ignore only how accents are encoded, as rclone and some ZFS pools do.
+        if (options.Writable || marker is not null)
+            places.Variants = new NameVariants(await IgnoresCaseAsync(session, places, cancellation));
         var isSuperuser = account is { Uid: 0 };
         var metadata = session.Metadata;
         var fidelity = new Fidelity
@@ -339,9 +340,8 @@ internal sealed partial class SftpStore
     private static async ValueTask<bool> IgnoresCaseAsync(
         SftpSession session,
         SftpPaths places,
-        bool isOurs,
         CancellationToken cancellation
-    ) => isOurs && await session.LStatAsync(SftpPaths.Below(places.Root, ".HoldfasT"u8), cancellation) is not null;
+    ) => await session.LStatAsync(SftpPaths.Below(places.Root, ".HoldfasT"u8), cancellation) is not null;
 
     /// <summary>Creates <c>.holdfast</c> if it is missing, and detects which metadata the server supports.</summary>
     /// <returns>The attributes of <c>.holdfast</c>. Only the superuser can set owners, and owns new files.</returns>

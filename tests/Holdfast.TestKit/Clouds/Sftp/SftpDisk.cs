@@ -25,8 +25,8 @@ internal sealed class SftpDisk(TimeProvider time)
 
     public SftpNode Root { get; } = new(SftpNode.Directory) { Mode = Modes.O755 };
 
-    /// <summary>Whether directories that are added find a name in any case.</summary>
-    public bool IgnoresCase { get; set; }
+    /// <summary>How directories that are added compare names; null for byte by byte.</summary>
+    public IComparer<string>? Comparer { get; set; }
 
     /// <summary>Every file that has a name.</summary>
     public IEnumerable<SftpNode> Files => All(Root).Where(node => node.Kind == SftpNode.File).Distinct();
@@ -100,7 +100,7 @@ internal sealed class SftpDisk(TimeProvider time)
     public void Add(string path, SftpNode node)
     {
         var (directory, name) = Parent(path);
-        if (IgnoresCase && node.Kind == SftpNode.Directory) node.Names = new(StringComparer.OrdinalIgnoreCase);
+        if (Comparer is not null && node.Kind == SftpNode.Directory) node.Names = new(Comparer);
         if (name.Length == 0 || !directory.Names.TryAdd(name, node)) throw Failure();
         directory.Mtime = Now;
     }

@@ -16,7 +16,7 @@ public sealed class IgnoredCaseTests
 
     public IgnoredCaseTests()
     {
-        _mac.Server.Disk.IgnoresCase = true;
+        _mac.Server.Disk.Comparer = StringComparer.OrdinalIgnoreCase;
         _mac.Server.Disk.Add("/mac", new SftpNode(SftpNode.Directory) { Mode = Modes.O700 });
     }
 
@@ -61,6 +61,30 @@ public sealed class IgnoredCaseTests
                 $"docs/{name}",
                 await ReadAsync(store, (await store.StatAsync(TreePath.From($"DOCS/{name}"), Cancellation))!)
             );
+    }
+
+    [Fact]
+    public async Task Two_encodings_of_an_accent_are_two_files_on_a_server_that_ignores_only_that()
+    {
+        // The server has a name as one character for each byte.
+        static string Composed(string? name) =>
+            name!.Replace("u\u00cc\u0088", "\u00c3\u00bc", StringComparison.Ordinal);
+        _mac.Server.Disk.Comparer = Comparer<string>.Create(
+            (one, other) => string.CompareOrdinal(Composed(one), Composed(other))
+        );
+        _mac.Server.Disk.Add("/nas", new SftpNode(SftpNode.Directory) { Mode = Modes.O700 });
+        string[] names = ["Bu\u0308ro", "B\u00fcro"];
+        await using var store = await _mac.OpenAsync(_mac.Options with { Path = "/nas" });
+        await using var held = await store.TryLockAsync(Cancellation);
+
+        await TreeBuilder.BuildAsync(store, $"{names[0]} = 1\n{names[1]} = 2", Cancellation);
+
+        var listed = await store
+            .ListAsync(ListRequest.Everything, Cancellation)
+            .Where(entry => entry.IsFile)
+            .ToListAsync(Cancellation);
+        Assert.Equal(names, listed.Select(entry => entry.Path.Utf8));
+        Assert.Equal(("1", "2"), (await ReadAsync(store, listed[0]), await ReadAsync(store, listed[1])));
     }
 
     private async Task FillAsync()
