@@ -169,17 +169,19 @@ internal sealed class ChangingFiles(
     public void Copying(Scope scope, DateTimeOffset now)
     {
         if (scope.IsAll) _deleted.Clear();
-        if (_waiting.Count > 0) Take(Covered(scope), now);
+        if (_waiting.Count > 0) Take(Covered(scope, _waiting.Keys), now);
     }
 
     /// <summary>Called when everything is copied that was taken. A slow destination gets the time between two copies for other files.</summary>
-    public void Copied(DateTimeOffset now)
+    /// <param name="now">The time.</param>
+    /// <param name="failed">What is still to be copied; null for nothing.</param>
+    public void Copied(DateTimeOffset now, Scope? failed = null)
     {
-        foreach (var path in _copying.Keys)
+        foreach (var path in _copying.Keys.Except(failed is null ? [] : Covered(failed, _copying.Keys)).ToList())
         {
+            _copying.Remove(path);
             if (_copied.TryGetValue(path, out var copy)) _copied[path] = copy with { At = now };
         }
-        _copying.Clear();
     }
 
     /// <summary>Called when the clock was set back: no time is in the future.</summary>
@@ -288,11 +290,11 @@ internal sealed class ChangingFiles(
         foreach (var old in _copied.OrderBy(copy => copy.Value.At).Take(MaxRemembered / 2).ToArray()) _copied.Remove(old.Key);
     }
 
-    private TreePath[] Covered(Scope scope)
+    private static TreePath[] Covered(Scope scope, ICollection<TreePath> files)
     {
-        if (scope.Items is not { } items) return [.. _waiting.Keys];
+        if (scope.Items is not { } items) return [.. files];
         var deep = items.Where(item => item.Deep).Select(item => item.Path).ToArray();
-        return [.. items.Select(item => item.Path).Where(_waiting.ContainsKey).Union(_waiting.Keys.Where(path => Array.Exists(deep, path.IsBelow)))];
+        return [.. items.Select(item => item.Path).Where(files.Contains).Union(files.Where(path => Array.Exists(deep, path.IsBelow)))];
     }
 
     private readonly record struct Change(DateTimeOffset First, DateTimeOffset Last, long Size, bool IsOpen);

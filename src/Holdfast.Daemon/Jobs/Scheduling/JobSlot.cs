@@ -188,7 +188,7 @@ internal sealed class JobSlot(ScheduledJob job, DateTimeOffset since, JobHold ho
         if (end is { Succeeded: false, KeepsPace: true, Retry: null, IsExplained: false }) _hasFailedFiles = true;
         else if (end is { Succeeded: true } or { IsExplained: true } && run.Start.Scope.IsAll) _hasFailedFiles = false;
         if (end is { Succeeded: true } && run.Start.Scope.IsAll) _missed.Clear();
-        if (end is { Succeeded: true } or { KeepsPace: true }) _changing?.Copied(now);
+        if (end is { Succeeded: true } or { KeepsPace: true }) _changing?.Copied(now, _retry?.Scope ?? end.Retry);
         // A cancellation is not a failure. After the end of its time window, the job continues in the next one.
         if (end is { WasCancelled: true }) end = null;
         (Running, LastStart, LastEnd, _lastTrigger, _wasCancelled) = (null, run.Since, now, run.Start.Trigger, end is null);

@@ -29,6 +29,19 @@ public sealed class ChangingFilesOnServersTests
     }
 
     [Fact]
+    public void The_copy_of_a_file_stays_as_old_as_it_was_until_an_upload_succeeds()
+    {
+        Assert.Equal([true, true, false], new[] { Change("log", 0), Change("log", 10), Change("log", 20) });
+
+        _files.Copied(Start.AddSeconds(320), failed: _files.TakeForRun(Start.AddSeconds(310)));
+        Change("log", 330);
+
+        Assert.Equal(Start.AddSeconds(20), Assert.Single(_files.Waiting).Since);
+        _files.Copied(Start.AddSeconds(340));
+        Assert.Equal(Start.AddSeconds(330), Assert.Single(_files.Waiting).Since);
+    }
+
+    [Fact]
     public void Files_that_wait_for_the_interval_go_together()
     {
         foreach (var (name, first) in new[] { ("dump.0", 0), ("dump.1", 60) })
