@@ -12,6 +12,9 @@ namespace Holdfast.Daemon.Restoring;
 /// <param name="Found">Its snapshot; null for all that it has in the store now, with files that the source has lost.</param>
 internal sealed record SavedPart(RecordedCopy Copy, FoundSnapshot? Found)
 {
+    /// <summary>Whether it is the copy of a removed directory, which has records of its own and is never continued.</summary>
+    public bool IsOfRemovedDirectory => JobKinds.Find(Copy.Kind)?.Effect == JobEffect.RemovesDirectories;
+
     /// <summary>Whether another job began to write to the store after the last run of this one.</summary>
     public bool IsFollowedBy(SavedPart other) =>
         other != this && other.Copy.Pair.DestinationUuid == Copy.Pair.DestinationUuid && other.Copy.First > Copy.Latest;
@@ -120,7 +123,7 @@ internal sealed class SavedTree(IStateDb state, IReadOnlyList<SavedPart> parts)
     public async ValueTask<List<Snapshot>> FindLatestAsync(CancellationToken cancellation) =>
         await parts
             // The runs that copy a removed directory look at nothing else, so their snapshots never count as complete.
-            .Where(part => part.Found is null && JobKinds.Find(part.Copy.Kind)?.Effect != JobEffect.RemovesDirectories)
+            .Where(part => part.Found is null && !part.IsOfRemovedDirectory)
             .ToAsyncEnumerable()
             .Select(async (part, token) => (await Moment.Latest.FindAsync(state, part.Copy.Pair, token))?.Snapshot)
             .OfType<Snapshot>()

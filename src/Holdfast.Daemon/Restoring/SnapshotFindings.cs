@@ -29,6 +29,7 @@ internal static class SnapshotFindings
         // The bucket as it was at an earlier time cannot show that a run of that time ended.
         if (
             request is { IsServerVersion: true } or { Snapshot: not null, WantsLatest: false }
+            || tree.Parts is [{ IsOfRemovedDirectory: true }]
             || snapshots.MaxBy(snapshot => snapshot.Time) is var newest && newest is { IsDoubtful: true }
             || await UnrecordedPlaces.FindUnfinishedAsync(store, state, cancellation) is not { IsSaving: true } last
             || (!request.WantsLatest && request.At < last.Started)

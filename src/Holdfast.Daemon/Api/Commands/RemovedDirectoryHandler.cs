@@ -130,7 +130,16 @@ internal static class RemovedDirectoryHandler
         var exit = removed.IsCopied ? await FromBackupsAsync(call, request, removed, holder, cancellation) : await FromTrashAsync(call, request, removed, cancellation);
         if (exit == ExitCode.Done && request.Path == removed.Directory && call.Option("to") is null && !call.Has("dry-run"))
             await ForgetAsync(call.Services, request.Store!, removed, cancellation);
+        if (exit != ExitCode.Done && removed.IsCopied && await IsInTrashAsync(call.Services, request, removed, cancellation))
+            await call.Sink.OutputAsync($"The trash of {request.Store} still has {request.Path}. To repair a damaged copy from there, run 'holdfast verify --read' and then the orphans job", cancellation);
         return exit;
+    }
+
+    private static async Task<bool> IsInTrashAsync(Services services, RestoreRequest request, RemovedDirectory removed, CancellationToken cancellation)
+    {
+        await using var stores = new OpenStores(services.OpenAsync, services.State.Stores);
+        var (store, _) = await stores.FindAsync(request.Store!, cancellation);
+        return store?.GetCapability<IVersionStore>()?.ReadTrash() is { } trash && await trash.StatAsync(Inside(removed.Kept, removed, request), cancellation) is not null;
     }
 
     // The store with intact records comes first. What is damaged or missing there comes from the next.

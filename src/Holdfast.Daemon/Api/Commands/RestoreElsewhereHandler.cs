@@ -136,6 +136,8 @@ internal static class RestoreElsewhereHandler
         if (request is { IsOfBackup: true, Only: not null, IsSalvage: false })
             await StoreRecords.ReadSteadyAsync(call.Services.State, call.Services.Time, from, cancellation);
         await using var removed = await RemovedRecords.OfPathAsync(from, request.Path, call.Services.Time, cancellation);
+        // The last snapshot of the store is that of another job.
+        if (removed is not null && request is { WantsLatest: true, IsExact: false }) request = request with { At = null, Snapshot = null, WantsLatest = false };
         var isKnown = removed is not null || call.Has("backup")
             || ((await new RestorePlanner(call.Services.State).PairsAsync(null, from.Facts, cancellation)).Count > 0
                 && !await StoreRecords.HasNewsAsync(call.Services.State, call.Services.Time, from, cancellation));

@@ -554,6 +554,23 @@ public sealed class OrphansJobTests
     }
 
     [Fact]
+    public async Task A_copy_in_the_store_of_a_backup_job_is_restored_elsewhere_and_its_damage_leads_to_the_trash()
+    {
+        using var bench = new OrphanFixture("auto-clean: on, grace: 2d, notify-before: 1d", "backup: { kind: backup, from: shared, to: attic }");
+        using var target = new TempDirectory();
+        bench.MakeHome(Ada);
+        await bench.DaysAsync(3);
+        Assert.Equal(0, (await bench.CommandAsync(CommandNames.Run, ["backup"])).Code);
+
+        var (code, text) = await bench.CommandAsync(CommandNames.Restore, [$"users:{Ada}"], ("to", $"{target.Path}/first"));
+        File.WriteAllText(Path.Combine(Assert.Single(bench.Copies(Ada)), "noise"), "");
+        var (damagedCode, advice) = await bench.CommandAsync(CommandNames.Restore, [$"users:{Ada}"], ("to", $"{target.Path}/second"));
+
+        Assert.True(code == 0, text);
+        Assert.True(damagedCode == 1 && advice.Contains("The trash of users still has", StringComparison.Ordinal), advice);
+    }
+
+    [Fact]
     public async Task A_directory_with_a_backup_of_its_user_stays()
     {
         using var bench = new OrphanFixture("auto-clean: on, grace: 2d, notify-before: 1d");
