@@ -312,6 +312,11 @@ internal static class RestoresApi
             .Siblings(request.Store!)
             .Where(other => other != to);
         FoundCopy[] copies = [.. others.Prepend(request.Store!).Select(store => new FoundCopy(store, request.At))];
+        if (saved is null && await FindStandInAsync(services, request, copies, cancellation) is { } standIn)
+        {
+            await NoteAsync($"{request.Store} cannot be opened, so the same files are taken from {standIn.Store}");
+            copies = [.. copies[1..].OrderBy(copy => copy != standIn)];
+        }
         var restore = new RestoreFromCopies(services, NoteAsync, FromAsync)
         {
             CommandFor = (holder, path) => IntactVersions.ToOrigin(to, holder, path, request.Force),
@@ -348,6 +353,30 @@ internal static class RestoresApi
             runs.Add(result.Run);
             return result;
         }
+    }
+
+    // A version that several stores have is listed with only one of them. Null if that one can be opened, or no other has it.
+    private static async Task<FoundCopy?> FindStandInAsync(
+        Services services,
+        RestoreRequest request,
+        FoundCopy[] copies,
+        CancellationToken cancellation
+    )
+    {
+        var finder = new CopyFinder(services.Config, services.State);
+        if (
+            copies.Length < 2
+            || request.At is null
+            || await services.FindConnectedAsync(copies[0].Store, cancellation) is not null
+            || await finder.IdentifyAsync(copies[0].Serve(request), cancellation) is not { } content
+        )
+            return null;
+        foreach (var copy in copies[1..])
+        {
+            if (await finder.IdentifyAsync(copy.Serve(request), cancellation) == content)
+                return copy;
+        }
+        return null;
     }
 
     private static async Task<RestoreAnswer> BeginAsync(

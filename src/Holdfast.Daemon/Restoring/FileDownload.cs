@@ -15,6 +15,7 @@ internal sealed class FileDownload : IAsyncDisposable
 
     // Reading a larger file takes longer than a browser waits for the first byte.
     private const long MaxReadTwice = 4L << 30;
+    private const long MaxFetchedTwice = 32 << 20;
     private readonly List<FileDownload> _opened = [];
     private readonly List<FileDownload> _parts = [];
     private readonly RestoredView _store;
@@ -156,7 +157,8 @@ internal sealed class FileDownload : IAsyncDisposable
     public async Task<IContentReader> OpenIntactAsync(Entry entry, CancellationToken cancellation)
     {
         entry = AsListed(entry);
-        if (_others.Count == 0 || entry.Size > MaxReadTwice || _store.GetCapability<IRemoteStore>() is not null) return await _store.OpenReadAsync(entry, cancellation);
+        var most = _store.GetCapability<IRemoteStore>() is null ? MaxReadTwice : Entry.IsFile ? MaxFetchedTwice : -1;
+        if (_others.Count == 0 || entry.Size > most) return await _store.OpenReadAsync(entry, cancellation);
         try
         {
             await CheckAsync(_store, entry, cancellation);

@@ -362,7 +362,7 @@ internal sealed class RestoreElsewhere(IStateDb state, IStateDb record, Func<str
             Protected,
             Severity.Info,
             request.Path,
-            "files that were closed or given away since stay so; only an exact restore gives that access back"
+            "owners or permissions have changed since: files keep their owner, and give only the access that both their saved and their present permissions give. An exact restore sets the saved ones"
         );
 
     private static Finding Limited(RestoreRequest request, StoreFacts to) =>

@@ -14,9 +14,9 @@ export function useRestoreResult(): (ids: readonly string[], success?: string) =
   const toast = useToast();
   return async (ids, success) => {
     try {
-      const { isComplete, text } = restoreResult(await Promise.all(ids.map(ended)));
+      const { isComplete, text } = restoreResult(await Promise.all(ids.map(ended)), success);
       await client.invalidateQueries();
-      if (isComplete) toast.done(success ?? text);
+      if (isComplete) toast.done(text);
       else toast.problem(new Error(text));
     } catch (error) {
       toast.problem(error);

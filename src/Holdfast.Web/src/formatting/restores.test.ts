@@ -13,6 +13,7 @@ it("the changes of several restores are added up", () => {
 
 it("a note of several restores is shown once", () => {
   const report = { ...nothing, added: 1, notes: ["archived files stay in attic"] };
+  expect(restoreResult([report], "It is back.").text).toMatch(/^It is back\. Note: archived files stay /);
   expect(restoreResult([report, report]).text).toBe("Restored: 2 added. Note: archived files stay in attic");
 });
 

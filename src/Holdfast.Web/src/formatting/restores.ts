@@ -3,8 +3,11 @@ import { count } from "./amounts";
 
 const messagesShown = 3;
 
-/** What restores did, and what they did not, as one message. */
-export function restoreResult(reports: readonly RestoreReport[]): { isComplete: boolean; text: string } {
+/** What restores did, and what they did not, as one message. `success` takes the place of the counts. */
+export function restoreResult(
+  reports: readonly RestoreReport[],
+  success?: string,
+): { isComplete: boolean; text: string } {
   const done = (["added", "replaced", "removed", "corrected"] as const)
     .map((what) => ({ what, total: reports.reduce((sum, report) => sum + report[what], 0) }))
     .filter(({ total }) => total > 0)
@@ -12,7 +15,7 @@ export function restoreResult(reports: readonly RestoreReport[]): { isComplete: 
     .join(", ");
   if (reports.every(({ state }) => state === "succeeded")) {
     const notes = [...new Set(reports.flatMap((report) => report.notes))];
-    const result = done === "" ? "Nothing to restore: the files are the same." : `Restored: ${done}.`;
+    const result = success ?? (done === "" ? "Nothing to restore: the files are the same." : `Restored: ${done}.`);
     return { isComplete: true, text: notes.length === 0 ? result : `${result} Note: ${some(notes)}` };
   }
   const start = done === "" ? "Nothing was restored" : `Restored in part: ${done}`;

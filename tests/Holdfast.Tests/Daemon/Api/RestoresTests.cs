@@ -205,6 +205,49 @@ public sealed class RestoresTests
     }
 
     [Fact]
+    public async Task A_version_comes_from_another_store_while_the_one_that_it_is_listed_with_is_away()
+    {
+        using var place = new TempDirectory();
+        string[] names = ["lab", "disk", "nas"];
+        await using var stage = await ApiFixture.OpenAsync(configure: config =>
+            config with
+            {
+                Stores =
+                [
+                    .. names.Select(name => new StoreConfig
+                    {
+                        Name = name,
+                        Kind = "local",
+                        Path = place.Make(name),
+                    }),
+                ],
+                Jobs = [config.Jobs[0] with { Kind = JobKind.Backup, From = "lab", To = ["disk", "nas"] }],
+            }
+        );
+        foreach (var content in new[] { "first", "second one" })
+        {
+            File.WriteAllText($"{place.Path}/lab/thesis", content);
+            await MirrorAsync(stage);
+        }
+        Directory.Move($"{place.Path}/nas", $"{place.Path}/away");
+
+        var (_, report) = await RestoreAsync(
+            stage,
+            new FileRestore
+            {
+                Store = "nas",
+                To = "lab",
+                Path = "thesis",
+                Snapshot = "1",
+                Force = true,
+            }
+        );
+
+        Assert.Equal("first", File.ReadAllText($"{place.Path}/lab/thesis"));
+        Assert.Contains(report.Notes, note => note.Contains("taken from disk", StringComparison.Ordinal));
+    }
+
+    [Fact]
     public async Task The_download_of_a_directory_has_the_source_inside_of_it()
     {
         using var place = new TempDirectory();
@@ -266,7 +309,10 @@ public sealed class RestoresTests
         Assert.NotEqual(Modes.O600, open.Mode);
         Assert.Equal("questions", await stage.ReadAsync(source, "d/exam"));
         Assert.Equal(Modes.O600, (await store.StatAsync(path, Cancellation))!.Mode);
-        Assert.Contains(report.Notes, note => note.Contains("stay so", StringComparison.Ordinal));
+        Assert.Contains(
+            report.Notes,
+            note => note.Contains("permissions have changed since", StringComparison.Ordinal)
+        );
     }
 
     private static FileRestore ToSource(ApiFixture stage, string path) =>
