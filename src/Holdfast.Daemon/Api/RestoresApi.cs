@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Holdfast.Contracts;
 using Holdfast.Contracts.Api;
 using Holdfast.Contracts.Commands;
@@ -76,16 +77,13 @@ internal static class RestoresApi
         request = request.InOwnStore();
         var (services, store) = (parts.Services, request.Store!);
         if (
-            !services.Config.Jobs.Any(job => job.KindInfo.Effect == JobEffect.RemovesDirectories && job.Store == store)
+            !RemovesDirectories(services, store)
             || await RemovedDirectoryHandler.FindAsync(services, store, request.Path, request.At, cancellation)
                 is not { } removed
             || !await RemovedDirectoryHandler.HadAsync(services, request, removed, cancellation)
         )
             return null;
-        if (
-            !removed.IsCopied
-            || removed.Stores.FirstOrDefault(name => services.Config.FindStore(name) is not null) is not { } holder
-        )
+        if (HolderOf(services, removed) is not { } holder)
             return await InPlaceAsync(
                 parts,
                 RemovedDirectoryHandler.OfTrash(request, removed),
@@ -204,8 +202,8 @@ internal static class RestoresApi
             }
         );
 
-    // A list of sources is restored store by store.
-    private static async Task<(Ended Ended, IReadOnlyList<Finding> Left)> CopyAsync(
+    /// <summary>Restores to a store, or store by store to a list of sources. Only plans it if <paramref name="begun"/> is null.</summary>
+    public static async Task<(Ended Ended, IReadOnlyList<Finding> Left)> CopyAsync(
         Services services,
         RestoreRequest request,
         string to,
@@ -218,13 +216,18 @@ internal static class RestoresApi
         var inner = services
             .Names.Below(new StorePath(to, request.Path))
             .Where(_ => request is { Path.IsRoot: false, Chosen: null });
-        var stores = inner
+        var stores = await inner
             .Where(one => one.Name.Store == to)
             .Select(one => request with { Path = one.Name.Path })
             .Prepend(request)
             .SelectMany(one => one.ForStoresOf(to))
             .OrderBy(one => !OwnerMap.HasAccounts(services.Config.FindStore(one.Store)?.Path))
-            .ToList();
+            .ToAsyncEnumerable()
+            .SelectMany(
+                one => WithRemovedAsync(services, one.Request, one.Store, cancellation),
+                (one, part) => (part, one.Store)
+            )
+            .ToListAsync(cancellation);
         string? copy = null;
         foreach (var (part, store) in stores)
         {
@@ -260,6 +263,62 @@ internal static class RestoresApi
             return Task.CompletedTask;
         }
     }
+
+    // Chosen files of a directory that an orphans job has removed come from its copy: a backup may be older.
+    private static async IAsyncEnumerable<RestoreRequest> WithRemovedAsync(
+        Services services,
+        RestoreRequest request,
+        string store,
+        [EnumeratorCancellation] CancellationToken cancellation
+    )
+    {
+        var rest = request.Chosen?.ToHashSet();
+        foreach (
+            var files in RemovesDirectories(services, store)
+                ? request.Chosen?.GroupBy(path => TreePath.Trusted(path.Top.ToArray())) ?? []
+                : []
+        )
+        {
+            if (
+                await RemovedDirectoryHandler.FindAsync(services, store, files.Key, null, cancellation)
+                    is not { } removed
+                || HolderOf(services, removed) is not { } holder
+            )
+                continue;
+            var own = new RestoreRequest
+            {
+                Store = store,
+                Path = files.Key,
+                Force = request.Force,
+            };
+            var had = await files
+                .ToAsyncEnumerable()
+                .Where(
+                    async (path, token) =>
+                        await RemovedDirectoryHandler.HadAsync(services, own with { Path = path }, removed, token)
+                )
+                .ToListAsync(cancellation);
+            rest!.ExceptWith(had);
+            if (had.Count > 0)
+                yield return RemovedDirectoryHandler.OfCopy(own, removed, isInPlace: true) with
+                {
+                    Store = holder,
+                    Chosen = had,
+                };
+        }
+        if (rest is not { Count: 0 } || request.Chosen is { Count: 0 })
+            yield return request with
+            {
+                Chosen = rest,
+            };
+    }
+
+    private static bool RemovesDirectories(Services services, string store) =>
+        services.Config.Jobs.Any(job => job.KindInfo.Effect == JobEffect.RemovesDirectories && job.Store == store);
+
+    // Null while only the trash has it.
+    private static string? HolderOf(Services services, RemovedDirectory removed) =>
+        removed.IsCopied ? removed.Stores.FirstOrDefault(name => services.Config.FindStore(name) is not null) : null;
 
     // A source is restored from what all its jobs have saved, as by the command. A restore of everything from one copy
     // also gets the additional or newer files of the others. Null if the named copy is enough.
@@ -480,7 +539,8 @@ internal static class RestoresApi
             Message = why,
         };
 
-    private sealed record Ended(IReadOnlyList<RunRecord> Runs, bool IsComplete, IReadOnlyList<string> Problems)
+    /// <summary>The runs of a restore, and what they left out.</summary>
+    internal sealed record Ended(IReadOnlyList<RunRecord> Runs, bool IsComplete, IReadOnlyList<string> Problems)
     {
         public IReadOnlyList<string> Notes { get; init; } = [];
     }

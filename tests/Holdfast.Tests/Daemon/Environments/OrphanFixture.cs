@@ -159,6 +159,14 @@ internal sealed class OrphanFixture : IDisposable
         catch (Exception e) when (e is Holdfast.Daemon.Restoring.RestoreException or StoreException) { return (-1, e.Message); }
     }
 
+    /// <summary>Restores as the dashboard does.</summary>
+    /// <returns>Whether nothing was left out.</returns>
+    public async Task<bool> RestoreAsync(Holdfast.Daemon.Restoring.RestoreRequest request, string to)
+    {
+        await using var process = Open();
+        return (await Holdfast.Daemon.Api.RestoresApi.CopyAsync(process.Services, request, to, (_, _) => { }, None)).Ended.IsComplete;
+    }
+
     public void Dispose() => _place.Dispose();
 
     // Ids of runs are made of the time.

@@ -570,6 +570,27 @@ public sealed class OrphansJobTests
         Assert.True(damagedCode == 1 && advice.Contains("The trash of users still has", StringComparison.Ordinal), advice);
     }
 
+    [Theory]
+    [InlineData("users", "")]
+    [InlineData("[users, shared]", "users/")]
+    public async Task A_chosen_file_of_a_removed_directory_comes_from_its_copy_and_not_from_an_older_backup(string from, string top)
+    {
+        using var bench = new OrphanFixture("auto-clean: on, grace: 2d, notify-before: 1d", $"backup: {{ kind: backup, from: {from}, to: disk }}");
+        var (notes, other) = (Path.Combine(bench.Users, Ada, "notes.txt"), Path.Combine(bench.Users, "zoe_at_example_com/file"));
+        Directory.CreateDirectory(Path.Combine(bench.Users, Ada));
+        foreach (var file in new[] { notes, other }) File.WriteAllText(file, "saved");
+        await bench.CommandAsync(CommandNames.Run, ["backup"]);
+        File.WriteAllText(notes, "last work");
+        File.Delete(other);
+        await bench.DaysAsync(3);
+        await bench.CommandAsync(CommandNames.Run, ["backup"]);
+        TreePath[] chosen = [TreePath.From($"{top}{Ada}/notes.txt"), TreePath.From($"{top}zoe_at_example_com/file")];
+
+        Assert.True(await bench.RestoreAsync(new() { Store = "disk", Chosen = chosen, KeepsPath = true, WithDeleted = true }, from));
+
+        Assert.Equal(("last work", "saved"), (File.ReadAllText(notes), File.ReadAllText(other)));
+    }
+
     [Fact]
     public async Task A_directory_with_a_backup_of_its_user_stays()
     {
