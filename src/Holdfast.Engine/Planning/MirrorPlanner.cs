@@ -192,8 +192,11 @@ public sealed class MirrorPlanner(MirrorRules rules, Fidelity common) : IPlanner
     {
         if (change.Destination is null)
         {
-            if (rules.IsBackup && change is { SourceState: SideState.Content, DestinationState: SideState.Removed, IsWrittenOff: false, Baseline: { Kind: EntryKind.File, GoneAt: 0 } })
+            if (rules.IsBackup && change is { SourceState: SideState.Content, DestinationState: SideState.Removed, IsWrittenOff: false, Baseline: { Kind: EntryKind.File, GoneAt: 0 } lost })
+            {
                 PlannerFindings.LostVersion(change, sink);
+                change = change with { Baseline = lost with { VerifiedAt = -1 } };
+            }
             Touching(OperationKind.Create, change, change.SourceState == SideState.Added ? "new in the source" : "missing in the destination", sink);
         }
         else if (change.DestinationState is SideState.Added or SideState.Content) PlanMet(change, sink);

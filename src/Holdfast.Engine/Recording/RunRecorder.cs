@@ -109,6 +109,7 @@ public sealed class RunRecorder(IStateDb state, RunRecord run, SyncPair? pair, b
     {
         var now = (time.GetUtcNow() - DateTimeOffset.UnixEpoch).Ticks * 100;
         var changes = new List<BaselineChange>(outcomes.Count);
+        if (keepsVersions && HasTrash) outcomes = [.. outcomes.Select(WithLostVersion)];
         foreach (var outcome in outcomes.Select(Settled))
         {
             if (pair is not null) changes.AddRange(BaselineUpdates.Of(outcome, now, _began));
@@ -123,6 +124,12 @@ public sealed class RunRecorder(IStateDb state, RunRecord run, SyncPair? pair, b
         await state.Runs.CommitAsync(run.Id, pair, listed, changes, announcement, cancellation);
         if (Recorded is not null) await Recorded(outcomes, changes, announcement, cancellation);
     }
+
+    // The missing copy of a changed file becomes a missing version, which checks report and repair.
+    private Outcome WithLostVersion(Outcome outcome) =>
+        outcome is { Kind: OutcomeKind.Done, TrashPath: null, Operation: { Kind: OperationKind.Create, Baseline: { IsDamaged: true, GoneAt: 0, Hash: { } hash } lost } } && !hash.Equals(outcome.Hash)
+            ? outcome with { TrashPath = TreePath.From(run.Id).Child(lost.Path.Bytes), Before = lost.AsSeen(lost.Destination) }
+            : outcome;
 
     /// <summary>
     /// A directory that was not empty is given up when all that this job had in it is gone: what remains is other people's.

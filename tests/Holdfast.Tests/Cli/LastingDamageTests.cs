@@ -61,6 +61,21 @@ public sealed class LastingDamageTests : IDisposable
         await _stage.RunAsync(ExitCode.Failed, "verify", "--backup", "./one");
     }
 
+    [Fact]
+    public async Task A_check_repairs_such_a_version_from_another_store()
+    {
+        _stage.Write("data/thesis", "first");
+        await _stage.DayAsync();
+        File.Delete(_stage.Place("one/thesis"));
+        _stage.Write("data/thesis", "second one");
+        await _stage.TryAsync("run");
+
+        Assert.Contains("repaired from two", (await _stage.TryAsync("verify")).Told, StringComparison.Ordinal);
+
+        await _stage.RunAsync(ExitCode.Done, "restore", "--backup", "./one", "--at", "1", "--to", "./back");
+        Assert.Equal(["thesis=first"], _stage.Tree("back"));
+    }
+
     // With the same size and time.
     private void Rot(string path)
     {
