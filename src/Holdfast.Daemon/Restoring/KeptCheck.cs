@@ -37,7 +37,7 @@ internal sealed class KeptCheck(IStateDb state, CheckedRun check, SyncPair pair,
         var (result, damages) = (new List<Finding>(), new List<Damage>());
         foreach (var finding in findings)
         {
-            if (await WasCopiedAnewAsync(finding, cancellation))
+            if (await WasCopiedAnewAsync(finding, cancellation) || await WasMovedAsync(finding, cancellation))
                 continue;
             if (await FindDamageAsync(finding, cancellation) is { } damage)
                 damages.Add(damage);
@@ -113,6 +113,13 @@ internal sealed class KeptCheck(IStateDb state, CheckedRun check, SyncPair pair,
         && await state.Baselines.FindFileAsync(pair, finding.Path, cancellation) is { Hash: not null } row
         && row.VerifiedAt > check.Request.Run.Started.ToUnixTimeSeconds()
         && await HasAsync(_store, row, cancellation);
+
+    // A run beside the check has renamed or expired the copy that was missing.
+    private async ValueTask<bool> WasMovedAsync(Finding finding, CancellationToken cancellation) =>
+        finding is { Severity: Severity.Error, Code: "differs" }
+        && !await state
+            .Baselines.ReadAsync(pair, Scope.Of([new ScopeItem(finding.Path, false)]), cancellation)
+            .AnyAsync(row => row.Path == finding.Path, cancellation);
 
     private async ValueTask<Damage?> FindDamageAsync(Finding finding, CancellationToken cancellation)
     {

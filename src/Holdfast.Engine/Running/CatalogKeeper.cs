@@ -17,6 +17,7 @@ public sealed class CatalogKeeper(IStateDb state, TimeProvider time, string fold
     /// <summary>Code of the finding about a catalog of which nothing can be read.</summary>
     public const string Unreadable = "catalog-unreadable";
 
+    private const int MaxLooks = 3;
     private const int PartSize = 4 << 20;
     private const int ChunkSize = 1000;
 
@@ -174,8 +175,18 @@ public sealed class CatalogKeeper(IStateDb state, TimeProvider time, string fold
     private async Task<string?> FindDamageAsync(
         string name, string place, IStore store, ISystemFileStore files, bool isRead, CancellationToken cancellation)
     {
-        // A run beside the check may add a segment, so the state is asked first.
-        var last = await state.Catalogs.FindLastSegmentAsync(store.Facts.Uuid, name, cancellation);
+        // A run beside the check may add a segment, and delete those that it replaces.
+        for (var tries = 1; ; tries++)
+        {
+            var last = await state.Catalogs.FindLastSegmentAsync(store.Facts.Uuid, name, cancellation);
+            var damage = await FindDamageAsync(name, last, place, store, files, isRead, cancellation);
+            if (damage is null || tries == MaxLooks || last == await state.Catalogs.FindLastSegmentAsync(store.Facts.Uuid, name, cancellation)) return damage;
+        }
+    }
+
+    private async Task<string?> FindDamageAsync(
+        string name, long? last, string place, IStore store, ISystemFileStore files, bool isRead, CancellationToken cancellation)
+    {
         var listed = (await files.ListSystemFilesAsync(place, cancellation)).Select(file => CatalogFile.Parse(file.Name));
         var (segments, missing) = CatalogFile.Choose(listed.OfType<CatalogFile>().Where(file => file.Catalog == name));
         if (last > 0 && store.Facts.Division is null && !segments.Any(segment => segment[0].Last >= last)) missing ??= $"segment {last}";
