@@ -65,14 +65,16 @@ internal sealed class LateFiles(IStateDb state, RunRequest request, SyncPair? pa
         catch (StoreException) { return []; }
     }
 
-    /// <summary>Returns the operations that copy the unsaved files which were renamed since the scan.</summary>
+    /// <summary>Returns the operations that copy the files which were renamed during or after the scan.</summary>
     /// <param name="vanished">The operations whose files were gone.</param>
+    /// <param name="unseen">Saved entries that the scan did not find in a directory that was changing.</param>
     /// <param name="cancellation">Gives up.</param>
-    public async ValueTask<IReadOnlyList<Operation>> FindRenamedAsync(IEnumerable<Operation> vanished, CancellationToken cancellation)
+    public async ValueTask<IReadOnlyList<Operation>> FindRenamedAsync(IEnumerable<Operation> vanished, IEnumerable<Entry> unseen, CancellationToken cancellation)
     {
         // Young files are mostly temporary ones, and not worth another scan.
         var settled = (request.Run.Started.ToUnixTimeSeconds() - SettledSeconds) * 1_000_000_000;
-        Entry[] files = [.. vanished.Where(one => one.Kind is OperationKind.Create or OperationKind.Replace).Select(one => one.Source!).Where(file => IsMail(file.Path) || (request.Scope.IsAll && file.Mtime < settled))];
+        Entry[] files = [.. vanished.Where(one => one.Kind is OperationKind.Create or OperationKind.Replace).Select(one => one.Source!).Where(file => IsMail(file.Path) || (request.Scope.IsAll && file.Mtime < settled)),
+            .. unseen.Where(file => file.IsFile && IsMail(file.Path))];
         if (pair is null || files.Length == 0 || request is not { KeepsVersions: true, EmptiesSource: false, Claim: null }) return [];
         var scope = files.All(file => IsMail(file.Path)) ? Scope.Of(files.Select(mail => new ScopeItem(mail.Path.Parent.Parent.Child("cur"u8), true)).Distinct()) : Scope.All;
         var wanted = files.Select(file => (file.Size, file.Mtime)).ToHashSet();

@@ -38,6 +38,7 @@ internal sealed class PlanBuilder : IPlanSink
     private readonly SourceNames? _sourceNames;
     private readonly List<Operation> _operations = [];
     private readonly List<Finding> _findings = [];
+    private readonly List<Entry> _maybeMoved = [];
     private readonly List<TreePath> _failing = [];
     private readonly List<TreePath> _missedNames = [];
     private readonly List<BaselineChange> _unchanged = [];
@@ -85,8 +86,8 @@ internal sealed class PlanBuilder : IPlanSink
     /// <summary>Whether an entry of the source was listed, or found missing, that changed after the run began.</summary>
     public bool SawChanges { get; private set; }
 
-    /// <summary>Whether an entry has left a directory that changed after the run began: it may be where the scan had been before.</summary>
-    public bool MayMissMoved { get; private set; }
+    /// <summary>The first entries that have left a directory which changed after the run began: they may be where the scan had been before.</summary>
+    public IReadOnlyList<Entry> MaybeMoved => _maybeMoved;
 
     /// <summary>What the planner reported.</summary>
     public IReadOnlyList<Finding> Findings => _findings;
@@ -176,7 +177,8 @@ internal sealed class PlanBuilder : IPlanSink
     private void NoteMoves(Change change)
     {
         if (change.Source is { IsDirectory: true, Ctime: not 0 } && _inspector.IsOfLaterMoment(change)) _busyDirectories.Add(change.Path);
-        MayMissMoved |= change is { SourceState: SideState.Removed, Baseline.GoneAt: 0 } && _busyDirectories.Contains(change.Path.Parent);
+        if (change is { SourceState: SideState.Removed, Baseline: { GoneAt: 0 } row } && _maybeMoved.Count < KeptFailing && _busyDirectories.Contains(change.Path.Parent))
+            _maybeMoved.Add(row.AsSeen(row.Source));
     }
 
     private void ReportSources()

@@ -48,8 +48,8 @@ internal sealed class RunPlan(IStateDb state, RunRequest request, SyncPair? pair
     /// <summary>See <see cref="PlanBuilder.SawChanges"/>.</summary>
     public bool SawChanges => _builder?.SawChanges ?? false;
 
-    /// <summary>See <see cref="PlanBuilder.MayMissMoved"/>.</summary>
-    public bool MayMissMoved => _builder?.MayMissMoved ?? false;
+    /// <summary>See <see cref="PlanBuilder.MaybeMoved"/>.</summary>
+    public IReadOnlyList<Entry> MaybeMoved => _builder?.MaybeMoved ?? [];
 
     /// <summary>Names that could not be inspected for a reason that may pass.</summary>
     public IReadOnlyList<TreePath> Failing => _builder?.Failing ?? [];

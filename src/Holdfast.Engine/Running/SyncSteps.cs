@@ -164,7 +164,11 @@ internal sealed class SyncSteps(
             await log.ApplyAsync(transfer, RecentFiles.LastAsync(pending, time, cancellation), cancellation);
             if (_late is not null && await _late.FindGitObjectsAsync(Recorder.Git, cancellation) is [_, ..] objects)
                 await log.ApplyAsync(new Transfer(job), objects.ToAsyncEnumerable(), cancellation);
-            if (_late is not null && await _late.FindRenamedAsync(Recorder.Vanished, cancellation) is [_, ..] renamed)
+            if (
+                _late is not null
+                && await _late.FindRenamedAsync(Recorder.Vanished, plan?.MaybeMoved ?? [], cancellation)
+                    is [_, ..] renamed
+            )
                 await log.ApplyAsync(new Transfer(job), renamed.ToAsyncEnumerable(), cancellation);
             if (stale is null)
                 return;
@@ -263,7 +267,7 @@ internal sealed class SyncSteps(
     private async Task<RunPlan> BuildAsync(RunPlan plan, CancellationToken cancellation)
     {
         await plan.BuildAsync(cancellation);
-        if (!plan.MayMissMoved || !request.Scope.IsAll)
+        if (plan.MaybeMoved.Count == 0)
             return plan;
         await state.Runs.DropPlanAsync(_run.Id, cancellation);
         var second = new RunPlan(state, request, pair, time);

@@ -69,6 +69,28 @@ public sealed class ChangingSourceTests
     }
 
     [Fact]
+    public async Task A_saved_mail_that_is_renamed_again_before_a_run_of_its_earlier_names_stays_in_the_snapshot()
+    {
+        await using var lab = new EngineFixture();
+        await lab.BuildAsync(lab.Source, "cur/\ncur/mail = 1");
+        await lab.RunAsync();
+        lab.Time.Advance(TimeSpan.FromSeconds(10));
+        string[] reported = ["cur", "cur/mail", "cur/mail,S"];
+        var scope = Scope.Of(reported.Select(name => new ScopeItem(TreePath.From(name), false)));
+        var request = lab.Request() with { Scope = scope, KeepsVersions = true };
+        lab.Time.Advance(TimeSpan.FromSeconds(1));
+        var disk = ((MemoryStore)lab.Source).Disk;
+        var folder = disk.Find(TreePath.From("cur"))!;
+        disk.Attach(folder, TreePath.From("cur/mail,RS"), disk.Detach(folder, TreePath.From("cur/mail")));
+
+        var run = await lab.Engine.RunAsync(request, Cancellation);
+
+        var pair = await lab.State.Baselines.FindPairAsync(run.Job, lab.Destination.Facts.Uuid, Cancellation);
+        var saved = await lab.State.Snapshots.ReadAsync(pair!, 2, Scope.All, Cancellation).ToListAsync(Cancellation);
+        Assert.Equal(["cur/mail,RS"], saved.Where(one => !one.Row.IsDirectory).Select(one => $"{one.Row.Path}"));
+    }
+
+    [Fact]
     public async Task What_was_deleted_before_a_run_needs_no_second_scan()
     {
         await using var lab = new EngineFixture();
