@@ -15,6 +15,7 @@ internal sealed class NameVariants(bool ignoresCase)
 {
     private static readonly int EndLength = VariantOf([]).Length;
     private readonly Lock _gate = new();
+    private readonly PathLocks _locks = new();
     private Node _root = new();
     private volatile bool _hasVariants;
 
@@ -23,6 +24,10 @@ internal sealed class NameVariants(bool ignoresCase)
 
     /// <summary>Whether a name or path can have a variant.</summary>
     public bool MayVary(ReadOnlySpan<byte> path) => ignoresCase || !Ascii.IsValid(path);
+
+    /// <summary>Locks a path and its other spellings, which get one place in the trash unless they go there in turn.</summary>
+    public async ValueTask<IDisposable?> LockAsync(TreePath path, CancellationToken cancellation) =>
+        _hasVariants ? await _locks.LockAsync(path, cancellation) : null;
 
     /// <summary>The path under which an entry is stored, once it was resolved or listed.</summary>
     public TreePath Stored(TreePath path)

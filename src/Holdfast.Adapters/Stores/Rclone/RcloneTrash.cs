@@ -12,6 +12,7 @@ internal sealed class RcloneTrash(string store, RcloneService service, RcloneFea
     /// <returns>Its path in the trash.</returns>
     public async ValueTask<TreePath> TakeAsync(Entry file, string run, CancellationToken cancellation)
     {
+        using var name = tree.Variants is { } variants ? await variants.LockAsync(file.Path, cancellation) : null;
         var place = await FreeAsync(file.Path, run, cancellation);
         await service.MoveAsync(tree.Of(file.Path), RclonePaths.InTrash(place), file.Size, file.Path, cancellation);
         return place;
@@ -20,6 +21,7 @@ internal sealed class RcloneTrash(string store, RcloneService service, RcloneFea
     /// <summary>Copies a file to the trash, so that it can then be replaced in one step.</summary>
     public async ValueTask<TreePath> CopyAsync(Entry file, string run, CancellationToken cancellation)
     {
+        using var name = tree.Variants is { } variants ? await variants.LockAsync(file.Path, cancellation) : null;
         var place = await FreeAsync(file.Path, run, cancellation);
         await service.CopyAsync(tree.Of(file.Path), RclonePaths.InTrash(place), file.Size, file.Path, cancellation);
         return place;

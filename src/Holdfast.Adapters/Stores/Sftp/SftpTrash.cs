@@ -101,6 +101,7 @@ internal sealed class SftpTrash(SftpPaths places)
 
     private async ValueTask<TreePath> ShelveAsync(SftpSession session, TreePath path, string run, Func<byte[], ValueTask> shelve, CancellationToken cancellation)
     {
+        using var name = places.Variants is { } variants ? await variants.LockAsync(path, cancellation) : null;
         foreach (var place in TrashPlaces.InTree(path, run))
         {
             if (!await MakeAsync(session, place.Parent, cancellation)) continue;
