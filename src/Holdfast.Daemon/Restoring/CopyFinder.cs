@@ -55,7 +55,7 @@ internal readonly record struct FoundCopy(string Store, DateTimeOffset? At)
     public static IEnumerable<string> Archives(IReadOnlyList<FoundCopy> copies) =>
         copies.Where(copy => copy.Part is { Selection: null }).DistinctBy(copy => copy.Part).Select(copy => copy.Store);
 
-    /// <summary>Whether a backup, mirror or copy job made it, and not an archive job. Without records, its job tells.</summary>
+    /// <summary>Whether a backup, mirror or copy job made it, and not an archive job. Without records of its store, its job tells.</summary>
     public bool HasSource { get => field || Part is { Selection: not null }; init; }
 
     /// <summary>A request for this copy.</summary>
@@ -111,7 +111,7 @@ internal sealed class CopyFinder(HoldfastConfig config, IStateDb state)
                 var (records, found) = (RecordsOf(destination), new FoundCopy(destination, at) { Name = name == own ? null : name });
                 if (await FindPairAsync(records, job.Name, destination, cancellation) is not { } pair)
                 {
-                    unknown.Add(found with { HasSource = !job.KindInfo.RemovesSource });
+                    unknown.Add(found with { HasSource = !job.KindInfo.RemovesSource && await records.Versions.CopiesAsync(destination, cancellation) is [] });
                     if (at is null || WantsLatest) former.AddRange(await FindFormerAsync(records, job.Name, destination, cancellation));
                     continue;
                 }

@@ -57,6 +57,18 @@ public sealed class RestoreToOriginTests : IDisposable
     }
 
     [Fact]
+    public async Task Before_the_first_run_a_source_is_copied_as_it_is_and_the_output_says_so()
+    {
+        _stage.Write("data/f.txt", "own");
+        _stage.Write("one/f.txt", "unrelated");
+
+        var (code, told) = await _stage.TryAsync("restore", "data:.", "--to", "./back");
+
+        Assert.Equal((ExitCode.Done, "own"), (code, _stage.Read("back/f.txt")));
+        Assert.Contains("from the source itself", told, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task What_a_repair_has_replaced_does_not_come_back_with_a_later_restore()
     {
         foreach (var content in new[] { "first", "the second" })

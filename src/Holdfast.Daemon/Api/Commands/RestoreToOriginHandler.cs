@@ -1,5 +1,6 @@
 using Holdfast.Contracts;
 using Holdfast.Daemon.Configuration;
+using Holdfast.Daemon.Jobs.StoreAccess;
 using Holdfast.Daemon.Restoring;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
@@ -36,7 +37,18 @@ internal static class RestoreToOriginHandler
             Names = services.Names.Around(new StorePath(store, request.Path)),
             AbsentDisks = await services.AbsentDisksAsync(store, cancellation),
         };
-        return await finder.FindAsync(store, request.Path, request.At, cancellation);
+        return await (await finder.FindAsync(store, request.Path, request.At, cancellation)).ToAsyncEnumerable()
+            .Select(async (copy, token) => copy is { Part: null, HasSource: true } && await IsUnusedAsync(services, store, copy.Store, token) ? copy with { HasSource = false } : copy)
+            .ToListAsync(cancellation);
+    }
+
+    // One that cannot be opened may have a backup, if the state was lost.
+    private static async ValueTask<bool> IsUnusedAsync(Services services, string source, string name, CancellationToken cancellation)
+    {
+        await using var stores = new OpenStores(services.OpenAsync, services.State.Stores);
+        return await stores.FindAsync(name, cancellation) is ({ } store, _)
+            ? store.Facts.MarkerIsNew || !StoreFacts.IsMarker(store.Facts.Uuid)
+            : await services.State.Versions.CopiesAsync(source, cancellation) is [_, ..];
     }
 
     private static async Task<IReadOnlyList<FoundCopy>> CopiesAsync(CommandCall call, RestoreRequest request, string store, CancellationToken cancellation)
@@ -72,6 +84,8 @@ internal static class RestoreToOriginHandler
         // The live source is read only if no backup, mirror or copy job has saved the path.
         var isThere = request.At is null && !copies.Exists(copy => copy.HasSource)
             && await IsThereAsync(call, store, request.Path, cancellation) && !await HasLostFilesAsync(call, store, request.Path, cancellation);
+        if (isThere && copies.Exists(copy => copy.Part is null))
+            await call.Sink.ErrorAsync($"No job has saved {store}:{request.Path} in {string.Join(", ", copies.Where(copy => copy.Part is null).Select(copy => copy.Store))}, so it is copied from the source itself", cancellation);
         var exit = await FromAsync(isThere || copies.Count == 0 ? [named, .. copies] : copies, isThere);
         foreach (var archive in isThere ? FoundCopy.Archives(copies) : [])
         {
