@@ -205,5 +205,7 @@ public sealed record Outcome(Operation Operation, OutcomeKind Kind, string? Mess
 
     /// <summary>Whether the file was removed, or is known to have got another content than the recorded one.</summary>
     public bool EndsRecordedContent =>
-        Operation.Kind == OperationKind.Remove || (Operation.Baseline?.Hash is { } recorded && Hash?.Kind == recorded.Kind && !Hash.Equals(recorded));
+        Operation.Kind == OperationKind.Remove
+        || (Operation.Baseline is { Hash: { } recorded } row
+            && (Hash?.Kind == recorded.Kind ? !Hash.Equals(recorded) : Operation.Source is { IsSizeUnknown: false } source && (source.Kind, source.Size) != (row.Kind, row.Size)));
 }

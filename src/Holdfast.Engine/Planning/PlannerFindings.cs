@@ -35,7 +35,7 @@ internal static class PlannerFindings
     public static void LostVersion(Change change, IPlanSink sink) => sink.Report(new Finding(
         Finding.LostVersion, Severity.Error, change.Path,
         "its copy was missing, and the source has changed it since, so earlier snapshots of this store lack it",
-        "'holdfast verify' repairs it if another store has it; find out who deletes files in this store, and acknowledge this"));
+        "'holdfast verify' tries to repair it from another store; find out who deletes files in this store, and acknowledge this"));
 
     public static void Special(Change change, IPlanSink sink) => sink.Report(change.Source?.Unlisted is { } reason
         ? new Finding("special", Severity.Warning, change.Path, reason, "rename it")

@@ -127,7 +127,7 @@ public sealed class RunRecorder(IStateDb state, RunRecord run, SyncPair? pair, b
 
     // The missing copy of a changed file becomes a missing version, which checks report and repair.
     private Outcome WithLostVersion(Outcome outcome) =>
-        outcome is { Kind: OutcomeKind.Done, TrashPath: null, Operation: { Kind: OperationKind.Create, Baseline: { IsDamaged: true, GoneAt: 0, Hash: { } hash } lost } } && !hash.Equals(outcome.Hash)
+        outcome is { Kind: OutcomeKind.Done, TrashPath: null, Operation: { Kind: OperationKind.Create or OperationKind.Link, Destination: null, Baseline: { IsDamaged: true, GoneAt: 0, Hash: not null } lost } } && outcome.EndsRecordedContent
             ? outcome with { TrashPath = TreePath.From(run.Id).Child(lost.Path.Bytes), Before = lost.AsSeen(lost.Destination) }
             : outcome;
 

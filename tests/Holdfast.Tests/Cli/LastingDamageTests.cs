@@ -61,13 +61,19 @@ public sealed class LastingDamageTests : IDisposable
         await _stage.RunAsync(ExitCode.Failed, "verify", "--backup", "./one");
     }
 
-    [Fact]
-    public async Task A_check_repairs_such_a_version_from_another_store()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_check_repairs_such_a_version_from_another_store(bool becomesLink)
     {
         _stage.Write("data/thesis", "first");
         await _stage.DayAsync();
         File.Delete(_stage.Place("one/thesis"));
-        _stage.Write("data/thesis", "second one");
+        File.Delete(_stage.Place("data/thesis"));
+        if (becomesLink)
+            File.CreateSymbolicLink(_stage.Place("data/thesis"), "elsewhere");
+        else
+            _stage.Write("data/thesis", "second one");
         await _stage.TryAsync("run");
 
         Assert.Contains("repaired from two", (await _stage.TryAsync("verify")).Told, StringComparison.Ordinal);
