@@ -214,7 +214,9 @@ internal sealed class SyncSteps(
                 await RecordCompleteSourcesAsync(joined, run, findings, cancellation);
         }
 
-        run = await log.WriteCatalogAsync(pair, run, isComplete: isFull && plan!.SawAll, cancellation);
+        // An approved plan of a full scan ends the first run to an existing backup, too.
+        var isComplete = plan is null ? request.Run is { WasFull: true, Tally.Failed: 0 } : isFull && plan.SawAll;
+        run = await log.WriteCatalogAsync(pair, run, isComplete, cancellation);
         findings = [.. findings, .. log.Findings];
         if (
             pair is not null
@@ -469,6 +471,7 @@ internal sealed class SyncSteps(
                 ?? request.Destination.GetCapability<IStagingStore>()?.Batch?.Operations
                 ?? TransferJob.DefaultBatch,
             IsPinned = isPinned,
+            KeepsVersions = request.KeepsVersions,
             HiddenAcls =
                 request.Applied is not null
                 && request.Destination.GetCapability<IMetadataStore>() is { SetsAclsLater: true } server

@@ -153,7 +153,7 @@ public sealed class Transfer(TransferJob job)
             else if (operation.Kind == OperationKind.MakeDirectory && _directories is not null && !(job.HasOthers && DirectoryParts.IsShared(operation.Path)))
                 await committer.AddAsync(new NewDirectory(operation, await _directories.StageDirectoryAsync(operation.Source!.ForStore(job.Destination.Facts.Fidelity), cancellation)));
             else if (operation.Kind == OperationKind.Check) await AddAsync(await ContentCheck.ApplyAsync(job, operation, cancellation), committer, cancellation);
-            else if (operation.Kind == OperationKind.Link) await LinkAsync(operation, committer, cancellation);
+            else if (MayBecomeCopy(operation)) await ApplyOrCopyAsync(operation, committer, cancellation);
             else await AddAsync(await DirectOperations.ApplyAsync(job, operation, cancellation), committer, cancellation);
         }
         catch (StoreException e) when (e.Fault == StoreFault.Full)
@@ -174,13 +174,16 @@ public sealed class Transfer(TransferJob job)
         await committer.AddAsync(hasVanished ? outcome with { HasVanished = true } : outcome);
     }
 
-    // A name on another file system than the file gets a copy.
-    private async ValueTask LinkAsync(Operation link, BatchCommitter committer, CancellationToken cancellation)
+    // A name on another file system than the file gets a copy. So does a file of a backup whose copy has a hard link outside of the store.
+    private bool MayBecomeCopy(Operation operation) =>
+        operation.Kind == OperationKind.Link || (job.KeepsVersions && operation is { Kind: OperationKind.SetMetadata, Source.Kind: EntryKind.File or EntryKind.Symlink });
+
+    private async ValueTask ApplyOrCopyAsync(Operation operation, BatchCommitter committer, CancellationToken cancellation)
     {
-        try { await AddAsync(await DirectOperations.ApplyAsync(job, link, cancellation), committer, cancellation); }
+        try { await AddAsync(await DirectOperations.ApplyAsync(job, operation, cancellation), committer, cancellation); }
         catch (StoreException e) when (e.Fault == StoreFault.Refused && _files is not null)
         {
-            await StageAsync(link with { Kind = link.Destination is null ? OperationKind.Create : OperationKind.Replace }, committer, cancellation);
+            await StageAsync(operation with { Kind = operation.Destination is null ? OperationKind.Create : OperationKind.Replace }, committer, cancellation);
         }
     }
 

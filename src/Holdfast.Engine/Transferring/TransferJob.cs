@@ -49,6 +49,9 @@ public sealed record TransferJob
     /// <summary>The destination, if it lists entries without their ACLs and the run changes those; otherwise null.</summary>
     public IMetadataStore? HiddenAcls { get; init; }
 
+    /// <summary>Whether what is replaced is kept as a version.</summary>
+    public bool KeepsVersions { get; init; }
+
     /// <summary>Whether the source of a copy that is adopted by its size and time is read, so that its record has a hash.</summary>
     public bool HashesAdopted { get; init; }
 

@@ -65,6 +65,27 @@ public sealed partial class FirstRunAfterLossTests : IDisposable
         await _stage.DayAsync();
     }
 
+    [Fact]
+    public async Task An_approval_ends_the_question()
+    {
+        WriteFiles(20);
+        await _stage.DayAsync();
+        LoseState();
+        MakeOlder("data/f0");
+        var asked = Assert.Single(BackupFixture.Rows(await _stage.RunAsync(ExitCode.Refused, "run", "--json")));
+
+        await _stage.RunAsync(ExitCode.Done, "approve", asked.GetProperty("id").GetString()!);
+
+        MakeOlder("data/f1");
+        await _stage.RunAsync(ExitCode.Done, "run");
+
+        void MakeOlder(string file)
+        {
+            _stage.Write(file, "unpacked from an archive");
+            File.SetLastWriteTimeUtc(_stage.Place(file), DateTime.UnixEpoch.AddYears(30));
+        }
+    }
+
     [Theory]
     [InlineData("f0")]
     [InlineData("new")]
