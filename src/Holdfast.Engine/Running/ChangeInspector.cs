@@ -129,9 +129,11 @@ internal sealed class ChangeInspector(RunRequest request, Fidelity common, TimeP
     }
 
     // A backup may have been copied without its times. Snapshots need what is about to become a version, and only its hash tells.
+    // In any job, an interrupted run may have set the time through another hard link.
     private bool MayBeRetimed(Change change) =>
-        request is { KeepsVersions: true, IsReadOnly: false }
+        !request.IsReadOnly
         && change is { DestinationState: SideState.Content, IsDestinationRead: false, Destination: { IsFile: true } copy }
+        && (request.KeepsVersions || (copy.Links > 1 && change.Baseline is { Links: > 1 }))
         && change.Baseline is { Kind: EntryKind.File, Hash: not null, IsDamaged: false } row && row.Size == copy.Size
         && (change.SourceState == SideState.Content || (change.SourceState == SideState.Removed && row.GoneAt == 0));
 
