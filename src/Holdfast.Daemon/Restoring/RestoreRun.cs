@@ -65,7 +65,8 @@ internal sealed class RestoreRun(IStateDb state, IStateDb record, Func<string> n
             request = request with { Force = true };
         if (request.Force)
             to.GetCapability<IPrivilegeStore>()?.AllowSpecialFiles();
-        var metadata = new RestoredMetadata(state, past, to, request);
+        var unfinished = await UnfinishedAsync(to, earlier, cancellation);
+        var metadata = new RestoredMetadata(state, past, to, request, unfinished);
         var (refused, databases, empty) = await PrepareAsync(
             past,
             to,
@@ -103,7 +104,7 @@ internal sealed class RestoreRun(IStateDb state, IStateDb record, Func<string> n
                 refused,
                 request,
                 takesTop,
-                await UnfinishedAsync(to, earlier, cancellation),
+                unfinished,
                 common,
                 metadata,
                 planned

@@ -14,7 +14,14 @@ namespace Holdfast.Daemon.Restoring;
 /// <param name="past">What is restored.</param>
 /// <param name="to">The store that it is restored to.</param>
 /// <param name="request">What is asked for.</param>
-internal sealed class RestoredMetadata(IStateDb state, IStore past, IStore to, RestoreRequest request)
+/// <param name="unfinished">What interrupted restores have left there.</param>
+internal sealed class RestoredMetadata(
+    IStateDb state,
+    IStore past,
+    IStore to,
+    RestoreRequest request,
+    UnfinishedDirectories unfinished
+)
 {
     private const int MaxOmitted = 1000;
     private const int OthersRead = 0b100;
@@ -56,6 +63,8 @@ internal sealed class RestoredMetadata(IStateDb state, IStore past, IStore to, R
 
         if (source.Saved is { IsMalformed: true })
             report(Finding.Malformed(source.Path));
+        if (source.Saved is { GoneAt: > 0 } row && row.Uncopied.HasFlag(UncopiedAttributes.Inferred))
+            report(Inferred(source.Path));
         ReportUnkept(operation, wanted, report);
         if (wanted.Uncopied.HasFlag(UncopiedAttributes.Capabilities) && wanted.Xattrs?.HasCapabilities != true)
         {
@@ -72,6 +81,8 @@ internal sealed class RestoredMetadata(IStateDb state, IStore past, IStore to, R
     /// <summary>Reports what an entry lacks that is there already, and stays as it is.</summary>
     public void Compare(Entry source, Entry there, Action<Finding> report)
     {
+        if (IsUnfinished(source, there))
+            return;
         if (_target.Mode && (SetIdsOf(source) & ~there.Mode) != 0)
             report(Describe(source, new Omission(WithheldPart.SetIds, "the file was there already")));
         if (Missing(AsRecorded(source), there) is { Count: > 0 } missing)
@@ -210,6 +221,15 @@ internal sealed class RestoredMetadata(IStateDb state, IStore past, IStore to, R
         }
     }
 
+    private static Finding Inferred(TreePath path) =>
+        new(
+            RestoreElsewhere.Attributes,
+            Severity.Warning,
+            path,
+            "the run that saved it was lost before it recorded owners, permissions and attributes; it has those of its copy",
+            "check them with ls -l and getfacl"
+        );
+
     private static Finding OtherList(Entry entry, string cause) =>
         new(
             RestoreElsewhere.Attributes,
@@ -247,7 +267,18 @@ internal sealed class RestoredMetadata(IStateDb state, IStore past, IStore to, R
                 or { Destination: null };
 
     // What stands there already keeps what it has, unless the restore is forced.
-    private bool IsOurs(Operation operation) => request.Force || IsWritten(operation) || operation.Source!.IsDirectory;
+    private bool IsOurs(Operation operation) =>
+        request.Force
+        || IsWritten(operation)
+        || operation.Source!.IsDirectory
+        || (operation.Kind == OperationKind.Adopt && IsUnfinished(operation.Source, operation.Destination!));
+
+    // An interrupted restore has written it, and nobody has changed its owner, permissions or time since.
+    private bool IsUnfinished(Entry source, Entry there) =>
+        !source.IsDirectory
+        && unfinished.IsNew(there)
+        && (source.Uid, source.Gid, source.Mode & ~Entry.SetIds, source.Mtime)
+            == (there.Uid, there.Gid, there.Mode & ~Entry.SetIds, there.Mtime);
 
     // Attributes that were read from a copy say nothing about those that copies never get.
     private static Entry AsRecorded(Entry entry)

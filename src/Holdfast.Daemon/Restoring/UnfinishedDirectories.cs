@@ -10,7 +10,10 @@ internal sealed record UnfinishedDirectories(HashSet<TreePath> Recorded, long Si
     /// <summary>The mode of a directory until it is finished.</summary>
     public const int NewMode = Modes.O700;
 
+    /// <summary>Whether an entry was created since, so that it may lack what is set last.</summary>
+    public bool IsNew(Entry entry) => entry.Btime >= Since;
+
     /// <summary>Whether a directory is one of them.</summary>
     public bool Has(Entry directory) =>
-        Recorded.Contains(directory.Path) || (directory.Mode == NewMode && directory.Btime >= Since);
+        Recorded.Contains(directory.Path) || (directory.Mode == NewMode && IsNew(directory));
 }

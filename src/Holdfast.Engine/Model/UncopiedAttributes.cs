@@ -34,6 +34,9 @@ public enum UncopiedAttributes
     /// <summary>In records: the file was a damaged database when it was saved.</summary>
     Malformed = 64,
 
+    /// <summary>In records: the run that saved it was lost with its state, so its metadata was taken from its copy.</summary>
+    Inferred = 128,
+
     /// <summary>What describes a record, not its entry.</summary>
-    OfRecord = AclChecked | ExtraChecked | Unverified | OwnerListed | Malformed,
+    OfRecord = AclChecked | ExtraChecked | Unverified | OwnerListed | Malformed | Inferred,
 }

@@ -106,7 +106,7 @@ public static class BaselineUpdates
     {
         if (attributes is not null) return attributes.Uncopied | (attributes.IsAclUnknown ? 0 : Checked);
         if (known is null) return UncopiedAttributes.None;
-        return known.Uncopied & ~UncopiedAttributes.Malformed & ~(known.Source.Ctime == source.Ctime ? 0 : Checked);
+        return known.Uncopied & ~(UncopiedAttributes.Malformed | UncopiedAttributes.Inferred) & ~(known.Source.Ctime == source.Ctime ? 0 : Checked);
     }
 
     // A hash from a doubtful catalog proves nothing until the source was read.

@@ -1,5 +1,6 @@
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
+using Holdfast.Engine.Transferring;
 
 namespace Holdfast.Engine.Running;
 
@@ -25,6 +26,7 @@ internal sealed class LostRun(IStateDb state, RunRequest request, WriterRecord l
         var outcomes = await FindAsync(pair, cancellation);
         if (outcomes.Count == 0)
             return false;
+        await HashAsync(outcomes, cancellation);
         var run = request.Run with { Id = last.Run, Started = last.Started };
         var lifecycle = new RunLifecycle(state, run, time);
         await lifecycle.BeginAsync(cancellation);
@@ -38,6 +40,41 @@ internal sealed class LostRun(IStateDb state, RunRequest request, WriterRecord l
         await lifecycle.EndAsync(ended);
         return true;
     }
+
+    // The source may never have these contents again, so only their copies can give the hashes that checks need.
+    private Task HashAsync(List<Outcome> outcomes, CancellationToken cancellation) =>
+        Parallel.ForAsync(
+            0,
+            outcomes.Count,
+            new ParallelOptions
+            {
+                MaxDegreeOfParallelism = request.Destination.GetCapability<IRemoteStore>()?.Parallel ?? 2,
+                CancellationToken = cancellation,
+            },
+            async (index, token) =>
+            {
+                if (
+                    outcomes[index]
+                    is not { Written: { IsFile: true } copy, Operation.Kind: not OperationKind.Move } outcome
+                )
+                    return;
+                try
+                {
+                    var (hash, _) = await ContentComparer.HashAsync(
+                        request.Destination,
+                        copy,
+                        ContentHasher.KindFor(copy),
+                        new RunProgress(),
+                        token
+                    );
+                    outcomes[index] = outcome with { Hash = hash };
+                }
+                catch (StoreException e) when (e.Fault != StoreFault.Unavailable)
+                {
+                    // It is recorded without a hash. Checks and restores report that it cannot be read.
+                }
+            }
+        );
 
     private BaselineChange[] ChangesOf(Outcome outcome)
     {
@@ -62,11 +99,12 @@ internal sealed class LostRun(IStateDb state, RunRequest request, WriterRecord l
         var written = known with
         {
             Size = entry.Size,
-            Hash = null,
+            Hash = outcome.Hash,
             Target = entry.Target,
             Source = known.Source with { Mtime = entry.Mtime },
             Destination = Stamp.Of(entry),
             Links = 1,
+            Uncopied = known.Uncopied | UncopiedAttributes.Inferred,
             IsRacy = entry.IsFile,
             // Without a hash, only this tells it from a replaced file of the same size and time.
             PlacedAt = Math.Max(last.Started.ToUnixTimeSeconds(), known.PlacedAt + 1),

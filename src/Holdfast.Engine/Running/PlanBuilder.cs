@@ -269,7 +269,7 @@ internal sealed class PlanBuilder : IPlanSink
         if (!hasAcl && seen is { IsSourceRead: true, SourceState: not SideState.Content, Source: { } source, Baseline: { } row }
             && source.Links == row.Links && source.Xattrs?.IsSame(row.Extra?.Xattrs ?? Xattrs.None) != false)
         {
-            _unchanged.Add(new BaselineChange(seen.Path, false, row with { Source = row.Source with { Inode = source.Inode, Ctime = source.Ctime }, Btime = source.Btime }));
+            _unchanged.Add(new BaselineChange(seen.Path, false, row with { Source = row.Source with { Inode = source.Inode, Ctime = source.Ctime }, Btime = source.Btime, Uncopied = row.Uncopied & ~UncopiedAttributes.Inferred }));
             _unchangedBytes += inspection.BytesRead;
         }
         if (IsExcluded(seen)) seen = seen with { IsExcluded = true };

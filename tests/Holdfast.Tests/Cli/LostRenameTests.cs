@@ -146,6 +146,31 @@ public sealed class LostRenameTests : IDisposable
     }
 
     [Fact]
+    public async Task A_file_that_only_it_saved_comes_back_with_a_warning_and_is_checked_for_damage()
+    {
+        _stage.Write("data/old", "first");
+        await _stage.DayAsync();
+        var written = Directory.GetFiles(_stage.Place("one/.holdfast/catalog"));
+        _stage.Write("data/new", "second");
+        await _stage.DayAsync();
+        LoseRunAfter(written);
+        File.Delete(_stage.Place("data/new"));
+        _stage.Write("holdfast.yaml", _stage.Read("holdfast.yaml").Replace("[one, two]", "[one]"));
+        await _stage.RunAsync(null, "run", "backup");
+
+        var (code, told) = await _stage.TryAsync("restore", "data:new", "--to", "./back");
+        Assert.Equal((ExitCode.Failed, "second"), (code, _stage.Read("back/new")));
+        Assert.Contains("those of its copy", told, StringComparison.Ordinal);
+        var time = File.GetLastWriteTimeUtc(_stage.Place("one/new"));
+        File.WriteAllText(_stage.Place("one/new"), "rotten");
+        File.SetLastWriteTimeUtc(_stage.Place("one/new"), time);
+
+        await _stage.RunAsync(ExitCode.Failed, "verify", "--read");
+        await _stage.RunAsync(ExitCode.Failed, "restore", "data:new");
+        Assert.False(File.Exists(_stage.Place("data/new")));
+    }
+
+    [Fact]
     public async Task The_last_snapshot_of_a_lost_state_stays_for_a_month()
     {
         _stage.Configure("keep: { daily: 2 }");

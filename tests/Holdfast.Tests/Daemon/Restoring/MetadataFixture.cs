@@ -110,6 +110,16 @@ internal sealed class MetadataFixture : IAsyncDisposable
         return [.. warnings.Select(finding => $"{finding.Code}:{finding.Path}").Order(StringComparer.Ordinal)];
     }
 
+    /// <summary>Leaves the mark of a restore that began before anything in a directory was created.</summary>
+    public async Task MarkAsync(string directory)
+    {
+        await using var target = Open(directory);
+        await new RestoreMark(TreePath.Root, "restore", DateTimeOffset.UnixEpoch.AddDays(1)).WriteAsync(
+            target,
+            Cancellation
+        );
+    }
+
     /// <summary>Replaces the state by what the catalog of the backup tells.</summary>
     public async Task LoseStateAsync()
     {

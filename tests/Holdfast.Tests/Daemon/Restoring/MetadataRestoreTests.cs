@@ -228,6 +228,20 @@ public sealed class MetadataRestoreTests
     }
 
     [Fact]
+    public async Task New_permissions_are_saved_although_the_backup_was_cloned_with_hard_links()
+    {
+        await using var lab = new MetadataFixture(isLocal: true);
+        lab.Shell("data", "echo 1 > a; chmod 644 a; ln a b");
+        await lab.BackUpAsync();
+        lab.Shell(".", "mkdir clone; ln backup/a clone/a; chmod 600 data/a");
+
+        await lab.BackUpAsync();
+
+        Assert.Empty(await lab.RestoreAsync("back"));
+        Assert.Equal(("", "644"), (lab.Differences("back"), lab.Shell("clone", "stat -c %a a")));
+    }
+
+    [Fact]
     public async Task A_name_that_is_missing_becomes_a_hard_link_to_the_one_that_was_restored_before()
     {
         await using var lab = new MetadataFixture();
@@ -312,6 +326,26 @@ public sealed class MetadataRestoreTests
 
         Assert.Equal("", lab.Differences("back"));
         Assert.Equal(lab.Shell("data", "lsattr -d * logs/*"), lab.Shell("back", "lsattr -d * logs/*"));
+    }
+
+    [Fact]
+    public async Task A_repeated_restore_sets_the_privileges_that_a_killed_one_has_left_out()
+    {
+        Assert.SkipUnless(Posix.IsRoot, "only root sets privileges");
+        await using var lab = new MetadataFixture();
+        lab.Shell(
+            "data",
+            "echo 1 > sudo; chmod 4755 sudo; ln sudo sudoedit; echo 2 > log; setfattr -n trusted.a -v 1 log"
+        );
+        await lab.BackUpAsync();
+        await lab.RestoreAsync("back");
+        lab.Shell("back", "chmod 755 sudo; setfattr -x trusted.a log");
+        Assert.NotEmpty(await lab.RestoreAsync("back"));
+        await lab.MarkAsync("back");
+
+        Assert.Empty(await lab.RestoreAsync("back"));
+
+        Assert.Equal("", lab.Differences("back"));
     }
 
     [Fact]
