@@ -362,7 +362,7 @@ internal sealed class RestoreElsewhere(IStateDb state, IStateDb record, Func<str
             Protected,
             Severity.Info,
             request.Path,
-            "owners or permissions have changed since: files keep their owner, and give only the access that both their saved and their present permissions give. An exact restore sets the saved ones"
+            "owners or permissions have changed since, so files keep their owner, and only those who had access then and now keep it. An exact restore sets the saved permissions"
         );
 
     private static Finding Limited(RestoreRequest request, StoreFacts to) =>

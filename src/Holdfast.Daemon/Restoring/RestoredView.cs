@@ -323,7 +323,10 @@ internal sealed class RestoredView(SnapshotStore past, RestoreRequest request)
         if (await FindCurrent(name, cancellation) is not { IsFile: true } current)
             return entry;
         var version = await ReadXattrsAsync(entry, cancellation);
-        HasKeptAccess |= version.Uid != current.Uid || AccessLimit.GivesMore(version, current);
+        HasKeptAccess |=
+            version.Uid != current.Uid
+            || AccessLimit.GivesMore(version, current)
+            || AccessLimit.GivesMore(current, version);
         return WithAccessOf(current, version);
     }
 

@@ -101,7 +101,8 @@ public sealed class VerifyPlanner(int slices, int slice, IReadOnlySet<TreePath> 
         // People go on working after a run: only what happened to the copy is a reason for a warning.
         var severity = change.DestinationState is SideState.Removed or SideState.Content ? Severity.Error : destination is null ? Severity.Info : Severity.Warning;
         var message = string.Join("; ", new[] { source is null ? null : $"source: {source}", destination is null ? null : $"destination: {destination}" }.OfType<string>());
-        return new Finding("differs", severity, change.Path, message, "the next run of the job corrects it, or reports why not");
+        var isOnlyCopy = severity == Severity.Error && change.Source is null && !change.IsDirectory && isExpected;
+        return new Finding("differs", severity, change.Path, message, isOnlyCopy ? "the source no longer has it; 'holdfast versions' shows other copies" : "the next run of the job corrects it, or reports why not");
     }
 
     // What the job keeps of what the source no longer has is as it should be. It records that of files; directories it keeps without a record.

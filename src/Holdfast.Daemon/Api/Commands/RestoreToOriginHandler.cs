@@ -85,7 +85,7 @@ internal static class RestoreToOriginHandler
         var isThere = request.At is null && !copies.Exists(copy => copy.HasSource)
             && await IsThereAsync(call, store, request.Path, cancellation) && !await HasLostFilesAsync(call, store, request.Path, cancellation);
         if (isThere && copies.Exists(copy => copy.Part is null))
-            await call.Sink.ErrorAsync($"No job has saved {store}:{request.Path} in {string.Join(", ", copies.Where(copy => copy.Part is null).Select(copy => copy.Store))}, so it is copied from the source itself", cancellation);
+            await call.Sink.ErrorAsync($"No backup of {store}:{request.Path} was found in {string.Join(", ", copies.Where(copy => copy.Part is null).Select(copy => copy.Store))}, so it is copied from the source itself", cancellation);
         var exit = await FromAsync(isThere || copies.Count == 0 ? [named, .. copies] : copies, isThere);
         foreach (var archive in isThere ? FoundCopy.Archives(copies) : [])
         {

@@ -14,6 +14,7 @@ interface Toast {
 type Change = { add: Toast } | { remove: number };
 
 const shownFor = 6000;
+const perCharacter = 100;
 const most = 4;
 
 /** Shows toasts, and announces them to screen readers. An error stays until it is closed. */
@@ -24,7 +25,7 @@ export function ToastProvider({ children }: { readonly children: ReactNode }): R
     const show = (message: string, isProblem: boolean): void => {
       const id = next.current++;
       change({ add: { id, message, isProblem } });
-      if (!isProblem) setTimeout(() => change({ remove: id }), shownFor);
+      if (!isProblem) setTimeout(() => change({ remove: id }), Math.max(shownFor, message.length * perCharacter));
     };
     return { done: (message) => show(message, false), problem: (error) => show(sentence(error), true) };
   }, []);

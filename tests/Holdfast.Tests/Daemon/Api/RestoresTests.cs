@@ -315,6 +315,26 @@ public sealed class RestoresTests
         );
     }
 
+    [Fact]
+    public async Task A_version_that_takes_present_access_away_says_so()
+    {
+        await using var stage = await ApiFixture.OpenAsync();
+        var source = stage.Config.Stores[0].Name;
+        await using var store = new MemoryStore(source, MemoryDisk.Shared(source, stage.Time));
+        await stage.WriteAsync("exam", "private");
+        var open = (await store.StatAsync(TreePath.From("exam"), Cancellation))!;
+        var closed = Metadata.Of(open with { Mode = Modes.O600 }, MetadataParts.Mode);
+        await store.SetMetadataAsync(open, closed, AclRule.Skip, Cancellation);
+        await MirrorAsync(stage);
+        await stage.DeleteAsync("exam");
+        await stage.WriteAsync("exam", "for everybody");
+
+        var (_, report) = await RestoreAsync(stage, ToSource(stage, "exam") with { Force = true });
+
+        Assert.Equal(Modes.O600, (await store.StatAsync(open.Path, Cancellation))!.Mode);
+        Assert.Contains("permissions have changed since", Assert.Single(report.Notes), StringComparison.Ordinal);
+    }
+
     private static FileRestore ToSource(ApiFixture stage, string path) =>
         new()
         {
