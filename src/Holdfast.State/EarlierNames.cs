@@ -31,6 +31,11 @@ internal sealed class EarlierNames(Connection connection, string storeUuid, (str
         + $"AND key = o.from_path AND run < o.run AND {OfStore}), 0)), run FROM operations o INDEXED BY operations_renamed "
         + $"WHERE {IsRename} AND key >= ?2 AND key < ?3 AND run >= ?4 AND run < ?5 ORDER BY key, run";
 
+    // Inode numbers are reused: without a time of birth, size and time must be the same.
+    private const string IsSameFile =
+        "leg = ?1 AND since > 1 AND since BETWEEN ?2 AND ?3 AND kind = 1 AND inode = ?4 AND btime_ns = ?5 "
+        + "AND (?5 <> 0 OR (size = ?6 AND mtime_ns = ?7))";
+
     private readonly HashSet<TreePath> _guessed = [];
 
     /// <summary>The legs that are searched.</summary>
@@ -220,13 +225,41 @@ internal sealed class EarlierNames(Connection connection, string storeUuid, (str
             .Bind(5, span.Until)
             .All(StateRows.Read);
 
-    // The states since the last snapshot that lacks the name.
+    // The states since the last snapshot that lacks the name, or since another file gave it up.
     private List<SavedState> LastFile(long leg, List<SavedState> states)
     {
         var first = Math.Max(0, states.Count - 1);
-        while (first > 0 && SnapshotRows.From(connection, leg, states[first - 1].Until)?.Number >= states[first].Since)
+        while (
+            first > 0
+            && SnapshotRows.From(connection, leg, states[first - 1].Until)?.Number >= states[first].Since
+            && !HasMadeWay(leg, states[first - 1], states[first])
+        )
             first--;
         return states[first..];
+    }
+
+    // A run records no rename of a file whose name another one took at once.
+    // An editor that renames a file to "name~" and writes it anew makes no other file.
+    private bool HasMadeWay(long leg, SavedState earlier, SavedState later)
+    {
+        var (row, next) = (earlier.Row, later.Row);
+        if (row.Source.Inode == 0 || (row.Source.Inode, row.Btime) == (next.Source.Inode, next.Btime))
+            return false;
+        return connection
+            .Prepare(
+                $"SELECT key FROM baseline INDEXED BY baseline_since WHERE {IsSameFile} "
+                    + $"UNION ALL SELECT key FROM baseline_updates WHERE {IsSameFile} "
+                    + $"UNION ALL SELECT key FROM states INDEXED BY states_since WHERE {IsSameFile}"
+            )
+            .Bind(1, leg)
+            .Bind(2, earlier.Until)
+            .Bind(3, later.Since)
+            .Bind(4, (long)row.Source.Inode)
+            .Bind(5, row.Btime)
+            .Bind(6, row.Size)
+            .Bind(7, row.Source.Mtime)
+            .All(found => found.Path(0))
+            .Exists(path => path.Parent != row.Path.Parent || path.Name.IndexOf(row.Path.Name) < 0);
     }
 
     private List<(TreePath Name, long First, long End)> ReadRenames(KeyRange names, Use use) =>

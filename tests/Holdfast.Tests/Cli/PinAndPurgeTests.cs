@@ -333,6 +333,33 @@ public sealed class PinAndPurgeTests : IDisposable
         Assert.Equal(["a/key=successor 1", "copy=secret 2", "old=predecessor"], await RestoreAsync("7"));
     }
 
+    [Theory]
+    [InlineData("contract", true)]
+    [InlineData("untitled~", false)]
+    public async Task A_purge_leaves_the_history_of_a_file_that_gave_up_an_earlier_name_in_the_same_run(
+        string renamed,
+        bool stays
+    )
+    {
+        _stage.Configure("");
+        _stage.Write("data/other", "other");
+        foreach (var content in new[] { "draft 1", "draft 2" })
+        {
+            _stage.Write("data/untitled", content);
+            await _stage.DayAsync();
+        }
+        File.Move(_stage.Place("data/untitled"), _stage.Place("data", renamed));
+        _stage.Write("data/untitled", "secret");
+        await _stage.DayAsync();
+        File.Move(_stage.Place("data/untitled"), _stage.Place("data/secret"));
+        await _stage.DayAsync();
+
+        await _stage.RunAsync(ExitCode.Done, "approve", Assert.Single(await PlanAsync("one:secret")));
+
+        Assert.Equal(stays ? ["other=other", "untitled=draft 1"] : ["other=other"], await RestoreAsync("1"));
+        Assert.DoesNotContain("untitled=secret", await RestoreAsync("3"));
+    }
+
     [Fact]
     public async Task A_purge_is_refused_if_a_snapshot_that_it_changes_was_pinned_after_the_plan()
     {
