@@ -121,6 +121,7 @@ internal sealed class CopyFinder(HoldfastConfig config, IStateDb state)
                 if (content is { } copied) standing.Add(new Copy(found, name.Path, records, pair, moment is { } wanted ? await RunAtAsync(records, pair, wanted, cancellation) : await LastCompleteAsync(records, pair, destination, name.Path, cancellation), copied)
                 {
                     IsArchive = job.KindInfo.RemovesSource,
+                    IsAhead = (at is null || WantsLatest) && await IsAheadOfSourceAsync(job.Name, destination, name.Path, cancellation),
                     Lags = await LagsAsync(records, pair, destination, moment ?? Moment.Latest, cancellation),
                     Part = copied == default ? null : job.KindInfo.RemovesSource ? new CopyPart(null, copied.All) : CopyPart.Of(job, name.Path),
                 });
@@ -245,7 +246,18 @@ internal sealed class CopyFinder(HoldfastConfig config, IStateDb state)
     }
 
     private static string? NewerThan(Copy copy, IEnumerable<Copy> copies) =>
-        copies.FirstOrDefault(other => (other.Part == copy.Part || (other.IsArchive == copy.IsArchive && (other.Part is null || copy.Part is null))) && other.Content.Present != copy.Content.Present && other.CurrentAt > copy.CurrentAt)?.Store;
+        copies.FirstOrDefault(other => (other.Part == copy.Part || (other.IsArchive == copy.IsArchive && (other.Part is null || copy.Part is null))) && other.Content.Present != copy.Content.Present && other.CurrentAt > copy.CurrentAt)?.Store
+        ?? (copies.FirstOrDefault(other => other.IsAhead && !copy.IsAhead && other.Content.Present != copy.Content.Present) is { } ahead
+            ? $"{ahead.Store}, which needs '--from {ahead.Store}' while its run waits for approval,"
+            : null);
+
+    // A run of a source that was restored from an older copy does not make that copy the newest.
+    private async ValueTask<bool> IsAheadOfSourceAsync(string job, string destination, TreePath path, CancellationToken cancellation)
+    {
+        var older = (await state.Findings.OpenAsync(job, int.MaxValue, cancellation)).Select(open => open.Finding)
+            .Where(one => one.Code == Finding.OlderThanBackup && one.Store == destination).ToList();
+        return older.Count >= Finding.MaxOlderThanBackup || older.Exists(one => path.IsRoot || one.Path == path || one.Path.IsBelow(path));
+    }
 
     // A job copies to one destination after the other: the first of them is not older than the last.
     private static bool IsAsNew(Copy copy, Copy newest) =>
@@ -330,6 +342,9 @@ internal sealed class CopyFinder(HoldfastConfig config, IStateDb state)
         public bool IsArchive { get; init; }
 
         public bool Lags { get; init; }
+
+        /// <summary>Whether a run found the source older than this copy.</summary>
+        public bool IsAhead { get; init; }
 
         /// <summary>The time by which copies are compared.</summary>
         public DateTimeOffset? CurrentAt => Lags ? Run?.Started - Snapshot.SameRound : Run?.Started;

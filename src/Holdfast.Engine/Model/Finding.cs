@@ -33,6 +33,12 @@ public sealed record Finding(string Code, Severity Severity, TreePath Path, stri
     /// <summary>Copies may give more access than their originals, because a store can neither read nor set that.</summary>
     public const string OpenAccess = "open-access";
 
+    /// <summary>The code of files that show a source to be older than its backup.</summary>
+    public const string OlderThanBackup = "older-than-backup";
+
+    /// <summary>The most findings with that code that a run reports.</summary>
+    public const int MaxOlderThanBackup = 100;
+
     /// <summary>The code of mount points whose file systems are left out.</summary>
     public const string MountSkipped = "mount-skipped";
 

@@ -14,8 +14,6 @@ internal sealed class FirstRun(IStateDb state, RunRequest request, SyncPair pair
     private const int MaxRestores = 1000;
     private const int ChunkSize = 1000;
     private const int RecentSnapshots = 100;
-    private const int MaxFindings = 100;
-    private const string OlderCode = "older-than-backup";
 
     // Further files are not examined, and so count as lacking.
     private const int MaxLacking = 100_000;
@@ -50,7 +48,7 @@ internal sealed class FirstRun(IStateDb state, RunRequest request, SyncPair pair
         [
             .. (await state.Findings.OpenAsync(request.FindingsJob, int.MaxValue, cancellation))
                 .Select(open => open.Finding)
-                .Where(one => one.Code == OlderCode && one.Store == request.Destination.Facts.Name)
+                .Where(one => one.Code == Finding.OlderThanBackup && one.Store == request.Destination.Facts.Name)
                 .Select(one => one.Path),
         ];
         var last = await state.Snapshots.ListAsync(pair, long.MaxValue, 1, cancellation);
@@ -75,8 +73,13 @@ internal sealed class FirstRun(IStateDb state, RunRequest request, SyncPair pair
             .. _older
                 .Keys.Concat(_lacking.Keys.Where(_ => lacking > 0 && (hasOlderDirectories || _older.Count > 0)))
                 .OrderByDescending(_wereOlder.Contains)
-                .Take(MaxFindings)
-                .Select(path => new Finding(OlderCode, Severity.Info, path, "the backup has a later state of it")),
+                .Take(Finding.MaxOlderThanBackup)
+                .Select(path => new Finding(
+                    Finding.OlderThanBackup,
+                    Severity.Info,
+                    path,
+                    "the backup has a later state of it"
+                )),
         ];
         var source = request.Source!.Facts.Name;
         // The copies of other jobs have a list under other names.

@@ -92,6 +92,26 @@ public sealed class NewMachineTests : IDisposable
     }
 
     [Fact]
+    public async Task A_run_of_a_source_from_an_older_copy_does_not_make_that_copy_the_newest()
+    {
+        Configure("save", "data", "data", "[one, two]");
+        _stage.Write("data/kept", "kept");
+        await MissRunAsync("two");
+        Directory.Move(_stage.Place("data"), _stage.Place("burnt"));
+        LoseState();
+        await _stage.RunAsync(ExitCode.Done, "restore", "--backup", "two", "--in-place");
+        _stage.Time.Advance(TimeSpan.FromDays(1));
+        await _stage.RunAsync(ExitCode.Refused, "run");
+
+        var warning = await _stage.RunAsync(ExitCode.Failed, "restore", "data:file", "--to", "./back");
+
+        Assert.Contains("--from one", warning, StringComparison.Ordinal);
+        await _stage.RunAsync(ExitCode.Done, "restore", "data:kept", "--to", "./same");
+        await _stage.RunAsync(ExitCode.Done, "restore", "data:file", "--from", "one", "--to", "./newest");
+        Assert.Equal(["file=newer"], _stage.Tree("newest"));
+    }
+
+    [Fact]
     public async Task A_job_of_another_source_begins_a_history_of_its_own()
     {
         _stage.Write("data/file", "1");
