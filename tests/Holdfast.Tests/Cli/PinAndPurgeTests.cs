@@ -361,6 +361,22 @@ public sealed class PinAndPurgeTests : IDisposable
     }
 
     [Fact]
+    public async Task A_pinned_copy_that_was_emptied_before_its_original_changed_is_repaired()
+    {
+        _stage.Write("data/file", "pinned content");
+        await _stage.DayAsync();
+        await _stage.RunAsync(ExitCode.Done, "pin", "one", "1");
+        await _stage.RunAsync(ExitCode.Done, "pin", "two", "1");
+        _stage.Write("one/file", "");
+        _stage.Write("data/file", "later");
+        await _stage.RunAsync(ExitCode.Done, "run");
+
+        await _stage.TryAsync("verify", "--read");
+
+        Assert.Equal(["file=pinned content"], await RestoreAsync("1"));
+    }
+
+    [Fact]
     public async Task A_purge_is_refused_if_a_snapshot_that_it_changes_was_pinned_after_the_plan()
     {
         _stage.Write("data/file", "content");
