@@ -239,7 +239,7 @@ internal sealed class EarlierNames(Connection connection, string storeUuid, (str
     }
 
     // A run records no rename of a file whose name another one took at once.
-    // An editor that renames a file to "name~" and writes it anew makes no other file.
+    // It is still the same file if an editor renamed it to "name~" and wrote it again.
     private bool HasMadeWay(long leg, SavedState earlier, SavedState later)
     {
         var (row, next) = (earlier.Row, later.Row);
