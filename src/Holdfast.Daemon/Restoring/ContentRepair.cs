@@ -29,6 +29,7 @@ internal sealed class ContentRepair(
 {
     // The numbers of the check's own operations are lower.
     private const long FirstSeq = 1L << 40;
+    private const long Second = 1_000_000_000;
     private readonly RunRecord _run = check.Request.Run;
     private readonly Stack<IAsyncDisposable> _opened = new();
     private readonly List<TreePath> _replaced = [];
@@ -368,7 +369,28 @@ internal sealed class ContentRepair(
         if (store.GetCapability<IStagingStore>() is { } staging)
             await staging.FlushAsync(CancellationToken.None);
         await state.Versions.MoveAsync(version, place, CancellationToken.None);
-        _replaced.Add(version.Place);
+        if (!await MayBeEditedAsync(store, version, cancellation))
+            _replaced.Add(version.Place);
+    }
+
+    // What somebody wrote over a copy stays in the trash as long as the other versions of its run.
+    private static async Task<bool> MayBeEditedAsync(
+        IStore store,
+        TrashedVersion version,
+        CancellationToken cancellation
+    )
+    {
+        try
+        {
+            await using var found = await store
+                .GetCapability<IVersionStore>()!
+                .OpenKeptAsync(version.Place, cancellation);
+            return found.Entry.Size > 0 && found.Entry.Mtime / Second != version.Was!.Mtime / Second;
+        }
+        catch (StoreException e) when (e.Fault == StoreFault.NotFound || e.IsDamage)
+        {
+            return false;
+        }
     }
 
     private sealed record Donor(IStore Store, SavedPart Part, ContentNeeds Needs);

@@ -201,9 +201,8 @@ public sealed record BaselineEntry
     }
 
     /// <summary>Whether a file that was replaced should have the recorded hash. What others or a killed run put there is a version too.</summary>
-    /// <remarks>Another size with the recorded time is no edit: it is the copy, damaged. So is one that was cut short. Over SFTP a disk shows only whole seconds.</remarks>
+    /// <remarks>Another size with the recorded time is no edit: it is the copy, damaged. Over SFTP a disk shows only whole seconds.</remarks>
     public bool Describes(Entry? was) => was is null || IsCopy(was) || (was.Mtime == Destination.Mtime && was.Size != Size)
-        || (IsDamaged && was is { IsFile: true } && was.Size < Size)
         || (was.Mtime == Destination.Mtime / 1_000_000_000 * 1_000_000_000 && IsCopy(was with { Mtime = Destination.Mtime }));
 
     /// <summary>Whether a copy has lost its end. An edit would have set its time, and left some content.</summary>

@@ -51,7 +51,7 @@ public sealed record Finding(string Code, Severity Severity, TreePath Path, stri
     /// <summary>The code of deleted or archived files whose copy is missing or has other content.</summary>
     public const string LostCopy = "lost-copy";
 
-    /// <summary>Code of a copy that was missing when its file changed. It stays until it is acknowledged.</summary>
+    /// <summary>Code of a copy that was missing or damaged when its file changed. It stays until it is acknowledged.</summary>
     public const string LostVersion = "lost-version";
 
     /// <summary>The code of a damaged or missing version.</summary>

@@ -190,21 +190,20 @@ public sealed class MirrorPlanner(MirrorRules rules, Fidelity common) : IPlanner
 
     private void PlanFile(Change change, IPlanSink sink)
     {
+        if (rules.IsBackup && HasLostCopy(change)) change = change with { Baseline = change.Baseline! with { VerifiedAt = -1 } };
         if (change.Destination is null)
-        {
-            if (rules.IsBackup && change is { SourceState: SideState.Content, DestinationState: SideState.Removed, IsWrittenOff: false, Baseline: { Kind: EntryKind.File, GoneAt: 0 } lost })
-            {
-                PlannerFindings.LostVersion(change, sink);
-                change = change with { Baseline = lost with { VerifiedAt = -1 } };
-            }
             Touching(OperationKind.Create, change, change.SourceState == SideState.Added ? "new in the source" : "missing in the destination", sink);
-        }
         else if (change.DestinationState is SideState.Added or SideState.Content) PlanMet(change, sink);
         else if (change.Baseline is { IsDamaged: true }) Touching(OperationKind.Replace, change, "the copy is damaged", sink);
         else if (change.HardLinks == HardLinkState.Separated) Touching(OperationKind.Replace, change, "no longer a hard link in the source", sink);
         else if (ContentMayDiffer(change)) Touching(OperationKind.Replace, change, "changed in the source", sink, compare: ComparesFirst(change));
         else PlanMetadata(change, sink);
     }
+
+    // The copy of a changed file is missing or was overwritten. Without a hash, it may only have got another time.
+    private static bool HasLostCopy(Change change) =>
+        change is { SourceState: SideState.Content, IsWrittenOff: false, Baseline: { Kind: EntryKind.File, GoneAt: 0 } row }
+        && (change.DestinationState == SideState.Removed || (change.DestinationState == SideState.Content && row.Hash is not null));
 
     /// <summary>Both sides have the name, and the destination's is not what this job left there.</summary>
     private void PlanMet(Change change, IPlanSink sink)

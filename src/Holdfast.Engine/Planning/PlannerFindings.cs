@@ -32,11 +32,6 @@ internal static class PlannerFindings
         $"its copy {(change.Destination is null ? "is missing" : "was changed")}, and the source no longer has it",
         "restore it from another copy if there is one; acknowledge this, and the next run forgets the file"));
 
-    public static void LostVersion(Change change, IPlanSink sink) => sink.Report(new Finding(
-        Finding.LostVersion, Severity.Error, change.Path,
-        "its copy was missing, and the source has changed it since, so earlier snapshots of this store lack it",
-        "'holdfast verify' tries to repair it from another store; find out who deletes files in this store, and acknowledge this"));
-
     public static void Special(Change change, IPlanSink sink) => sink.Report(change.Source?.Unlisted is { } reason
         ? new Finding("special", Severity.Warning, change.Path, reason, "rename it")
         : new Finding("special", Severity.Info, change.Path, "skipped: device, socket or FIFO"));

@@ -109,7 +109,7 @@ public sealed class RunRecorder(IStateDb state, RunRecord run, SyncPair? pair, b
     {
         var now = (time.GetUtcNow() - DateTimeOffset.UnixEpoch).Ticks * 100;
         var changes = new List<BaselineChange>(outcomes.Count);
-        if (keepsVersions && HasTrash) outcomes = [.. outcomes.Select(WithLostVersion)];
+        if (keepsVersions) outcomes = [.. outcomes.Select(WithLostVersion)];
         foreach (var outcome in outcomes.Select(Settled))
         {
             if (pair is not null) changes.AddRange(BaselineUpdates.Of(outcome, now, _began));
@@ -125,11 +125,21 @@ public sealed class RunRecorder(IStateDb state, RunRecord run, SyncPair? pair, b
         if (Recorded is not null) await Recorded(outcomes, changes, announcement, cancellation);
     }
 
-    // The missing copy of a changed file becomes a missing version, which checks report and repair.
-    private Outcome WithLostVersion(Outcome outcome) =>
-        outcome is { Kind: OutcomeKind.Done, TrashPath: null, Operation: { Kind: OperationKind.Create or OperationKind.Link, Destination: null, Baseline: { IsDamaged: true, GoneAt: 0, Hash: not null } lost } } && outcome.EndsRecordedContent
-            ? outcome with { TrashPath = TreePath.From(run.Id).Child(lost.Path.Bytes), Before = lost.AsSeen(lost.Destination) }
-            : outcome;
+    // The version of a changed file is its recorded content, whatever was in the place of its copy. So checks report and repair it.
+    private Outcome WithLostVersion(Outcome outcome)
+    {
+        if (outcome is not { Kind: OutcomeKind.Done, Operation.Baseline: { Kind: EntryKind.File, IsDamaged: true, GoneAt: 0 } lost }
+            || outcome.Operation.Kind is not (OperationKind.Create or OperationKind.Replace or OperationKind.Link)
+            || !(lost.Hash is null ? outcome.Operation.Destination is null : outcome.EndsRecordedContent)) return outcome;
+        if (_findings.Count < KeptMessages)
+        {
+            _findings.Add(new Finding(Finding.LostVersion, Severity.Error, lost.Path,
+                $"its copy was {(outcome.Operation.Destination is null ? "missing" : "damaged or overwritten")}, and the source has changed it since, so earlier snapshots of this store lack it",
+                "'holdfast verify' tries to repair it from another store; find out what changes files in this store, and acknowledge this"));
+        }
+        return !HasTrash || lost.Hash is null ? outcome
+            : outcome with { TrashPath = outcome.TrashPath ?? TreePath.From(run.Id).Child(lost.Path.Bytes), Before = lost.AsSeen(lost.Destination) };
+    }
 
     /// <summary>
     /// A directory that was not empty is given up when all that this job had in it is gone: what remains is other people's.

@@ -280,10 +280,10 @@ internal sealed class PlanBuilder : IPlanSink
         change is { Source: null, Baseline: { } row, DestinationState: SideState.Removed or SideState.Content }
         && (change.IsExcluded || (row.IsDamaged && _acknowledgedLosses.Contains(change.Path)));
 
-    // A replacement that fails on a server can leave the name empty.
+    // A replacement that fails on a server can leave the name empty. Another job can have replaced the copy.
     private async ValueTask<bool> IsCopyInTrashAsync(Change change, CancellationToken cancellation) =>
         _request.KeepsVersions
-        && change is { Source: not null, SourceState: not SideState.Same, DestinationState: SideState.Removed, Baseline: { Kind: EntryKind.File } row }
+        && change is { Source: not null, SourceState: not SideState.Same, DestinationState: SideState.Removed or SideState.Content, Baseline: { Kind: EntryKind.File } row }
         && (await _state.Snapshots.FindPlacesAsync(_pair!, row, cancellation)).Any(place => place.Copy is null);
 
     private bool IsExcluded(Change change) =>

@@ -360,20 +360,34 @@ public sealed class PinAndPurgeTests : IDisposable
         Assert.DoesNotContain("untitled=secret", await RestoreAsync("3"));
     }
 
-    [Fact]
-    public async Task A_pinned_copy_that_was_emptied_before_its_original_changed_is_repaired()
+    [Theory]
+    [InlineData("")]
+    [InlineData("pinned")]
+    [InlineData("another content")]
+    [InlineData("PINNED CONTENT")]
+    [InlineData("later")]
+    public async Task A_pinned_copy_that_was_overwritten_before_its_original_changed_is_reported_and_repaired(
+        string other
+    )
     {
         _stage.Write("data/file", "pinned content");
         await _stage.DayAsync();
         await _stage.RunAsync(ExitCode.Done, "pin", "one", "1");
         await _stage.RunAsync(ExitCode.Done, "pin", "two", "1");
-        _stage.Write("one/file", "");
+        _stage.Write("one/file", other);
         _stage.Write("data/file", "later");
-        await _stage.RunAsync(ExitCode.Done, "run");
 
-        await _stage.TryAsync("verify", "--read");
+        Assert.Contains("1 finding", await _stage.RunAsync(ExitCode.Done, "run"), StringComparison.Ordinal);
+        Assert.Contains(
+            "repaired from two",
+            await _stage.RunAsync(ExitCode.Failed, "verify", "--read"),
+            StringComparison.Ordinal
+        );
 
+        await _stage.RunAsync(ExitCode.Done, "verify");
         Assert.Equal(["file=pinned content"], await RestoreAsync("1"));
+        var trash = Directory.GetFiles(_stage.Place("one/.holdfast/trash"), "file", SearchOption.AllDirectories);
+        Assert.Equal(other is "" ? [] : [other], trash.Select(File.ReadAllText));
     }
 
     [Fact]
