@@ -68,10 +68,11 @@ internal sealed class ScheduledRunner(JobRunner runner, HoldfastConfig config, I
         };
     }
 
-    private JobEnd End(IReadOnlyList<RunRecord> runs, JobStart start) =>
+    /// <summary>Logs the runs that the scheduler started, and returns the result of the job.</summary>
+    public JobEnd End(IReadOnlyList<RunRecord> runs, JobStart start) =>
         End(runs, start.Scope) with
         {
-            IsExplained = runs is [{ State: RunState.Partial } run] && run.Id == start.Missed?.Run,
+            IsExplained = runs is [{ State: RunState.Partial or RunState.Refused } run] && run.Id == start.Missed?.Run,
         };
 
     private async Task<IReadOnlyList<RunRecord>> StartAsync(JobStart start, CancellationToken cancellation)

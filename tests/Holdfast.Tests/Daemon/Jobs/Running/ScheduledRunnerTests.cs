@@ -3,6 +3,7 @@ using Holdfast.Daemon.Jobs.Running;
 using Holdfast.Daemon.Jobs.Scheduling;
 using Holdfast.Daemon.Jobs.StoreAccess;
 using Holdfast.Engine.Model;
+using Holdfast.Engine.Running;
 
 namespace Holdfast.Tests.Daemon.Jobs.Running;
 
@@ -44,10 +45,20 @@ public sealed class ScheduledRunnerTests : IAsyncDisposable
         Assert.Equal((true, isRepeated), (End(run).KeepsPace, End(run).Retry is { IsAll: true }));
     }
 
-    private JobEnd End(RunRecord run)
+    [Fact]
+    public void A_backup_that_saved_everything_and_asks_about_its_versions_leaves_no_unknown_files_behind()
+    {
+        var run = new RunRecord { Id = "r", Job = "mirror", Kind = "backup", Destination = "legacy", Started = _lab.Time.GetUtcNow(), State = RunState.Refused, PlanDigest = "abc", WasFull = true };
+        var missed = new MissedChanges();
+        Assert.False(End(run, missed).IsExplained);
+        missed.Take("r", Scope.All, []);
+        Assert.True(End(run, missed).IsExplained);
+    }
+
+    private JobEnd End(RunRecord run, MissedChanges? missed = null)
     {
         var config = new LabConfig(_lab);
         var runner = new JobRunner(config.Config, _lab.State, new StoreOpener(config.Config, _lab.Time), config.Requests, new RunIds(_lab.Time), new LiveRuns(), _lab.Time);
-        return new ScheduledRunner(runner, config.Config, Log.Silent, _lab.Time).End([run], Scope.All);
+        return new ScheduledRunner(runner, config.Config, Log.Silent, _lab.Time).End([run], new JobStart("mirror", RunTrigger.Schedule, Scope.All) { Missed = missed });
     }
 }
