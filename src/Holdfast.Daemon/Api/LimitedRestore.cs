@@ -25,6 +25,7 @@ internal sealed class LimitedRestore(Services services, RestoreRequest request, 
     private readonly ReadLimit _limit = request.Limit!;
     private readonly List<OperationRow> _steps = [];
     private readonly List<string> _problems = [];
+    private readonly List<string> _notes = [];
     private long _added;
     private long _addedFiles;
     private long _replaced;
@@ -139,6 +140,7 @@ internal sealed class LimitedRestore(Services services, RestoreRequest request, 
                     Added = _added,
                     Replaced = _replaced,
                     Problems = _problems,
+                    Notes = _notes,
                 }
             );
             services.Log.Info(
@@ -233,6 +235,8 @@ internal sealed class LimitedRestore(Services services, RestoreRequest request, 
             await using var content = wanted.IsFile ? await open() : null;
             await tree.WriteAsync(wanted, content, there is null ? null : FindNameAside(tree, path), cancellation);
         }
+        if (there is { IsFile: true, Links: > 1 } && _notes.Count < MaxProblems)
+            _notes.Add($"{path}: its other names (hard links) keep the content that was replaced");
         _ = there is null ? _added++ : _replaced++;
         _addedFiles += there is null && !wanted.IsDirectory ? 1 : 0;
         var kind =

@@ -290,6 +290,28 @@ public sealed partial class LimitedAccountTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_restore_says_that_other_names_of_a_replaced_file_keep_their_content()
+    {
+        await BackUpAsync();
+        Write("al/work/Analysis.ipynb", "second one", Al);
+        Posix.Link(Bytes("al/work/Analysis.ipynb"), Bytes("al/work/other name"));
+
+        var report = await RestoreAsync(
+            _al,
+            new Dictionary<string, object?>
+            {
+                ["store"] = "homes",
+                ["path"] = "al/work/Analysis.ipynb",
+                ["force"] = true,
+            }
+        );
+
+        Assert.Contains("hard links", report.GetProperty("notes")[0].GetString(), StringComparison.Ordinal);
+        Assert.Equal("first", File.ReadAllText(Home("al/work/Analysis.ipynb")));
+        Assert.Equal("second one", File.ReadAllText(Home("al/work/other name")));
+    }
+
+    [Fact]
     public async Task What_a_closed_directory_had_stays_hidden_when_the_user_makes_another_one_of_its_name()
     {
         Write("al/shared/private-name", Secret, Alice);
