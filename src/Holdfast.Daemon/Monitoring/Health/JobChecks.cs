@@ -99,9 +99,14 @@ internal static class JobChecks
         var entries = new Dictionary<string, long>(StringComparer.Ordinal);
         foreach (var job in context.Config.Jobs.Where(context.Config.Watches))
         {
+            // The last full run may be far behind the runs for changes. Permissions jobs have no baseline.
             var last = await FindRunAsync(context, job, run => run.WasFull, cancellation);
+            var pairs = await context.State.Baselines.PairsAsync(job.Name, cancellation);
             var store = job.From ?? job.Store ?? "";
-            entries[store] = Math.Max(entries.GetValueOrDefault(store), last?.Tally.Entries ?? 0);
+            entries[store] = pairs
+                .Select(one => one.Pair.Entries)
+                .Concat([last?.Tally.Entries ?? 0, entries.GetValueOrDefault(store)])
+                .Max();
         }
         // A daemon knows whether the limit is enough.
         var isInDoubt = context.Daemon is null || await context.HasProblemAsync("watches");
