@@ -73,7 +73,7 @@ public static class DatabaseFiles
     {
         ArgumentNullException.ThrowIfNull(file);
         // Shared memory is reset to three bytes, and grows by pages.
-        if (IsShared(file.Path)) return file.Size < PartHeaderSize || file.Size % 4096 == 0;
+        if (IsShared(file.Path)) return file.Size == 3 || file.Size % 4096 == 0;
         // The header of a journal is zero until it is synced, and again after the commit.
         if (start.Length < PartHeaderSize || !start.ContainsAnyExcept((byte)0)) return true;
         var magic = BinaryPrimitives.ReadUInt32BigEndian(start);

@@ -31,11 +31,14 @@ public sealed class LocalDatabaseTests : IDisposable
         Assert.Equal([".", "game", "other-wal", "text", "text-wal"], (await ListAsync()).Select(entry => entry.Path.ToString()));
     }
 
-    [Fact]
-    public async Task Other_files_with_the_names_of_its_parts_are_listed()
+    [Theory]
+    [InlineData(10)]
+    [InlineData(2)]
+    public async Task Other_files_with_the_names_of_its_parts_are_listed(int size)
     {
         Write("game", Database);
-        foreach (var name in new[] { "game-journal", "game-shm", "game-wal" }) Write(name, "dear diary"u8);
+        foreach (var name in new[] { "game-journal", "game-wal" }) Write(name, "dear diary"u8);
+        Write("game-shm", "dear diary"u8[..size]);
 
         Assert.Equal(
             [".", "game", "game-journal", "game-shm", "game-wal"],
