@@ -132,7 +132,8 @@ internal sealed class RestoreFromCopies(
                     );
                 if (missing is null && copy.Newer is { } newer)
                 {
-                    await report($"This is not the newest state: {newer} has a newer one, and could not be used");
+                    var remedy = newer.Remedy is null ? ", and could not be used" : $"; {newer.Remedy}";
+                    await report($"This is not the newest state: {newer.Store} has a newer one{remedy}");
                     exit = ExitCode.Failed;
                 }
                 missing = ended.Failed;
