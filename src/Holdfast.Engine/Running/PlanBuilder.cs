@@ -280,11 +280,13 @@ internal sealed class PlanBuilder : IPlanSink
         change is { Source: null, Baseline: { } row, DestinationState: SideState.Removed or SideState.Content }
         && (change.IsExcluded || (row.IsDamaged && _acknowledgedLosses.Contains(change.Path)));
 
-    // A replacement that fails on a server can leave the name empty. Another job can have replaced the copy.
+    // A replacement that fails on a server can leave the name empty. Another job can have replaced the copy,
+    // and without a catalog so can a run that the state does not know.
     private async ValueTask<bool> IsCopyInTrashAsync(Change change, CancellationToken cancellation) =>
         _request.KeepsVersions
-        && change is { Source: not null, SourceState: not SideState.Same, DestinationState: SideState.Removed or SideState.Content, Baseline: { Kind: EntryKind.File } row }
-        && (await _state.Snapshots.FindPlacesAsync(_pair!, row, cancellation)).Any(place => place.Copy is null);
+        && change is { Source: not null, SourceState: not SideState.Same, DestinationState: not SideState.Same, Baseline: { Kind: EntryKind.File } row }
+        && (change is { Destination: not null } && !_request.HasCatalog
+            || (await _state.Snapshots.FindPlacesAsync(_pair!, row, cancellation)).Any(place => place.Copy is null));
 
     private bool IsExcluded(Change change) =>
         change is { Source: null, DestinationState: SideState.Removed }
