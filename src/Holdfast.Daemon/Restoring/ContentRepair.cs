@@ -136,6 +136,24 @@ internal sealed class ContentRepair(
         }
     }
 
+    /// <summary>Records in the store which snapshots stay damaged, if that has changed.</summary>
+    /// <returns>A finding if the store does not take the record; otherwise null.</returns>
+    public async Task<Finding?> SaveDamageAsync(IReadOnlyList<Finding> lasting, CancellationToken cancellation)
+    {
+        var saved = new SavedDamage(state, pair);
+        try
+        {
+            if (await saved.DiffersAsync(check.Request.Destination, lasting, cancellation))
+                await saved.WriteAsync(await WritableAsync(cancellation), lasting, cancellation);
+            return null;
+        }
+        catch (StoreException e)
+        {
+            var message = $"only this machine knows which snapshots are damaged: {e.Message}";
+            return new Finding("damage-unsaved", Severity.Info, TreePath.Root, message);
+        }
+    }
+
     /// <inheritdoc/>
     public async ValueTask DisposeAsync()
     {

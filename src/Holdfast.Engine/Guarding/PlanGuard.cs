@@ -79,7 +79,11 @@ public sealed record PlanFacts
 /// <param name="Lacking">Files that the source lacks.</param>
 /// <param name="Older">Files of which the source has an earlier state.</param>
 /// <param name="HasOlderDirectories">Whether a directory has an earlier time, or a deleted entry is back.</param>
-public sealed record FirstRunFacts(string Restore, long Lacking, long Older, bool HasOlderDirectories);
+public sealed record FirstRunFacts(string Restore, long Lacking, long Older, bool HasOlderDirectories)
+{
+    /// <summary>Entries that are as saved but for their set-id bits, capabilities or flags, and missing devices.</summary>
+    public long Unprivileged { get; init; }
+}
 
 /// <summary>Checks a plan before anything is changed.</summary>
 public static class PlanGuard
@@ -203,7 +207,7 @@ public static class PlanGuard
             : rules.MaxDelete with { Files = Math.Min(rules.MaxDelete.Files ?? 0, FewFiles) };
         var lacksMany = lacking > found || Exceeds(limit, lacking, lacking + found);
         var isOlder = older > 0 || (lacking > 0 && hasOlderDirectories);
-        if (!lacksMany && !isOlder) return null;
+        if (!lacksMany && !isOlder) return CheckPrivileges(plan.FirstRun.Unprivileged);
         string?[] signs =
         [
             lacking > 0 ? $"lacks {HumanFormat.Count(lacking)} of its {HumanFormat.Of(lacking + found, "file")}" : null,
@@ -212,6 +216,16 @@ public static class PlanGuard
         var message = $"this is the first run to an existing backup, and the source {string.Join(" and ", signs.OfType<string>())}"
             + $"{(isOlder ? ", as if it was restored from an older copy" : "")}; nothing was changed. "
             + $"To get them back, run: {command}";
+        return new Refusal(RunReasons.EmptySource, message, true) { Doubts = new Doubts { Everything = true } };
+    }
+
+    // The last snapshot would lose what a restore has withheld.
+    private static Refusal? CheckPrivileges(long entries)
+    {
+        if (entries == 0) return null;
+        var message = "this is the first run to an existing backup, and the source lacks the set-id bits, capabilities, flags or device nodes "
+            + $"of {HumanFormat.Of(entries, "entry", "entries")}; nothing was changed. "
+            + "If you trust the backup, repeat the restore as root with: --backup LOCATION --trust-backup --force";
         return new Refusal(RunReasons.EmptySource, message, true) { Doubts = new Doubts { Everything = true } };
     }
 

@@ -54,6 +54,9 @@ public sealed record Finding(string Code, Severity Severity, TreePath Path, stri
     /// <summary>Code of a copy that was missing or damaged when its file changed. It stays until it is acknowledged.</summary>
     public const string LostVersion = "lost-version";
 
+    /// <summary>What precedes the name of a job in the owner of the findings of its checks.</summary>
+    public const string OfChecks = "verify:";
+
     /// <summary>The code of a damaged or missing version.</summary>
     public const string Version = "version";
 

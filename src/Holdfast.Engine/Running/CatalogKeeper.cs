@@ -345,11 +345,14 @@ public sealed class CatalogKeeper(IStateDb state, TimeProvider time, string fold
             .Select(segment => new CatalogSegment(segment.Key.First, segment.Key.Last, segment.Any(file => file.IsLast) ? segment.Max(file => file.Part) : 0));
         await state.Catalogs.EndReadingAsync(pair, catalog[0].Catalog, header, [.. there], damage.Count > 0, cancellation);
         if (damage.Count == 0 && store.Facts.Division is not null) await state.Catalogs.ContinueAsync(pair, isWritten: header.HasSnapshots, cancellation);
-        var questions = folder != Folder ? []
-            : await new SavedQuestions(state, store, pair).ReadAsync(catalog[0].Catalog, header.Source, cancellation);
-        if (damage.Count == 0) return questions;
+        IReadOnlyList<Finding> beside = folder != Folder ? [] :
+        [
+            .. await new SavedQuestions(state, store, pair).ReadAsync(catalog[0].Catalog, header.Source, cancellation),
+            .. await new SavedDamage(state, pair).ReadAsync(store, time.GetUtcNow(), cancellation),
+        ];
+        if (damage.Count == 0) return beside;
         var message = $"the catalog of job {pair.Job} is damaged; its readable part is used ({string.Join("; ", damage)})";
-        return [new Finding("catalog", Severity.Warning, TreePath.Root, message, "versions missing from it stay in .holdfast/trash; the next run writes a new catalog"), .. questions];
+        return [new Finding("catalog", Severity.Warning, TreePath.Root, message, "versions missing from it stay in .holdfast/trash; the next run writes a new catalog"), .. beside];
     }
 
     /// <summary>Takes over what a file tells.</summary>

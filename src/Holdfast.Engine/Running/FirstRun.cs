@@ -25,6 +25,7 @@ internal sealed class FirstRun(IStateDb state, RunRequest request, SyncPair pair
     private readonly HashSet<TreePath> _undeleted = [];
     private readonly HashSet<TreePath> _writtenSince = [];
     private HashSet<TreePath> _wereOlder = [];
+    private long _unprivileged;
     private bool _hasOlderDirectories;
     private bool _hasUndeletedDirectories;
 
@@ -92,7 +93,11 @@ internal sealed class FirstRun(IStateDb state, RunRequest request, SyncPair pair
         if (_writtenSince.Overlaps(_older.Keys))
             restore += "; those that were written since need --force, see: holdfast findings";
         var older = _older.Count + _withOlderMetadata.Count + _undeleted.Count;
-        return new FirstRunFacts(restore, Math.Min(lacking + unexamined, vanished), older, hasOlderDirectories);
+        return new FirstRunFacts(restore, Math.Min(lacking + unexamined, vanished), older, hasOlderDirectories)
+        {
+            Unprivileged =
+                _unprivileged + _lacking.Values.Count(row => row is { Kind: EntryKind.Special, HasPrivileges: true }),
+        };
     }
 
     private async Task CollectAsync(Operation[] operations, OlderStates states, CancellationToken cancellation)
@@ -130,6 +135,12 @@ internal sealed class FirstRun(IStateDb state, RunRequest request, SyncPair pair
                 _older[path] = wanted;
                 _writtenSince.Add(path);
             }
+            if (
+                age == EntryAge.Same
+                && wanted is { HasPrivileges: true }
+                && await LacksPrivilegesAsync(entry, wanted, cancellation)
+            )
+                _unprivileged++;
             if (age is EntryAge.Same or EntryAge.Newer || (entry.IsDirectory && age == EntryAge.EarlierTime))
                 continue;
             // A deleted directory may have to stay for newer files, so it is no reason to ask by itself.
@@ -143,6 +154,22 @@ internal sealed class FirstRun(IStateDb state, RunRequest request, SyncPair pair
             else if (age == EntryAge.Older || !OlderStates.IsAsSaved(entry, wanted, _common))
                 _older[path] = wanted;
         }
+    }
+
+    // A restore withholds them without root, or if it cannot trust the catalog.
+    private async ValueTask<bool> LacksPrivilegesAsync(Entry entry, BaselineEntry saved, CancellationToken cancellation)
+    {
+        var source = request.Source!;
+        if (entry.IsFile && source.Facts.Fidelity.Mode && (saved.Source.Mode & Entry.SetIds & ~entry.Mode) != 0)
+            return true;
+        return saved.Extra?.Xattrs is { } recorded
+            && source.Facts.Fidelity.Xattrs
+            && source.GetCapability<IMetadataStore>() is { } store
+            && (await store.ReadXattrsAsync(entry, cancellation)).Xattrs is { } own
+            && (
+                (recorded.HasCapabilities && !own.HasCapabilities)
+                || (recorded.Flags & ~own.Flags & ~FileFlags.NoDump) != FileFlags.None
+            );
     }
 
     // A new file hides the earlier time of its directory. A restored one that lacks all the last additions is older too.

@@ -259,6 +259,58 @@ public sealed class NewMachineTests : IDisposable
     }
 
     [Fact]
+    public async Task A_snapshot_that_a_check_could_not_repair_stays_damaged_until_it_is_repaired()
+    {
+        Configure("backup", "data", "data", "one");
+        foreach (var content in new[] { "first", "second" })
+        {
+            _stage.Write("data/file", content);
+            await _stage.DayAsync();
+        }
+        var version = Directory
+            .GetFiles(_stage.Place("one/.holdfast/trash"), "file", SearchOption.AllDirectories)
+            .Single();
+        await File.WriteAllTextAsync(version, "fXrst", TestContext.Current.CancellationToken);
+        await _stage.RunAsync(ExitCode.Failed, "verify", "--read");
+
+        LoseState();
+
+        Assert.Equal(["exact", "damaged"], await StatesAsync());
+        await _stage.DayAsync();
+        await _stage.RunAsync(ExitCode.Failed, "verify");
+        Assert.Equal(["exact", "damaged"], await StatesAsync());
+
+        await File.WriteAllTextAsync(version, "first", TestContext.Current.CancellationToken);
+        await _stage.RunAsync(ExitCode.Done, "verify");
+        LoseState();
+        Assert.Equal(["exact", "exact"], await StatesAsync());
+
+        async Task<IEnumerable<string?>> StatesAsync() =>
+            BackupFixture
+                .Rows(await _stage.RunAsync(ExitCode.Done, "snapshots", "one", "--json"))
+                .Select(row => row.GetProperty("state").GetString());
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task The_first_run_asks_if_the_source_lacks_set_id_bits_that_were_saved(bool isWithheld)
+    {
+        Configure("backup", "data", "data", "one");
+        _stage.Write("data/program", "code");
+        var mode = File.GetUnixFileMode(_stage.Place("data/program"));
+        File.SetUnixFileMode(_stage.Place("data/program"), mode | UnixFileMode.SetUser);
+        await _stage.DayAsync();
+        LoseState();
+        if (isWithheld)
+            File.SetUnixFileMode(_stage.Place("data/program"), mode);
+
+        var told = await _stage.RunAsync(isWithheld ? ExitCode.Refused : ExitCode.Done, "run");
+
+        Assert.Equal(isWithheld, told.Contains("lacks the set-id bits", StringComparison.Ordinal));
+    }
+
+    [Fact]
     public async Task A_restore_of_everything_fails_if_the_last_run_could_not_save_everything()
     {
         Configure("save", "data", "data");

@@ -1,3 +1,5 @@
+using Holdfast.Engine.Model;
+
 namespace Holdfast.Daemon.Jobs.Problems;
 
 /// <summary>Names under which findings are kept that no run of a job replaces. They have a colon, which no job has.</summary>
@@ -10,7 +12,7 @@ internal static class FindingOwners
     public const string Accounts = "accounts:";
 
     // The name of a job follows these.
-    public const string Checks = "verify:";
+    public const string Checks = Finding.OfChecks;
     public const string Retention = "retention:";
 
     /// <summary>The store of findings that are about none.</summary>
