@@ -69,7 +69,7 @@ public sealed class Restorer(IStateDb state, StoreOpening open, Func<string> nex
         };
         var ended = await lifecycle.RunAsync(RestoreAsync, cancellation);
         var unwritten = ended.Tally.Done > 0 && pairs.Count > 0 ? await WriteCatalogsAsync(store) : null;
-        var hint = Hint(undone, ended);
+        var hint = undone is null ? await WarnOfRollbackAsync(ended, store) : Hint(undone, ended);
         return new RestoreResult(ended, hint is null || unwritten is null ? hint ?? unwritten : $"{hint}\n{unwritten}");
 
         async Task<RunRecord> RestoreAsync()
@@ -93,11 +93,19 @@ public sealed class Restorer(IStateDb state, StoreOpening open, Func<string> nex
     private async Task CheckIsRecordedAsync(RestoreRequest request, IStore store, CancellationToken cancellation)
     {
         if (await store.StatAsync(request.Path, cancellation) is not { IsDirectory: true }) return;
-        var copies = await state.Versions.CopiesToAsync(store.Facts.Uuid, cancellation);
-        if (copies.Any(copy => JobKinds.Find(copy.Kind) is { KeepsVersions: true }) && await StoreWriter.IsOthersAsync(state, store, cancellation))
+        if (await IsBackupAsync(store, cancellation) && await StoreWriter.IsOthersAsync(state, store, cancellation))
             throw new RestoreException($"this would put earlier versions in the place of the copies in the backup {request.Store}, which another installation wrote last. "
                 + "To get files back, name their source, or add: --to DIR. To change the backup all the same, add --force");
     }
+
+    private async Task<string?> WarnOfRollbackAsync(RunRecord run, IStore store) =>
+        run.Tally.Done > 0 && await IsBackupAsync(store, CancellationToken.None)
+            ? $"This changed the backup {store.Facts.Name} itself, and nothing in its source. To get files back, name their source, or add: --to DIR\n"
+                + $"To take it back, run: holdfast undo {run.Id}"
+            : null;
+
+    private async Task<bool> IsBackupAsync(IStore store, CancellationToken cancellation) =>
+        (await state.Versions.CopiesToAsync(store.Facts.Uuid, cancellation)).Any(copy => JobKinds.Find(copy.Kind) is { KeepsVersions: true });
 
     // A new machine finds what went to the trash only by the catalogs. Returns a warning if there is no room for them.
     private async Task<string?> WriteCatalogsAsync(IStore store)
@@ -217,9 +225,8 @@ public sealed class Restorer(IStateDb state, StoreOpening open, Func<string> nex
     private static string StoreOf(RestoreRequest request, RunRecord? undone) =>
         undone?.Destination ?? request.Store ?? throw new RestoreException("a run or a store is required");
 
-    private static string? Hint(RunRecord? undone, RunRecord run)
+    private static string? Hint(RunRecord undone, RunRecord run)
     {
-        if (undone is null) return null;
         var created = undone.Tally.Creates + undone.Tally.Directories;
         var hints = new List<string>();
         if (created > 0 && !UndoPlanner.RemovesCreated(undone)) hints.Add($"What run {undone.Id} created stays: {HumanFormat.Of(created, "file or directory", "files and directories")}");

@@ -391,6 +391,23 @@ public sealed class PinAndPurgeTests : IDisposable
     }
 
     [Fact]
+    public async Task A_restore_in_the_backup_itself_says_so_and_how_to_take_it_back()
+    {
+        _stage.Configure("keep: { days: 30 }");
+        _stage.Write("data/file", "first");
+        await _stage.DayAsync();
+        _stage.Write("data/file", "second");
+        await _stage.DayAsync();
+
+        var told = await _stage.RunAsync(ExitCode.Done, "restore", "one:file");
+
+        Assert.Contains("changed the backup one itself", told, StringComparison.Ordinal);
+        await _stage.RunAsync(ExitCode.Done, "undo", told.Split("holdfast undo ")[1].Trim());
+        await _stage.RunAsync(ExitCode.Done, "run");
+        Assert.Equal("second", File.ReadAllText(_stage.Place("one/file")));
+    }
+
+    [Fact]
     public async Task A_purge_is_refused_if_a_snapshot_that_it_changes_was_pinned_after_the_plan()
     {
         _stage.Write("data/file", "content");
