@@ -87,6 +87,9 @@ internal sealed class RestoredView(SnapshotStore past, RestoreRequest request)
     /// <summary>Whether entries were listed with less access for that reason.</summary>
     public bool HasLimited { get; private set; }
 
+    /// <summary>The first deleted entry that has a stricter mode than it had, with its last snapshot; null for none.</summary>
+    public (TreePath Path, long Snapshot)? Closed { get; private set; }
+
     /// <summary>Whether any file that was read is the copy of an object with headers of its own.</summary>
     public bool HasHeaders => _hasHeaders;
 
@@ -308,6 +311,8 @@ internal sealed class RestoredView(SnapshotStore past, RestoreRequest request)
             Deleted += past.WasDeleted(entry.Path) ? 1 : 0;
             CountLink(entry, path);
         }
+        if (Closed is null && await past.FindBeforeClosingAsync(entry, cancellation) is { } snapshot)
+            Closed = (path, snapshot);
         entry = await WithOwnersAsync(entry, cancellation);
         entry = await KeepAccessAsync(entry, path, cancellation);
         var shown = entry.Path == path ? entry : entry with { Path = path };

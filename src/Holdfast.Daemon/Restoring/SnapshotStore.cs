@@ -143,6 +143,28 @@ internal sealed class SnapshotStore : IAsyncDisposable
             ? item.Saved is { } saved && (saved.Row.GoneAt > 0 || Series.HasDeletedFiles(saved.Part.Copy.Pair.Job))
             : _request.WithDeleted && _added.ContainsKey(path);
 
+    /// <summary>
+    /// The last snapshot with a deleted entry, if its copy was closed since because a directory above it was opened;
+    /// otherwise null.
+    /// </summary>
+    public async ValueTask<long?> FindBeforeClosingAsync(Entry entry, CancellationToken cancellation)
+    {
+        var (group, others) = ((entry.Mode >> 3) & 7, entry.Mode & 7);
+        if (
+            entry.Saved is not { GoneAt: > 0 } row
+            || (group != 0 && others != 0)
+            || await FindAsync(entry.Path, cancellation) is not { Saved.Part.Copy.Pair: { } pair }
+        )
+            return null;
+        var last = await _state
+            .Snapshots.ReadAllAsync(pair, Scope.Of([new ScopeItem(row.Path, false)]), cancellation)
+            .LastOrDefaultAsync(
+                one => one.Until > 0 && one.Row.Path == row.Path && one.Row.Kind == row.Kind,
+                cancellation
+            );
+        return last is not null && (last.Row.Source.Mode & ~row.Source.Mode) != 0 ? last.Until - 1 : null;
+    }
+
     /// <summary>Opens a file. Reading it fails if it does not have the recorded content.</summary>
     public async ValueTask<IContentReader> OpenReadAsync(TreePath path, CancellationToken cancellation)
     {
@@ -344,22 +366,11 @@ internal sealed class SnapshotStore : IAsyncDisposable
                     Mode = mode,
                 };
         }
-        // Numbers of inodes are unique only in one file system, and the names of one can be recorded at different times.
-        return row.Links > 1 ? entry with { Inode = LinkGroup(row, entry) } : entry;
-    }
-
-    private ulong LinkGroup(BaselineEntry row, Entry entry)
-    {
         // A repository has no birth times: of the rows that were read from it, only current ones get theirs back.
         var further = _store.Facts.IsRepository
             ? (row.Kind == EntryKind.File ? (long)row.Destination.Inode : 0)
             : row.Btime;
-        var text = FormattableString.Invariant(
-            $"{row.Source.Inode} {row.Size} {entry.Mtime} {entry.Mode} {entry.Uid} {entry.Gid} {further}"
-        );
-        return BitConverter.ToUInt64(
-            System.Security.Cryptography.SHA256.HashData(System.Text.Encoding.ASCII.GetBytes(text))
-        );
+        return row.WithLinkGroup(entry, further);
     }
 
     // What is not recorded belongs to whoever restores it, if the store does not keep owners.

@@ -1,3 +1,6 @@
+using System.Security.Cryptography;
+using System.Text;
+
 namespace Holdfast.Engine.Model;
 
 /// <summary>How one side looked when it was last agreed on.</summary>
@@ -156,6 +159,19 @@ public sealed record BaselineEntry
             Saved = this,
         };
         return attributes?.AccessList is { } list ? entry with { Mode = Acl.ModeWith(entry.Mode, list) } : WithSafeMode(entry);
+    }
+
+    /// <summary>
+    /// Gives an entry of this row an inode number that only its hard links share. Real numbers are unique only in one
+    /// file system, and the names of one file can be recorded at different times.
+    /// </summary>
+    /// <param name="entry">The entry.</param>
+    /// <param name="identity">What else tells files apart, such as the birth time.</param>
+    public Entry WithLinkGroup(Entry entry, long identity)
+    {
+        if (Links <= 1) return entry;
+        var text = FormattableString.Invariant($"{Source.Inode} {Size} {entry.Mtime} {entry.Mode} {entry.Uid} {entry.Gid} {identity}");
+        return entry with { Links = Links, Inode = BitConverter.ToUInt64(SHA256.HashData(Encoding.ASCII.GetBytes(text))) };
     }
 
     /// <summary>Whether the owner and mode of the source are real ones. Buckets and drives invent them.</summary>

@@ -45,8 +45,12 @@ public sealed class RentedMachineTests : IDisposable
         await hub.UntilAsync(row => row.Trees is [{ State: "safe" }], "the first copy");
         File.Delete(maker.At("made/old"));
         maker.Write("made/models/best", "best");
+        Posix.Link(Posix.Join(maker.At("made/models"), "best"u8), Posix.Join(maker.At("made/models"), "latest"u8));
         await hub.UntilAsync(
-            row => hub.FindCopies("best").Length == 1 && row.Trees is [{ State: "safe" }],
+            row =>
+                hub.FindCopies("latest").Length == 1
+                && hub.FindCopies("best").Length == 1
+                && row.Trees is [{ State: "safe" }],
             "the second copy"
         );
         await hub.RunAsync("run", "sets", "--once");
@@ -76,6 +80,8 @@ public sealed class RentedMachineTests : IDisposable
         joined = await next.RunAsync(token.Output, ["cluster", "join", "--fetch"]);
         Assert.True(joined.Code == 0, joined.Output + joined.Error);
         Assert.Equal("theirs", File.ReadAllText(next.At("made/kept")));
+        await File.WriteAllTextAsync(next.At("made/models/best"), "one file", TestContext.Current.CancellationToken);
+        Assert.Equal("one file", File.ReadAllText(next.At("made/models/latest")));
     }
 
     [Fact]

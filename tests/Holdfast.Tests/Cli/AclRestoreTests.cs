@@ -191,8 +191,10 @@ public sealed class AclRestoreTests : IDisposable
 
         await _stage.DayAsync();
 
-        await _stage.RunAsync(ExitCode.Done, "restore", "one:.", "--to", "./back");
-        await _stage.RunAsync(ExitCode.Done, "restore", "one:.", "--at", "60h", "--to", "./then");
+        var told = await _stage.RunAsync(ExitCode.Done, "restore", "one:.", "--to", "./back");
+        Assert.Matches("paper/old/secret: .* stricter modes(?s:.*)snapshot 1 of one", told);
+        told = await _stage.RunAsync(ExitCode.Done, "restore", "one:.", "--at", "60h", "--to", "./then");
+        Assert.DoesNotContain("stricter", told, StringComparison.Ordinal);
         Assert.Equal([Closed, Open, Closed, Open], Of("one").Concat(Of("back")));
         Assert.Equal([Open, Open], Of("then"));
 

@@ -10,7 +10,7 @@ namespace Holdfast.Daemon.Cluster.Trees;
 /// </summary>
 internal sealed class LastState(IStore copy, IBaselines baselines, SyncPair pair) : MappedStore
 {
-    public override StoreFacts Facts { get; } = FactsOf(copy);
+    public override StoreFacts Facts { get; } = FactsOf(copy, hasHardLinks: true);
 
     public override async IAsyncEnumerable<Entry> ListAsync(
         ListRequest request,
@@ -26,13 +26,13 @@ internal sealed class LastState(IStore copy, IBaselines baselines, SyncPair pair
                 && !record.Path.IsRoot
                 && request.Filters.DecideFromRoot(record.Path, record.Kind == EntryKind.Directory).Included
             )
-                yield return record.AsSeen(record.Source);
+                yield return EntryOf(record);
         }
     }
 
     public override async ValueTask<Entry?> StatAsync(TreePath path, CancellationToken cancellation) =>
         path.IsRoot ? await RootAsync(cancellation)
-        : await FindAsync(path, cancellation) is { } record ? record.AsSeen(record.Source)
+        : await FindAsync(path, cancellation) is { } record ? EntryOf(record)
         : null;
 
     public override ValueTask DisposeAsync() => copy.DisposeAsync();
@@ -50,6 +50,11 @@ internal sealed class LastState(IStore copy, IBaselines baselines, SyncPair pair
         )
             ? (copy, entry)
             : null;
+
+    private static Entry EntryOf(BaselineEntry record) =>
+        record.IsDirectory
+            ? record.AsSeen(record.Source)
+            : record.WithLinkGroup(record.AsSeen(record.Source), record.Btime);
 
     private static bool IsThere(BaselineEntry record) => record is { GoneAt: 0, Kind: not EntryKind.Special };
 

@@ -56,7 +56,7 @@ internal abstract class MappedStore : IStore, IMetadataStore
     public ValueTask DeleteAsync(Entry expected, CancellationToken cancellation) => throw ReadOnly(expected.Path);
 
     /// <summary>The facts of a store, with the metadata that the listing has whatever that store keeps.</summary>
-    protected static StoreFacts FactsOf(IStore store) =>
+    protected static StoreFacts FactsOf(IStore store, bool hasHardLinks = false) =>
         store.Facts with
         {
             Fidelity = store.Facts.Fidelity with
@@ -64,7 +64,7 @@ internal abstract class MappedStore : IStore, IMetadataStore
                 Owner = true,
                 Mode = true,
                 Symlinks = true,
-                HardLinks = false,
+                HardLinks = hasHardLinks,
                 MtimeGrain = 1,
             },
         };

@@ -3,6 +3,7 @@ using Holdfast.Daemon.Cluster.Trees;
 using Holdfast.Daemon.Jobs.StoreAccess;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
+using Holdfast.TestKit;
 using Holdfast.Tests.Daemon.Cluster.Copying;
 
 namespace Holdfast.Tests.Daemon.Cluster.Trees;
@@ -10,6 +11,29 @@ namespace Holdfast.Tests.Daemon.Cluster.Trees;
 [Trait("row", "C6")]
 public sealed class LastStateTests : CopyFixture
 {
+    [Fact]
+    public async Task A_copy_shows_which_files_of_its_origin_were_hard_links()
+    {
+        var copy = await CopyAsync("training");
+        await File.WriteAllTextAsync(In("training/a"), "same", Cancellation);
+        await File.WriteAllTextAsync(In("training/c"), "same", Cancellation);
+        Posix.Link(Posix.Join(In("training"), "a"u8), Posix.Join(In("training"), "b"u8));
+        await UpdateAsync(copy);
+        Copies.Save(copy with { Session = "s" });
+
+        var trees = new NodeTrees("hub", [], Copies, Runs, State.Baselines, Time);
+        await using var last = await trees.FindLastState(copy.Tree)!(Cancellation);
+
+        var files = await last.ListAsync(ListRequest.Everything, Cancellation)
+            .Where(one => one.IsFile)
+            .ToListAsync(Cancellation);
+        Assert.True(last.Facts.Fidelity.HardLinks);
+        Assert.Equal(
+            [(2, true), (2, true), (1, false)],
+            files.Select(file => (file.Links, file.Inode == files[0].Inode))
+        );
+    }
+
     [Fact]
     public async Task A_copy_shows_the_set_of_its_origin_without_what_was_deleted_and_refuses_a_changed_file()
     {
