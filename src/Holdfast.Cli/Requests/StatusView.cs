@@ -39,7 +39,7 @@ internal sealed class StatusView(Screen screen, TimeProvider time, bool jobsOnly
             : $"{screen.Paint("not running", Tone.Warning)} (start it with 'holdfast daemon' or 'holdfast service install')";
         screen.Line($"{screen.Paint("Holdfast", Tone.Strong)} {status.Version}");
         screen.Line($"daemon   {daemon}");
-        screen.Line($"health   {screen.Paint(StatusText.OfHealth(status.Health), StatusColors.OfSeverity(status.Health))}{(status.Errors + status.Warnings == 0 ? "" : $": {HumanFormat.Of(status.Errors, "error")}, {HumanFormat.Of(status.Warnings, "warning")}")}{(status.Acknowledged == 0 ? "" : $", {status.Acknowledged} acknowledged")}");
+        screen.Line($"health   {screen.Paint(StatusText.OfHealth(status.Health), StatusColors.OfSeverity(status.Health))}{(status.Errors + status.Warnings == 0 ? "" : $"; findings: {HumanFormat.Of(status.Errors, "error")}, {HumanFormat.Of(status.Warnings, "warning")}")}{(status.Acknowledged == 0 ? "" : $", {status.Acknowledged} acknowledged")}");
         if (status.Summary.Length > 0) screen.Line(Printable.Text($"         {status.Summary}"));
         if (status.Problems is [var first, ..]) screen.Line(Printable.Text($"remedy   {first.Remedy}"));
         screen.Line(Printable.Text($"config   {status.ConfigFile}"));
