@@ -39,7 +39,8 @@ internal static class PlanEstimator
     private static async ValueTask<IReadOnlyList<PastRun>> PastAsync(IRunViews views, RunRecord run, bool hadWork, CancellationToken cancellation)
     {
         var query = new RunQuery(run.Job, null, null, Looked) { Destination = run.Destination, WithoutPlans = true, Ended = true, HadWork = hadWork };
-        return [.. (await views.RunsAsync(query, cancellation)).Where(past => past.Ended is not null && past.Kind == run.Kind && (hadWork || past.WasFull)).Select(past => new PastRun((past.Ended!.Value - past.Started).TotalSeconds, WorkOf(past.Tally), past.Tally.Bytes))];
+        // The time of an approved run includes its wait for the approval.
+        return [.. (await views.RunsAsync(query, cancellation)).Where(past => past is { Ended: not null, ApprovedDigest: null } && past.Kind == run.Kind && (hadWork || past.WasFull)).Select(past => new PastRun((past.Ended!.Value - past.Started).TotalSeconds, WorkOf(past.Tally), past.Tally.Bytes))];
     }
 
     private static long WorkOf(Tally tally) => tally.Touching + tally.Checks;

@@ -1,4 +1,5 @@
 using Holdfast.Cli.Rendering;
+using Holdfast.Contracts;
 using Holdfast.Contracts.Commands;
 
 namespace Holdfast.Tests.Cli;
@@ -19,6 +20,22 @@ public sealed class EstimatesTests
             ],
         };
         Assert.Equal(["time: about 2 min 5 s to 4 min, based on 7 earlier runs", "aws: 1.2 GB upload, 1,240 PUT, COPY, POST or LIST, 14 GET or HEAD, 1 DELETE, costs less than 0.01 EUR, plus 1.50 EUR per month for added storage"], Estimates.Lines(estimate));
+    }
+
+    [Fact]
+    public async Task The_wait_for_an_approval_does_not_count_as_the_time_of_a_run()
+    {
+        using var stage = new BackupFixture("");
+        stage.Write("data/first", "1");
+        foreach (var plan in BackupFixture.Rows(await stage.RunAsync(ExitCode.Done, "plan", "backup", "--json")).Where(row => row.TryGetProperty("trigger", out _)).ToList())
+        {
+            stage.Time.Advance(TimeSpan.FromMinutes(20));
+            await stage.RunAsync(ExitCode.Done, "approve", plan.GetProperty("id").GetString()!);
+        }
+        Assert.Equal(["first=1"], stage.Tree("one"));
+        stage.Write("data/second", "2");
+
+        Assert.DoesNotContain(" min", await stage.RunAsync(ExitCode.Done, "plan", "backup"), StringComparison.Ordinal);
     }
 
     [Fact]
