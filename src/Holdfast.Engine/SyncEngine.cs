@@ -86,12 +86,12 @@ public sealed class SyncEngine(IStateDb state, TimeProvider time)
             foreach (var store in request.Stores.Where(store => isSourceKnown || store != request.Source))
                 await request.SaveStoreAsync(state, store, time, cancellation);
 
-            var log = new TransferLog(state, request, time);
-            if (await log.Writer.CheckAsync(cancellation) is { } otherWriter)
+            var records = new DestinationRecords(state, request, time);
+            if (await records.Writer.CheckAsync(cancellation) is { } otherWriter)
                 return lifecycle.Run.Refused(otherWriter);
-            var pair = await log.RecoverAsync(cancellation);
+            var pair = await records.RecoverAsync(cancellation);
             var widened = request with { Scope = await WithGoneAsync(request.Scope, pair, cancellation) };
-            return await steps(new SyncSteps(state, widened, lifecycle, log, pair, time) { Doubt = doubt });
+            return await steps(new SyncSteps(state, widened, lifecycle, records, pair, time) { Doubt = doubt });
         }
     }
 
@@ -114,7 +114,7 @@ public sealed class SyncEngine(IStateDb state, TimeProvider time)
     {
         var store = request.Destination.Facts;
         request = request with { Run = request.Run with { DestinationUuid = store.Uuid } };
-        // A source gets its marker from a restore, and loses no versions with it.
+        // Restores have no baseline. Their destination is a source, where a lost marker means no lost versions.
         if (request.HasBaseline && request.Before.HasLostMarker(store))
             request = request with { Noted = [.. request.Noted, LostMarker] };
         var wasHeld =

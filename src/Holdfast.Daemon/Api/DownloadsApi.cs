@@ -107,7 +107,7 @@ internal static class DownloadsApi
         // A limited account reads only copies: the record tells whose files they are.
         var isSource = finder.IsSource(where.Store) || wanted.Limit is not null;
         FoundCopy[] copies = [.. (at is null && !isSaved) || !isSource ? [new FoundCopy(where.Store, at)] : Array.Empty<FoundCopy>(), .. isSource ? await finder.FindAsync(where.Store, where.Path, at, cancellation) : finder.Siblings(where.Store).Select(other => new FoundCopy(other, at))];
-        if (copies.Length == 0) throw RestoreElsewhere.Nothing(wanted);
+        if (copies.Length == 0) throw SnapshotRestore.Nothing(wanted);
         // Other copies have a snapshot of about that time only.
         if (isSource && wanted.Snapshot is { } named
             && await services.State.Versions.CopiesToAsync(named.StoreUuid, cancellation) is [var own, ..])

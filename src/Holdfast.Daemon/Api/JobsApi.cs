@@ -139,7 +139,7 @@ internal sealed class JobsApi(ApiContext parts)
             Destinations = JobRequests.DestinationsOf(job),
             Schedule = [.. Schedule(services.Config, job)],
             After = job.After,
-            MovesData = job.WritesDestinations,
+            MovesData = job.CopiesFiles,
             Status = status,
             LastRun = last is [var run] ? Rows.Of(run) : null,
             // Of each destination only what was asked last: what came before it is out of date.

@@ -178,7 +178,7 @@ internal sealed class LimitedRestore(Services services, RestoreRequest request, 
                 if (
                     entry.IsFile
                     && tree.Find(entry.Path) is { IsFile: true }
-                    && await RestoreElsewhere.WithAccessAsync(source, entry.Path, cancellation) is { } current
+                    && await SnapshotRestore.WithAccessAsync(source, entry.Path, cancellation) is { } current
                 )
                     wanted = AccessLimit.Common(wanted, current);
                 problem = await CopyAsync(tree, wanted, () => part.OpenIntactAsync(entry, cancellation), cancellation);

@@ -54,7 +54,7 @@ internal sealed class OverviewReader : IDisposable
         return new Overview(row)
         {
             Runs = [.. snapshot.Runs.Select(Rows.Of)],
-            State = StateOf(row.Jobs.Where(job => _services.Config.FindJob(job.Name) is { WritesDestinations: true }).Select(job => job.Held).ToArray()),
+            State = StateOf(row.Jobs.Where(job => _services.Config.FindJob(job.Name) is { CopiesFiles: true }).Select(job => job.Held).ToArray()),
             Reasons = snapshot.Reasons,
             Headlines = snapshot.Headlines,
             UptimeSeconds = row.DaemonSince is { } since ? (long)(now - since).TotalSeconds : 0,

@@ -65,7 +65,7 @@ internal sealed class ProtectionApi(ApiContext parts)
 
     private async Task<Protection> ReadAsync(HttpContext context, CancellationToken cancellation)
     {
-        var jobs = Config.Jobs.Where(job => job is { WritesDestinations: true, From: not null }).ToList();
+        var jobs = Config.Jobs.Where(job => job is { CopiesFiles: true, From: not null }).ToList();
         var (copies, gaps) = (new List<ProtectedCopy>(), new List<ProtectionGap>());
         foreach (var job in jobs)
         {

@@ -251,7 +251,7 @@ internal static class RestoresApi
         foreach (
             var separate in begun is null || copy is null
                 ? []
-                : await RestoreToOriginHandler.JoinAsync(services, request, to, copy, cancellation)
+                : await CopyChoice.JoinAsync(services, request, to, copy, cancellation)
         )
             await WarnAsync(separate);
         return (new Ended(runs, isDone, problems) { Notes = notes }, left);
@@ -334,7 +334,7 @@ internal static class RestoresApi
         var destinations = finder.Destinations(source);
         if (request.Store is { } named && named != source && finder.IsSource(named))
         {
-            var own = await RestoreToOriginHandler.RecordedAsync(services, request, named, warn, cancellation);
+            var own = await CopyChoice.RecordedAsync(services, request, named, warn, cancellation);
             return
                 own.Where(copy => copy.Store != source).ToList() is var others && others.Exists(copy => copy.HasSource)
                 ? others
@@ -346,9 +346,9 @@ internal static class RestoresApi
             && destinations.Contains(request.Store);
         if (request.Store != source && !isEverything)
             return null;
-        var copies = await RestoreToOriginHandler.RecordedAsync(services, request, source, warn, cancellation);
+        var copies = await CopyChoice.RecordedAsync(services, request, source, warn, cancellation);
         if (request.Store == source)
-            return copies is [] ? throw RestoreElsewhere.Nothing(request) : copies;
+            return copies is [] ? throw SnapshotRestore.Nothing(request) : copies;
         copies = [.. copies.OrderBy(copy => copy.Store != request.Store)];
         return FoundCopy.Additions(request, copies).Any() || FoundCopy.LeftOut(request, copies).Any() ? copies : null;
     }
@@ -393,7 +393,7 @@ internal static class RestoresApi
             return Task.CompletedTask;
         }
 
-        async Task<ElsewhereResult> FromAsync(RestoreRequest wanted)
+        async Task<SnapshotRestoreResult> FromAsync(RestoreRequest wanted)
         {
             var result = await StoreRestore.RunAsync(
                 services,
@@ -407,7 +407,7 @@ internal static class RestoresApi
             // What this run tried again is no longer a problem of the one before.
             var retried = wanted.Only?.Except(result.Failed).ToHashSet() ?? [];
             left.RemoveAll(finding => retried.Contains(finding.Path));
-            left.AddRange(result.Left.Where(RestoreElsewhereHandler.IsIncomplete));
+            left.AddRange(result.Left.Where(RestoreTargets.IsIncomplete));
             notes.AddRange(result.Left.Except(left).Select(finding => $"{finding.Path}: {finding.Message}"));
             runs.Add(result.Run);
             return result;

@@ -73,7 +73,7 @@ internal sealed class StoresApi(ApiContext parts)
     private static StoreDetail Detail(HoldfastConfig config, StoreConfig store, IReadOnlyList<StoreRow> rows)
     {
         var row = rows.FirstOrDefault(one => one.Name == store.Name);
-        var writers = config.Jobs.Where(job => job.WritesDestinations && job.To.Contains(store.Name)).ToArray();
+        var writers = config.Jobs.Where(job => job.CopiesFiles && job.To.Contains(store.Name)).ToArray();
         return new StoreDetail
         {
             Name = store.Name,

@@ -185,7 +185,7 @@ public sealed record JobConfig
     public bool IsReadOnly => KindInfo.Effect is JobEffect.None or JobEffect.ReplicatesShares or JobEffect.DistributesSets;
 
     /// <summary>Whether it copies files to the stores of <see cref="To"/>.</summary>
-    public bool WritesDestinations => KindInfo.Effect == JobEffect.CopiesFiles;
+    public bool CopiesFiles => KindInfo.Effect == JobEffect.CopiesFiles;
 
     /// <summary>Whether it works in a store, or writes to it.</summary>
     public bool Needs(string store) => Store == store

@@ -75,11 +75,7 @@ internal sealed class SectionCheck(
     public void NoCopy(JobConfig job, string field, string expected, string removed)
     {
         foreach (var (name, _) in NamesOf(field))
-        foreach (
-            var writer in config.Jobs.Where(other =>
-                other.WritesDestinations && other != job && other.To.Contains(name)
-            )
-        )
+        foreach (var writer in config.Jobs.Where(other => other.CopiesFiles && other != job && other.To.Contains(name)))
         {
             var found = $"'{name}', which job '{writer.Name}' copies '{writer.From}' to";
             Error(

@@ -7,6 +7,6 @@ internal static class BackupDirectories
 {
     /// <summary>Their paths.</summary>
     public static IReadOnlyList<string> Of(HoldfastConfig config) =>
-        [.. config.Jobs.Where(job => job.WritesDestinations).SelectMany(job => job.To).Distinct(StringComparer.Ordinal)
+        [.. config.Jobs.Where(job => job.CopiesFiles).SelectMany(job => job.To).Distinct(StringComparer.Ordinal)
             .Select(name => config.FindStore(name)?.Path).OfType<string>()];
 }

@@ -95,7 +95,7 @@ internal sealed class Deleter(IStateDb state, IStore store, JobConfig job)
     public async Task WithLockAsync(Func<Task> work, TimeProvider time, CancellationToken cancellation)
     {
         // Runs that copy files have checked that the store is ours.
-        if (!job.WritesDestinations && await StoreWriter.IsOthersAsync(state, store, cancellation))
+        if (!job.CopiesFiles && await StoreWriter.IsOthersAsync(state, store, cancellation))
             return;
         await using var held = await StoreLocking.TryLockAsync(store, cancellation);
         if (held is null)

@@ -39,7 +39,7 @@ internal sealed class Retention(HoldfastConfig config, IStateDb state, Func<stri
     public async Task<long> ThinAsync(JobConfig job, RunRecord run, IStore store, CancellationToken cancellation)
     {
         if (
-            !job.WritesDestinations
+            !job.CopiesFiles
             || run.Trigger is RunTrigger.Command or RunTrigger.Plan
             || run.Tally is { Replaces: 0 } or { Done: > MaxOperations }
         )
@@ -85,7 +85,7 @@ internal sealed class Retention(HoldfastConfig config, IStateDb state, Func<stri
     public async Task AfterAsync(JobConfig job, IStore store, long added, CancellationToken cancellation)
     {
         if (
-            !job.WritesDestinations
+            !job.CopiesFiles
             || store.GetCapability<IVersionStore>() is null
             || store.GetCapability<ITrashStore>() is null
         )

@@ -92,7 +92,7 @@ internal sealed record RetentionPlan(
     private static (JobConfig[] Jobs, KeepRules Rules) RulesOf(HoldfastConfig config, JobConfig job, string store)
     {
         var others = config.Jobs.Where(other =>
-            other.Name != job.Name && other.WritesDestinations && other.To.Contains(store)
+            other.Name != job.Name && other.CopiesFiles && other.To.Contains(store)
         );
         JobConfig[] jobs = job.Part is null && !HasOwnSnapshots(config, store) ? [job, .. others] : [job];
         var backups = jobs.Where(one => one.KindInfo.KeepsVersions).Select(one => config.KeepOf(one, store));

@@ -15,7 +15,7 @@ internal sealed class SnapshotRetention(HoldfastConfig config, IStateDb state, T
     /// <summary>Does that once an hour, and at once if the store is full. Does nothing in other stores.</summary>
     public async Task AfterAsync(JobConfig job, IStore store, bool isFull, CancellationToken cancellation)
     {
-        if (!job.WritesDestinations || store.GetCapability<IRepository>() is not { } repository)
+        if (!job.CopiesFiles || store.GetCapability<IRepository>() is not { } repository)
             return;
         var (now, key) = (await state.Runs.TimeAsync(time.GetUtcNow(), cancellation), $"{Retention.Kind}/{job.Name}");
         var last = await state.Stores.FindTrashAsync(store.Facts.Uuid, key, cancellation);

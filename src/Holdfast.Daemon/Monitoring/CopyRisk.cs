@@ -26,7 +26,7 @@ internal sealed record CopyRisk(
         return
         [
             .. from job in jobs
-            where job.Job.WritesDestinations
+            where job.Job.CopiesFiles
             from copy in job.Destinations
             select new CopyRisk(
                 job.Job.Name,

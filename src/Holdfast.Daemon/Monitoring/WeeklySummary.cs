@@ -36,7 +36,7 @@ internal static class WeeklySummary
             var week = (await runs.ListAsync(job.Name, MaxRuns, cancellation))
                 .Where(run => run.Started > now.AddDays(-7) && !run.IsPlanOnly)
                 .ToArray();
-            if (!job.WritesDestinations)
+            if (!job.CopiesFiles)
                 text.AppendLine(CultureInfo.InvariantCulture, $"{job.Name}: {Describe(week)}");
             foreach (var copy in copies.Where(copy => copy.Job == job.Name))
             {

@@ -60,7 +60,7 @@ internal sealed partial class BackupSetup
     {
         var from = job.Sources.Select(source => AddFoundSource(source, job.IsList)).ToList();
         string[] schedule = request.Cron is { } cron ? [$"cron: {YamlText.Quoted(cron)}"] : [];
-        var writers = _present.Jobs.Where(one => one.WritesDestinations && one.To.Contains(store)).ToList();
+        var writers = _present.Jobs.Where(one => one.CopiesFiles && one.To.Contains(store)).ToList();
         if (writers.Find(one => one.Sources.SequenceEqual(from)) is { } known)
         {
             // A rehearsal has left it without a schedule.

@@ -90,7 +90,7 @@ internal sealed partial class BackupSetup(ConfigSources sources, string before)
                     ? $"the key file of the store '{store.Name}' is missing: copy {key} to {file}, and leave out --key"
                     : $"the store '{store.Name}' has another key file in {sources.File}; leave out --key"
             );
-        var job = _present.Jobs.FirstOrDefault(one => one.WritesDestinations && one.To.Contains(store.Name));
+        var job = _present.Jobs.FirstOrDefault(one => one.CopiesFiles && one.To.Contains(store.Name));
         return job is null or { Kind: JobKind.Backup }
             ? job
             : throw new JobException(

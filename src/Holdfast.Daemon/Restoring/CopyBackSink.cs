@@ -29,7 +29,7 @@ internal sealed class CopyBackSink(
             && refused.TryGetValue(operation.Path, out var why)
         )
         {
-            Report(new Finding(RestoreElsewhere.StaleLog, Severity.Warning, operation.Path, why));
+            Report(new Finding(SnapshotRestore.StaleLog, Severity.Warning, operation.Path, why));
             return;
         }
         if (metadata.Plan(operation, Report) is not { } allowed)
@@ -59,7 +59,7 @@ internal sealed class CopyBackSink(
     {
         if (finding.Code == Finding.Extraneous)
             return;
-        if (findings.Count < RestoreElsewhere.MaxLeft)
+        if (findings.Count < SnapshotRestore.MaxLeft)
             findings.Add(finding);
         sink.Report(finding);
     }

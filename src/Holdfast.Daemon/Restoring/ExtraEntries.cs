@@ -109,7 +109,7 @@ internal sealed class ExtraEntries(
             {
                 var message = $"it differs from the snapshot, but keeps its flag +i or +a: {e.Cause}";
                 _findings.Add(
-                    new Finding(RestoreElsewhere.Attributes, Severity.Warning, there.Path, message, "run: chattr -ia")
+                    new Finding(SnapshotRestore.Attributes, Severity.Warning, there.Path, message, "run: chattr -ia")
                 );
             }
         }
@@ -153,7 +153,7 @@ internal sealed class ExtraEntries(
             const string Message = "the snapshot does not have this database, but it stays: a program has it open";
             _findings.Add(
                 new Finding(
-                    RestoreElsewhere.StaleLog,
+                    SnapshotRestore.StaleLog,
                     Severity.Warning,
                     there.Path,
                     Message,

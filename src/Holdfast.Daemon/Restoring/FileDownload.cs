@@ -45,7 +45,7 @@ internal sealed class FileDownload : IAsyncDisposable
     public static async Task<FileDownload> OpenAsync(RestoredView store, TreePath path, DateTimeOffset? at, IReadOnlyList<Func<CancellationToken, Task<FileDownload>>> others, CancellationToken cancellation)
     {
         var first = await ListAsync(store, cancellation).FirstOrDefaultAsync(cancellation)
-            ?? throw RestoreElsewhere.Nothing(new RestoreRequest { Store = store.Facts.Name, Path = path, At = at });
+            ?? throw SnapshotRestore.Nothing(new RestoreRequest { Store = store.Facts.Name, Path = path, At = at });
         return new FileDownload(store, path, path.IsRoot ? new Entry { Path = path, Kind = EntryKind.Directory } : first, others);
     }
 

@@ -1,5 +1,4 @@
 using Holdfast.Daemon.Configuration;
-using Holdfast.Daemon.Jobs.StoreAccess;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
 

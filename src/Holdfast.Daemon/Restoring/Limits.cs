@@ -10,7 +10,7 @@ internal static class Limits
     /// <summary>The word of the limit and a sentence; null when none keeps it out.</summary>
     public static (string Word, string Why)? KeepingOut(JobConfig job, Entry? source, DateTimeOffset now)
     {
-        if (source is not { IsFile: true } || !job.WritesDestinations) return null;
+        if (source is not { IsFile: true } || !job.CopiesFiles) return null;
         var age = now - DateTimeOffset.UnixEpoch.AddTicks(source.Mtime / 100);
         if (source.Size < job.MinSize) return ("min-size", $"its size of {HumanFormat.Bytes(source.Size)} is less than min-size ({HumanFormat.Bytes(job.MinSize.Value)})");
         if (source.Size > job.MaxSize) return ("max-size", $"its size of {HumanFormat.Bytes(source.Size)} is more than max-size ({HumanFormat.Bytes(job.MaxSize.Value)})");

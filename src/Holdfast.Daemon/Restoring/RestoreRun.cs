@@ -27,7 +27,7 @@ internal sealed class RestoreRun(IStateDb state, IStateDb record, Func<string> n
     /// <param name="cancellation">Ends it between two operations.</param>
     /// <param name="extra">Finds what is there and not in the snapshot; null to ignore that.</param>
     /// <param name="mark">What tells jobs that the restore has not ended; null for nothing.</param>
-    public async Task<ElsewhereResult> RunAsync(
+    public async Task<SnapshotRestoreResult> RunAsync(
         RestoreRequest request,
         IStore past,
         IStore to,
@@ -141,11 +141,11 @@ internal sealed class RestoreRun(IStateDb state, IStateDb record, Func<string> n
         begun?.Invoke(run, asked.Progress);
         var ended = await new SyncEngine(record, time).RunAsync(asked, cancellation);
         if (planOnly)
-            return new ElsewhereResult(
+            return new SnapshotRestoreResult(
                 ended,
-                [.. planned.Where(finding => finding.Severity > Severity.Info).Take(RestoreElsewhere.MaxLeft)]
+                [.. planned.Where(finding => finding.Severity > Severity.Info).Take(SnapshotRestore.MaxLeft)]
             );
-        var left = (await record.Findings.OpenAsync(Restorer.Kind, RestoreElsewhere.MaxLeft, cancellation))
+        var left = (await record.Findings.OpenAsync(Restorer.Kind, SnapshotRestore.MaxLeft, cancellation))
             .Select(open => open.Finding)
             .Where(finding => finding.Severity > Severity.Info)
             .ToList();
@@ -163,18 +163,21 @@ internal sealed class RestoreRun(IStateDb state, IStateDb record, Func<string> n
         // For a copy, files of others in the way are normal. A restore was asked for just these.
         if (
             ended.State == RunState.Succeeded
-            && left.Find(finding => finding.Code is Finding.Conflict or RestoreElsewhere.StaleLog) is { } first
+            && left.Find(finding => finding.Code is Finding.Conflict or SnapshotRestore.StaleLog) is { } first
         )
         {
             ended = ended with { State = RunState.Partial, Message = $"{first.Path}: {first.Message}" };
             await RunLifecycle.AmendAsync(record.Runs, ended);
         }
-        var result = new ElsewhereResult(ended, left);
+        var result = new SnapshotRestoreResult(ended, left);
         return ended.Tally.Failed == 0 ? result : await WithFailedAsync(result, cancellation);
     }
 
     // The further names of a file that failed had nothing to link to. They come back with it.
-    private async ValueTask<ElsewhereResult> WithFailedAsync(ElsewhereResult result, CancellationToken cancellation)
+    private async ValueTask<SnapshotRestoreResult> WithFailedAsync(
+        SnapshotRestoreResult result,
+        CancellationToken cancellation
+    )
     {
         var undone = await record
             .Runs.OutcomesAsync(result.Run.Id, cancellation)

@@ -55,7 +55,7 @@ internal sealed class RestoredMetadata(
                 var command = $"mknod -m {Convert.ToString(source.Mode, 8)} {Place(source)} {special}";
                 var message = $"the {(special == SpecialFile.Fifo ? "FIFO" : "device")} is not restored: {cause}";
                 report(
-                    new Finding(RestoreElsewhere.Attributes, Severity.Warning, source.Path, message, Advice(command))
+                    new Finding(SnapshotRestore.Attributes, Severity.Warning, source.Path, message, Advice(command))
                 );
                 return null;
             }
@@ -75,6 +75,16 @@ internal sealed class RestoredMetadata(
         }
 
         wanted = Allowed(operation, wanted, report);
+        // Setting the same mode or owner again would clear the set-id bits of a file that stays.
+        if (
+            SetIdsOf(wanted) != SetIdsOf(source)
+            && operation is { Destination: { } there, Metadata: { } metadata }
+            && (there.Mode, there.Uid, there.Gid) == (source.Mode, source.Uid, source.Gid)
+        )
+            operation = operation with
+            {
+                Metadata = metadata with { Parts = metadata.Parts & ~(MetadataParts.Mode | MetadataParts.Owner) },
+            };
         return ReferenceEquals(wanted, source) ? operation : operation with { Source = wanted };
     }
 
@@ -101,7 +111,7 @@ internal sealed class RestoredMetadata(
             if (copy is { Kind: OperationKind.Create or OperationKind.Replace, From: { } first })
                 Note(
                     new Finding(
-                        RestoreElsewhere.Attributes,
+                        SnapshotRestore.Attributes,
                         Severity.Warning,
                         copy.Path,
                         $"it is a copy of {first}, and no hard link: they are on different file systems"
@@ -182,7 +192,7 @@ internal sealed class RestoredMetadata(
         catch (StoreException e) when (e.Fault != StoreFault.Unavailable)
         {
             var message = $"its attributes, set-id bits or flags are not set: {e.Cause}";
-            Note(new Finding(RestoreElsewhere.Attributes, Severity.Warning, wanted.Path, message));
+            Note(new Finding(SnapshotRestore.Attributes, Severity.Warning, wanted.Path, message));
         }
     }
 
@@ -223,7 +233,7 @@ internal sealed class RestoredMetadata(
 
     private static Finding Inferred(TreePath path) =>
         new(
-            RestoreElsewhere.Attributes,
+            SnapshotRestore.Attributes,
             Severity.Warning,
             path,
             "the run that saved it was lost before it recorded owners, permissions and attributes; it has those of its copy",
@@ -232,7 +242,7 @@ internal sealed class RestoredMetadata(
 
     private static Finding OtherList(Entry entry, string cause) =>
         new(
-            RestoreElsewhere.Attributes,
+            SnapshotRestore.Attributes,
             Severity.Warning,
             entry.Path,
             $"its access control list is not that of the original: {cause}",
@@ -316,7 +326,7 @@ internal sealed class RestoredMetadata(
         if (!HasWithheld(wanted) || (_setter is not null && !isPrivileged) || Doubt(wanted) is not { } cause)
             return wanted;
         var there = IsWritten(operation) ? null : operation.Destination;
-        // A forced restore sets the mode anew, which clears these bits.
+        // A file that has these bits loses them if its content turns out to differ.
         if (SetIdsOf(wanted) != 0 && _target.Mode)
             report(Describe(wanted, new Omission(WithheldPart.SetIds, cause)));
         var refused = own.Withheld.Keys.Where(name => _setter is null || name == Xattrs.Capability).ToList();
@@ -408,7 +418,7 @@ internal sealed class RestoredMetadata(
         }
 
         void Report(string message, string? advice = null) =>
-            report(new Finding(RestoreElsewhere.Attributes, Severity.Warning, source.Path, message, advice));
+            report(new Finding(SnapshotRestore.Attributes, Severity.Warning, source.Path, message, advice));
     }
 
     private static List<string> Missing(Entry wanted, Entry there)
@@ -442,7 +452,7 @@ internal sealed class RestoredMetadata(
             ),
             _ => ($"it had the attribute {omitted.Name}, which is not set", SettingAdvice(wanted, omitted.Name!)),
         };
-        var code = omitted.Part == WithheldPart.SetIds ? RestoreElsewhere.SetIds : RestoreElsewhere.Attributes;
+        var code = omitted.Part == WithheldPart.SetIds ? SnapshotRestore.SetIds : SnapshotRestore.Attributes;
         return new Finding(code, Severity.Warning, wanted.Path, $"{what}: {omitted.Cause}", advice);
     }
 

@@ -35,7 +35,7 @@ internal static class SourceLinks
                 }
                 catch (IOException e)
                 {
-                    if (separate.Count < RestoreElsewhere.MaxLeft)
+                    if (separate.Count < SnapshotRestore.MaxLeft)
                         separate.Add(
                             $"{row.Path}: it was a hard link to {firsts[file].Saved}, and is not: {e.Message}"
                         );

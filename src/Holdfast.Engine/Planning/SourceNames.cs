@@ -3,8 +3,8 @@ using Holdfast.Engine.Model;
 namespace Holdfast.Engine.Planning;
 
 /// <summary>
-/// Counts the names of a source's files that have several, to tell of those that have names elsewhere too: whoever may give
-/// names to files can have another's file carried. Holds only files of which a name is still missing.
+/// Reports files that also have hard links outside the source: a user could link another user's file into it to have
+/// that copied. Only files whose links were not all seen yet are kept in memory.
 /// </summary>
 internal sealed class SourceNames
 {

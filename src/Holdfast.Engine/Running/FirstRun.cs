@@ -95,8 +95,7 @@ internal sealed class FirstRun(IStateDb state, RunRequest request, SyncPair pair
         var older = _older.Count + _withOlderMetadata.Count + _undeleted.Count;
         return new FirstRunFacts(restore, Math.Min(lacking + unexamined, vanished), older, hasOlderDirectories)
         {
-            Unprivileged =
-                _unprivileged + _lacking.Values.Count(row => row is { Kind: EntryKind.Special, HasPrivileges: true }),
+            Unprivileged = _unprivileged,
         };
     }
 
@@ -110,6 +109,8 @@ internal sealed class FirstRun(IStateDb state, RunRequest request, SyncPair pair
                 && _lacking.Count < MaxLacking
             )
                 _lacking[row.Path] = row;
+            if (operation is { Source: null, Baseline: { Kind: EntryKind.Special, HasPrivileges: true, GoneAt: 0 } })
+                _unprivileged++;
         }
         var entries = operations.Where(one => !IsRenamedSince(one)).Select(one => one.Source).OfType<Entry>().ToList();
         var rows = await state

@@ -12,9 +12,9 @@ namespace Holdfast.Engine.Running;
 /// <param name="state">The state.</param>
 /// <param name="request">The run.</param>
 /// <param name="pair">What is recorded of its stores.</param>
-/// <param name="log">The record of the transfer, which begins with the first file of the plan.</param>
+/// <param name="records">The record of the transfer, which begins with the first file of the plan.</param>
 /// <param name="time">The clock.</param>
-internal sealed class LateFiles(IStateDb state, RunRequest request, SyncPair? pair, TransferLog log, TimeProvider time)
+internal sealed class LateFiles(IStateDb state, RunRequest request, SyncPair? pair, DestinationRecords records, TimeProvider time)
 {
     // Larger ones would hold up others in turn.
     private const long MaxSize = 64 << 20;
@@ -36,7 +36,7 @@ internal sealed class LateFiles(IStateDb state, RunRequest request, SyncPair? pa
     /// <summary>Returns the operations that copy the files that were found since the last call, after those that make their directories.</summary>
     public async ValueTask<IReadOnlyList<Operation>> FindAsync(CancellationToken cancellation)
     {
-        if (pair is null || !log.IsOpen || request.FindChanges is not { } find || await find(cancellation) is not { Scope.Items: { } items } changes) return [];
+        if (pair is null || !records.IsOpen || request.FindChanges is not { } find || await find(cancellation) is not { Scope.Items: { } items } changes) return [];
         try
         {
             // Before the destination is examined: what the plan creates meanwhile would be found in neither.

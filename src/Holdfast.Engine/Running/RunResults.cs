@@ -14,7 +14,7 @@ internal static class RunResults
     /// <param name="run">The run, with the result of the rest.</param>
     /// <param name="refusals">What guards doubt.</param>
     /// <param name="digest">The digest of what waits.</param>
-    public static RunRecord Waiting(this RunRecord run, IReadOnlyList<Refusal> refusals, string digest) =>
+    public static RunRecord NeedingApproval(this RunRecord run, IReadOnlyList<Refusal> refusals, string digest) =>
         run.Asking(ReasonsOf(refusals), Text(refusals)!, digest) with
         {
             LacksRoom = ReasonsOf(refusals) == RunReasons.RecentTrash && (run.Tally.Failed == 0 || run.LacksRoom),

@@ -3,7 +3,6 @@ using System.Text.Json;
 using System.Text.RegularExpressions;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
-using Holdfast.Engine.Recording;
 
 namespace Holdfast.Engine.Running;
 

@@ -5,7 +5,7 @@ using Holdfast.Engine.Model;
 namespace Holdfast.Engine.Running;
 
 /// <summary>
-/// Closes copies whose content the source no longer has: those of deleted files, and those that a run could not replace.
+/// Restricts ("closes") the permissions of copies of deleted files, and of copies that a run could not replace.
 /// They lose the access that the source has revoked, and gain none when a directory above them is opened.
 /// A directory that was taken from its owner, such as a home, is closed to the next account with that id.
 /// </summary>

@@ -14,7 +14,7 @@ internal sealed class SyncSteps(
     IStateDb state,
     RunRequest request,
     RunLifecycle lifecycle,
-    TransferLog log,
+    DestinationRecords records,
     SyncPair? pair,
     TimeProvider time
 )
@@ -30,7 +30,7 @@ internal sealed class SyncSteps(
     private RunRecorder Recorder =>
         field ??= new(state, _run, pair, request.KeepsVersions, time)
         {
-            Recorded = log.Recorded,
+            Recorded = records.Recorded,
             FrozenAt = request.FrozenAt,
             ListsOnlyProblems = request.IsReadOnly,
             TearsDatabases = request is { IsOfJob: true, Source.Facts.TearsDatabases: true },
@@ -53,13 +53,13 @@ internal sealed class SyncSteps(
         if (request.Pairs)
             scope = await MissingParents.WidenAsync(state, pair, scope, cancellation);
         request = request with { Scope = scope };
-        if (log.Writer.FollowsOther || log.Writer.Outdated is not null)
+        if (records.Writer.FollowsOther || records.Writer.Outdated is not null)
             request = request with { TrustsRecords = false };
 
         var plan = new RunPlan(state, request, pair, time);
         await plan.ChooseAsync(cancellation);
         _streamed = plan.Streams && request.FindChanges is not null ? new StreamedNames() : null;
-        _late = new LateFiles(state, request, pair, log, time) { Streamed = _streamed };
+        _late = new LateFiles(state, request, pair, records, time) { Streamed = _streamed };
         request.Progress.Phase = plan.Streams ? "transfer" : "scan";
         if (!plan.Streams)
             return await BuildAsync(plan, cancellation);
@@ -68,7 +68,7 @@ internal sealed class SyncSteps(
         var job = TransferOf(isPinned: false) with { FillsDirectories = true, FindNew = _late.FindAsync };
         try
         {
-            await log.ApplyAsync(new Transfer(job), plan.StreamAsync(_streamed, cancellation), cancellation);
+            await records.ApplyAsync(new Transfer(job), plan.StreamAsync(_streamed, cancellation), cancellation);
         }
         finally
         {
@@ -138,7 +138,7 @@ internal sealed class SyncSteps(
         // One question about an emptied source is enough.
         var findings = plan.Findings.Where(one => one.Code != EmptySource.Code).Concat(plan.FirstRun?.Findings ?? []);
         await ReportAsync(request.Scope, findings, cancellation);
-        return _run.Counted(Recorder.Tally).Waiting(held.Refusals, held.Digest);
+        return _run.Counted(Recorder.Tally).NeedingApproval(held.Refusals, held.Digest);
     }
 
     /// <summary>Applies what is not held back. Each batch is verified, and recorded with the baseline.</summary>
@@ -161,22 +161,22 @@ internal sealed class SyncSteps(
         try
         {
             var transfer = new Transfer(job with { FindNew = _late is null ? null : _late.FindAsync });
-            await log.ApplyAsync(transfer, RecentFiles.LastAsync(pending, time, cancellation), cancellation);
+            await records.ApplyAsync(transfer, RecentFiles.LastAsync(pending, time, cancellation), cancellation);
             if (_late is not null && await _late.FindGitObjectsAsync(Recorder.Git, cancellation) is [_, ..] objects)
-                await log.ApplyAsync(new Transfer(job), objects.ToAsyncEnumerable(), cancellation);
+                await records.ApplyAsync(new Transfer(job), objects.ToAsyncEnumerable(), cancellation);
             if (
                 _late is not null
                 && await _late.FindRenamedAsync(Recorder.Vanished, plan?.MaybeMoved ?? [], cancellation)
                     is [_, ..] renamed
             )
-                await log.ApplyAsync(new Transfer(job), renamed.ToAsyncEnumerable(), cancellation);
+                await records.ApplyAsync(new Transfer(job), renamed.ToAsyncEnumerable(), cancellation);
             if (stale is null)
                 return;
             var isIncomplete = held is { Count: > 0 } || Recorder.Tally.Failed + Recorder.Tally.Changed > 0;
             var closing = await stale.PlanAsync(plan?.Unplanned ?? [], isIncomplete, cancellation);
             _run = _run with { Tally = tally with { Metadata = tally.Metadata + closing.Count } };
             if (closing.Count + stale.Opening.Count > 0)
-                await log.ApplyAsync(
+                await records.ApplyAsync(
                     new Transfer(job),
                     closing.Concat(stale.Opening).ToAsyncEnumerable(),
                     cancellation
@@ -216,8 +216,8 @@ internal sealed class SyncSteps(
 
         // An approved plan of a full scan ends the first run to an existing backup, too.
         var isComplete = plan is null ? request.Run is { WasFull: true, Tally.Failed: 0 } : isFull && plan.SawAll;
-        run = await log.WriteCatalogAsync(pair, run, isComplete, cancellation);
-        findings = [.. findings, .. log.Findings];
+        run = await records.WriteCatalogAsync(pair, run, isComplete, cancellation);
+        findings = [.. findings, .. records.Findings];
         if (
             pair is not null
             && request is { HasPins: true, IsReadOnly: false }
@@ -248,7 +248,7 @@ internal sealed class SyncSteps(
     )
     {
         if (held is { Refusals.Count: > 0 })
-            return run.Waiting(held.Refusals, held.Digest);
+            return run.NeedingApproval(held.Refusals, held.Digest);
         if (!request.KeepsVersions)
             return run;
         // The request was made before the catalog was read, which may have brought a question.
@@ -478,7 +478,7 @@ internal sealed class SyncSteps(
                     ? server
                     : null,
             HashesAdopted =
-                (request.KeepsVersions || log.HasRecovered)
+                (request.KeepsVersions || records.HasRecovered)
                 && request.Source is { } source
                 && source.GetCapability<IRemoteStore>() is null,
             IsReadOnly = request.IsReadOnly,
@@ -489,8 +489,8 @@ internal sealed class SyncSteps(
             Time = time,
             Record = async (commit, token) =>
             {
-                await log.Writer.ConfirmAsync(token);
-                log.See(commit.Outcomes);
+                await records.Writer.ConfirmAsync(token);
+                records.See(commit.Outcomes);
                 if (request.Applied is { } applied)
                     await applied(commit.Outcomes, token);
                 await Recorder.RecordAsync(
@@ -503,9 +503,9 @@ internal sealed class SyncSteps(
                 _streamed?.Remove(commit.Outcomes.Select(outcome => outcome.Operation));
                 if (pair is not null && ConflictsOf(commit.Outcomes) is { Length: > 0 } conflicts)
                     await state.Baselines.AddConflictsAsync(pair, conflicts, token);
-                foreach (var records in request.Overlapping)
-                    if (records.Of(commit.Outcomes) is { Count: > 0 } changes)
-                        await state.Baselines.ChangeStatusAsync(records.Pair, records.IsSource, changes, token);
+                foreach (var other in request.Overlapping)
+                    if (other.Of(commit.Outcomes) is { Count: > 0 } changes)
+                        await state.Baselines.ChangeStatusAsync(other.Pair, other.IsSource, changes, token);
             },
         };
 

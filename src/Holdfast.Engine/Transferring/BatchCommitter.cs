@@ -194,9 +194,9 @@ internal sealed class BatchCommitter : IAsyncDisposable
         try
         {
             await Task.WhenAll(
-                Task.Run(() => StageAsync(_sealed, _flushed, FlushAsync)),
-                Task.Run(() => StageAsync(_flushed, _announced, RecordAsync)),
-                Task.Run(() => StageAsync(_announced, null, PublishAsync)));
+                Task.Run(() => PumpAsync(_sealed, _flushed, FlushAsync)),
+                Task.Run(() => PumpAsync(_flushed, _announced, RecordAsync)),
+                Task.Run(() => PumpAsync(_announced, null, PublishAsync)));
         }
         catch (Exception e)
         {
@@ -206,7 +206,7 @@ internal sealed class BatchCommitter : IAsyncDisposable
     }
 
     // Each stage passes its batches on. The first error stops all stages.
-    private async Task StageAsync(Channel<Batch> from, Channel<Batch>? to, Func<Batch, ValueTask> work)
+    private async Task PumpAsync(Channel<Batch> from, Channel<Batch>? to, Func<Batch, ValueTask> work)
     {
         try
         {

@@ -3,6 +3,7 @@
 -- (…_ns) and seconds since 1970 (…_unix). Names are bytes. A key is a name, with a slash behind it for a directory:
 -- keys compare bytewise in the canonical order, and everything below a directory P lies in ['P/', 'P0').
 
+-- A leg is one job with one destination: a SyncPair in the code.
 CREATE TABLE legs (
   id INTEGER PRIMARY KEY,
   job TEXT NOT NULL,

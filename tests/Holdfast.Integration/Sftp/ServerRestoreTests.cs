@@ -456,6 +456,21 @@ public sealed class ServerRestoreTests : IAsyncLifetime
         Assert.Equal(mode, Shell.Run("stat -c %a \"$1\"/back/su", _lab.Directory).Trim());
     }
 
+    [Fact]
+    public async Task A_forced_restore_from_an_untrusted_server_leaves_set_id_bits_only_to_files_that_stay()
+    {
+        Configure("from: lab, to: server");
+        Shell.Run("cd \"$1\"; echo 1 > same; echo 1 > other; chmod 4755 same other", _lab.Source(""));
+        (await _lab.RunAsync("run")).Ended(0);
+        Shell.Run("cp -a \"$1\" \"$2\"/back; echo 2 > \"$2\"/back/other", _lab.Source(""), _lab.Directory);
+        var backup = $"sftp://direct{_server.Root}?ssh-config={_server.ConfigFile}";
+
+        string[] restore = ["restore", "--backup", backup, "--to", $"{_lab.Directory}/back", "--force"];
+        (await _lab.StartAsync(CliFixture.Executable, restore)).Ended(1);
+
+        Assert.Equal("4755\n755", Shell.Run("cd \"$1\"/back; stat -c %a same other", _lab.Directory).Trim());
+    }
+
     [Theory]
     [InlineData("--at", "last")]
     [InlineData]

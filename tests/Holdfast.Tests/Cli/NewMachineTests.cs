@@ -291,6 +291,23 @@ public sealed class NewMachineTests : IDisposable
                 .Select(row => row.GetProperty("state").GetString());
     }
 
+    [Fact]
+    public async Task A_run_that_finds_the_copy_of_a_deleted_file_missing_marks_its_snapshots_as_damaged()
+    {
+        Configure("backup", "data", "data", "one");
+        _stage.Write("data/file", "only here");
+        _stage.Write("data/other", "stays");
+        await _stage.DayAsync();
+        File.Delete(_stage.Place("data/file"));
+        await _stage.DayAsync();
+        File.Delete(_stage.Place("one/file"));
+
+        await _stage.RunAsync(ExitCode.Failed, "run");
+
+        var rows = BackupFixture.Rows(await _stage.RunAsync(ExitCode.Done, "snapshots", "one", "--json"));
+        Assert.Equal(["exact", "damaged"], rows.Select(row => row.GetProperty("state").GetString()).TakeLast(2));
+    }
+
     [Theory]
     [InlineData(true)]
     [InlineData(false)]

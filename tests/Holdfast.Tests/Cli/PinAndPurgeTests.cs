@@ -378,13 +378,19 @@ public sealed class PinAndPurgeTests : IDisposable
         _stage.Write("data/file", "later");
 
         Assert.Contains("1 finding", await _stage.RunAsync(ExitCode.Done, "run"), StringComparison.Ordinal);
+        Assert.Contains("damaged", await _stage.RunAsync(ExitCode.Done, "snapshots", "one"), StringComparison.Ordinal);
         Assert.Contains(
             "repaired from two",
-            await _stage.RunAsync(ExitCode.Failed, "verify", "--read"),
+            await _stage.RunAsync(ExitCode.Failed, "verify"),
             StringComparison.Ordinal
         );
 
         await _stage.RunAsync(ExitCode.Done, "verify");
+        Assert.DoesNotContain(
+            "damaged",
+            await _stage.RunAsync(ExitCode.Done, "snapshots", "one"),
+            StringComparison.Ordinal
+        );
         Assert.Equal(["file=pinned content"], await RestoreAsync("1"));
         var trash = Directory.GetFiles(_stage.Place("one/.holdfast/trash"), "file", SearchOption.AllDirectories);
         Assert.Equal(other is "" ? [] : [other], trash.Select(File.ReadAllText));

@@ -128,7 +128,7 @@ public sealed class UnfinishedRestoreTests : IDisposable
         var time = new Interrupter(_stage.Place("data/.holdfast/restore"), stop);
         var before = await StoresBefore.ReadAsync(state.Stores, Cancellation);
         var request = new RestoreRequest { Store = "one", KeepsPath = true };
-        var restore = new RestoreElsewhere(state, state, () => "interrupted", time);
+        var restore = new SnapshotRestore(state, state, () => "interrupted", time);
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() =>
             restore.RunAsync(request, from, to, before, planOnly: false, null, stop.Token)
         );

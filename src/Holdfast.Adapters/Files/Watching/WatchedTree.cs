@@ -17,7 +17,7 @@ internal sealed class WatchedTree : IDisposable
     private readonly OpenFiles _open;
     private readonly Descriptor _inotify;
     private readonly DirectoryReader _reader;
-    private readonly WatchTree _tree = new();
+    private readonly WatchIndex _tree = new();
     private readonly Stack<(WatchedDirectory? Parent, byte[] Name)> _waiting = new();
     private readonly List<TreePath> _arrived = [];
 

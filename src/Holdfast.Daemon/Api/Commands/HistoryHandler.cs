@@ -14,7 +14,7 @@ internal static class HistoryHandler
         var services = call.Services;
         // An empty state may be one that was lost.
         await using var catalogs = (await services.State.Runs.ListAsync(null, 1, cancellation)).Count > 0 ? null
-            : await CatalogRecords.ReadAsync(services.State, services.OpenAsync, services.Config.Jobs.Where(job => job.WritesDestinations).SelectMany(job => job.To), ImmutableHashSet<string>.Empty, services.Time, cancellation);
+            : await CatalogRecords.ReadAsync(services.State, services.OpenAsync, services.Config.Jobs.Where(job => job.CopiesFiles).SelectMany(job => job.To), ImmutableHashSet<string>.Empty, services.Time, cancellation);
         var runs = (catalogs?.State ?? services.State).Runs;
         var what = call.Request.Args.Count > 0 ? call.Request.Args[0] : null;
         if (what is not null && await runs.FindAsync(what, cancellation) is { } run)

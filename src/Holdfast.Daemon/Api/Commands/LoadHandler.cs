@@ -96,7 +96,7 @@ internal static class LoadHandler
             var sufficient = await SnapshotFindings.FindSufficientAsync(past.Tree, request, past.Store, token);
             foreach (var finding in SnapshotFindings.Of(past.Tree, request, deleted: 0, latest: [], isOne, sufficient))
             {
-                if (RestoreElsewhereHandler.IsIncomplete(finding))
+                if (RestoreTargets.IsIncomplete(finding))
                     gaps.Add($"dumps may be missing or older: {finding.Message}; {finding.Advice}");
                 else
                     await call.Sink.OutputAsync($"Note: {finding.Message}", token);

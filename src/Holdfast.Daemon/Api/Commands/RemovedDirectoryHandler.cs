@@ -150,7 +150,7 @@ internal static class RemovedDirectoryHandler
         var copy = OfCopy(request, removed, isInPlace: place is null);
         var copies = new RestoreFromCopies(
             call.Services, message => call.Sink.OutputAsync(message, cancellation).AsTask(),
-            wanted => RestoreElsewhereHandler.RunAsync(call, wanted, place ?? request.Store!, cancellation));
+            wanted => RestoreTargets.RunAsync(call, wanted, place ?? request.Store!, cancellation));
         return copies.RunAsync(copy, [.. removed.Stores.OrderBy(name => name != holder).Select(name => new FoundCopy(name, null))], isChosen: false, cancellation);
     }
 
@@ -158,12 +158,12 @@ internal static class RemovedDirectoryHandler
     private static async Task<ExitCode> FromTrashAsync(CommandCall call, RestoreRequest request, RemovedDirectory removed, CancellationToken cancellation)
     {
         var (services, name) = (call.Services, request.Store!);
-        var result = await RestoreElsewhereHandler.ReportAsync(call, begun => services.Gate.ReserveAsync([name], async token =>
+        var result = await RestoreTargets.ReportAsync(call, begun => services.Gate.ReserveAsync([name], async token =>
         {
             var before = await StoresBefore.ReadAsync(services.State.Stores, token);
             await using var to = await services.Restorer.OpenAsync(name, writable: true, token);
-            var source = View(to.GetCapability<IVersionStore>()?.ReadTrash() ?? throw RestoreElsewhere.Nothing(request), removed, request);
-            if (await source.StatAsync(request.Path, token) is null) throw RestoreElsewhere.Nothing(request);
+            var source = View(to.GetCapability<IVersionStore>()?.ReadTrash() ?? throw SnapshotRestore.Nothing(request), removed, request);
+            if (await source.StatAsync(request.Path, token) is null) throw SnapshotRestore.Nothing(request);
             var restore = new RestoreRun(services.State, services.State, services.Ids.Next, services.Time);
             var ended = await restore.RunAsync(request with { KeepsPath = true }, source, to, before, Scope.Of([new ScopeItem(request.Path, true)]), call.Has("dry-run"), begun, token);
             if (ended.Run.State == RunState.Planned) return ended;
@@ -171,7 +171,7 @@ internal static class RemovedDirectoryHandler
             services.Events.Publish(RunEvents.Restored(ended.Run));
             return ended;
         }, cancellation));
-        return RestoreElsewhereHandler.Exit(await RestoreElsewhereHandler.ShowAsync(call, services.State, result, cancellation));
+        return RestoreTargets.Exit(await RestoreTargets.ShowAsync(call, services.State, result, cancellation));
     }
 
     // All backups have the same records. Damaged ones are used only if no store has intact ones.

@@ -15,7 +15,7 @@ namespace Holdfast.Daemon.Api.Commands;
 internal sealed class RestoreFromCopies(
     Services services,
     Func<string, Task> report,
-    Func<RestoreRequest, Task<ElsewhereResult>> restore
+    Func<RestoreRequest, Task<SnapshotRestoreResult>> restore
 )
 {
     // A run records what it has done within a second.
@@ -145,11 +145,11 @@ internal sealed class RestoreFromCopies(
                 foreach (var (path, place) in ended.Unreadable)
                     unreadable[path] = place;
                 if (missing.Count == 0)
-                    return exit == ExitCode.Done ? RestoreElsewhereHandler.Exit(ended) : exit;
+                    return exit == ExitCode.Done ? RestoreTargets.Exit(ended) : exit;
                 if (ended.Run.State is not (RunState.Partial or RunState.Succeeded))
-                    return RestoreElsewhereHandler.Exit(ended);
+                    return RestoreTargets.Exit(ended);
                 if (IsLeftForGood(ended))
-                    exit = RestoreElsewhereHandler.Exit(ended);
+                    exit = RestoreTargets.Exit(ended);
                 if (ended.MetRun && repeats++ < MaxRepeats)
                 {
                     await report(
@@ -302,10 +302,8 @@ internal sealed class RestoreFromCopies(
     }
 
     // Another copy has the same name for what was skipped or changed meanwhile, and would be skipped too.
-    private static bool IsLeftForGood(ElsewhereResult ended) =>
+    private static bool IsLeftForGood(SnapshotRestoreResult ended) =>
         ended.Run.Tally.Changed > ended.FailedLinks
         || ended.Run.Tally.Skipped > 0
-        || ended.Left.Any(finding =>
-            RestoreElsewhereHandler.IsIncomplete(finding) && !ended.Failed.Contains(finding.Path)
-        );
+        || ended.Left.Any(finding => RestoreTargets.IsIncomplete(finding) && !ended.Failed.Contains(finding.Path));
 }

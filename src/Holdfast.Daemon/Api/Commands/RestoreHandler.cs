@@ -52,11 +52,11 @@ internal static class RestoreHandler
             var (finder, own) = (new CopyFinder(services.Config, services.State), new StorePath(request.Store, request.Path));
             var name = services.Names.Around(own).FirstOrDefault(one => finder.Destinations(one.Store).Contains(from), own);
             var copy = new FoundCopy(from, request.At) { Name = name };
-            if (to is null) return await RestoreToOriginHandler.RunAsync(call, request, [name == own ? copy with { Name = null } : copy], cancellation);
+            if (to is null) return await CopyChoice.ToOriginAsync(call, request, [name == own ? copy with { Name = null } : copy], cancellation);
             request = copy.Serve(request);
         }
-        if (to is not null) return await RestoreToOriginHandler.ElsewhereAsync(call, request, to, cancellation);
-        if (request.Store is { } origin && await RestoreToOriginHandler.FindAsync(call, request, origin, cancellation) is { Count: > 0 } copies) return await RestoreToOriginHandler.RunAsync(call, request, copies, cancellation);
+        if (to is not null) return await CopyChoice.ElsewhereAsync(call, request, to, cancellation);
+        if (request.Store is { } origin && await CopyChoice.FindAsync(call, request, origin, cancellation) is { Count: > 0 } copies) return await CopyChoice.ToOriginAsync(call, request, copies, cancellation);
         if (request.IsExact) throw new UsageException("restore: --exact requires the path of a source, or --to");
         if (request.Updates) throw new UsageException("restore: --update requires the path of a source, or --to");
         return await FromTrashAsync(call, request, cancellation);

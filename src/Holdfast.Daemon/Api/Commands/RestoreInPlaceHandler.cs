@@ -64,7 +64,7 @@ internal static class RestoreInPlaceHandler
         {
             var directories = list.ToDictionary(one => one.Name, one => one.Directory, StringComparer.Ordinal);
             var separate = await SourceLinks.JoinAsync(list.Key, directories, cancellation);
-            exit = await RestoreToOriginHandler.WithSeparateAsync(call, exit, separate, cancellation);
+            exit = await CopyChoice.WithSeparateAsync(call, exit, separate, cancellation);
         }
         return exit;
     }
@@ -145,7 +145,7 @@ internal static class RestoreInPlaceHandler
         if (!call.Has("dry-run"))
             new OuterDirectories(saved.Recorded).Create(place, request.NumericOwners);
         request = request with { KeepsPath = true, IsNewPlace = isNew && request.IsWhole };
-        return await RestoreToOriginHandler.ElsewhereAsync(call, request, place, cancellation);
+        return await CopyChoice.ElsewhereAsync(call, request, place, cancellation);
     }
 
     private static async Task<ExitCode> LinkAsync(

@@ -19,7 +19,7 @@ internal static class StoreRestore
     /// <param name="damaged">Told what the catalog of the first store lacks.</param>
     /// <param name="begun">Told of the run once it begins.</param>
     /// <param name="cancellation">Ends it between two operations.</param>
-    public static Task<ElsewhereResult> RunAsync(
+    public static Task<SnapshotRestoreResult> RunAsync(
         Services services, RestoreRequest request, string place, bool isDry, Func<IReadOnlyList<Finding>, Task>? damaged, Action<RunRecord, RunProgress>? begun, CancellationToken cancellation)
     {
         var store = request.Store!;
@@ -38,7 +38,7 @@ internal static class StoreRestore
             var known = removed?.State ?? records ?? services.State;
             var damage = removed is not null ? removed.Findings : await StoreRecords.ReadAsync(known, services.Time, from, request.At, token);
             if (damaged is not null) await damaged(damage);
-            var result = await new RestoreElsewhere(known, services.State, services.Ids.Next, services.Time).RunAsync(request, from, to, before, isDry, begun, token);
+            var result = await new SnapshotRestore(known, services.State, services.Ids.Next, services.Time).RunAsync(request, from, to, before, isDry, begun, token);
             if (result.Run.State != RunState.Planned)
             {
                 RunLog.Write(services.Log, result.Run);

@@ -29,7 +29,7 @@ internal static class VerifyHandler
                 :
                 [
                     .. config
-                        .Jobs.Where(job => job.WritesDestinations || CopiesRemoved(job))
+                        .Jobs.Where(job => job.CopiesFiles || CopiesRemoved(job))
                         .Select(job => job.Name)
                         .Union(copies.Select(copy => copy.Job)),
                 ];
@@ -128,7 +128,7 @@ internal static class VerifyHandler
         if (call.Services.Config.FindJob(name) is null && copies.Any(copy => copy.Job == name))
             return null;
         var job = call.Services.Runner.Find(name);
-        return job.WritesDestinations || CopiesRemoved(job) || job.Kind is JobKind.Verify or JobKind.Replicate
+        return job.CopiesFiles || CopiesRemoved(job) || job.Kind is JobKind.Verify or JobKind.Replicate
             ? job
             : throw new UsageException(
                 $"verify: job '{name}' makes no copies; name a mirror, copy, backup, archive, orphans, replicate or verify job"
@@ -141,7 +141,7 @@ internal static class VerifyHandler
         if (job is { Kind: JobKind.Verify } && !hasCopies)
             return job;
         var writer = job is { Kind: JobKind.Verify } ? services.Requests.FindWriter(job, job.Store!) : job;
-        if (writer is not { WritesDestinations: true } || services.Config.FindStore(writer.From!) is null)
+        if (writer is not { CopiesFiles: true } || services.Config.FindStore(writer.From!) is null)
             return null;
         return JobRequests.CheckOf(writer, read: false) with { To = job!.Store is { } store ? [store] : writer.To };
     }

@@ -14,7 +14,7 @@ internal sealed class InnerDirectories(HoldfastConfig config, IPathResolver path
     /// <summary>The rules that exclude them, which come before all others.</summary>
     public IEnumerable<FilterRule> RulesOf(JobConfig job)
     {
-        if (!job.WritesDestinations)
+        if (!job.CopiesFiles)
             yield break;
         var sources = job.Sources.Select(config.FindStore).OfType<StoreConfig>().Where(one => one.Path is not null);
         // By name, because that of a container is wherever its runtime keeps the container's files.

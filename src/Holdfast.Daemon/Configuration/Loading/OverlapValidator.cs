@@ -52,7 +52,7 @@ internal sealed class OverlapValidator(HoldfastConfig config, IPathResolver path
 
     private void Writers()
     {
-        var writers = config.Jobs.Where(job => job.WritesDestinations)
+        var writers = config.Jobs.Where(job => job.CopiesFiles)
             .SelectMany(job => job.To.Distinct().Select(name => (Job: job, Store: config.FindStore(name)))).Where(writer => writer.Store is not null).ToArray();
         for (var i = 0; i < writers.Length; i++)
         {
@@ -72,7 +72,7 @@ internal sealed class OverlapValidator(HoldfastConfig config, IPathResolver path
     // Two jobs that copy in both directions would undo each other's changes.
     private void Mutual()
     {
-        var pairs = config.Jobs.Where(job => job.WritesDestinations)
+        var pairs = config.Jobs.Where(job => job.CopiesFiles)
             .SelectMany(job => job.Sources.Select(config.FindStore).OfType<StoreConfig>().Where(from => !IsSavedSystem(from))
                 .SelectMany(from => job.To.Distinct().Select(name => (Job: job, From: from, To: config.FindStore(name)))))
             .Where(pair => pair.To is not null && Relation(pair.From, pair.To) is null).ToArray();
@@ -105,7 +105,7 @@ internal sealed class OverlapValidator(HoldfastConfig config, IPathResolver path
         {
             foreach (var inner in changes)
             {
-                if (outer.Store == inner.Store || (outer.Job.WritesDestinations && inner.Job.WritesDestinations)) continue; // reported as a second writer
+                if (outer.Store == inner.Store || (outer.Job.CopiesFiles && inner.Job.CopiesFiles)) continue; // reported as a second writer
                 var (above, below) = (Resolve(outer.Store!.Path!), Resolve(inner.Store!.Path!));
                 // Of two stores with the same directory, one is reported.
                 var isInside = Inside(below, above) || (Same(above, below) && string.CompareOrdinal(outer.Store.Name, inner.Store.Name) < 0);
@@ -119,7 +119,7 @@ internal sealed class OverlapValidator(HoldfastConfig config, IPathResolver path
     }
 
     private static IEnumerable<string> ChangedBy(JobConfig job) =>
-        job.WritesDestinations || job.KindInfo.Effect == JobEffect.RemovesDirectories ? job.To : job is { KindInfo.Effect: JobEffect.SetsPermissions, Store: { } store } ? [store] : [];
+        job.CopiesFiles || job.KindInfo.Effect == JobEffect.RemovesDirectories ? job.To : job is { KindInfo.Effect: JobEffect.SetsPermissions, Store: { } store } ? [store] : [];
 
     // A job may keep the directory itself right and leave what is in it to others.
     private static bool LeavesOut(JobConfig job, ResolvedPath above, ResolvedPath below) =>

@@ -57,7 +57,7 @@ internal sealed class PermissionValidator(SettingsMap settings, HoldfastConfig c
 
     private void CopiedFrom(JobConfig job, string at)
     {
-        foreach (var other in config.Jobs.Where(other => other.WritesDestinations && other.To.Contains(job.Store ?? "")))
+        foreach (var other in config.Jobs.Where(other => other.CopiesFiles && other.To.Contains(job.Store ?? "")))
         {
             var found = $"permissions on '{job.Store}', where job '{other.Name}' sets the owners and modes of '{other.From}'";
             var advice = $"use 'store: {other.From}': job '{other.Name}' copies owners and modes from there";

@@ -156,7 +156,7 @@ internal sealed class ReferenceValidator(SettingsMap settings, HoldfastConfig co
             if (settings.Find(at + other) is { } setting)
                 errors.Add(new ConfigError(setting.Origin, at + other, $"'{other}' with 'shared-with-me'", "one of the two", "remove one", place));
         }
-        if (config.Jobs.FirstOrDefault(job => job.WritesDestinations && job.To.Contains(store.Name)) is not { } writer) return;
+        if (config.Jobs.FirstOrDefault(job => job.CopiesFiles && job.To.Contains(store.Name)) is not { } writer) return;
         var found = $"a store that job '{writer.Name}' writes to";
         errors.Add(new ConfigError(place, at + "shared-with-me", found, "a store that is only read", "files shared by others are never changed", writer.Place));
     }

@@ -99,7 +99,7 @@ public sealed class JobRequests(HoldfastConfig config, IAccounts accounts, TimeP
             StoreNames = [.. config.Stores.Select(store => store.Name)],
             MayStream = job.KindInfo.Effect == JobEffect.SetsPermissions,
         };
-        if (job.WritesDestinations)
+        if (job.CopiesFiles)
         {
             return request with
             {
@@ -172,12 +172,12 @@ public sealed class JobRequests(HoldfastConfig config, IAccounts accounts, TimeP
 
     /// <summary>The other stores to which jobs copy the source of a job.</summary>
     internal IReadOnlyList<string> OtherDestinations(JobConfig writer, string destination) =>
-        [.. config.Jobs.Where(job => job.WritesDestinations && job.From == writer.From).SelectMany(job => job.To).Except([destination])];
+        [.. config.Jobs.Where(job => job.CopiesFiles && job.From == writer.From).SelectMany(job => job.To).Except([destination])];
 
     /// <summary>The configured job that copied the files which a verify job checks; null if there is none.</summary>
     internal JobConfig? FindWriter(JobConfig verify, string destination) => WritersOf(verify, destination).FirstOrDefault();
 
     /// <summary>All such jobs. Only a repository has several.</summary>
     internal IEnumerable<JobConfig> WritersOf(JobConfig verify, string destination) =>
-        config.Jobs.Where(j => j.WritesDestinations && (verify.From is null || j.From == verify.From) && j.To.Contains(destination));
+        config.Jobs.Where(j => j.CopiesFiles && (verify.From is null || j.From == verify.From) && j.To.Contains(destination));
 }

@@ -220,7 +220,7 @@ internal sealed class JobRunner(
             );
         if (order.IsPlanOnly)
             return await PlanAsync(gate, order, names, cancellation);
-        if (job.WritesDestinations)
+        if (job.CopiesFiles)
             return await RunInParallelAsync(gate, order, names, cancellation);
         if (gate is null)
             return await RunInOrderAsync(order, names, cancellation);
@@ -242,7 +242,7 @@ internal sealed class JobRunner(
     {
         if (gate is null)
             return await RunInOrderAsync(order, names, cancellation);
-        if (!order.Job.WritesDestinations)
+        if (!order.Job.CopiesFiles)
             return await gate.LookAsync(
                 order.Job.Name,
                 null,

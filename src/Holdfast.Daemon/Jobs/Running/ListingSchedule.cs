@@ -16,7 +16,7 @@ internal sealed class ListingSchedule(JobRun run, IStore store)
     private readonly string _key = $"listing/{run.Job.Name}";
 
     private bool Applies =>
-        run is { Job: { WritesDestinations: true, KindInfo.RemovesSource: false, Part: null }, Order.IsPlanOnly: false }
+        run is { Job: { CopiesFiles: true, KindInfo.RemovesSource: false, Part: null }, Order.IsPlanOnly: false }
         && StoreCatalog.Requests(store.Facts.Kind) is { } table
         && table.ToBegin(0).Puts > 0;
 

@@ -17,7 +17,7 @@ internal sealed class OverlappingJobs(HoldfastConfig config, IStateDb state)
     {
         var found = new List<OverlappingRecords>();
         if (config.FindStore(store) is not { IsLocal: true, Path: { } changed }) return found;
-        foreach (var other in config.Jobs.Where(other => other.WritesDestinations && other.Name != job.Name))
+        foreach (var other in config.Jobs.Where(other => other.CopiesFiles && other.Name != job.Name))
         {
             foreach (var (pair, destination) in await state.Baselines.PairsAsync(other.Name, cancellation))
             {

@@ -6,7 +6,8 @@ using Holdfast.Engine.Model;
 namespace Holdfast.Daemon.Jobs.Running;
 
 /// <summary>Runs the jobs that the scheduler starts, and logs the results.</summary>
-internal sealed class ScheduledRunner(JobRunner runner, HoldfastConfig config, ILog log, TimeProvider time) : IJobRunner
+internal sealed class ScheduledRunner(JobRunner runner, HoldfastConfig config, ILog log, TimeProvider time)
+    : IScheduledRunner
 {
     /// <inheritdoc/>
     public async Task<JobEnd> RunAsync(JobStart start, CancellationToken cancellation)

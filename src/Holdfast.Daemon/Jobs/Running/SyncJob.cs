@@ -101,7 +101,7 @@ internal sealed class SyncJob(Func<RunRequest, RunRequest>? adjust = null) : IJo
                 order.IsPlanOnly || job.IsReadOnly
                     ? null
                     : await Questions.FindLatestAsync(state, job.Name, stores.Destination.Facts, cancellation),
-            IsOfJob = job.WritesDestinations,
+            IsOfJob = job.CopiesFiles,
             Noted =
             [
                 .. ClockFinding.Of(await state.Runs.TimeAsync(record.Started, cancellation)),
@@ -136,7 +136,7 @@ internal sealed class SyncJob(Func<RunRequest, RunRequest>? adjust = null) : IJo
             };
         }
 
-        // Not before restores have ended: a snapshot would keep them unfinished.
+        // Restores to the source must end first: a btrfs snapshot would have them half done.
         request = Freeze(job, request, time);
 
         var retention = new Retention(config, state, services.Ids.Next, time);
@@ -231,7 +231,7 @@ internal sealed class SyncJob(Func<RunRequest, RunRequest>? adjust = null) : IJo
                 : await new OverlappingJobs(config, state).FindAsync(job, name, cancellation),
             Claim = run.Order.Claim,
             HasPins = job.HasPins,
-            Room = job.WritesDestinations ? room : null,
+            Room = job.CopiesFiles ? room : null,
         };
     }
 
@@ -268,7 +268,7 @@ internal sealed class SyncJob(Func<RunRequest, RunRequest>? adjust = null) : IJo
     // An approved run that neither removed nor replaced anything can only have been refused for an empty source.
     private static async ValueTask<bool> MayBeEmptyAsync(JobRun run, CancellationToken cancellation)
     {
-        // It may have removed all files itself, and changes nothing in the destination because some are missing.
+        // An archive job empties its source itself, and never deletes a copy because its original is gone.
         if (run.Job.KindInfo.RemovesSource)
             return true;
         var earlier = await run.Services.State.Runs.ListAsync(run.Job.Name, RunsRead, cancellation);
@@ -286,8 +286,10 @@ internal sealed class SyncJob(Func<RunRequest, RunRequest>? adjust = null) : IJo
         CancellationToken cancellation
     )
     {
-        if (run.Job.WritesDestinations && (ended.IsApplied || ended.Tally.Done > 0))
+        if (run.Job.CopiesFiles && (ended.IsApplied || ended.Tally.Done > 0))
             await new CheckFindings(run.Services.State).SettleAsync(ended, run.Order.Scope, cancellation);
+        if (request.KeepsVersions && !request.PlanOnly)
+            await new CheckFindings(run.Services.State).MarkLostAsync(ended, cancellation);
         if (request.Room is RoomMaker room)
             await room.WriteCatalogsAsync(cancellation);
     }

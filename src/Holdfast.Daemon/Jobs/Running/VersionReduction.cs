@@ -13,7 +13,7 @@ internal sealed class VersionReduction(IStateDb state, TimeProvider time)
     /// <returns>Bytes that were freed.</returns>
     public async Task<long> AfterAsync(JobConfig job, RunRecord run, IStore store, CancellationToken cancellation)
     {
-        if (!job.WritesDestinations || run.Tally is { Replaces: 0, Removes: 0 } || store.GetCapability<IVersionReducingStore>() is not { } reducing) return 0;
+        if (!job.CopiesFiles || run.Tally is { Replaces: 0, Removes: 0 } || store.GetCapability<IVersionReducingStore>() is not { } reducing) return 0;
         var paths = new List<TreePath>();
         await foreach (var outcome in state.Runs.OutcomesAsync(run.Id, cancellation))
             if (outcome is { TrashPath: not null, Operation: { Kind: OperationKind.Replace or OperationKind.Remove, Destination: { IsFile: true } was } } && was.Size >= reducing.MinReducedSize) paths.Add(outcome.Operation.Path);

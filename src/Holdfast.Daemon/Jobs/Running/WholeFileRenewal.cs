@@ -36,7 +36,7 @@ internal sealed class WholeFileRenewal(HoldfastConfig config, IStateDb state, Ti
     /// <summary>Sends what is due after a run.</summary>
     public async Task AfterAsync(JobConfig job, IStore? source, IStore destination, CancellationToken cancellation)
     {
-        if (!job.WritesDestinations || destination.GetCapability<IIncrementalStore>() is not { } store) return;
+        if (!job.CopiesFiles || destination.GetCapability<IIncrementalStore>() is not { } store) return;
         var (changed, incomplete) = (await store.ListChangedAsync(cancellation), await store.ListIncompleteAsync(cancellation));
         var every = WholeEvery(job, destination.Facts.Name);
         var due = changed.Where(file => time.GetUtcNow() - file.WholeSince >= every || incomplete.Contains(file.Entry.Path)).ToArray();

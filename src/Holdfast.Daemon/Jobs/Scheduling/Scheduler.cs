@@ -5,7 +5,7 @@ using Holdfast.Formatting;
 namespace Holdfast.Daemon.Jobs.Scheduling;
 
 /// <summary>The dependencies of a scheduler.</summary>
-internal sealed record SchedulerParts(IJobRunner Runner, IWatchSource Watches, IJobSwitches Switches, ILog Log, TimeProvider Time)
+internal sealed record SchedulerParts(IScheduledRunner Runner, IWatchSource Watches, IJobSwitches Switches, ILog Log, TimeProvider Time)
 {
     /// <summary>Where runs are executed.</summary>
     public TaskScheduler Threads { get; init; } = TaskScheduler.Default;

@@ -204,7 +204,7 @@ public sealed class StoreOpener(HoldfastConfig config, TimeProvider time, string
         Note = note is null ? null : text => note(store.Name, text),
         Writable = writable,
         WholeEvery = writable && store.IsRemote ? job?.WholeEvery : null,
-        KeepsOwnAccess = writable && job is { WritesDestinations: true } && job.To.Contains(store.Name) && (store.IsRemote || job.KindInfo.KeepsVersions),
+        KeepsOwnAccess = writable && job is { CopiesFiles: true } && job.To.Contains(store.Name) && (store.IsRemote || job.KindInfo.KeepsVersions),
         IsOfBackup = job is { KindInfo.KeepsVersions: true },
         ReadsForeign = config.IsOfLocation,
         MinDeltaSize = job?.MinDeltaSize,
@@ -233,7 +233,7 @@ public sealed class StoreOpener(HoldfastConfig config, TimeProvider time, string
     {
         Jobs =
         [
-            .. config.Jobs.Where(job => job.WritesDestinations && job.To.Contains(name))
+            .. config.Jobs.Where(job => job.CopiesFiles && job.To.Contains(name))
                 .OrderBy(job => (job.Name != opener?.Name, job.From != opener?.From))
                 .Select(job => new RepositoryJob(job.Name, job.From!, config.FindStore(job.From!)?.Path)),
         ],

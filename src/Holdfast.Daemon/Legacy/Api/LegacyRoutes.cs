@@ -35,7 +35,7 @@ internal static class LegacyRoutes
     /// <summary>Whether the daemon answers. Needs no database, so that it answers whatever happened to that.</summary>
     private static Liveness Health(ApiContext parts, SyncStatusReader status)
     {
-        var held = parts.Scheduler.Snapshot().Where(job => parts.Services.Config.FindJob(job.Name) is { WritesDestinations: true }).Select(job => job.Hold.Word).ToArray();
+        var held = parts.Scheduler.Snapshot().Where(job => parts.Services.Config.FindJob(job.Name) is { CopiesFiles: true }).Select(job => job.Hold.Word).ToArray();
         var state = OverviewReader.StateOf(held);
         return new Liveness { Status = "healthy", Timestamp = status.Now(), Daemon = new SyncActivity { Running = state != "stopped", Paused = state == "paused" } };
     }
@@ -45,7 +45,7 @@ internal static class LegacyRoutes
 
     private static async Task<SyncState> TurnAsync(ApiContext parts, string? job, Action<string> turn, string done, CancellationToken cancellation)
     {
-        var jobs = job is not null ? [job] : parts.Services.Config.Jobs.Where(one => one.WritesDestinations).Select(one => one.Name).ToArray();
+        var jobs = job is not null ? [job] : parts.Services.Config.Jobs.Where(one => one.CopiesFiles).Select(one => one.Name).ToArray();
         foreach (var name in jobs) new JobsApi(parts).Turn(name, turn);
         return new SyncState { Status = (await parts.Overview.ReadAsync(cancellation)).State, Jobs = jobs, Message = $"{done} {HumanFormat.Of(jobs.Length, "job")}" };
     }

@@ -24,7 +24,7 @@ internal sealed record LegacyStore(string Key, string Name, StoreConfig Config)
     public static IReadOnlyList<LegacyStore> All(HoldfastConfig config)
     {
         var stores = new List<LegacyStore>();
-        foreach (var name in config.Jobs.Where(job => job.WritesDestinations).SelectMany(job => job.To).Distinct())
+        foreach (var name in config.Jobs.Where(job => job.CopiesFiles).SelectMany(job => job.To).Distinct())
         {
             var store = config.FindStore(name)!;
             var key = KeyOf(store);

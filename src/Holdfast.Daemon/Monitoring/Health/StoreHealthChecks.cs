@@ -58,7 +58,7 @@ internal static class StoreHealthChecks
                 : ("key", "print the key with 'holdfast key show-recovery FILE' and keep it elsewhere");
             var holder = store.Protection is { Place: SecretPlace.File } key ? FindStore(context, key.Value) : null;
             var copies = config
-                .Jobs.Where(job => job.Sources.Contains(holder?.Name) && job.WritesDestinations)
+                .Jobs.Where(job => job.Sources.Contains(holder?.Name) && job.CopiesFiles)
                 .SelectMany(job => job.To)
                 .ToArray();
             if (holder?.Protection is not null)

@@ -188,7 +188,7 @@ internal sealed class TestBackup(IProbingStore store, Func<string, bool, ValueTa
         if (await StoreRecords.ReadAsync(state, time, copy, null, cancellation) is [var damage, ..])
             throw Failure(damage.Message);
         var request = new RestoreRequest { Store = copy.Facts.Name, IsNewPlace = true };
-        var result = await new RestoreElsewhere(state, state, _ids.Next, time).RunAsync(
+        var result = await new SnapshotRestore(state, state, _ids.Next, time).RunAsync(
             request,
             copy,
             target,

@@ -13,7 +13,7 @@ internal static class LabReport
     public static void Daily(StringBuilder text, ReportFacts facts, HoldfastConfig config)
     {
         ReportText.Section(text, "SYNC CONFIGURATION");
-        var copies = config.Jobs.Where(job => job.WritesDestinations).ToArray();
+        var copies = config.Jobs.Where(job => job.CopiesFiles).ToArray();
         ReportText.Line(text, "Sync interval", Intervals(copies));
         ReportText.Line(text, "Permission check", Intervals([.. config.Jobs.Where(job => job.KindInfo.Effect == JobEffect.SetsPermissions)]));
         ReportText.Line(text, "Copies", copies.Length == 0 ? "none" : string.Join(", ", copies.Select(job => $"{job.From} to {string.Join(", ", job.To)}")));

@@ -55,7 +55,7 @@ internal sealed class JobHealth(HoldfastConfig config, JobConfig job, IReadOnlyL
     public bool WasLate { get; init; }
 
     /// <summary>Bytes that the destination with the most of them lacks.</summary>
-    public long UnsavedBytes => job.WritesDestinations ? destinations.Select(one => one.UnsavedBytes).DefaultIfEmpty().Max() : 0;
+    public long UnsavedBytes => job.CopiesFiles ? destinations.Select(one => one.UnsavedBytes).DefaultIfEmpty().Max() : 0;
 
     /// <summary>Whether a process holds the state. If not, a run that is recorded as running was interrupted.</summary>
     public bool IsStateHeld { get; init; }
@@ -83,7 +83,7 @@ internal sealed class JobHealth(HoldfastConfig config, JobConfig job, IReadOnlyL
     public DateTimeOffset? LastStart => destinations.Max(one => one.Latest?.Started);
 
     /// <summary>Whether it never ran although it should have: it copies data, or has a schedule.</summary>
-    public bool IsMissing => LastStart is null && WaitsFor is null && (job.WritesDestinations || job.Every is not null || job.Cron is not null);
+    public bool IsMissing => LastStart is null && WaitsFor is null && (job.CopiesFiles || job.Every is not null || job.Cron is not null);
 
     /// <summary>Whether its last runs were incomplete, and everything that is missing is acknowledged.</summary>
     public bool IsAcknowledgedOnly => Failed is null && destinations.Any(one => one.IsAcknowledged);
@@ -200,7 +200,7 @@ internal sealed class JobHealth(HoldfastConfig config, JobConfig job, IReadOnlyL
             NextRescan = Activity?.NextRescan,
             Watching = Activity?.IsWatching,
             WatchTrouble = Activity?.WatchTrouble,
-            Copies = job.WritesDestinations ? [.. destinations.Select(one => one.ToStatus(IsStateHeld))] : [],
+            Copies = job.CopiesFiles ? [.. destinations.Select(one => one.ToStatus(IsStateHeld))] : [],
             WaitingFiles = Activity?.WaitingFiles ?? [],
             Dirty = Activity?.Dirty ?? 0,
         };

@@ -96,7 +96,7 @@ internal sealed class JobProblems(JobHealth job, HoldfastConfig config)
 
     // What failed or needs approval is named with its reason.
     private IEnumerable<HealthProblem> IncompleteCopies() =>
-        from one in job.Job.WritesDestinations && !job.IsMissing ? job.Destinations : []
+        from one in job.Job.CopiesFiles && !job.IsMissing ? job.Destinations : []
         where one is { LastComplete: null, Refused: null } && (one.Failed is null || one.Absence is not null)
         let target = job.Destinations.Count > 1 || one.Absence is not null ? $" to {one.Store}" : ""
         select Warning(

@@ -103,7 +103,7 @@ internal sealed class MetadataFixture : IAsyncDisposable
         _time.Advance(TimeSpan.FromMinutes(1));
         var before = await StoresBefore.ReadAsync(State.Stores, Cancellation);
         request = (request ?? new RestoreRequest()) with { Store = "backup", IsNewPlace = true };
-        var restore = new RestoreElsewhere(State, State, NextId, _time);
+        var restore = new SnapshotRestore(State, State, NextId, _time);
         var result = await restore.RunAsync(request, _backup, target, before, planOnly: false, null, Cancellation);
         Assert.Equal(0, result.Run.Tally.Failed);
         var warnings = result.Left.Where(finding => finding.Severity > Severity.Info);

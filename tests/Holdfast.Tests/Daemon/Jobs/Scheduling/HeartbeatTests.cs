@@ -8,7 +8,7 @@ using Holdfast.TestKit;
 namespace Holdfast.Tests.Daemon.Jobs.Scheduling;
 
 /// <summary>The supervisor hears of the daemon for as long as its scheduler turns, and no longer.</summary>
-public sealed class HeartbeatTests : IJobRunner, IWatchSource, IJobSwitches
+public sealed class HeartbeatTests : IScheduledRunner, IWatchSource, IJobSwitches
 {
     private static readonly TimeSpan Minute = TimeSpan.FromMinutes(1);
 
@@ -97,7 +97,7 @@ public sealed class HeartbeatTests : IJobRunner, IWatchSource, IJobSwitches
         }
     }
 
-    Task<JobEnd> IJobRunner.RunAsync(JobStart start, CancellationToken cancellation) => Task.FromResult(new JobEnd(true, false, ""));
+    Task<JobEnd> IScheduledRunner.RunAsync(JobStart start, CancellationToken cancellation) => Task.FromResult(new JobEnd(true, false, ""));
 
     ValueTask<IStoreWatcher?> IWatchSource.OpenAsync(string store, CancellationToken cancellation) => ValueTask.FromResult<IStoreWatcher?>(null);
 

@@ -10,7 +10,7 @@ using Holdfast.TestKit;
 namespace Holdfast.Tests.Daemon.Jobs.Scheduling;
 
 /// <summary>A scheduler whose runs, watchers and clock are moved by the test, on the test's own thread: nothing waits, nothing sleeps.</summary>
-internal sealed class SchedulerFixture : IJobRunner, IWatchSource, IJobSwitches, IDisposable
+internal sealed class SchedulerFixture : IScheduledRunner, IWatchSource, IJobSwitches, IDisposable
 {
     private readonly CancellationTokenSource _stop = new();
     private readonly List<StageRun> _runs = [];

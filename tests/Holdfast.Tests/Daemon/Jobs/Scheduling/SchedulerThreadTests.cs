@@ -7,7 +7,7 @@ using Holdfast.TestKit;
 
 namespace Holdfast.Tests.Daemon.Jobs.Scheduling;
 
-public sealed class SchedulerThreadTests : IJobRunner, IWatchSource, IJobSwitches
+public sealed class SchedulerThreadTests : IScheduledRunner, IWatchSource, IJobSwitches
 {
     private readonly ConcurrentDictionary<string, int> _inStore = new();
     private readonly ConcurrentDictionary<string, int> _runs = new();
@@ -61,7 +61,7 @@ public sealed class SchedulerThreadTests : IJobRunner, IWatchSource, IJobSwitche
 
     void IJobSwitches.Save(string job, JobSwitch state, DateTimeOffset? until) => Assert.Equal("e", job);
 
-    Task<JobEnd> IJobRunner.RunAsync(JobStart start, CancellationToken cancellation) => RunAsync(start, cancellation);
+    Task<JobEnd> IScheduledRunner.RunAsync(JobStart start, CancellationToken cancellation) => RunAsync(start, cancellation);
 
     private static ScheduledJob Job(string name, params string[] stores) => new() { Name = name, Every = TimeSpan.FromSeconds(5), Mutates = stores };
 }

@@ -6,7 +6,7 @@ namespace Holdfast.Daemon.Restoring;
 /// <summary>How a restore onto another place ended.</summary>
 /// <param name="Run">Its run.</param>
 /// <param name="Left">Names that were left alone, and why.</param>
-internal sealed record ElsewhereResult(RunRecord Run, IReadOnlyList<Finding> Left)
+internal sealed record SnapshotRestoreResult(RunRecord Run, IReadOnlyList<Finding> Left)
 {
     /// <summary>Files that could not be restored: another copy may have them.</summary>
     public IReadOnlyList<TreePath> Failed { get; init; } = [];
@@ -18,7 +18,7 @@ internal sealed record ElsewhereResult(RunRecord Run, IReadOnlyList<Finding> Lef
     public bool HasOtherNames { get; init; }
 
     /// <summary>The result with what was found when the catalogs were read: without one, nothing could be checked.</summary>
-    public ElsewhereResult With(IReadOnlyList<Finding> catalogs) =>
+    public SnapshotRestoreResult With(IReadOnlyList<Finding> catalogs) =>
         this with
         {
             Left = [.. Left, .. catalogs.Where(finding => finding.Code == CatalogKeeper.Unreadable)],

@@ -19,14 +19,17 @@ internal sealed class WatchedDirectory(int watch, WatchedDirectory? parent, byte
         get
         {
             var length = -1;
-            for (var node = this; !node.IsRoot; node = node.Parent!) length += node.Name.Length + 1;
-            if (length < 0) return TreePath.Root;
+            for (var node = this; !node.IsRoot; node = node.Parent!)
+                length += node.Name.Length + 1;
+            if (length < 0)
+                return TreePath.Root;
             var bytes = new byte[length];
             for (var node = this; !node.IsRoot; node = node.Parent!)
             {
                 length -= node.Name.Length;
                 node.Name.CopyTo(bytes, length);
-                if (length > 0) bytes[--length] = (byte)'/';
+                if (length > 0)
+                    bytes[--length] = (byte)'/';
             }
             return TreePath.Trusted(bytes);
         }
@@ -37,7 +40,8 @@ internal sealed class WatchedDirectory(int watch, WatchedDirectory? parent, byte
     {
         for (var node = this; node is not null; node = node.Parent)
         {
-            if (node == other) return true;
+            if (node == other)
+                return true;
         }
         return false;
     }
@@ -47,7 +51,7 @@ internal sealed class WatchedDirectory(int watch, WatchedDirectory? parent, byte
 }
 
 /// <summary>The directories that are watched, by the kernel's number.</summary>
-internal sealed class WatchTree
+internal sealed class WatchIndex
 {
     private readonly Dictionary<int, WatchedDirectory> _byWatch = [];
 
@@ -55,7 +59,8 @@ internal sealed class WatchTree
 
     public WatchedDirectory? Find(int watch) => _byWatch.GetValueOrDefault(watch);
 
-    public WatchedDirectory Add(int watch, WatchedDirectory? parent, byte[] name) => _byWatch[watch] = new WatchedDirectory(watch, parent, name);
+    public WatchedDirectory Add(int watch, WatchedDirectory? parent, byte[] name) =>
+        _byWatch[watch] = new WatchedDirectory(watch, parent, name);
 
     public void Remove(int watch) => _byWatch.Remove(watch);
 
@@ -63,7 +68,8 @@ internal sealed class WatchTree
     public IReadOnlyList<int> RemoveAll(WatchedDirectory top)
     {
         var gone = _byWatch.Values.Where(node => node.IsIn(top)).Select(node => node.Watch).ToArray();
-        foreach (var watch in gone) _byWatch.Remove(watch);
+        foreach (var watch in gone)
+            _byWatch.Remove(watch);
         return gone;
     }
 

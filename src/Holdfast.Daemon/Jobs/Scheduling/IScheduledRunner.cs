@@ -49,7 +49,7 @@ internal sealed record JobEnd(bool Succeeded, bool NeedsApproval, string Summary
 }
 
 /// <summary>Runs jobs. Failures are part of the result; an exception means that the run could not start, and is logged.</summary>
-internal interface IJobRunner
+internal interface IScheduledRunner
 {
     /// <summary>Runs a job once. Never called at the same time for the same job, or for two jobs that change the same store.</summary>
     Task<JobEnd> RunAsync(JobStart start, CancellationToken cancellation);

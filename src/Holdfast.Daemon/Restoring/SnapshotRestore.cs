@@ -9,14 +9,14 @@ using Holdfast.Engine.Running;
 namespace Holdfast.Daemon.Restoring;
 
 /// <summary>
-/// Brings a name of a store, and what lies below it, back onto another place, as it stands or as it stood at a moment. It is a copy
-/// like any other: what is there already is not copied again, and what somebody else put there stays.
+/// Restores a path from one copy, as it is now or was at a moment, to its source or to another place. It is a copy like
+/// any other: what is there already is not copied again, and what somebody else put there stays.
 /// </summary>
 /// <param name="state">What runs did with the store that is read.</param>
 /// <param name="record">Where this run is recorded.</param>
 /// <param name="nextId">Makes a run's id.</param>
 /// <param name="time">The clock.</param>
-internal sealed class RestoreElsewhere(IStateDb state, IStateDb record, Func<string> nextId, TimeProvider time)
+internal sealed class SnapshotRestore(IStateDb state, IStateDb record, Func<string> nextId, TimeProvider time)
 {
     /// <summary>Code of the finding about a copy that others changed, and that was restored all the same.</summary>
     public const string Changed = "changed-copy";
@@ -53,7 +53,7 @@ internal sealed class RestoreElsewhere(IStateDb state, IStateDb record, Func<str
     /// <summary>Restores, or only plans it.</summary>
     /// <exception cref="RestoreException">Nothing of that name stands there, or stood at that moment.</exception>
     /// <exception cref="StoreException">A store is not there, or is being changed by another run.</exception>
-    public async Task<ElsewhereResult> RunAsync(
+    public async Task<SnapshotRestoreResult> RunAsync(
         RestoreRequest request,
         IStore from,
         IStore to,

@@ -5,7 +5,7 @@ using Holdfast.TestKit.Stores;
 namespace Holdfast.Tests.Engine.Running;
 
 /// <summary>A run finishes the record of one that was cut off before it plans.</summary>
-public sealed class TransferLogTests : IAsyncDisposable
+public sealed class DestinationRecordsTests : IAsyncDisposable
 {
     private readonly EngineFixture _lab = new();
 
@@ -35,7 +35,10 @@ public sealed class TransferLogTests : IAsyncDisposable
         var run = await RunAsync(new Faults().Fail(StoreCall.OpenRead, fault: StoreFault.Other));
 
         Assert.Equal(RunState.Succeeded, run.State);
-        Assert.Equal("conflict", Assert.Single(await _lab.State.Findings.OpenAsync("mirror", 10, Cancellation)).Finding.Code);
+        Assert.Equal(
+            "conflict",
+            Assert.Single(await _lab.State.Findings.OpenAsync("mirror", 10, Cancellation)).Finding.Code
+        );
         Assert.Empty(await _lab.State.Transfers.FindAsync("mirror", _lab.Destination.Facts.Uuid, Cancellation));
     }
 
@@ -63,15 +66,36 @@ public sealed class TransferLogTests : IAsyncDisposable
     {
         await _lab.BuildAsync(_lab.Source, "a = first");
         await _lab.BuildAsync(_lab.Destination, "a = first");
-        var (source, there) = (await _lab.Source.StatAsync(TreePath.From("a"), Cancellation), await _lab.Destination.StatAsync(TreePath.From("a"), Cancellation));
+        var (source, there) = (
+            await _lab.Source.StatAsync(TreePath.From("a"), Cancellation),
+            await _lab.Destination.StatAsync(TreePath.From("a"), Cancellation)
+        );
         using var hasher = new ContentHasher(HashKind.Sha256);
         hasher.Append("first"u8);
-        var row = new BaselineEntry { Path = there!.Path, Kind = EntryKind.File, Size = there.Size, Hash = hasher.Finish(), Source = Stamp.Of(source!), Destination = Stamp.Of(there) };
+        var row = new BaselineEntry
+        {
+            Path = there!.Path,
+            Kind = EntryKind.File,
+            Size = there.Size,
+            Hash = hasher.Finish(),
+            Source = Stamp.Of(source!),
+            Destination = Stamp.Of(there),
+        };
         var pair = await _lab.State.Baselines.OpenPairAsync("mirror", _lab.Destination.Facts.Uuid, Cancellation);
         await _lab.State.Runs.BeginAsync(_lab.Request().Run with { Id = "cut" }, Cancellation);
-        await _lab.State.Transfers.OpenAsync(new OpenTransfer("cut", "mirror", _lab.Destination.Facts.Uuid, []), Cancellation);
+        await _lab.State.Transfers.OpenAsync(
+            new OpenTransfer("cut", "mirror", _lab.Destination.Facts.Uuid, []),
+            Cancellation
+        );
         await _lab.State.Runs.CommitAsync("cut", pair, [], [], new Announcement(-1, 0, [row]), Cancellation);
     }
 
-    private Task<RunRecord> RunAsync(Faults faults) => _lab.Engine.RunAsync(_lab.Request() with { Destination = new FaultyStore(_lab.Destination, faults) }, Cancellation);
+    private Task<RunRecord> RunAsync(Faults faults) =>
+        _lab.Engine.RunAsync(
+            _lab.Request() with
+            {
+                Destination = new FaultyStore(_lab.Destination, faults),
+            },
+            Cancellation
+        );
 }
