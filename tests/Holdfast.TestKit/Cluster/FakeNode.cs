@@ -18,7 +18,7 @@ public sealed class FakeNode(string name, NodeRole role)
     public string Name => name;
 
     /// <summary>Its id.</summary>
-    public string Id { get; } = Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(name)));
+    public string Id { get; init; } = Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(name)));
 
     /// <summary>Where it stands.</summary>
     public string? Zone { get; set; }

@@ -55,14 +55,16 @@ internal sealed class AbsentCopies(
             );
             var others = tree
                 .Holders.Except(here)
-                .OrderBy(copy => !copy.IsCurrent)
+                .OrderBy(copy => !IsComplete(copy))
                 .ThenBy(copy => copy.Node != identity.Id)
                 .ToList();
             // What vanished without a copy is lost, which the job that keeps copies reports.
-            var isNewerElsewhere = isOnline || others.Exists(copy => copy.IsCurrent || here.Count == 0);
+            var isNewerElsewhere = isOnline || others.Exists(copy => here.TrueForAll(own => MayBeAhead(copy, own)));
             if (
                 !isNewerElsewhere
-                || here.Exists(copy => copy.IsCurrent || (isOnline && now - copy.Confirmed <= ClusterReader.Default))
+                || here.Exists(copy =>
+                    IsComplete(copy) || (isOnline && copy.Missing == 0 && now - copy.Confirmed <= ClusterReader.Default)
+                )
             )
                 continue;
             var isComing =
@@ -71,7 +73,7 @@ internal sealed class AbsentCopies(
                 && others.Count == 0
                 && !(now - tree.Since > ClusterReader.Default);
             var holders = others
-                .Where(copy => copy.IsCurrent)
+                .Where(IsComplete)
                 .Select(copy => copy.Node)
                 .Concat(isOnline ? [tree.Tree.Node] : [])
                 .Concat(others.Select(copy => copy.Node));
@@ -87,6 +89,12 @@ internal sealed class AbsentCopies(
 
         bool IsHere(string node, string store) => node == identity.Id && stores.Contains(store);
     }
+
+    // A copy that had no room for a file has seen all changes, and has an earlier version of it.
+    private static bool IsComplete(TreeCopy copy) => copy is { IsCurrent: true, Missing: 0 };
+
+    private static bool MayBeAhead(TreeCopy copy, TreeCopy other) =>
+        IsComplete(copy) || other.Missing > 0 || copy.Confirmed > other.Confirmed;
 
     private async ValueTask<IStore> OpenAsync(TreeId tree, string[] nodes, CancellationToken cancellation)
     {
