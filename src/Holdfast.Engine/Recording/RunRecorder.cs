@@ -109,7 +109,8 @@ public sealed class RunRecorder(IStateDb state, RunRecord run, SyncPair? pair, b
     {
         var now = (time.GetUtcNow() - DateTimeOffset.UnixEpoch).Ticks * 100;
         var changes = new List<BaselineChange>(outcomes.Count);
-        if (keepsVersions) outcomes = [.. outcomes.Select(WithLostVersion)];
+        if (keepsVersions && outcomes.Any(EndsDamagedCopy))
+            outcomes = await outcomes.ToAsyncEnumerable().Select(WithLostVersionAsync).ToListAsync(cancellation);
         foreach (var outcome in outcomes.Select(Settled))
         {
             if (pair is not null) changes.AddRange(BaselineUpdates.Of(outcome, now, _began));
@@ -125,12 +126,18 @@ public sealed class RunRecorder(IStateDb state, RunRecord run, SyncPair? pair, b
         if (Recorded is not null) await Recorded(outcomes, changes, announcement, cancellation);
     }
 
+    private static bool EndsDamagedCopy(Outcome outcome) =>
+        outcome is { Kind: OutcomeKind.Done, Operation.Baseline: { Kind: EntryKind.File, IsDamaged: true, GoneAt: 0 } row }
+        && outcome.Operation.Kind is OperationKind.Create or OperationKind.Replace or OperationKind.Link
+        && (row.Hash is null ? outcome.Operation.Destination is null : outcome.EndsRecordedContent);
+
     // The version of a changed file is its recorded content, whatever was in the place of its copy. So checks report and repair it.
-    private Outcome WithLostVersion(Outcome outcome)
+    private async ValueTask<Outcome> WithLostVersionAsync(Outcome outcome, CancellationToken cancellation)
     {
-        if (outcome is not { Kind: OutcomeKind.Done, Operation.Baseline: { Kind: EntryKind.File, IsDamaged: true, GoneAt: 0 } lost }
-            || outcome.Operation.Kind is not (OperationKind.Create or OperationKind.Replace or OperationKind.Link)
-            || !(lost.Hash is null ? outcome.Operation.Destination is null : outcome.EndsRecordedContent)) return outcome;
+        if (!EndsDamagedCopy(outcome)) return outcome;
+        var lost = outcome.Operation.Baseline!;
+        // A killed run may have moved it to the trash already.
+        if ((await state.Snapshots.FindPlacesAsync(pair!, lost, cancellation)).Any(place => place.Copy is null)) return outcome;
         if (_findings.Count < KeptMessages)
         {
             _findings.Add(new Finding(Finding.LostVersion, Severity.Error, lost.Path,
