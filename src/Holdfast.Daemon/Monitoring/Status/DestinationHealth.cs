@@ -55,11 +55,12 @@ internal sealed record DestinationHealth(string Store, RunPast Past, SteadyTime 
         get
         {
             if (Past.LatestResult is not { } last || IsFailureOver) return null;
-            if (last.State == RunState.Failed) return last;
-            var isIncomplete = last.State == RunState.Partial && !IsAcknowledged && !HasOnlySkippedChanges(last);
-            return isIncomplete ? last : null;
+            return last.State == RunState.Failed || (last.State == RunState.Partial && !IsExcused) ? last : null;
         }
     }
+
+    /// <summary>Whether the last run was incomplete, but that is no failure.</summary>
+    public bool IsExcused => IsAcknowledged || (Past.LatestResult is { State: RunState.Partial } last && HasOnlySkippedChanges(last));
 
     /// <summary>Whether the last run failed for a reason that says nothing about a job that now waits for a disconnected store.</summary>
     public bool IsFailureOver

@@ -88,6 +88,9 @@ internal sealed class JobHealth(HoldfastConfig config, JobConfig job, IReadOnlyL
     /// <summary>Whether its last runs were incomplete, and everything that is missing is acknowledged.</summary>
     public bool IsAcknowledgedOnly => Failed is null && destinations.Any(one => one.IsAcknowledged);
 
+    /// <summary>Whether what the last runs left undone is no failure, although the scheduler counts it as one.</summary>
+    private bool IsExcused => Failed is null && destinations.Any(one => one.IsExcused);
+
     /// <summary>The run that is recorded as in progress.</summary>
     public RunRecord? RecordedAsRunning => destinations.Select(one => one.Latest).FirstOrDefault(run => run is { State: RunState.Running });
 
@@ -158,7 +161,7 @@ internal sealed class JobHealth(HoldfastConfig config, JobConfig job, IReadOnlyL
     private string SchedulerState => Turns.Select(one => one.State).DefaultIfEmpty(TurnState.Idle).Min() switch
     {
         TurnState.NeedsApproval => NeedsApproval,
-        TurnState.Failing => IsAcknowledgedOnly ? Idle : Failing,
+        TurnState.Failing => IsExcused ? Idle : Failing,
         TurnState.Waiting => Waiting,
         _ => Idle,
     };

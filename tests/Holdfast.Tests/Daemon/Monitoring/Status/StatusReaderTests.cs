@@ -196,6 +196,8 @@ public sealed class StatusReaderTests : IAsyncDisposable
         await _lab.MirrorAsync();
         await BeginAsync("r8", RunState.Partial, "1 skipped", tally: new Tally { Replaces = 1, Changed = 1 }, reasons: RunReasons.ChangedFiles);
         Assert.Equal("healthy", (await ReadAsync()).Row.Health);
+        var turn = new TurnActivity { Destination = "legacy", State = TurnState.Failing, Failures = 1, Summary = "1 skipped" };
+        Assert.Equal("healthy", (await ReadAsync(new DaemonStatus(42, _lab.Time.GetUtcNow(), [new JobActivity("mirror", default, [turn])]))).Row.Health);
         _lab.Time.Advance(TimeSpan.FromMinutes(11));
         Assert.StartsWith("Job mirror is overdue", (await ReadAsync()).Row.Summary, StringComparison.Ordinal);
 
