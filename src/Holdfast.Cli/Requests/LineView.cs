@@ -147,7 +147,7 @@ internal sealed class LineView(Screen screen) : IView
     {
         screen.Note($"{HumanFormat.Of(token.Uses, "machine")} can join with this token until {token.Expires.ToLocalTime():yyyy-MM-dd HH:mm}, with the role {token.Role}. Keep it secret:");
         screen.Line(Printable.Text(token.Token));
-        screen.Note("Next, on the other machine: holdfast cluster join --share NAME=DIR   and paste the token");
+        screen.Note($"Next, on the other machine: holdfast cluster join --share NAME=DIR{(token.Replaces is null ? "" : " --fetch")}   and paste the token");
     }
 
     private void Copy(CopyRow copy)

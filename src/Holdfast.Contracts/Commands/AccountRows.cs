@@ -106,6 +106,9 @@ public sealed record JoinTokenRow
     /// <summary>Role of the machines: <c>ephemeral</c>, <c>source</c>, <c>storage</c> or <c>coordinator</c>.</summary>
     public required string Role { get; init; }
 
+    /// <summary>The machine whose shares they can fetch; null for none.</summary>
+    public string? Replaces { get; init; }
+
     /// <summary>Number of machines that can join with it.</summary>
     public required int Uses { get; init; }
 

@@ -1,3 +1,4 @@
+using Holdfast.Integration.Hostile;
 using Holdfast.TestKit;
 
 namespace Holdfast.Integration.Cluster;
@@ -45,6 +46,7 @@ public sealed class RentedMachineTests : IDisposable
         await hub.UntilAsync(row => row.Trees is [{ State: "safe" }], "the first copy");
         File.Delete(maker.At("made/old"));
         maker.Write("made/models/best", "best");
+        Shell.Run("setfacl -m u:1234:rw \"$1\"", maker.At("made/models/best"));
         Posix.Link(Posix.Join(maker.At("made/models"), "best"u8), Posix.Join(maker.At("made/models"), "latest"u8));
         await hub.UntilAsync(
             row =>
@@ -81,6 +83,8 @@ public sealed class RentedMachineTests : IDisposable
         Assert.True(joined.Code == 0, joined.Output + joined.Error);
         Assert.Equal("theirs", File.ReadAllText(next.At("made/kept")));
         await File.WriteAllTextAsync(next.At("made/models/best"), "one file", TestContext.Current.CancellationToken);
+        const string Access = "getfacl -cn \"$1\"/models/best";
+        Assert.Equal(Shell.Run(Access, maker.At("made")), Shell.Run(Access, next.At("made")));
         Assert.Equal("one file", File.ReadAllText(next.At("made/models/latest")));
     }
 

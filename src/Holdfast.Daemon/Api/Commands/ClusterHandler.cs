@@ -45,7 +45,7 @@ internal static class ClusterHandler
         var identity = Changed(() => ClusterIdentity.Create(config.StateDirectory, NameOf(call), call.Services.Time));
         await call.NoteAsync("cluster init", identity.Name);
         await call.Sink.OutputAsync($"Created a cluster. This machine is its first coordinator, {identity.Name}.", cancellation);
-        await call.Sink.OutputAsync("Its root key is in the state directory, and only there: back it up.", cancellation);
+        await call.Sink.OutputAsync("Its root key is cluster/authority.key in the state directory, and only there: back it up.", cancellation);
         if (!config.Cluster.Listen.IsOn)
             await call.Sink.OutputAsync($"Next: let other nodes connect; add this to the configuration{(call.Services.Gate.Daemon is null ? "" : ", and run 'holdfast config reload'")}:\n\n  cluster:\n    listen: \"*:7443\"\n", cancellation);
         await ReportStartAsync(call, isNew: true, cancellation);
@@ -73,7 +73,7 @@ internal static class ClusterHandler
         await registry.AddTokenAsync(new JoinToken(JoinTokenText.Digest(secret), role, uses, expires) { Inherits = inherits }, cancellation);
         await call.NoteAsync("cluster token", PeerCertificate.WordOf(role));
         var text = new JoinTokenText(addresses, PeerCertificate.FingerprintOf(identity.Root), secret).Format();
-        await call.RowAsync(new JoinTokenRow { Token = text, Role = PeerCertificate.WordOf(role), Uses = uses, Expires = expires }, RowJson.Default.JoinTokenRow, cancellation);
+        await call.RowAsync(new JoinTokenRow { Token = text, Role = PeerCertificate.WordOf(role), Uses = uses, Expires = expires, Replaces = call.Option("replaces") }, RowJson.Default.JoinTokenRow, cancellation);
         return ExitCode.Done;
     }
 

@@ -109,7 +109,7 @@ internal static class ClusterReplacement
             ProgressReporter? reporter = null;
             try
             {
-                var (run, kept) = await fetcher.FetchAsync(
+                var (run, kept, unprivileged) = await fetcher.FetchAsync(
                     tree,
                     store,
                     (record, progress) =>
@@ -126,6 +126,8 @@ internal static class ClusterReplacement
                     : run.State != RunState.Succeeded ? run.Message ?? "some files could not be copied"
                     : tree.Missing > 0
                         ? $"its copies lack {HumanFormat.Of(tree.Missing, "file")}; see 'holdfast cluster nodes' on a coordinator"
+                    : unprivileged.Count > 0
+                        ? $"set-id bits, capabilities and flags are not fetched, and a restore on a holder has them: {SetRules.Examples([.. unprivileged.Select(path => path.ToString())])}"
                     : null;
             }
             catch (StoreException e)

@@ -43,9 +43,9 @@ internal sealed class ShareFetcher(
     );
 
     /// <summary>Copies the files that the store lacks.</summary>
-    /// <returns>The run, and the files that the store has with another content.</returns>
+    /// <returns>The run, the files that the store has with another content, and those that lack their privileges.</returns>
     /// <exception cref="StoreException">No holder serves the tree, or the store cannot be written.</exception>
-    public async Task<(RunRecord Run, IReadOnlyList<TreePath> Kept)> FetchAsync(
+    public async Task<(RunRecord Run, IReadOnlyList<TreePath> Kept, IReadOnlyList<TreePath> Unprivileged)> FetchAsync(
         InheritedTree tree,
         StoreConfig place,
         Action<RunRecord, RunProgress> begun,
@@ -74,6 +74,7 @@ internal sealed class ShareFetcher(
                 },
                 Source = source,
                 Destination = store,
+                Pairs = true,
                 Before = await StoresBefore.ReadAsync(scratch.Stores, cancellation),
                 Planner = new MirrorPlanner(
                     new MirrorRules { IsCopy = true, Conflict = ConflictRule.Keep },
@@ -87,7 +88,8 @@ internal sealed class ShareFetcher(
             var findings = await scratch.Findings.OpenAsync(Name, int.MaxValue, cancellation);
             return (
                 run,
-                [.. findings.Where(one => one.Finding.Code == Finding.Conflict).Select(one => one.Finding.Path)]
+                [.. findings.Where(one => one.Finding.Code == Finding.Conflict).Select(one => one.Finding.Path)],
+                await FindUnprivilegedAsync(scratch, store, cancellation)
             );
         }
         finally
@@ -97,6 +99,22 @@ internal sealed class ShareFetcher(
     }
 
     public void Dispose() => _connections.Dispose();
+
+    // Another node must not be able to give this one a program that runs as root.
+    private static async Task<List<TreePath>> FindUnprivilegedAsync(
+        SqliteStateDb records,
+        IStore store,
+        CancellationToken cancellation
+    )
+    {
+        if (await records.Baselines.FindPairAsync(Name, store.Facts.Uuid, cancellation) is not { } pair)
+            return [];
+        return await records
+            .Baselines.ReadAsync(pair, Scope.All, cancellation)
+            .Where(row => row.HasPrivileges && (row.Destination.Mode & Entry.SetIds) == 0)
+            .Select(row => row.Path)
+            .ToListAsync(cancellation);
+    }
 
     private async Task<IStore> OpenAsync(InheritedTree tree, CancellationToken cancellation)
     {

@@ -10,7 +10,7 @@ namespace Holdfast.Daemon.Cluster.Trees;
 /// </summary>
 internal sealed class LastState(IStore copy, IBaselines baselines, SyncPair pair) : MappedStore
 {
-    public override StoreFacts Facts { get; } = FactsOf(copy, hasHardLinks: true);
+    public override StoreFacts Facts { get; } = FactsOf(copy, isRecorded: true);
 
     public override async IAsyncEnumerable<Entry> ListAsync(
         ListRequest request,
@@ -52,9 +52,7 @@ internal sealed class LastState(IStore copy, IBaselines baselines, SyncPair pair
             : null;
 
     private static Entry EntryOf(BaselineEntry record) =>
-        record.IsDirectory
-            ? record.AsSeen(record.Source)
-            : record.WithLinkGroup(record.AsSeen(record.Source), record.Btime);
+        record.IsDirectory ? record.AsSaved() : record.WithLinkGroup(record.AsSaved(), record.Btime);
 
     private static bool IsThere(BaselineEntry record) => record is { GoneAt: 0, Kind: not EntryKind.Special };
 
@@ -65,7 +63,7 @@ internal sealed class LastState(IStore copy, IBaselines baselines, SyncPair pair
 
     private async ValueTask<Entry> RootAsync(CancellationToken cancellation) =>
         await FindAsync(TreePath.Root, cancellation) is { } record
-            ? record.AsSeen(record.Source)
+            ? EntryOf(record)
             : new Entry
             {
                 Path = TreePath.Root,

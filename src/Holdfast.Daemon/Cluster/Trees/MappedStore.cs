@@ -32,16 +32,14 @@ internal abstract class MappedStore : IStore, IMetadataStore
     }
 
     public async ValueTask<Entry> ReadXattrsAsync(Entry entry, CancellationToken cancellation) =>
-        await LocateAsync(entry.Path, cancellation) is var (store, found)
+        await StatAsync(entry.Path, cancellation) is { Xattrs: { } shown } ? entry with { Xattrs = shown }
+        : await LocateAsync(entry.Path, cancellation) is var (store, found)
         && store.GetCapability<IMetadataStore>() is { } metadata
             ? entry with
             {
                 Xattrs = (await metadata.ReadXattrsAsync(found, cancellation)).Xattrs ?? Xattrs.None,
             }
-            : entry with
-            {
-                Xattrs = Xattrs.None,
-            };
+        : entry with { Xattrs = Xattrs.None };
 
     public ValueTask<Entry> SetMetadataAsync(
         Entry expected,
@@ -56,7 +54,9 @@ internal abstract class MappedStore : IStore, IMetadataStore
     public ValueTask DeleteAsync(Entry expected, CancellationToken cancellation) => throw ReadOnly(expected.Path);
 
     /// <summary>The facts of a store, with the metadata that the listing has whatever that store keeps.</summary>
-    protected static StoreFacts FactsOf(IStore store, bool hasHardLinks = false) =>
+    /// <param name="store">The store that has the contents.</param>
+    /// <param name="isRecorded">Whether the listing comes from a record, which also has hard links and attributes.</param>
+    protected static StoreFacts FactsOf(IStore store, bool isRecorded = false) =>
         store.Facts with
         {
             Fidelity = store.Facts.Fidelity with
@@ -64,7 +64,8 @@ internal abstract class MappedStore : IStore, IMetadataStore
                 Owner = true,
                 Mode = true,
                 Symlinks = true,
-                HardLinks = hasHardLinks,
+                HardLinks = isRecorded,
+                Xattrs = isRecorded || store.Facts.Fidelity.Xattrs,
                 MtimeGrain = 1,
             },
         };
@@ -85,7 +86,7 @@ internal abstract class MappedStore : IStore, IMetadataStore
 
     private sealed class Reader(IContentReader content, Entry shown) : IContentReader
     {
-        public Entry Entry { get; } = shown with { Xattrs = content.Entry.Xattrs };
+        public Entry Entry { get; } = shown with { Xattrs = shown.Xattrs ?? content.Entry.Xattrs };
 
         public ValueTask<ContentBlock> ReadAsync(Memory<byte> buffer, CancellationToken cancellation) =>
             content.ReadAsync(buffer, cancellation);

@@ -23,6 +23,7 @@ internal sealed class ReplicationJob(IStateDb state, ClusterReader reader, Holdf
 
     // Rented machines vanish every day, and the list would grow for ever.
     private static readonly TimeSpan Remembered = TimeSpan.FromDays(1);
+    private static readonly TimeSpan LongestRestart = TimeSpan.FromMinutes(15);
 
     /// <inheritdoc/>
     public async Task<RunRecord> RunAsync(JobRun run, CancellationToken cancellation)
@@ -45,7 +46,7 @@ internal sealed class ReplicationJob(IStateDb state, ClusterReader reader, Holdf
         var (stores, deletions) = await reader.ReadChecksAsync(cancellation);
         var known = (await state.Findings.OpenAsync(job.Name, int.MaxValue, cancellation)).Where(one => one.Finding.Code == FullStores.Code).Select(one => one.Finding.Path).ToHashSet();
         var findings = endangered.Select(Describe).Concat(FullStores.Find([.. stores.Where(store => job.To.Contains(store.Store.Name, StringComparer.Ordinal))], known))
-            .Concat(deletions.Where(tree => tree.Rule == job.Name).Select(Describe)).Concat(FindHostProblems(job, cluster))
+            .Concat(deletions.Where(tree => tree.Rule == job.Name).Select(Describe)).Concat(FindHostProblems(job, cluster)).Concat(FindSilent(trees, cluster))
             .Concat(trees.Where(tree => tree is { State: "safe" or "vanished", CopiedUntil: not null } && time.GetUtcNow() - tree.Vanished < Remembered).Select(DescribeVanished));
         await state.Findings.ReplaceAsync(job.Name, run.Destination, Scope.All, [.. findings.Select(finding => finding with { Store = run.Destination })], time.GetUtcNow(), cancellation);
         // What is lost does not come back. Once somebody has taken note of it, the job has nothing left to do about it.
@@ -57,6 +58,16 @@ internal sealed class ReplicationJob(IStateDb state, ClusterReader reader, Holdf
         var (files, bytes) = (endangered.Sum(tree => tree.FilesAtRisk), endangered.Sum(tree => tree.BytesAtRisk));
         return run with { State = RunState.Partial, Tally = tally, Message = $"{(files == 0 ? "an unknown number of files" : $"{HumanFormat.Of(files, "file")} ({HumanFormat.Bytes(bytes)})")} in {HumanFormat.Of(endangered.Length, "share")} have too few copies" };
     }
+
+    // Its copies have all that it last reported. Only the daemon may have stopped, while files go on changing.
+    private IEnumerable<Finding> FindSilent(IEnumerable<ClusterTreeRow> trees, ClusterRow cluster) =>
+        from tree in trees
+        where tree is { State: "safe", Ephemeral: false }
+        join node in cluster.Nodes on tree.Node equals node.Name
+        where node.State == "silent" && time.GetUtcNow() - node.Seen > LongestRestart
+        select new Finding("node-silent", Severity.Warning, PathOf(tree),
+            string.Create(CultureInfo.InvariantCulture, $"{node.Name} has not reported since {node.Seen!.Value.ToUniversalTime():yyyy-MM-dd HH:mm} UTC; later changes of {tree.Share} have no copies"),
+            $"start Holdfast on {node.Name}; if that machine is gone for good, acknowledge this");
 
     // One job reports them.
     private IEnumerable<Finding> FindHostProblems(JobConfig job, ClusterRow cluster)

@@ -239,6 +239,46 @@ public sealed class ClusterReaderTests : IAsyncDisposable
         Assert.Equal(RunState.Succeeded, _lastRun.State);
     }
 
+    [Fact]
+    public async Task A_permanent_node_that_stays_silent_is_a_warning_until_it_reports_again()
+    {
+        await JoinAsync(_other);
+        _other.Share("games");
+        _hub.WithStore().Hold(new CopyReport { Tree = new TreeId(_other.Id, "games"), Store = "copies", Session = _other.Tree("games").Session, Files = 1 });
+        await PassAsync(1, _other, _hub);
+
+        await PassAsync(28, _hub);
+        Assert.Empty(await CheckAsync());
+        await PassAsync(4, _hub);
+        Assert.Equal([("node-silent", Severity.Warning)], (await CheckAsync()).Select(finding => (finding.Code, finding.Severity)));
+
+        await PassAsync(1, _other, _hub);
+        Assert.Empty(await CheckAsync());
+    }
+
+    [Theory]
+    [InlineData(0, 0, false)]
+    [InlineData(1, 0, true)]
+    [InlineData(1, 20, true)]
+    public async Task A_merge_looks_elsewhere_if_the_copy_on_this_machine_had_no_room_for_a_file(int missing, int silence, bool isFetched)
+    {
+        var spot = new FakeNode("spot", NodeRole.Ephemeral);
+        var directory = _directory.Make("merger");
+        var own = ClusterIdentity.Create(directory, "merger", _time);
+        var merger = new FakeNode("merger", NodeRole.Coordinator) { Id = own.Id }.WithStore().WithStore("bucket");
+        await JoinAsync(spot, merger);
+        spot.Share("games", isEphemeral: true);
+        spot.Change("games", "selfplay.db");
+        merger.Copy(spot, store: "bucket");
+        merger.Copy(spot, missing: missing == 0 ? [] : ["selfplay.db"]);
+        await PassAsync(1, spot, merger);
+        await PassAsync(silence, merger);
+
+        var absent = new AbsentCopies(directory, _ => ValueTask.FromResult<IRegistry>(_registry), new ClusterParts(directory, isDaemon: true), _time);
+
+        Assert.Equal(isFetched, await absent.FindAsync("games", ["copies"], Cancellation) is [{ Open: not null }]);
+    }
+
     [Theory]
     [InlineData(true, "vanished")]
     [InlineData(false, "at_risk")]
