@@ -118,12 +118,14 @@ public sealed class AclRestoreTests : IDisposable
         [
             Posix.Join(_stage.Place("data/pay"), default),
             Posix.Join(_stage.Place("data/pay/list"), default),
+            Posix.Join(Directory.CreateDirectory(_stage.Place("data/new")).FullName, default),
         ];
         var attributes = (from path in paths from name in names select (path, name)).ToList();
         attributes.ForEach(one => Posix.SetAttribute(one.path, one.name, "new"u8));
         var lists = Access("data");
         var output = await _stage.RunAsync(ExitCode.Done, "restore", "data:.", "--at", "last", "--exact");
-        Assert.All(attributes, one => Assert.Null(Posix.Attribute(one.path, one.name)));
+        Assert.All(attributes[..^names.Length], one => Assert.Null(Posix.Attribute(one.path, one.name)));
+        Assert.False(Directory.Exists(_stage.Place("data/new")));
 
         await _stage.RunAsync(
             ExitCode.Done,

@@ -231,6 +231,9 @@ internal sealed class Trash(LocalTree tree)
         var xattrs = tree.Fidelity.Xattrs ? new XattrAccess(tree.Calls).Read(model, path) : null;
         var parts = xattrs is { HasAcl: true } ? MetadataParts.All | MetadataParts.Acl : MetadataParts.All;
         new MetadataSetter(tree.Calls, tree.Fidelity).Set(copy, EntryKind.Directory, Metadata.Of(entry, parts) with { Xattrs = xattrs }, path);
+        // No record has them if the directory was never saved. Without the right to set them, it must still be removable.
+        foreach (var (name, value) in (xattrs ?? Xattrs.None).Withheld)
+            _ = tree.Calls.SetXattr(copy.ProcPath, EscapedNames.Bytes(name), value.AsSpan(), 0);
     }
 
     private static TreePath Place(TreePath path, string run, int again)
