@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
-using Holdfast.Daemon.Jobs.Running;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
+using Holdfast.Engine.Running;
 
 namespace Holdfast.Daemon.Restoring;
 
@@ -77,7 +77,7 @@ internal sealed class BackupCheck(IStateDb state, IStore store, bool isRead)
                 _findings.Enqueue(
                     new Finding("content", Severity.Error, saved.Row.Path, message, "another copy may be intact")
                     {
-                        Subject = CheckFindings.SubjectOf([(kept[first], kept[end - 1])]),
+                        Subject = SavedDamage.SubjectOf([(kept[first], kept[end - 1])]),
                     }
                 );
             }

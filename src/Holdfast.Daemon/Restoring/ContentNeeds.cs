@@ -1,6 +1,6 @@
-using Holdfast.Daemon.Jobs.Running;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
+using Holdfast.Engine.Running;
 
 namespace Holdfast.Daemon.Restoring;
 
@@ -65,7 +65,7 @@ internal sealed class ContentNeeds(IStateDb state, SyncPair pair, ILookup<Conten
             : damage.Finding with
             {
                 Message = $"{damage.Finding.Message}; it is part of {Describe(ranges)}",
-                Subject = CheckFindings.SubjectOf(ranges),
+                Subject = SavedDamage.SubjectOf(ranges),
             };
     }
 

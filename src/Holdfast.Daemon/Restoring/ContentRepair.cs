@@ -149,8 +149,7 @@ internal sealed class ContentRepair(
         }
         catch (StoreException e)
         {
-            var message = $"only this machine knows which snapshots are damaged: {e.Message}";
-            return new Finding("damage-unsaved", Severity.Info, TreePath.Root, message);
+            return SavedDamage.Unsaved(e);
         }
     }
 

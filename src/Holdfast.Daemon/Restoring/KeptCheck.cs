@@ -96,7 +96,7 @@ internal sealed class KeptCheck(IStateDb state, CheckedRun check, SyncPair pair,
             damaged.Count == 0 ? [] : await state.Snapshots.ListAsync(pair, long.MaxValue, int.MaxValue, cancellation)
         ).ToLookup(one => one.Run, one => (one.Number, one.Number));
         var own = damaged.Select(one =>
-            one.Subject is { } run ? one with { Subject = CheckFindings.SubjectOf(numbers[run]) } : one
+            one.Subject is { } run ? one with { Subject = SavedDamage.SubjectOf(numbers[run]) } : one
         );
         return own.Concat(
             files.GroupBy(file => file.Path).Select(same => same.Aggregate(Join) with { Code = CheckFindings.Version })

@@ -55,7 +55,8 @@ internal sealed class OuterDirectories(RecordedNames recorded)
         Ownership.MakeDirectory(directory, uid, gid, access.Mode | Modes.O700, list);
 
         int Here(bool isGroup, int id) =>
-            keepsNumbers || recorded.Top?.Names.GetValueOrDefault(new AccountId(isGroup, id)) is not { } name
+            keepsNumbers
+            || recorded.Top?.Names.GetValueOrDefault(new AccountId(isGroup, id)) is not { Length: > 0 } name
                 ? id
                 : (isGroup ? new SystemAccounts().GroupId(name) : new SystemAccounts().UserId(name)) ?? id;
     }

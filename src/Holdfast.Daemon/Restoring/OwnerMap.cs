@@ -64,7 +64,7 @@ internal sealed class OwnerMap
             // An account with a home of its own got the number after the user of this one was deleted.
             var (owner, name) = (new AccountId(false, home.Row.Source.Uid), TreePath.Show(copy.Name));
             if (
-                recorded.All.FirstOrDefault(one => one.Account == owner) is { Name: var other }
+                recorded.All.FirstOrDefault(one => one.Account == owner) is { Name: { Length: > 0 } other }
                 && other != name
                 && Ask(() => accounts.IdOf(name, false)) is not null
                 && await to.StatAsync(TreePath.From(other), cancellation) is { IsDirectory: true }
@@ -73,7 +73,7 @@ internal sealed class OwnerMap
             recorded = Ask(() => recorded.NameAfter(home, accounts));
         }
         var here = recorded
-            .All.Select(one => (Key: one, Id: Ask(() => accounts.IdOf(one.Name, one.Account.IsGroup))))
+            .All.Select(one => (Key: one, Id: Ask(() => FindNumber(one, accounts))))
             .Where(one => one.Id != one.Key.Account.Id)
             .ToDictionary();
         if (here.Count == 0)
@@ -147,6 +147,12 @@ internal sealed class OwnerMap
             );
     }
 
+    // A number without a name is right only while no account here has it.
+    private static int? FindNumber(NamedAccount named, IAccountStore accounts) =>
+        named.Name.Length > 0 ? accounts.IdOf(named.Name, named.Account.IsGroup)
+        : accounts.NameOf(named.Account.Id, named.Account.IsGroup) is null ? named.Account.Id
+        : null;
+
     private static T Ask<T>(Func<T> lookUp)
     {
         try
@@ -170,8 +176,16 @@ internal sealed class OwnerMap
             return new Finding(Code, Severity.Info, path, message, "--numeric-owners keeps the numbers");
         }
 
-        var unknown = $"{who} does not exist here, and is restored as {id}";
-        var advice = $"create the {kind} and restore again with --force";
+        var (unknown, advice) =
+            named.Name.Length > 0
+                ? (
+                    $"{who} does not exist here, and is restored as {id}",
+                    $"create the {kind} and restore again with --force"
+                )
+                : (
+                    $"a {kind} without a name is restored as {id}",
+                    "give those files to another owner, or accept that with --numeric-owners"
+                );
         return Ask(() => _accounts.NameOf(account.Id, account.IsGroup)) is { } other
             ? new Finding(Code, Severity.Warning, path, $"{unknown}, which is {kind} {other}", advice)
             : new Finding(Code, Severity.Info, path, unknown, advice);

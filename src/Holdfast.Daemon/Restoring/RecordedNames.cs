@@ -6,7 +6,7 @@ using Holdfast.Engine.Model;
 
 namespace Holdfast.Daemon.Restoring;
 
-/// <summary>A number of a user or group, and a name that it had.</summary>
+/// <summary>A number of a user or group, and a name that it had; empty if it never had one.</summary>
 internal sealed record NamedAccount(AccountId Account, string Name);
 
 /// <summary>The names that the numbers in each state had at its own time. They are in the states of the top directory.</summary>
@@ -17,6 +17,7 @@ internal sealed class RecordedNames
 
     // For each pair and number: its names, each with the first snapshot that has it, the oldest first.
     private readonly Dictionary<(long Pair, AccountId Account), List<(long Since, NamedAccount Named)>> _names = [];
+    private readonly HashSet<(long Pair, AccountId Account)> _unnamed = [];
     private readonly Dictionary<string, string> _places = new(StringComparer.Ordinal);
     private readonly Dictionary<string, string> _targets = new(StringComparer.Ordinal);
     private readonly ConcurrentDictionary<(long Pair, long Before), long> _complete = new();
@@ -34,7 +35,11 @@ internal sealed class RecordedNames
 
     /// <summary>The names of all times.</summary>
     public IEnumerable<NamedAccount> All =>
-        _names.Values.SelectMany(names => names).Select(one => one.Named).Distinct();
+        _names
+            .Values.SelectMany(names => names)
+            .Select(one => one.Named)
+            .Concat(_unnamed.Except(_names.Keys).Select(one => new NamedAccount(one.Account, "")))
+            .Distinct();
 
     /// <summary>Reads the names that the jobs of a tree have recorded.</summary>
     public static async ValueTask<RecordedNames> ReadAsync(
@@ -53,7 +58,12 @@ internal sealed class RecordedNames
                 if (recorded.Location.Length == 0 || top.Since <= (part.Found?.Snapshot.Number ?? long.MaxValue))
                     recorded.Take(names, part.Copy.Source);
                 foreach (var (account, name) in names.Names)
-                    recorded.Add(part.Copy.Pair, top.Since, new NamedAccount(account, name));
+                {
+                    if (name.Length == 0)
+                        recorded._unnamed.Add((part.Copy.Pair.Id, account));
+                    else
+                        recorded.Add(part.Copy.Pair, top.Since, new NamedAccount(account, name));
+                }
             }
         }
         return recorded;
@@ -125,7 +135,7 @@ internal sealed class RecordedNames
     public string Absolute(TreePath path) =>
         $"{LocationOf(path).TrimEnd('/')}/{(SourceList.Is(Location) ? SourceList.Within(path) : path)}";
 
-    /// <summary>The names of those accounts of a state that have one.</summary>
+    /// <summary>The recorded names of the accounts of a state.</summary>
     public async ValueTask<List<NamedAccount>> FindAsync(
         SavedEntry saved,
         IEnumerable<AccountId> accounts,
@@ -137,7 +147,11 @@ internal sealed class RecordedNames
         foreach (var account in accounts)
         {
             if (!_names.TryGetValue((saved.Part.Copy.Pair.Id, account), out var names))
+            {
+                if (_unnamed.Contains((saved.Part.Copy.Pair.Id, account)))
+                    found.Add(new NamedAccount(account, ""));
                 continue;
+            }
             if (names.Count > 1)
                 snapshot ??= await FindSnapshotAsync(saved, cancellation);
             found.Add(names[Math.Max(0, names.FindLastIndex(one => one.Since <= snapshot))].Named);

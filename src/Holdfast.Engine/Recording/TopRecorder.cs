@@ -110,12 +110,9 @@ public sealed class TopRecorder
             changes.Add(new BaselineChange(TreePath.Root, true, named));
     }
 
-    /// <summary>The change that records which mounts a run has skipped; null if they are recorded.</summary>
-    /// <remarks>Only a full run knows that one is no longer skipped.</remarks>
-    public async ValueTask<BaselineChange?> WithSkippedAsync(
-        IReadOnlyList<string> mounts,
-        CancellationToken cancellation
-    )
+    /// <summary>The change that records the skipped mounts and the names at the end of a run; null for none.</summary>
+    /// <remarks>Only a full run knows that a mount is no longer skipped. Accounts change without any file.</remarks>
+    public async ValueTask<BaselineChange?> FinishAsync(IReadOnlyList<string> mounts, CancellationToken cancellation)
     {
         if (!_isFull && mounts.Count == 0)
             return null;
@@ -123,8 +120,14 @@ public sealed class TopRecorder
         if (top is not { Path.IsRoot: true, Extra.Names: { } names })
             return null;
         var skipped = (_isFull ? names.Skipped.Clear() : names.Skipped).Union(mounts);
-        var row = top with { Extra = top.Extra with { Names = names with { Skipped = skipped } } };
-        return skipped.SetEquals(names.Skipped) ? null : new BaselineChange(TreePath.Root, true, row);
+        var now = names with
+        {
+            Skipped = skipped,
+            Names = _accounts is null ? names.Names : LookUp(_accounts, names.Names),
+        };
+        return now.Equals(names)
+            ? null
+            : new BaselineChange(TreePath.Root, true, top with { Extra = top.Extra with { Names = now } });
     }
 
     private ImmutableDictionary<string, string> ReadTargets() =>
@@ -169,6 +172,7 @@ public sealed class TopRecorder
     }
 
     // A number keeps its last name when the account is deleted, or the name service is away.
+    // One that never had any gets an empty name, so that full runs look it up again.
     private ImmutableDictionary<AccountId, string> LookUp(
         IAccountStore accounts,
         ImmutableDictionary<AccountId, string> names
@@ -176,6 +180,7 @@ public sealed class TopRecorder
     {
         foreach (var account in _isFull ? _seen.Concat(names.Keys) : _seen)
         {
+            names = names.SetItem(account, names.GetValueOrDefault(account, ""));
             try
             {
                 if (_asked.Add(account) && accounts.NameOf(account.Id, account.IsGroup) is { } name)

@@ -7,13 +7,77 @@ using Holdfast.Engine.Model;
 namespace Holdfast.Engine.Running;
 
 /// <summary>
-/// Keeps the damage that checks could not repair in the store too, and gives it to a new state as their findings.
+/// Keeps the damage that is not repaired in the store too, and gives it to a new state as their findings.
 /// Paths are hashed, so that the record has no name that was purged since.
 /// </summary>
 public sealed partial class SavedDamage(IStateDb state, SyncPair pair)
 {
     private const string Suffix = ".damage";
     private const int Version = 1;
+
+    /// <summary>The <see cref="Finding.Subject"/> of damage to some snapshots. Subjects can be concatenated.</summary>
+    public static string SubjectOf(IEnumerable<(long First, long Last)> snapshots) =>
+        string.Concat(snapshots.Select(range => FormattableString.Invariant($"{range.First}-{range.Last},")));
+
+    /// <summary>The finding about a store that does not take the record.</summary>
+    public static Finding Unsaved(StoreException cause) =>
+        new(
+            "damage-unsaved",
+            Severity.Info,
+            TreePath.Root,
+            $"only this machine knows which snapshots are damaged: {cause.Message}"
+        );
+
+    /// <summary>Adds the contents that a run has found lost, until a check looks at them. Needs the store's lock.</summary>
+    internal async Task AddAsync(
+        IStore store,
+        IEnumerable<Finding> losses,
+        DateTimeOffset now,
+        CancellationToken cancellation
+    )
+    {
+        var (owner, name) = (Finding.OfChecks + pair.Job, store.Facts.Name);
+        var known = (await state.Findings.OpenAsync(owner, int.MaxValue, cancellation))
+            .Select(one => one.Finding)
+            .Where(one => one.Store == name)
+            .ToList();
+        var added = new List<Finding>();
+        foreach (var loss in losses)
+        {
+            var code = loss.Code == Finding.LostVersion ? Finding.Version : "differs";
+            var subject = SubjectOf(await FindSnapshotsAsync(loss, cancellation));
+            var before = known.Find(one => (one.Code, one.Path) == (code, loss.Path));
+            if (
+                subject.Length == 0
+                || (
+                    before is not null
+                    && (
+                        code != Finding.Version
+                        || $",{before.Subject}".Contains($",{subject}", StringComparison.Ordinal)
+                    )
+                )
+            )
+                continue;
+            var mark =
+                before
+                ?? new Finding(
+                    code,
+                    Severity.Info,
+                    loss.Path,
+                    "the snapshots with its lost content are listed as damaged"
+                );
+            known.Remove(mark);
+            added.Add(mark with { Store = name, Subject = mark.Subject + subject });
+        }
+        if (added.Count == 0)
+            return;
+        await state.Findings.ReplaceAsync(owner, name, Scope.Of([]), added, now, cancellation);
+        await WriteAsync(
+            store,
+            known.Where(one => one is { Code: Finding.Version or "differs", Subject: not null }).Concat(added),
+            cancellation
+        );
+    }
 
     /// <summary>Whether a store has another record than these findings give.</summary>
     public async Task<bool> DiffersAsync(IStore store, IEnumerable<Finding> findings, CancellationToken cancellation)
@@ -62,7 +126,7 @@ public sealed partial class SavedDamage(IStateDb state, SyncPair pair)
                 Finding.Version,
                 Severity.Error,
                 path,
-                "before the state was lost, a check found a content of it damaged, and could not repair it",
+                "before the state was lost, a content of it was found damaged or missing",
                 "'holdfast verify' reads it again"
             )
             {
@@ -80,6 +144,21 @@ public sealed partial class SavedDamage(IStateDb state, SyncPair pair)
             cancellation
         );
         return [];
+    }
+
+    // A lost version is the last content that has ended. A lost copy is the last one of all.
+    private async Task<IEnumerable<(long, long)>> FindSnapshotsAsync(Finding loss, CancellationToken cancellation)
+    {
+        var last = await state.Snapshots.ListAsync(pair, long.MaxValue, 1, cancellation);
+        var states = await state
+            .Snapshots.ReadAllAsync(pair, Scope.Of([new ScopeItem(loss.Path, false)]), cancellation)
+            .Where(one =>
+                one.Row.Path == loss.Path && !one.Row.IsDirectory && (one.Until > 0 || loss.Code == Finding.LostCopy)
+            )
+            .ToListAsync(cancellation);
+        return states
+            .Where(one => SavedState.HasSameContent(one.Row, states[^1].Row))
+            .Select(one => (one.Since, one.Until > 0 ? one.Until - 1 : last[0].Number));
     }
 
     // Parts are checked by several nodes, and repositories have no such files.

@@ -208,7 +208,7 @@ internal sealed class SyncSteps(
                     cancellation
                 );
             if (plan is not null)
-                await RecordSkippedMountsAsync(plan.Findings, cancellation);
+                await FinishTopAsync(plan.Findings, cancellation);
             await EndSnapshotAsync(run, plan, held, findings, cancellation);
             if (request.Joined is { } joined && plan is not null && run.Blocked == 0 && held is null or { Count: 0 })
                 await RecordCompleteSourcesAsync(joined, run, findings, cancellation);
@@ -217,7 +217,7 @@ internal sealed class SyncSteps(
         // An approved plan of a full scan ends the first run to an existing backup, too.
         var isComplete = plan is null ? request.Run is { WasFull: true, Tally.Failed: 0 } : isFull && plan.SawAll;
         run = await records.WriteCatalogAsync(pair, run, isComplete, cancellation);
-        findings = [.. findings, .. records.Findings];
+        findings = [.. findings, .. records.Findings, .. await SaveLossesAsync(plan, cancellation)];
         if (
             pair is not null
             && request is { HasPins: true, IsReadOnly: false }
@@ -277,13 +277,33 @@ internal sealed class SyncSteps(
         return second;
     }
 
+    // The plan also repeats the lost versions of earlier runs, which may be repaired by now.
+    private async Task<IReadOnlyList<Finding>> SaveLossesAsync(RunPlan? plan, CancellationToken cancellation)
+    {
+        var losses = (plan?.Findings ?? [])
+            .Where(one => one.Code == Finding.LostCopy)
+            .Concat(Recorder.Findings.Where(one => one.Code == Finding.LostVersion))
+            .ToList();
+        if (losses.Count == 0 || pair is null || request.IsReadOnly)
+            return [];
+        try
+        {
+            await new SavedDamage(state, pair).AddAsync(request.Destination, losses, time.GetUtcNow(), cancellation);
+            return [];
+        }
+        catch (StoreException e) when (e.Fault != StoreFault.Unavailable)
+        {
+            return [SavedDamage.Unsaved(e)];
+        }
+    }
+
     // A restore on another machine has no findings to tell why such a directory is empty.
-    private async Task RecordSkippedMountsAsync(IEnumerable<Finding> findings, CancellationToken cancellation)
+    private async Task FinishTopAsync(IEnumerable<Finding> findings, CancellationToken cancellation)
     {
         var skipped = findings.Where(one => one is { Code: Finding.MountSkipped, Severity: Severity.Warning });
         if (
             Recorder.Top is { } top
-            && await top.WithSkippedAsync([.. skipped.Select(one => $"{one.Path}")], cancellation) is { } change
+            && await top.FinishAsync([.. skipped.Select(one => $"{one.Path}")], cancellation) is { } change
         )
             await state.Runs.CommitAsync(_run.Id, pair, [], [change], cancellation);
     }

@@ -303,6 +303,7 @@ public sealed class NewMachineTests : IDisposable
         File.Delete(_stage.Place("one/file"));
 
         await _stage.RunAsync(ExitCode.Failed, "run");
+        LoseState();
 
         var rows = BackupFixture.Rows(await _stage.RunAsync(ExitCode.Done, "snapshots", "one", "--json"));
         Assert.Equal(["exact", "damaged"], rows.Select(row => row.GetProperty("state").GetString()).TakeLast(2));

@@ -35,10 +35,6 @@ public sealed class CheckFindings(IStateDb state)
     public async ValueTask<IReadOnlyList<(string Job, Finding Finding, DateTimeOffset Since)>> OpenAsync(string writer, string destination, CancellationToken cancellation) =>
         [.. (await state.Findings.OpenAsync(KeyOf(writer), Maximum, cancellation)).Where(open => open.Finding.Store == destination)];
 
-    /// <summary>The <see cref="Finding.Subject"/> of damage to some snapshots. Subjects can be concatenated.</summary>
-    public static string SubjectOf(IEnumerable<(long First, long Last)> snapshots) =>
-        string.Concat(snapshots.Select(range => FormattableString.Invariant($"{range.First}-{range.Last},")));
-
     /// <summary>The snapshots in which checks have found damage that is not repaired yet.</summary>
     public async ValueTask<IReadOnlyList<(long First, long Last)>> DamagedAsync(
         string writer, string destination, CancellationToken cancellation) =>
@@ -78,32 +74,6 @@ public sealed class CheckFindings(IStateDb state)
             left.RemoveAll(finding => finding.Code == "differs" && !lost.Contains(finding.Path));
         }
         await state.Findings.ReplaceAsync(KeyOf(ended.Job), ended.Destination, scope, left, ended.Ended ?? ended.Started, cancellation);
-    }
-
-    /// <summary>Marks the snapshots as damaged whose contents a run has found lost, until a check looks at them.</summary>
-    public async ValueTask MarkLostAsync(RunRecord ended, CancellationToken cancellation)
-    {
-        var losses = (await state.Findings.OpenAsync(ended.Job, Maximum, cancellation))
-            .Where(one => one.Since >= ended.Started && one.Finding.Store == ended.Destination && one.Finding.Code is Finding.LostCopy or Finding.LostVersion)
-            .Select(one => one.Finding).ToList();
-        if (losses.Count == 0 || await state.Baselines.FindPairAsync(ended.Job, ended.DestinationUuid!, cancellation) is not { } pair
-            || await state.Snapshots.ListAsync(pair, long.MaxValue, 1, cancellation) is not [var last]) return;
-        var known = (await OpenAsync(ended.Job, ended.Destination, cancellation)).Select(one => (one.Finding.Code, one.Finding.Path)).ToHashSet();
-        var marks = new List<Finding>();
-        foreach (var loss in losses)
-        {
-            var isVersion = loss.Code == Finding.LostVersion;
-            var states = await state.Snapshots.ReadAllAsync(pair, Scope.Of([new ScopeItem(loss.Path, false)]), cancellation)
-                .Where(one => one.Row.Path == loss.Path && !one.Row.IsDirectory && (one.Until > 0 || !isVersion)).ToListAsync(cancellation);
-            var ranges = states.Where(one => SavedState.HasSameContent(one.Row, states[^1].Row)).Select(one => (one.Since, one.Until > 0 ? one.Until - 1 : last.Number));
-            var mark = new Finding(isVersion ? Version : "differs", Severity.Info, loss.Path, "the snapshots with its lost content are listed as damaged")
-            {
-                Store = ended.Destination,
-                Subject = SubjectOf(ranges),
-            };
-            if (states.Count > 0 && known.Add((mark.Code, mark.Path))) marks.Add(mark);
-        }
-        await state.Findings.ReplaceAsync(KeyOf(ended.Job), ended.Destination, Scope.Of([]), marks, ended.Ended ?? ended.Started, cancellation);
     }
 
     private static bool IsOfContent(Finding finding) => finding.Code is "content" or Version;

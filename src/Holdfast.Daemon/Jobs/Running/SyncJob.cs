@@ -288,8 +288,6 @@ internal sealed class SyncJob(Func<RunRequest, RunRequest>? adjust = null) : IJo
     {
         if (run.Job.CopiesFiles && (ended.IsApplied || ended.Tally.Done > 0))
             await new CheckFindings(run.Services.State).SettleAsync(ended, run.Order.Scope, cancellation);
-        if (request.KeepsVersions && !request.PlanOnly)
-            await new CheckFindings(run.Services.State).MarkLostAsync(ended, cancellation);
         if (request.Room is RoomMaker room)
             await room.WriteCatalogsAsync(cancellation);
     }

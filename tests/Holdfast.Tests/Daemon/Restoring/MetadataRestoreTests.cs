@@ -483,6 +483,33 @@ public sealed class MetadataRestoreTests
     }
 
     [Theory]
+    [InlineData(true, false, "902")]
+    [InlineData(false, false, "901")]
+    [InlineData(false, true, "901")]
+    public async Task A_number_without_a_name_is_looked_up_again_and_not_given_to_another_account_in_silence(
+        bool getsName,
+        bool isTaken,
+        string owner
+    )
+    {
+        Assert.SkipUnless(Posix.IsRoot, "only root sets owners");
+        await using var lab = new MetadataFixture();
+        lab.Shell("data", "echo x > mail; chown 901 mail");
+        await lab.BackUpAsync();
+        if (getsName)
+            lab.Accounts[901] = "vmail";
+        await lab.BackUpAsync();
+        await lab.LoseStateAsync();
+        lab.Accounts.Remove(901);
+        lab.Accounts[isTaken ? 901 : 902] = "vmail";
+
+        var warnings = await lab.RestoreAsync("back");
+
+        Assert.Equal(isTaken, warnings.Any(one => one.StartsWith("owner:", StringComparison.Ordinal)));
+        Assert.Equal(owner, lab.Shell("back", "stat -c %u mail"));
+    }
+
+    [Theory]
     [InlineData("/", "etc/passwd", "901")]
     [InlineData("/etc", "passwd", "902")]
     public async Task Only_a_whole_system_keeps_the_numbers_of_its_password_file(
