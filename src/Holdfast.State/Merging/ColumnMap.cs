@@ -12,6 +12,7 @@ internal sealed class ColumnMap
     private readonly Arena _probed = new();
     private readonly Dictionary<ColumnShape, SqlValue> _defaults = [];
     private readonly int[][] _doubtful;
+    private (int Table, int Column)[]? _withDefaults;
 
     public ColumnMap(Connection connection, TableTree source, TableTree target)
     {
@@ -112,6 +113,28 @@ internal sealed class ColumnMap
                 return $"the merged database would change a value of {name}, which it declares as '{target.Type}'{(_encoding is null ? "" : " in UTF-16")}";
         }
         return null;
+    }
+
+    /// <summary>The columns in which a game has a NULL, and for which the target has a default.</summary>
+    public IReadOnlyList<(string Table, string Column)> FindNullsWithDefaults(Game game)
+    {
+        _withDefaults ??=
+        [
+            .. from table in Enumerable.Range(0, Source.Members)
+            from column in Source.Tables[table].Content
+            where TargetColumn(table, column) is { Default: not null }
+            select (table, column),
+        ];
+        List<(string, string)>? found = null;
+        foreach (var (table, column) in _withDefaults)
+            for (var row = 0; row < game.Count(table); row++)
+            {
+                if (!game.Row(table, row)[column].IsNull)
+                    continue;
+                (found ??= []).Add((Source.Tables[table].Shape.Name, Source.Tables[table].Shape.Columns[column].Name));
+                break;
+            }
+        return found ?? (IReadOnlyList<(string, string)>)[];
     }
 
     /// <summary>The value of a column of the target in rows that are inserted without it.</summary>

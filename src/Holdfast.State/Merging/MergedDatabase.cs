@@ -45,6 +45,9 @@ internal sealed class MergedDatabase
     internal const string Reverted =
         "it is as it was before a change, so its database may be an older copy; "
         + "restore the newer one, or make the change in the merged database too";
+
+    // The games of a batch whose changes were taken, also if these changed no stored value.
+    private readonly List<Game> _taken = [];
     private readonly Connection _connection;
     private readonly ReplacedValues _replaced;
     private readonly SourceDatabase _source;
@@ -338,7 +341,8 @@ internal sealed class MergedDatabase
         game.IsDuplicate = next.First != _source.Origin;
         game.IsMerged = !game.IsDuplicate;
         var differs = isPresent && entry.Hash != game.Hash;
-        if (entry.Hash != game.Hash && FindSuccession(game, entry) is { } succession)
+        var hasChanged = entry.Hash != game.Hash || (isPresent && entry.Origin == _source.Origin && HasNewNull(game));
+        if (hasChanged && FindSuccession(game, entry) is { } succession)
         {
             var merged = _ledger.ReadFingerprint(game.Key);
             if (merged is not null && ReusedKey.IsOtherGame(game, _source.Tree, merged))
@@ -370,6 +374,20 @@ internal sealed class MergedDatabase
             : next;
         if (next != entry)
             Record(game, next, isBase: false);
+    }
+
+    // A new column of NULLs leaves the hash of a game as it was, but the merged game has that column's default.
+    private bool HasNewNull(Game game)
+    {
+        var nulls = _map.FindNullsWithDefaults(game);
+        return nulls.Count > 0
+            && _ledger.ReadFingerprint(game.Key) is { } merged
+            && nulls.Any(one =>
+                !merged.Exists(table =>
+                    TableShape.IsSame(table.Table, one.Table)
+                    && table.Columns.Any(name => TableShape.IsSame(name, one.Column))
+                )
+            );
     }
 
     // Null if there is nothing to compare.
@@ -425,6 +443,7 @@ internal sealed class MergedDatabase
     private void Update(List<(Game Game, LedgerEntry Entry, Succession Succession)> changed, GameWriter writer)
     {
         var merged = Read([.. changed.Select(one => one.Game)]);
+        _taken.Clear();
         foreach (var ((game, entry, succession), ours) in changed.Zip(merged))
         {
             if (succession != Succession.Unknown)
@@ -453,10 +472,7 @@ internal sealed class MergedDatabase
                 Update(game, entry, new ThreeWayMerge(_map, ours, game, null, kind), kind, writer);
         }
         if (!_isPlan)
-            CheckGenerated(
-                [.. changed.Select(one => one.Game).Where(game => game.Outcome == GameOutcome.Updated)],
-                isNew: false
-            );
+            CheckGenerated(_taken, isNew: false);
     }
 
     private void Update(Game game, LedgerEntry entry, ThreeWayMerge merge, Succession succession, GameWriter writer)
@@ -519,6 +535,7 @@ internal sealed class MergedDatabase
             return;
         }
         game.End(merge.Changes.Count > 0 ? GameOutcome.Updated : GameOutcome.Unchanged);
+        _taken.Add(game);
         if (!_isPlan)
         {
             KeepOverwritten(game, merge, succession != Succession.Replacement);

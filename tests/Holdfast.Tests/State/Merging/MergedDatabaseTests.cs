@@ -231,6 +231,35 @@ public sealed class MergedDatabaseTests : IDisposable
     }
 
     [Fact]
+    public void A_correction_of_a_value_that_the_merged_database_computes_is_refused()
+    {
+        Merged("CREATE TABLE games (game_id TEXT PRIMARY KEY, x INTEGER, y INTEGER AS (x * 2))");
+        Source("a.db", "CREATE TABLE games (game_id TEXT PRIMARY KEY, x INTEGER, y INTEGER)");
+        Source("a.db", "INSERT INTO games VALUES ('a', 1, 2)");
+        _lab.Merge();
+        Assert.Empty(_lab.Rejected);
+
+        Source("a.db", "UPDATE games SET y = 77");
+        _lab.Merge();
+
+        Assert.Contains("computes other values", Assert.Single(_lab.Rejected), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_column_that_a_source_adds_later_replaces_the_default_of_another_source_even_by_NULL()
+    {
+        Merged("CREATE TABLE games (game_id TEXT PRIMARY KEY, parity TEXT DEFAULT 'passed')");
+        Source("a.db", "CREATE TABLE games (game_id TEXT PRIMARY KEY); INSERT INTO games VALUES ('a'), ('marked')");
+        _lab.Merge();
+        Merged("UPDATE games SET parity = 'failed' WHERE game_id = 'marked'");
+
+        Source("a.db", "ALTER TABLE games ADD parity TEXT");
+        _lab.Merge();
+
+        Assert.Equal(["NULL", "'failed'"], Query("SELECT quote(parity) FROM games ORDER BY game_id"));
+    }
+
+    [Fact]
     public void A_reference_to_a_game_that_the_application_has_deleted_can_be_corrected()
     {
         Source("a.db", "CREATE TABLE games (n INTEGER PRIMARY KEY, game_id TEXT UNIQUE, rematch REFERENCES games)");
