@@ -29,8 +29,11 @@ internal static class SharedData
     {
         var own = config.FindStore(job.From!);
         if ((own is null ? job.From : own.Share) is not { } share) return null;
-        return (share, [.. config.Stores.Where(store => store != own && store is { IsLocal: true, Encrypt: null, Receive: null })]);
+        return (share, [.. config.Stores.Where(store => store != own && IsReadInPlace(store))]);
     }
+
+    /// <summary>Whether the copies in a store are plain files of this machine.</summary>
+    public static bool IsReadInPlace(StoreConfig store) => store is { IsLocal: true, Encrypt: null, Receive: null };
 
     /// <summary>
     /// Merged databases of a share that are in a store which is not shared, as the tree <c>SHARE.merged-JOB</c>. The job

@@ -30,6 +30,9 @@ internal sealed class MergeBalance(MergeRecord? before, TimeProvider time)
     /// <summary>Notes that all of a copy elsewhere was read.</summary>
     public void Reach(string directory, DateTimeOffset began) => _fetched[directory] = began;
 
+    /// <summary>Whether a copy was read elsewhere, in this run or since it last changed.</summary>
+    public bool WasFetched(string directory) => _fetched.ContainsKey(directory);
+
     /// <summary>
     /// Notes that a copy elsewhere cannot be read. Nothing waits if it cannot have changed since it was.
     /// </summary>

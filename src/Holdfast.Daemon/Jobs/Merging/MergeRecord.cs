@@ -131,18 +131,20 @@ internal sealed record MergeRecord(
             .Jobs.Where(job => job.Kind == JobKind.Consolidate && MergesCopy(job))
             .Select(job => (Job: job, Record: new Lazy<MergeRecord?>(() => Read(config, job))))
             .ToList();
+        var isInPlace = config.FindStore(store) is { } outer && SharedData.IsReadInPlace(outer);
         return jobs.Count == 0
             ? null
             : version =>
                 jobs.Exists(one =>
                     MayBeMerged(one.Job, version)
+                    && (isInPlace || one.Record.Value?.Fetched.ContainsKey(directory) == true)
                     && one.Record.Value?.Files.GetValueOrDefault(KeyOf(PathIn(directory, version.Path)))
                         ?.Covers(version.Was!.Mtime) != true
                 );
 
         bool MergesCopy(JobConfig job) =>
-            SharedData.CopiesOf(config, job) is var (share, stores)
-            && stores.Any(one => one.Name == store)
+            SharedData.CopiesOf(config, job) is var (share, _)
+            && store != job.From
             && directory.Split('/') is [var node, var tree]
             && SharedData.IsCopy(share, node, tree);
     }

@@ -1,5 +1,6 @@
 using Holdfast.Adapters.Captures;
 using Holdfast.Adapters.Merging;
+using Holdfast.Daemon.Cluster.Copying;
 using Holdfast.Daemon.Configuration;
 using Holdfast.Daemon.Jobs.Merging;
 using Holdfast.Daemon.Jobs.Running;
@@ -303,27 +304,24 @@ internal sealed class MergeRun(
         {
             if (
                 known.Name.Split('/') is not [var name, var node, var tree]
-                || !present.Contains(name)
                 || !SharedData.IsCopy(share, node, tree)
+                || config.FindStore(name) is not { } outer
+                // Versions on a server are read only where the local stores lack them.
+                || !(
+                    present.Contains(name)
+                    || (!SharedData.IsReadInPlace(outer) && _balance.WasFetched($"{node}/{tree}"))
+                )
             )
                 continue;
             var versions = await state
                 .Versions.OfStoreAsync(known.Uuid, cancellation)
                 .Where(version => MergeRecord.MayBeMerged(_job, version))
                 .ToListAsync(cancellation);
-            var (directory, outer) = ($"{node}/{tree}", config.FindStore(name)!);
+            var directory = $"{node}/{tree}";
             var unread = versions
                 .Where(one => !_balance.HasVersion(MergeRecord.PathIn(directory, one.Path), one.Was!.Mtime))
                 .ToHashSet();
-            var copy = outer with
-            {
-                Name = known.Name,
-                Path = Path.Combine(outer.Path!, directory),
-                Share = null,
-                Watch = false,
-            };
-            // A copy that was dropped has no versions left.
-            if (unread.Count == 0 || !Directory.Exists(copy.Path))
+            if (unread.Count == 0 || FindCopy(outer, directory) is not { } copy)
                 continue;
             foreach (var same in versions.GroupBy(version => version.Path))
             {
@@ -336,6 +334,17 @@ internal sealed class MergeRun(
             }
         }
     }
+
+    // A copy that was dropped has no versions left. Only the list of copies knows the name of one in an encrypted store.
+    private StoreConfig? FindCopy(StoreConfig outer, string directory) =>
+        !SharedData.IsReadInPlace(outer)
+            ? CopyRuns
+                .ReadCopies(config)
+                .FirstOrDefault(one => (one.Store, one.Directory) == (outer.Name, directory))
+                ?.Place.ConfigIn(config)
+        : Directory.Exists(Path.Combine(outer.Path!, directory))
+            ? new NestedStore(outer.Name, directory).ConfigIn(config)
+        : null;
 
     /// <summary>Merges the unread versions of a file, the newest first, in one process.</summary>
     private async Task MergeChainAsync(
