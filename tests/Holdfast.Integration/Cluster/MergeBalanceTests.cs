@@ -16,11 +16,15 @@ public sealed class MergeBalanceTests : IDisposable
 
     public void Dispose() => _scene.Dispose();
 
-    [Fact]
+    [Theory]
+    [InlineData("copies")]
+    [InlineData("sealed")]
     [Trait("lane", "slow")]
-    public async Task Games_of_a_replaced_database_are_merged_from_its_version_and_those_that_wait_are_named()
+    public async Task Games_of_a_replaced_database_are_merged_from_its_version_and_those_that_wait_are_named(
+        string holder
+    )
     {
-        var hub = await StartHubAsync("target-full: 98%", "copies");
+        var hub = await StartHubAsync("target-full: 98%", holder);
         var spot = _scene.Make("spot", Player);
         Play(spot, "a.db", "before", 40);
         ClusterMachine.Run(
@@ -33,23 +37,32 @@ public sealed class MergeBalanceTests : IDisposable
 
         // Each state is replaced at once, which lets versions expire early.
         foreach (var (name, count) in ((string, int)[])[("between", 400), ("after", 3)])
-        {
-            Play(spot, "../next.db", name, count);
-            File.Move(spot.At("next.db"), spot.At("games/a.db"), overwrite: true);
-            var size = new FileInfo(spot.At("games/a.db")).Length;
-            await hub.UntilAsync(
-                row =>
-                    hub.FindCopies("a.db") is [var copy]
-                    && new FileInfo(copy).Length == size
-                    && row.Trees.Any(tree => tree is { Node: "spot", State: "safe" }),
-                "the new database"
-            );
-        }
+            await ReplaceAsync(hub, spot, name, count);
         await hub.RunAsync("run", "merge");
 
         var balance = Assert.Single((await hub.ReadAsync()).Balances);
         Assert.Equal((445, 443, 2), (balance.Seen, balance.Merged, balance.Waiting));
         Assert.Equal(("spot", 2), (Assert.Single(balance.Machines).Machine, balance.Machines[0].Rows));
+    }
+
+    [Fact]
+    [Trait("lane", "slow")]
+    public async Task Versions_that_were_lost_with_their_copy_are_not_waited_for()
+    {
+        var hub = await StartHubAsync("target-full: 98%", "copies");
+        var spot = _scene.Make("spot", Player);
+        Play(spot, "a.db", "before", 40);
+        await ClusterFixture.JoinAsync(hub, spot, "ephemeral");
+        await hub.UntilAsync(row => row.Trees.Any(tree => tree is { Node: "spot", State: "safe" }), "a copy");
+        await ReplaceAsync(hub, spot, "between", 400);
+
+        await hub.Daemon!.TerminateAsync();
+        Directory.Delete(Path.GetDirectoryName(Assert.Single(hub.FindCopies("a.db")))!, recursive: true);
+        await hub.StartAsync();
+        await ReplaceAsync(hub, spot, "after", 3);
+
+        Assert.Equal(0, (await hub.RunAsync("run", "merge")).Code);
+        Assert.Empty(Assert.Single((await hub.ReadAsync()).Balances).Machines);
     }
 
     [Fact]
@@ -83,6 +96,20 @@ public sealed class MergeBalanceTests : IDisposable
         );
     }
 
+    private static async Task ReplaceAsync(ClusterMachine hub, ClusterMachine spot, string name, int count)
+    {
+        Play(spot, "../next.db", name, count);
+        File.Move(spot.At("next.db"), spot.At("games/a.db"), overwrite: true);
+        var size = Directory.GetFiles(spot.At("games")).Sum(file => new FileInfo(file).Length);
+        await hub.UntilAsync(
+            row =>
+                row.Trees.Any(tree =>
+                    tree is { Node: "spot", State: "safe", Holders: [var copy] } && copy.Bytes == size
+                ),
+            "the new database"
+        );
+    }
+
     private static void Play(ClusterMachine machine, string file, string name, int count)
     {
         Directory.CreateDirectory(machine.At("games"));
@@ -102,12 +129,15 @@ public sealed class MergeBalanceTests : IDisposable
             cluster: { listen: "127.0.0.1:{{ClusterFixture.FreePort()}}" }
             stores:
               copies: { kind: local, path: "{data}/copies", max-full: 99%, {{limit}}, min-free: 1% }
+              sealed: { kind: local, path: "{data}/sealed", max-full: 99%, {{limit}}, min-free: 1%, encrypt: { key: "file:{data}/key", names: true } }
             jobs:
               keep: { kind: replicate, shares: games, to: {{holder}}, copies: 1 }
               merge: { kind: consolidate, from: games, to: copies, key: games.game_id, into: "{board}.db", every: 365d }
             """
         );
         Directory.CreateDirectory(hub.At("copies"));
+        Directory.CreateDirectory(hub.At("sealed"));
+        Assert.Equal(0, (await hub.RunAsync("key", "create", hub.At("key"))).Code);
         Assert.Equal(0, (await hub.RunAsync("cluster", "init", "--name", "hub")).Code);
         await hub.StartAsync();
         Assert.Equal(0, (await hub.RunAsync("pause", "merge")).Code);

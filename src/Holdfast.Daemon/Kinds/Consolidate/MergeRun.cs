@@ -330,7 +330,7 @@ internal sealed class MergeRun(
                     .Reverse()
                     .SkipWhile(one => !unread.Contains(one))
                     .Select(one => (one, unread.Contains(one)));
-                await MergeChainAsync(copy, MergeRecord.PathIn(directory, same.Key), new(chain), cancellation);
+                await MergeChainAsync(copy, known, MergeRecord.PathIn(directory, same.Key), new(chain), cancellation);
             }
         }
     }
@@ -349,6 +349,7 @@ internal sealed class MergeRun(
     /// <summary>Merges the unread versions of a file, the newest first, in one process.</summary>
     private async Task MergeChainAsync(
         StoreConfig copy,
+        KnownStore known,
         TreePath path,
         Queue<(TrashedVersion Version, bool IsUnread)> chain,
         CancellationToken cancellation
@@ -384,6 +385,9 @@ internal sealed class MergeRun(
                     await using var store = await stores
                         .For(config with { Stores = [copy], Jobs = [] })
                         .OpenAsync(copy.Name, null, writable: false, cancellation);
+                    // A copy that has taken the place of a lost one has its name, and none of its versions.
+                    if (known.IsForgotten && store.Facts.Uuid != known.Uuid)
+                        return file = null;
                     var kept = store.GetCapability<IVersionStore>()!;
                     if (file is null)
                         await scratch.TryFollowAsync(kept, one.Version.Place, cancellation);
