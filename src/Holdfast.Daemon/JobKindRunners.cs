@@ -78,7 +78,11 @@ internal sealed class JobKindRunners : IDisposable
                 {
                     Finder = () => services.Parts?.Sets,
                 },
-                JobKind.Archive => new ArchiveJob(_consolidation.FindMergedAsync, _archiver, new SystemPathResolver()),
+                JobKind.Archive => new ArchiveJob(
+                    _consolidation.CompareMergedAsync,
+                    _archiver,
+                    new SystemPathResolver()
+                ),
             };
 #pragma warning restore CS8524
     }

@@ -98,7 +98,7 @@ internal static class RestoreHandler
         await call.RowAsync(Rows.Of(result.Run), RowJson.Default.RunRow, cancellation);
         await foreach (var outcome in services.State.Runs.OutcomesAsync(result.Run.Id, cancellation))
             await call.RowAsync(Rows.Of(result.Run.Id, outcome.Operation, outcome), RowJson.Default.OperationRow, cancellation);
-        if (result.Hint is { } hint) await call.Sink.OutputAsync(hint, cancellation);
+        foreach (var hint in result.Hint?.Split('\n') ?? []) await call.Sink.OutputAsync(hint, cancellation);
         return Rows.Exit(result.Run);
     }
 

@@ -64,8 +64,10 @@ internal sealed class ArchiveSummary(JobConfig job, string share, bool isPlan)
             Done = run.Tally.Done + (isPlan ? 0 : _archived.Trees + _removed.Trees),
             Failed = run.Tally.Failed + (isPlan ? 0 : _obstacles.Count),
         },
-        Message = string.Join("; ", Describe().DefaultIfEmpty($"no machine with a copy of {share} here has been gone for {HumanFormat.Time(job.MinAge!.Value)}").Prepend(run.Message).OfType<string>()),
+        Message = string.Join("; ", Describe().DefaultIfEmpty($"no machine with a copy of {share} here has been gone for {HumanFormat.Time(job.MinAge!.Value)}{Minimum}").Prepend(run.Message).OfType<string>()),
     };
+
+    private string Minimum => job.MinAge < Patience.Gone(false) ? $", and at least {HumanFormat.Time(Patience.Gone(false))} ({HumanFormat.Time(Patience.Gone(true))} if ephemeral)" : "";
 
     private IEnumerable<string> Describe()
     {

@@ -4,12 +4,14 @@ using Holdfast.Daemon.Configuration;
 using Holdfast.Daemon.Configuration.Loading;
 using Holdfast.Daemon.Jobs.Running;
 using Holdfast.Engine.Model;
+using Holdfast.Formatting;
 using Holdfast.State.Merging;
 
 namespace Holdfast.Daemon.Kinds.Archive;
 
-/// <summary>Finds those of some databases of which a <c>consolidate</c> job has merged all rows.</summary>
-internal delegate Task<IReadOnlySet<TreePath>> FindMerged(
+/// <summary>Compares some databases with what a <c>consolidate</c> job has merged.</summary>
+/// <returns>For each database, why it is not merged; null if all its rows are.</returns>
+internal delegate Task<IReadOnlyDictionary<TreePath, string?>> CompareMerged(
     JobConfig job,
     Func<Entry, bool> includes,
     CancellationToken cancellation
@@ -18,10 +20,10 @@ internal delegate Task<IReadOnlySet<TreePath>> FindMerged(
 /// <summary>
 /// Archives old files and removes them from the source; then the same for copies of other nodes' data.
 /// </summary>
-/// <param name="findMerged">Evaluates <c>only-if</c>.</param>
+/// <param name="compareMerged">Evaluates <c>only-if</c>.</param>
 /// <param name="copies">Archives the copies; null where there are none.</param>
 /// <param name="paths">Resolves links.</param>
-internal sealed class ArchiveJob(FindMerged? findMerged, CopyArchiver? copies, IPathResolver paths) : IJobKind
+internal sealed class ArchiveJob(CompareMerged? compareMerged, CopyArchiver? copies, IPathResolver paths) : IJobKind
 {
     /// <inheritdoc/>
     public async Task<RunRecord> RunAsync(JobRun run, CancellationToken cancellation)
@@ -52,13 +54,13 @@ internal sealed class ArchiveJob(FindMerged? findMerged, CopyArchiver? copies, I
     private async Task<RunRecord> ArchiveAsync(JobRun run, CancellationToken cancellation)
     {
         var stores = await SyncJob.OpenAsync(run, cancellation);
-        var selects = await SelectAsync(run, cancellation);
+        var (selects, unmerged) = await SelectAsync(run, cancellation);
         var request = await SyncJob.PrepareAsync(run, stores, selects, cancellation);
         request = request with
         {
             Noted = [.. request.Noted, .. await EarlierFiles.FindAsync(run, stores, cancellation)],
         };
-        var copied = await SyncJob.SyncAsync(run, request, cancellation);
+        var copied = (await SyncJob.SyncAsync(run, request, cancellation)).WithNote(unmerged);
         var removal = new SourceRemoval(run, selects);
         if (copied.State == RunState.Planned)
             return copied.WithNote(await removal.PlanAsync(stores.Destination, cancellation));
@@ -81,7 +83,9 @@ internal sealed class ArchiveJob(FindMerged? findMerged, CopyArchiver? copies, I
     {
         var job = run.Job;
         if (run.Order.Destination == job.From)
-            return await new SourceRemoval(run, await SelectAsync(run, cancellation)).ApproveAsync(cancellation);
+            return await new SourceRemoval(run, (await SelectAsync(run, cancellation)).Selects).ApproveAsync(
+                cancellation
+            );
         var plan = run.Services.State.Runs.PendingAsync(run.Record.Id, cancellation);
         if (
             !run.Services.Requests.HasSource(job)
@@ -93,9 +97,13 @@ internal sealed class ArchiveJob(FindMerged? findMerged, CopyArchiver? copies, I
         return await new SyncJob().RunAsync(run, cancellation);
     }
 
-    /// <summary>Which files of the source are archived, besides the limits of the job; null for all.</summary>
+    /// <summary>Decides which files of the source are archived, besides the limits of the job.</summary>
+    /// <returns>The condition, or null for all files; and a note about old databases that stay.</returns>
     /// <exception cref="JobException">It is not known which databases are merged.</exception>
-    private async ValueTask<Func<TreePath, bool>?> SelectAsync(JobRun run, CancellationToken cancellation)
+    private async ValueTask<(Func<TreePath, bool>? Selects, string? Unmerged)> SelectAsync(
+        JobRun run,
+        CancellationToken cancellation
+    )
     {
         var (job, config) = (run.Job, run.Services.Config);
         var merged = config
@@ -111,16 +119,22 @@ internal sealed class ArchiveJob(FindMerged? findMerged, CopyArchiver? copies, I
                 .ToHashSet()
             : [];
         if (job.OptionsOf<ArchiveOptions>().OnlyIf is not { } name)
-            return merged.Length + own.Count == 0 ? null : path => !IsMerged(path) && !own.Contains(path);
-        if (config.FindJob(name) is not { } consolidation || findMerged is null)
+            return (merged.Length + own.Count == 0 ? null : path => !IsMerged(path) && !own.Contains(path), null);
+        if (config.FindJob(name) is not { } consolidation || compareMerged is null)
             throw new JobException($"job '{job.Name}': cannot determine which databases job '{name}' has merged");
         var before = SourceRemoval.LatestMtime(run);
-        var complete = await findMerged(
+        var lacks = await compareMerged(
             consolidation,
             entry => entry.Mtime < before && job.Filters.DecideFromRoot(entry.Path, false).Included,
             cancellation
         );
-        return complete.Contains;
+        var unmerged = lacks.Where(one => one.Value is not null).ToArray();
+        return (
+            path => lacks.TryGetValue(path, out var lack) && lack is null,
+            unmerged is [var first, ..]
+                ? $"'only-if' keeps {HumanFormat.Of(unmerged.Length, "database")}: {first.Key} {first.Value}"
+                : null
+        );
 
         // New rows are merged into these databases. If they were archived, their rows would be gone together with the
         // databases that they came from.

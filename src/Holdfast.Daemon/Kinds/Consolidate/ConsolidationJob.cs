@@ -29,16 +29,23 @@ internal sealed class ConsolidationJob(HoldfastConfig config, IStateDb state, St
         catch (MergeFailedException failure) { throw new JobException($"job '{run.Job.Name}': {failure.Message}"); }
     }
 
-    /// <summary>Finds databases of which the merged databases have all rows. Those that the condition of the job rejects do not count.</summary>
+    /// <summary>Finds out of which databases the merged databases have all rows. Rows that the condition of the job rejects do not count.</summary>
     /// <param name="job">The job that merges them.</param>
     /// <param name="includes">Which files are of interest.</param>
     /// <param name="cancellation">Ends the process that compares them.</param>
+    /// <returns>For each database, why it is not merged; null if it is.</returns>
     /// <exception cref="JobException">They cannot be compared.</exception>
-    public async Task<IReadOnlySet<TreePath>> FindMergedAsync(JobConfig job, Func<Entry, bool> includes, CancellationToken cancellation)
+    public async Task<IReadOnlyDictionary<TreePath, string?>> CompareMergedAsync(JobConfig job, Func<Entry, bool> includes, CancellationToken cancellation)
     {
         await using var from = await stores.OpenAsync(job.From!, job, writable: false, cancellation);
         var (files, _) = await MergeRun.ListAsync(job, from, Scope.All, null, cancellation);
-        return (await CompareAsync(job, from, files.FindAll(file => includes(file)), cancellation)).Where(IsMerged).Select(report => report.Database!.Value).ToHashSet();
+        var lacks = new Dictionary<TreePath, string?>();
+        foreach (var report in await CompareAsync(job, from, files.FindAll(file => includes(file)), cancellation))
+        {
+            if (IsMerged(report)) lacks[report.Database!.Value] = null;
+            else if (report is { Database: { } path, IsForeign: false }) lacks[path] = report.Problem ?? DescribeLack(report);
+        }
+        return lacks;
     }
 
     /// <summary>Finds a database in a copy of another node's data of which the merged databases lack rows. Files that only have the name of a database do not count.</summary>

@@ -82,7 +82,7 @@ public sealed class CopyArchiverTests : CopyFixture
         await EndAsync("models.old");
         _box.Unshare("games.recent");
         await PassAsync(MinAge - TimeSpan.FromMinutes(1));
-        Assert.Equal("no machine with a copy of games here has been gone for 5 min", (await RunAsync()).Message);
+        Assert.Equal("no machine with a copy of games here has been gone for 5 min, and at least 1 d (1 h if ephemeral)", (await RunAsync()).Message);
         Assert.False(Directory.Exists(In("cold/archived")));
     }
 

@@ -273,12 +273,13 @@ public sealed class ArchiveTests : IAsyncDisposable
         Write("merged.db", "rows", days: 60);
         Write("waiting.db", "rows", days: 60);
         Write("notes.txt", "words", days: 60);
-        await RunAsync(merged: (job, includes, _) =>
+        var run = await RunAsync(merged: (job, includes, _) =>
         {
             Assert.Equal("merge", job.Name);
             Assert.False(includes(new Entry { Path = TreePath.From("young.db"), Kind = EntryKind.File, Mtime = long.MaxValue }));
-            return Task.FromResult<IReadOnlySet<TreePath>>(new HashSet<TreePath> { TreePath.From("merged.db") });
+            return Task.FromResult<IReadOnlyDictionary<TreePath, string?>>(new Dictionary<TreePath, string?> { [TreePath.From("merged.db")] = null, [TreePath.From("waiting.db")] = "has 2 more rows" });
         });
+        Assert.Contains("'only-if' keeps 1 database: waiting.db has 2 more rows", run.Message, StringComparison.Ordinal);
         Assert.Equal(["notes.txt", "waiting.db"], Games);
         Assert.Null(await FindAsync("cold", "waiting.db"));
     }
@@ -302,9 +303,9 @@ public sealed class ArchiveTests : IAsyncDisposable
 
     private StoreOpener Opener() => new(_config, _time);
 
-    private JobRunner Runner(FindMerged? merged = null) => new(_config, _state, Opener(), new JobRequests(_config, new SystemAccounts(), _time), _ids, new LiveRuns(), _time, new RunnerOptions { Kinds = kind => kind == JobKind.Archive ? new ArchiveJob(merged, null, new SystemPathResolver()) : new SyncJob() });
+    private JobRunner Runner(CompareMerged? merged = null) => new(_config, _state, Opener(), new JobRequests(_config, new SystemAccounts(), _time), _ids, new LiveRuns(), _time, new RunnerOptions { Kinds = kind => kind == JobKind.Archive ? new ArchiveJob(merged, null, new SystemPathResolver()) : new SyncJob() });
 
-    private async Task<RunRecord> RunAsync(int count = 1, FindMerged? merged = null)
+    private async Task<RunRecord> RunAsync(int count = 1, CompareMerged? merged = null)
     {
         var runs = await Runner(merged).RunAsync("old", RunTrigger.Command, Scope.All, planOnly: false, null, Cancellation);
         Assert.Equal(count, runs.Count);
