@@ -4,7 +4,7 @@ using Holdfast.Engine.Model;
 namespace Holdfast.Engine.Running;
 
 /// <summary>
-/// Looks for writes that no watcher reports: through memory maps, and through hard links outside the source. The next
+/// Looks for changes that no watcher reports: through memory maps, and through hard links outside the source. The next
 /// full scan saves them, and snapshots until then are not exact.
 /// </summary>
 internal static class UnreportedChanges
@@ -31,10 +31,7 @@ internal static class UnreportedChanges
         {
             try
             {
-                if (
-                    await source.StatAsync(row.Path, cancellation) is { IsFile: true } now
-                    && now.Mtime != row.Source.Mtime
-                )
+                if (await source.StatAsync(row.Path, cancellation) is { IsFile: true } now && HasChanged(row, now))
                     return true;
             }
             // What cannot be examined may have changed.
@@ -44,5 +41,13 @@ internal static class UnreportedChanges
             }
         }
         return false;
+    }
+
+    // Only the status time shows a change of attributes. A link that is made or removed sets it too, and changes nothing.
+    private static bool HasChanged(BaselineEntry row, Entry now)
+    {
+        var known = row.SourceFor(now);
+        var seen = Stamp.Of(now) with { Inode = known.Inode, Ctime = now.Links == row.Links ? now.Ctime : known.Ctime };
+        return seen != known;
     }
 }

@@ -3,6 +3,7 @@ using System.IO.MemoryMappedFiles;
 using Holdfast.Adapters.Files.Watching;
 using Holdfast.Engine.Model;
 using Holdfast.Engine.Running;
+using Holdfast.Tests.Adapters.Files;
 
 namespace Holdfast.Tests.Engine.Running;
 
@@ -84,6 +85,37 @@ public sealed class ScopedSnapshotTests
 
         var pair = await lab.State.Baselines.FindPairAsync(job, lab.Destination.Facts.Uuid, Cancellation);
         Assert.Equal(isExact, (await lab.State.Snapshots.ListAsync(pair!, long.MaxValue, 1, Cancellation))[0].IsExact);
+    }
+
+    [Theory]
+    [InlineData("chmod 600 outside", false)]
+    [InlineData("setfacl -m u:1001:r outside", false)]
+    [InlineData("ln outside third && chmod 600 third", false)]
+    [InlineData("ln outside third && rm third", false)]
+    [InlineData("ln outside third", true)]
+    public async Task Metadata_that_is_set_through_a_link_outside_keeps_snapshots_from_being_exact_until_a_full_scan(
+        string command,
+        bool isExact
+    )
+    {
+        await using var lab = new EngineFixture(local: true);
+        await lab.BuildAsync(lab.Source, "linked mode=644 = old");
+        Tools.Run("ln", $"{lab.Source.Facts.Location}/linked", $"{lab.Root}/outside");
+        var job = (await lab.RunAsync()).Job;
+        Tools.Run("sh", "-c", $"cd \"$0\" && {command}", lab.Root);
+
+        Assert.Equal(isExact, await IsExactAsync("first"));
+        await lab.RunAsync();
+        Assert.True(await IsExactAsync("second"));
+
+        async Task<bool> IsExactAsync(string name)
+        {
+            await lab.BuildAsync(lab.Source, $"{name} = new");
+            var scope = Scope.Of([new ScopeItem(TreePath.From(name), false)]);
+            await lab.Engine.RunAsync(lab.Request() with { Scope = scope, ListMapped = () => [] }, Cancellation);
+            var pair = await lab.State.Baselines.FindPairAsync(job, lab.Destination.Facts.Uuid, Cancellation);
+            return (await lab.State.Snapshots.ListAsync(pair!, long.MaxValue, 1, Cancellation))[0].IsExact;
+        }
     }
 
     [Fact]
