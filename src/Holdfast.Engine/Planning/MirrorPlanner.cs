@@ -333,10 +333,10 @@ public sealed class MirrorPlanner(MirrorRules rules, Fidelity common) : IPlanner
         : rules.IsCopy || (rules.Extraneous != ExtraneousRule.Delete && (change.IsDirectory || change.Baseline!.GoneAt > 0));
 
     // Earlier versions gave a copy the mask of an ACL as its group's access. With the source gone, only the owner is
-    // known to have had access.
+    // known to have had access. They recorded no list.
     private void CloseUncheckedCopy(Change change, IPlanSink sink)
     {
-        if (change is not { Baseline: { HasAcl: true, IsAclChecked: false } row, Destination: { } copy }) return;
+        if (change is not { Baseline: { HasAcl: true, IsAclChecked: false } row, Destination: { } copy } || row.Extra?.Xattrs.AccessList is not null) return;
         var closed = row.WithSafeMode(copy);
         if (!common.Mode || closed.Mode == copy.Mode || copy.IsImmutable || common.IsForeign(copy)) return;
         var step = Step(OperationKind.SetMetadata, change, "mode: the source had an access control list");

@@ -86,6 +86,30 @@ public sealed class AclCopyTests
         Assert.Equal("acl", Assert.Single(open).Finding.Code);
     }
 
+    [Fact]
+    public async Task The_copy_of_a_deleted_file_keeps_its_list_if_a_killed_run_did_not_read_it_again()
+    {
+        await using var lab = new EngineFixture(local: true);
+        await lab.BuildAsync(lab.Source, "f mode=644 = x\nplain = y");
+        var (source, copy) = ($"{lab.Root}/source/f", $"{lab.Root}/destination/f");
+        AclText.Set(source, "g:3000:rw");
+        var expected = AclText.Of(source);
+        var rules = new MirrorRules { IsCopy = true };
+        var run = await lab.RunAsync(rules);
+        var pair = (await lab.State.Baselines.FindPairAsync("mirror", lab.Destination.Facts.Uuid, Cancellation))!;
+        var row = await lab
+            .State.Baselines.ReadAsync(pair, Scope.All, Cancellation)
+            .SingleAsync(one => one.HasAcl, Cancellation);
+        var recovered = row.Unfinished() with { Uncopied = UncopiedAttributes.AccessList };
+        await lab.State.Runs.CommitAsync(run.Id, pair, [], [new(row.Path, false, recovered)], Cancellation);
+        File.Delete(source);
+
+        await lab.RunAsync(rules);
+
+        Assert.Empty(await lab.OperationsAsync((await lab.RunAsync(rules)).Id));
+        Assert.Equal(expected, AclText.Of(copy));
+    }
+
     [Theory]
     [InlineData(UncopiedAttributes.None, false)]
     [InlineData(UncopiedAttributes.AccessList, false)]
@@ -126,6 +150,7 @@ public sealed class AclCopyTests
             {
                 Uncopied = uncopied,
                 XattrDigest = default,
+                Extra = null,
                 IsRacy = false,
                 Source = Stamp.Of((await lab.Source.StatAsync(path, Cancellation))!),
                 Destination = Stamp.Of((await lab.Destination.StatAsync(path, Cancellation))!),
