@@ -91,6 +91,19 @@ public sealed class AbsentDiskTests : IDisposable
         Has("purge-pending", await _stage.RunAsync(ExitCode.Done, "findings", "--json"));
     }
 
+    [Fact]
+    public async Task A_purge_stays_a_finding_for_a_store_that_is_not_removable_and_cannot_be_reached()
+    {
+        using var stage = new BackupFixture("keep: { last: 5 }");
+        stage.Write("data/secret", "words");
+        await stage.DayAsync();
+        Directory.Move(stage.Place("one"), stage.Place("away"));
+
+        await stage.RunAsync(null, "purge", "data:secret");
+
+        Has("purge-pending", await stage.RunAsync(ExitCode.Done, "findings", "--json"));
+    }
+
     private static void Has(string expected, string told) => Assert.Contains(expected, told, StringComparison.Ordinal);
 
     private async Task<string> PurgeAsync(string path)

@@ -253,7 +253,7 @@ internal static class RecordHandler
         throw new JobException($"{store}: no versions are kept because of {cause}");
     }
 
-    // Returns what the disks of a removable store keep while none is connected; null for other stores.
+    // Notes what a store that cannot be used still has. Returns that for a removable store without a disk, or null.
     private static async Task<string?> NoteAbsentAsync(
         Services services,
         string store,
@@ -263,17 +263,18 @@ internal static class RecordHandler
     )
     {
         var disks = await services.State.Stores.DisksAsync(store, cancellation);
-        if (
-            services.Config.FindStore(store) is not { Removable: true }
-            || disks.Count == 0
-            || await services.FindConnectedAsync(store, cancellation) is not null
-        )
+        if (disks.Count == 0)
             return null;
         var left = (await StoreDisks.WithPathAsync(services.State, disks, path, cancellation))
             .Select(disk => (path, disk))
             .ToList();
-        if (!isDry)
+        if (!isDry && !path.IsRoot)
             await new PendingPurges(services.State, store, services.Time).UpdateAsync(left, cancellation);
+        if (
+            services.Config.FindStore(store) is not { Removable: true }
+            || await services.FindConnectedAsync(store, cancellation) is not null
+        )
+            return null;
         return PendingPurges.Describe(left) ?? $"{store} is not connected; connect it and purge again";
     }
 
