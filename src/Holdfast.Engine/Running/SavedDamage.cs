@@ -37,10 +37,7 @@ public sealed partial class SavedDamage(IStateDb state, SyncPair pair)
     )
     {
         var (owner, name) = (Finding.OfChecks + pair.Job, store.Facts.Name);
-        var known = (await state.Findings.OpenAsync(owner, int.MaxValue, cancellation))
-            .Select(one => one.Finding)
-            .Where(one => one.Store == name)
-            .ToList();
+        var known = await ListAsync(store, cancellation);
         var added = new List<Finding>();
         foreach (var loss in losses)
         {
@@ -72,11 +69,17 @@ public sealed partial class SavedDamage(IStateDb state, SyncPair pair)
         if (added.Count == 0)
             return;
         await state.Findings.ReplaceAsync(owner, name, Scope.Of([]), added, now, cancellation);
-        await WriteAsync(
-            store,
-            known.Where(one => one is { Code: Finding.Version or "differs", Subject: not null }).Concat(added),
-            cancellation
-        );
+        await WriteAsync(store, known.Where(IsMark).Concat(added), cancellation);
+    }
+
+    /// <summary>Makes the record agree with the findings that are still open. Takes the store's lock for that.</summary>
+    public async Task RenewAsync(IStore store, CancellationToken cancellation)
+    {
+        var marks = (await ListAsync(store, cancellation)).FindAll(IsMark);
+        if (!await DiffersAsync(store, marks, cancellation))
+            return;
+        await using var held = await StoreLocking.LockAsync(store, cancellation);
+        await WriteAsync(store, marks, cancellation);
     }
 
     /// <summary>Whether a store has another record than these findings give.</summary>
@@ -146,14 +149,32 @@ public sealed partial class SavedDamage(IStateDb state, SyncPair pair)
         return [];
     }
 
+    private static bool IsMark(Finding finding) => finding.Subject is not null;
+
+    private async Task<List<Finding>> ListAsync(IStore store, CancellationToken cancellation) =>
+        [
+            .. (await state.Findings.OpenAsync(Finding.OfChecks + pair.Job, int.MaxValue, cancellation))
+                .Select(one => one.Finding)
+                .Where(one => one.Store == store.Facts.Name),
+        ];
+
     // A lost version is the last content that has ended. A lost copy is the last one of all.
     private async Task<IEnumerable<(long, long)>> FindSnapshotsAsync(Finding loss, CancellationToken cancellation)
     {
+        var scope = Scope.Of([new ScopeItem(loss.Path, false)]);
+        // Another file is in the way, and no copy is recorded at its place.
+        if (
+            loss.Code == Finding.Conflict
+            && !await state
+                .Baselines.ReadAsync(pair, scope, cancellation)
+                .AnyAsync(row => row.Path == loss.Path && !row.IsDirectory, cancellation)
+        )
+            return [];
         var last = await state.Snapshots.ListAsync(pair, long.MaxValue, 1, cancellation);
         var states = await state
-            .Snapshots.ReadAllAsync(pair, Scope.Of([new ScopeItem(loss.Path, false)]), cancellation)
+            .Snapshots.ReadAllAsync(pair, scope, cancellation)
             .Where(one =>
-                one.Row.Path == loss.Path && !one.Row.IsDirectory && (one.Until > 0 || loss.Code == Finding.LostCopy)
+                one.Row.Path == loss.Path && !one.Row.IsDirectory && (one.Until > 0 || loss.Code != Finding.LostVersion)
             )
             .ToListAsync(cancellation);
         return states

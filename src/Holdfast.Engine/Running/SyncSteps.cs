@@ -281,7 +281,7 @@ internal sealed class SyncSteps(
     private async Task<IReadOnlyList<Finding>> SaveLossesAsync(RunPlan? plan, CancellationToken cancellation)
     {
         var losses = (plan?.Findings ?? [])
-            .Where(one => one.Code == Finding.LostCopy)
+            .Where(one => one.Code == Finding.LostCopy || (request.KeepsVersions && one.Code == Finding.Conflict))
             .Concat(Recorder.Findings.Where(one => one.Code == Finding.LostVersion))
             .ToList();
         if (losses.Count == 0 || pair is null || request.IsReadOnly)

@@ -49,6 +49,30 @@ public sealed class DamagedCopyTests : IDisposable
     }
 
     [Theory]
+    [InlineData("verify")]
+    [InlineData("run")]
+    [InlineData("verify run")]
+    public async Task The_snapshots_of_an_overwritten_copy_are_damaged_until_it_is_written_again(string commands)
+    {
+        _stage.Write("data/a", "content");
+        await _stage.DayAsync();
+        _stage.Write("one/a", "edited on the disk");
+
+        foreach (var command in commands.Split(' ')) await _stage.RunAsync(ExitCode.Failed, command);
+
+        Assert.Equal([true, true], await AreDamagedAsync());
+        File.Delete(_stage.Place("one/a"));
+        await _stage.RunAsync(ExitCode.Done, "run");
+        Assert.Equal([false, false], await AreDamagedAsync());
+
+        async Task<List<bool>> AreDamagedAsync() =>
+        [
+            (await _stage.RunAsync(null, "snapshots", "one")).Contains("damaged", StringComparison.Ordinal),
+            (await _stage.RunAsync(null, "snapshots", "--backup", "one")).Contains("damaged", StringComparison.Ordinal),
+        ];
+    }
+
+    [Theory]
     [InlineData(true)]
     [InlineData(false)]
     public async Task A_new_name_does_not_get_a_copy_that_is_known_to_be_damaged(bool isRenamed)

@@ -70,7 +70,7 @@ public sealed class CheckFindings(IStateDb state)
             left.RemoveAll(finding => finding.Code == "content" && written.Contains(finding.Path));
             // The snapshots of a copy that the run could not write again stay damaged.
             var lost = (await state.Findings.OpenAsync(ended.Job, Maximum, cancellation)).Select(one => one.Finding)
-                .Where(one => one.Code == Finding.LostCopy && one.Store == ended.Destination).Select(one => one.Path).ToHashSet();
+                .Where(one => (one.Code == Finding.LostCopy || (keepsVersions && one.Code == Finding.Conflict)) && one.Store == ended.Destination).Select(one => one.Path).ToHashSet();
             left.RemoveAll(finding => finding.Code == "differs" && !lost.Contains(finding.Path));
         }
         await state.Findings.ReplaceAsync(KeyOf(ended.Job), ended.Destination, scope, left, ended.Ended ?? ended.Started, cancellation);

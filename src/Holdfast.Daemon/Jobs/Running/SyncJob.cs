@@ -162,7 +162,7 @@ internal sealed class SyncJob(Func<RunRequest, RunRequest>? adjust = null) : IJo
 
         if (request is { IsReadOnly: false, Scope.IsAll: true })
             store.GetCapability<IRepository>()?.NoteRoom(job.Name, ended.Reasons.HasFlag(RunReasons.FreeSpace));
-        await SettleAsync(run, request, ended, cancellation);
+        var hadDamage = await SettleAsync(run, request, ended, cancellation);
         // Nothing can have expired in a new store. On a server, finding that out takes many round trips.
         if (store.Facts.MarkerIsNew && ended.Trashed == 0 && store.GetCapability<IRemoteStore>() is not null)
             return ended;
@@ -171,6 +171,9 @@ internal sealed class SyncJob(Func<RunRequest, RunRequest>? adjust = null) : IJo
         await services.Trash.AfterAsync(job, ended with { Trashed = ended.Trashed - freed }, store, cancellation);
         await retention.AfterAsync(job, store, (ended.Trashed ?? 0) - freed, cancellation);
         await snapshots.AfterAsync(job, store, await IsShortOfRoomAsync(ended, store, cancellation), cancellation);
+        // This is last, because it needs room.
+        if (hadDamage)
+            await SaveDamageAsync(state, request, cancellation);
         await new WholeFileRenewal(config, state, time).AfterAsync(job, request.Source, store, cancellation);
         return ended;
     }
@@ -200,7 +203,8 @@ internal sealed class SyncJob(Func<RunRequest, RunRequest>? adjust = null) : IJo
             return ended;
         if (asked.HasFlag(RunReasons.UnfinishedRestore) && RestoresOf(run, stores.Source) is { } restores)
             await restores.AbandonAsync(cancellation);
-        await SettleAsync(run, request, ended, cancellation);
+        if (await SettleAsync(run, request, ended, cancellation))
+            await SaveDamageAsync(services.State, request, cancellation);
         return ended;
     }
 
@@ -279,17 +283,32 @@ internal sealed class SyncJob(Func<RunRequest, RunRequest>? adjust = null) : IJo
     }
 
     // Closes findings of checks that the run has corrected, and writes to the catalogs what was deleted to make room.
-    private static async Task SettleAsync(
+    // Returns whether snapshots of a backup were known to be damaged.
+    private static async Task<bool> SettleAsync(
         JobRun run,
         RunRequest request,
         RunRecord ended,
         CancellationToken cancellation
     )
     {
-        if (run.Job.CopiesFiles && (ended.IsApplied || ended.Tally.Done > 0))
-            await new CheckFindings(run.Services.State).SettleAsync(ended, run.Order.Scope, cancellation);
+        var checks = new CheckFindings(run.Services.State);
+        var isSettling = run.Job.CopiesFiles && (ended.IsApplied || ended.Tally.Done > 0);
+        var hadDamage =
+            isSettling
+            && request.KeepsVersions
+            && await checks.DamagedAsync(ended.Job, ended.Destination, cancellation) is [_, ..];
+        if (isSettling)
+            await checks.SettleAsync(ended, run.Order.Scope, cancellation);
         if (request.Room is RoomMaker room)
             await room.WriteCatalogsAsync(cancellation);
+        return hadDamage;
+    }
+
+    private static async Task SaveDamageAsync(IStateDb state, RunRequest request, CancellationToken cancellation)
+    {
+        var store = request.Destination;
+        if (await state.Baselines.FindPairAsync(request.BaselineJob, store.Facts.Uuid, cancellation) is { } pair)
+            await new SavedDamage(state, pair).RenewAsync(store, cancellation);
     }
 
     // By the number of the day, a weekly check of a seventh would always read the same files.
