@@ -78,6 +78,10 @@ public sealed class SyncEngine(IStateDb state, TimeProvider time)
                 return lifecycle.Run.Refused(otherDisk);
             if (await UnopenedRepository.CheckAsync(request, cancellation) is { } repository)
                 return lifecycle.Run.Refused(repository);
+            // A plan for a new store was made before that had its marker.
+            var marker = request.Destination.Facts.Uuid;
+            if (lifecycle.IsApproved && lifecycle.Run.DestinationUuid != marker)
+                await lifecycle.SaveAsync(lifecycle.Run with { DestinationUuid = marker }, cancellation);
 
             var isChanging = !request.PlanOnly && !request.IsReadOnly;
             await using var held = isChanging ? await StoreLocking.LockAsync(request.Destination, cancellation) : null;
@@ -90,22 +94,32 @@ public sealed class SyncEngine(IStateDb state, TimeProvider time)
             if (await records.Writer.CheckAsync(cancellation) is { } otherWriter)
                 return lifecycle.Run.Refused(otherWriter);
             var pair = await records.RecoverAsync(cancellation);
-            var widened = request with { Scope = await WithGoneAsync(request.Scope, pair, cancellation) };
+            var widened = request with { Scope = await WithGoneAsync(request, pair, cancellation) };
             return await steps(new SyncSteps(state, widened, lifecycle, records, pair, time) { Doubt = doubt });
         }
     }
 
     // A file can take the name of a deleted directory, whose copy must then make way with all that is in it.
-    private async Task<Scope> WithGoneAsync(Scope scope, SyncPair? pair, CancellationToken cancellation)
+    // While its deletion waits for approval, the record still has the directory.
+    private async Task<Scope> WithGoneAsync(RunRequest request, SyncPair? pair, CancellationToken cancellation)
     {
+        var scope = request.Scope;
         if (pair is null || scope.Items is not { } items)
             return scope;
         var gone = await state
             .Baselines.ReadAsync(pair, Scope.Of(items.Where(item => !item.Deep)), cancellation)
-            .Where(row => row is { IsDirectory: true, GoneAt: > 0, Path.IsRoot: false })
+            .Where(row => row is { IsDirectory: true, Path.IsRoot: false })
+            .Where(IsGoneAsync)
             .Select(row => new ScopeItem(row.Path, true))
             .ToListAsync(cancellation);
         return gone.Count == 0 ? scope : Scope.Of([.. items, .. gone]);
+
+        async ValueTask<bool> IsGoneAsync(BaselineEntry row, CancellationToken token) =>
+            row.GoneAt > 0
+            || (
+                request is { Question: not null, Source: { } source }
+                && await LinkedNames.LookAsync(source, row.Path, token) is { IsDirectory: false }
+            );
     }
 
     // A store that took the place of another since the last run has to catch up with everything, not only with recent

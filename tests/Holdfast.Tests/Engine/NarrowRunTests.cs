@@ -52,6 +52,27 @@ public sealed class NarrowRunTests
 
     [Fact]
     [Trait("row", "D8")]
+    public async Task A_file_that_changes_while_the_deletion_of_its_namesake_directory_waits_is_saved_after_the_approval()
+    {
+        await using var lab = new EngineFixture(local: true);
+        var (backup, guards, cancellation) = (new MirrorRules { IsBackup = true }, new GuardRules(), TestContext.Current.CancellationToken);
+        await lab.BuildAsync(lab.Source, "top/keep = k\n" + string.Join('\n', Enumerable.Range(0, 60).Select(i => $"top/x/{i} = {i}")));
+        await lab.RunAsync(backup, guards);
+        Directory.Delete($"{lab.Source.Facts.Location}/top/x", recursive: true);
+        await File.WriteAllTextAsync($"{lab.Source.Facts.Location}/top/x", "new", cancellation);
+        var held = await lab.RunAsync(backup, guards);
+        Assert.Equal(RunState.Refused, held.State);
+        var scope = Scope.Of([new ScopeItem(TreePath.From("top/x"), false)]).WithParents();
+        var question = await Questions.FindLatestAsync(lab.State, held.Job, lab.Destination.Facts, cancellation);
+
+        var run = await lab.Engine.RunAsync(lab.Request(backup, guards) with { Scope = scope, Question = question }, cancellation);
+        await lab.Engine.ApplyPlanAsync(lab.Request(backup, guards) with { Run = run }, cancellation);
+
+        Assert.Equal("new", File.ReadAllText($"{lab.Destination.Facts.Location}/top/x"));
+    }
+
+    [Fact]
+    [Trait("row", "D8")]
     public async Task A_changed_file_brings_along_the_directories_that_could_not_be_created()
     {
         await using var lab = new EngineFixture();
