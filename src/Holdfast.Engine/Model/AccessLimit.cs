@@ -94,15 +94,14 @@ public static class AccessLimit
             mode &= ~(grant.Subject == AccessSubject.Others ? excess : excess << 3);
         }
 
-        if (mode == entry.Mode || entry.Xattrs is not { } own || !own.Values.TryGetValue(Acl.Access, out var list))
+        if (mode == entry.Mode || entry.Xattrs is not { } own || !own.Values.ContainsKey(Acl.Access))
         {
             return entry with { Mode = mode };
         }
 
         // Linux ignores a list with an empty mask, so those whom it shuts out would count as others.
         mode = ((mode >> 3) & All) == 0 ? mode & ~Modes.O77 : mode;
-        var values = own.Values.SetItem(Acl.Access, [.. Acl.WithMode(list.AsSpan(), mode)]);
-        return entry with { Mode = mode, Xattrs = own with { Values = values } };
+        return entry with { Mode = mode, Xattrs = own.WithMode(mode) };
     }
 
     // What the other entry gives to everybody for whom a grant is meant. Who is in which group is not known.

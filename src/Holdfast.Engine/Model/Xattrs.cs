@@ -84,6 +84,12 @@ public sealed record Xattrs(ImmutableSortedDictionary<string, ImmutableArray<byt
     /// <summary>The mode of a copy of the entry, in a store that keeps ACLs or in one that does not.</summary>
     public int ModeOfCopy(int mode, bool keepsAcls) => keepsAcls && ContainsAcl ? mode : LimitMode(mode);
 
+    /// <summary>The attributes after a change of mode, which rewrites the mask of an access list.</summary>
+    public Xattrs WithMode(int mode) =>
+        Values.TryGetValue(Acl.Access, out var list)
+            ? this with { Values = Values.SetItem(Acl.Access, [.. Acl.WithMode(list.AsSpan(), mode)]) }
+            : this;
+
     /// <summary>Whether another entry has the same ACLs.</summary>
     public bool HasSameAcl(Xattrs other)
     {

@@ -209,7 +209,9 @@ internal static class DirectOperations
             ?? throw new PreconditionFailedException(job.Destination.Facts.Name, operation.Path, "the directory no longer exists");
         if (operation.Kind == OperationKind.FinishDirectory && !expected.IsDirectory)
             throw new PreconditionFailedException(job.Destination.Facts.Name, operation.Path, "is no longer a directory");
-        var metadata = operation.Metadata!;
+        var (metadata, source) = (operation.Metadata!, operation.Source);
+        // The copy may get less access than the source gives. The record has that of the source.
+        if (source is { Xattrs: null }) source = source with { Xattrs = metadata.Xattrs?.WithMode(source.Mode) };
         // The ACL of a directory may have changed while its plan waited.
         var isStale = metadata.Xattrs is null || (job.IsPinned && operation.Kind == OperationKind.FinishDirectory);
         if (isStale && operation.Source is { } listed && NeedsXattrs(operation, listed) && AttributesOf(job) is { } store)
@@ -217,11 +219,13 @@ internal static class DirectOperations
             var now = await store.ReadXattrsAsync(listed, cancellation);
             // The group bits mean something else with another ACL, so both are taken from the same moment.
             var hasAcl = now.Xattrs is { HasAcl: true } || metadata.Xattrs is { HasAcl: true };
-            metadata = metadata with { Xattrs = now.Xattrs, Mode = hasAcl ? now.Mode : metadata.Mode };
+            var withheld = listed.Mode & ~metadata.Mode & Modes.O77;
+            var mode = hasAcl ? now.Mode & ~withheld : metadata.Mode;
+            metadata = metadata with { Xattrs = withheld == 0 ? now.Xattrs : now.Xattrs?.WithMode(mode), Mode = mode };
+            source = listed with { Xattrs = now.Xattrs ?? listed.Xattrs };
         }
         if (metadata.Xattrs is null) metadata = metadata with { Parts = metadata.Parts & ~MetadataParts.Xattrs };
         var written = await SetMetadataAsync(job, operation, expected, metadata, cancellation);
-        var source = metadata.Xattrs is { } read && operation.Source is { } known ? known with { Xattrs = read } : operation.Source;
         return new Outcome(operation, OutcomeKind.Done, Written: written) { SourceRead = source, Before = operation.Destination };
     }
 

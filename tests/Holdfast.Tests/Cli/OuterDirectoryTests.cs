@@ -109,6 +109,32 @@ public sealed class OuterDirectoryTests : IDisposable
         Assert.Equal(Modes.O700, Access("shared/back").Mode);
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task The_list_of_a_source_is_recorded_whole_although_its_copy_is_closed(bool isApproved)
+    {
+        AclText.Set(_stage.Place("home/letters"), "u:5008:rwx");
+        var expected = AclText.Of(_stage.Place("home/letters"));
+        if (isApproved)
+        {
+            var plans = BackupFixture.Rows(await _stage.RunAsync(ExitCode.Done, "plan", "backup", "--json"));
+            await _stage.RunAsync(ExitCode.Done, "approve", plans[0].GetProperty("id").GetString()!);
+            Assert.Single(BackupFixture.Rows(await _stage.RunAsync(ExitCode.Done, "snapshots", "one", "--json")));
+            Assert.Single(
+                BackupFixture.Rows(await _stage.RunAsync(ExitCode.Done, "snapshots", "--backup", "one", "--json"))
+            );
+            Assert.Equal(0, Access("one").Mode & Modes.O111 & Modes.O77);
+        }
+        await _stage.DayAsync();
+        Assert.Equal(0, Access("one").Mode & Modes.O111 & Modes.O77);
+        AclText.Set(_stage.Place("home/letters"), "u:5009:r");
+
+        await _stage.RunAsync(ExitCode.Done, "restore", "data:.", "--from", "one", "--at", "last", "--exact");
+
+        Assert.Equal(expected, AclText.Of(_stage.Place("home/letters")));
+    }
+
     [Fact]
     public async Task One_that_a_new_machine_has_open_is_made_up_for_although_the_source_has_a_file()
     {
