@@ -98,13 +98,18 @@ public sealed class MergeBalanceTests : IDisposable
 
     private static async Task ReplaceAsync(ClusterMachine hub, ClusterMachine spot, string name, int count)
     {
+        var before = (await hub.ReadAsync()).Trees.Single(tree => tree.Node == "spot").Holders.Sum(copy => copy.Bytes);
         Play(spot, "../next.db", name, count);
         File.Move(spot.At("next.db"), spot.At("games/a.db"), overwrite: true);
-        var size = Directory.GetFiles(spot.At("games")).Sum(file => new FileInfo(file).Length);
+        var size = new FileInfo(spot.At("games/a.db")).Length;
+        // An encrypted copy shows only its size, which includes its versions.
         await hub.UntilAsync(
             row =>
-                row.Trees.Any(tree =>
-                    tree is { Node: "spot", State: "safe", Holders: [var copy] } && copy.Bytes == size
+                row.Trees.FirstOrDefault(tree => tree.Node == "spot") is { State: "safe", Holders: [var held] }
+                && (
+                    held.Store == "sealed"
+                        ? held.Bytes >= before + size
+                        : hub.FindCopies("a.db") is [var copy] && new FileInfo(copy).Length == size
                 ),
             "the new database"
         );
