@@ -93,12 +93,12 @@ internal sealed partial class DaemonFacade
         CancellationToken cancellation
     )
     {
-        var (name, keys) = (change.Destination.Name, request.KeyFile is { } key ? new[] { key } : []);
+        var name = change.Destination.Name;
         // The new configuration names secret files that are not written yet.
         var readable =
             name == request.Destination
                 ? change.Config
-                : StoreLocation.Load(request.Destination, name, sources, keys, null);
+                : StoreLocation.Load(request.Destination, name, sources, request.KeyFiles, null);
         using var scratch = ScratchDirectory.Make();
         await using var process = OpenTemporary(readable, scratch);
         var services = process.Services;

@@ -112,7 +112,7 @@ internal sealed class DirectoryLister(WalkSettings settings)
     private Entry? Take(Entry entry, int directory, in StatX above, ulong device)
     {
         var name = entry.Path.Name;
-        if ((above.Attributes & StatXFlags.MountRoot) != 0 && LostAndFound.Is(entry)) return null;
+        if ((above.Attributes & StatXFlags.MountRoot) != 0 && LostAndFound.Is(entry) && !(settings.IncludesLostAndFound && entry.Path.Depth == 1)) return null;
         // The store's own directory is never listed, even if somebody moved it: users must not see its content.
         // Other subvolumes and file systems have the same numbers.
         var hasOwnNumber = entry.Inode == settings.OwnInode && (device == _root.Device || device == _root.Frozen?.Device);

@@ -32,6 +32,9 @@ internal sealed record WalkSettings
     /// <summary>See <see cref="Engine.Abstractions.ListRequest.LeavesOut"/>.</summary>
     public IReadOnlySet<string> LeavesOut { get; init; } = new HashSet<string>();
 
+    /// <summary>See <see cref="Engine.Abstractions.ListRequest.IncludesLostAndFound"/>.</summary>
+    public bool IncludesLostAndFound { get; init; }
+
     /// <summary>So many entries of one directory are sorted in memory; more go through files.</summary>
     public int SpillFrom { get; init; } = 250_000;
 

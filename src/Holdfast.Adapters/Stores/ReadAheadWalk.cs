@@ -20,7 +20,7 @@ internal sealed class ReadAheadWalk(DirectoryReading read, int parallel, int ahe
     private int Ahead => ahead;
 
     /// <summary>Returns a directory and everything below it.</summary>
-    public async IAsyncEnumerable<Entry> WalkAsync(Entry top, [EnumeratorCancellation] CancellationToken cancellation)
+    public async IAsyncEnumerable<Entry> WalkAsync(Entry top, bool includesLostAndFound, [EnumeratorCancellation] CancellationToken cancellation)
     {
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         var open = new Stack<Level>();
@@ -35,7 +35,7 @@ internal sealed class ReadAheadWalk(DirectoryReading read, int parallel, int ahe
                     open.Pop();
                     continue;
                 }
-                if (LostAndFound.IsOfServer(entry, isClosed: entry.Unlisted is not null)) continue;
+                if (!includesLostAndFound && LostAndFound.IsOfServer(entry, isClosed: entry.Unlisted is not null)) continue;
                 yield return entry;
                 if (below is not null) open.Push(new Level(below, this, stop.Token));
             }

@@ -30,9 +30,11 @@ internal sealed class BackupCommand(GlobalOptions globals)
         Description = "Do not encrypt a new destination. Default for directories.",
     };
 
-    private readonly Option<string?> _key = new("--key")
+    private readonly Option<string[]> _keys = new("--key")
     {
-        Description = "Encrypt with this key file or recovery sheet, which must stay in its place.",
+        Description =
+            "Encrypt with this key file or recovery sheet, which must stay in its place. "
+            + "Repeat it for the older keys of a backup that is continued, the newest first.",
         HelpName = "FILE",
     };
 
@@ -46,7 +48,7 @@ internal sealed class BackupCommand(GlobalOptions globals)
             _places,
             _encrypt,
             _plain,
-            _key,
+            _keys,
             _dryRun,
         };
         command.SetAction(RunAsync);
@@ -90,8 +92,8 @@ internal sealed class BackupCommand(GlobalOptions globals)
             throw Wrong("usage: holdfast backup FOLDER... DESTINATION; to repeat all backups: holdfast run");
         if (RemoteServer.Of(context, parse.GetValue(globals.Server), parse.GetValue(globals.TokenFile)) is not null)
             throw Wrong("backup cannot be combined with --server: run it on the machine itself");
-        var key = parse.GetValue(_key) is { } file ? context.FullPath(file) : null;
-        if (parse.GetValue(_plain) && (parse.GetValue(_encrypt) || key is not null))
+        string[] keys = [.. (parse.GetValue(_keys) ?? []).Select(context.FullPath)];
+        if (parse.GetValue(_plain) && (parse.GetValue(_encrypt) || keys.Length > 0))
             throw Wrong("--no-encrypt cannot be combined with --encrypt or --key");
         var folders = places[..^1]
             .Select(place => Path.TrimEndingDirectorySeparator(context.FullPath(place)))
@@ -111,7 +113,7 @@ internal sealed class BackupCommand(GlobalOptions globals)
                 parse.GetValue(_plain) ? false
                 : parse.GetValue(_encrypt) ? true
                 : null,
-            KeyFile = key,
+            KeyFiles = keys,
         };
     }
 

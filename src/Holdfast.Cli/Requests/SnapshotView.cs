@@ -56,7 +56,9 @@ internal sealed class SnapshotView(Screen screen) : IView
     private void Show(DifferenceRow difference)
     {
         var path = PathFormat.Of(difference.Path, difference.PathB64) + (difference.Kind == "directory" ? "/" : "");
-        var name = difference.From is null ? path : $"{PathFormat.Of(difference.From, difference.FromB64)} → {path}";
+        var name = difference.From is null
+            ? path
+            : $"{PathFormat.Of(difference.From, difference.FromB64)}{(difference.Kind == "directory" ? "/" : "")} → {path}";
         var size = difference.Bytes is { } bytes ? $"  {HumanFormat.Bytes(bytes)}" : "";
         var parts = difference.Parts is { } words ? $"  {string.Join(", ", words)}" : "";
         screen.Line($"{difference.Change, -8} {Printable.Text(name)}{screen.Paint(size + parts, Tone.Faint)}");

@@ -10,8 +10,8 @@ internal sealed record BackupArguments(IReadOnlyList<string> Folders, string Des
     /// <summary>Whether the destination is encrypted; null for the default of its kind.</summary>
     public bool? Encrypts { get; init; }
 
-    /// <summary>An existing key file, absolute; null to create one if needed.</summary>
-    public string? KeyFile { get; init; }
+    /// <summary>Existing key files, absolute and the newest first; none to create one if needed.</summary>
+    public IReadOnlyList<string> KeyFiles { get; init; } = [];
 
     /// <summary>The jobs of an earlier installation that the destination has records of, the latest first.</summary>
     public IReadOnlyList<FoundJob> Earlier { get; init; } = [];

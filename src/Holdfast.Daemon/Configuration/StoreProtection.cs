@@ -25,8 +25,8 @@ internal sealed record StoreProtection(string Field, RecoverySheet? Sheet)
         NewSecrets secrets
     )
     {
-        if (request.KeyFile is { } own)
-            return new(FieldOf([$"file:{own}"]), null);
+        if (request.KeyFiles.Count > 0)
+            return new(FieldOf([.. request.KeyFiles.Select(own => $"file:{own}")]), null);
         if (!(request.Encrypts ?? store.IsRemote))
             return null;
         var text = SheetOf(EncryptionKey.Create(RandomNumberGenerator.Fill), fields, location);

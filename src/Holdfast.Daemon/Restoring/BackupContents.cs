@@ -69,15 +69,17 @@ internal sealed class BackupContents(IStateDb state, StoreFacts store)
                         }
                 ),
             ],
-            Settings = [.. SettingsOf(keep, top?.Extra?.Selection ?? Selection.All, isList)],
+            Settings = [.. SettingsOf(keep, top?.Extra?.Selection ?? Selection.All, isList ? names : [])],
         };
     }
 
-    private static IEnumerable<string> SettingsOf(KeepRules? keep, Selection selection, bool isList)
+    private static IEnumerable<string> SettingsOf(KeepRules? keep, Selection selection, IReadOnlyList<string> listed)
     {
         // A record does not say to which of several sources caches and ignore files apply. In doubt more is saved.
         var rules = selection
-            .Filters.Rules.Where(rule => !isList || rule.File is null or { Syntax: RuleSyntax.Rsync })
+            .Filters.Rules.Where(rule => listed.Count == 0 || rule.File is null or { Syntax: RuleSyntax.Rsync })
+            // The configuration puts these before the rules of a list.
+            .SkipWhile(rule => listed.Any(source => rule.Text == $"+ /{source}/"))
             .Select(rule => YamlText.Quoted(rule.Text));
         var kept = Fields(
             ("last", keep?.Last),

@@ -50,7 +50,7 @@ internal sealed partial class BackupSetup(ConfigSources sources, string before)
         var location =
             known?.Name == request.Destination ? known.Path : StoreLocation.WithoutSecrets(request.Destination);
         var (destination, sheet) = known is null ? AddDestination(given, location!, request) : (known.Name, null);
-        var name = job?.Name ?? AddJob(from, destination, isList: earlier?.IsList != false || from.Count > 1);
+        var name = job?.Name ?? AddJob(from, destination, earlier);
         var config = ConfigLoader.Load(sources with { Text = _text }).Required;
         // Anchors and variables of the environment can give the text another effect.
         if (
@@ -80,13 +80,14 @@ internal sealed partial class BackupSetup(ConfigSources sources, string before)
     private JobConfig? FindJob(StoreConfig store, BackupArguments request)
     {
         var isProtected = StoreProtection.IsProtected(store);
-        if ((request.KeyFile is not null || request.Encrypts is not null) && (request.Encrypts ?? true) != isProtected)
+        if ((request.KeyFiles.Count > 0 || request.Encrypts is not null) && (request.Encrypts ?? true) != isProtected)
             throw new JobException(
                 $"the store '{store.Name}' is {(isProtected ? "" : "not ")}encrypted, which cannot be changed; choose a new destination"
             );
-        if (request.KeyFile is { } key && store.Encrypt?.Keys.Contains(new Secret(SecretPlace.File, key)) != true)
+        var keys = store.Encrypt?.Keys ?? [];
+        if (request.KeyFiles.FirstOrDefault(file => !keys.Contains(new Secret(SecretPlace.File, file))) is { } key)
             throw new JobException(
-                store.Encrypt?.Keys is [{ Place: SecretPlace.File, Value: var file }, ..] && !File.Exists(file)
+                keys is [{ Place: SecretPlace.File, Value: var file }, ..] && !File.Exists(file)
                     ? $"the key file of the store '{store.Name}' is missing: copy {key} to {file}, and leave out --key"
                     : $"the store '{store.Name}' has another key file in {sources.File}; leave out --key"
             );
@@ -179,8 +180,11 @@ internal sealed partial class BackupSetup(ConfigSources sources, string before)
         };
 
     // The sources are a list from the start: each has its own directory in the destination, whatever is added later.
-    private string AddJob(List<string> from, string destination, bool isList)
+    private string AddJob(List<string> from, string destination, FoundJob? earlier)
     {
+        var isList = earlier?.IsList != false || from.Count > 1;
+        // The filters of a single source would match other paths in a list.
+        var rules = (earlier?.Settings ?? []).Where(rule => isList == earlier!.IsList || IsKeep(rule)).ToList();
         var name = Free(
             "backup",
             $"backup-{ConfigInit.NameOf(destination)}",
@@ -193,10 +197,12 @@ internal sealed partial class BackupSetup(ConfigSources sources, string before)
             $"to: [{YamlText.Scalar(destination)}]",
             $"cron: {YamlText.Quoted(ConfigInit.Cron(ConfigInit.Nightly)!)}",
             "watch: off",
-            "keep: { days: 30 }",
+            .. rules.Exists(IsKeep) ? rules : rules.Prepend("keep: { days: 30 }"),
         ];
         _text = ConfigText.AddEntry(_text, "jobs", Entry(name, settings));
         return name;
+
+        static bool IsKeep(string rule) => rule.StartsWith("keep:", StringComparison.Ordinal);
     }
 
     private StoreConfig Describe(string location) =>

@@ -24,12 +24,19 @@ internal sealed class CopyBackPlanner(
     // For each group of hard links that are no regular files: the inode that it keeps.
     private readonly Dictionary<ulong, ulong> _groups = [];
     private readonly HashSet<ulong> _taken = [];
+
+    // The saved directories above the current entry whose present ones stay, and let in more users.
+    private readonly List<Entry> _opened = [];
     private readonly TreePath _top = request.Outside(request.Path);
     private TreePath? _blocked;
+    private TreePath? _closed;
 
     public ExtraEntries? Extra { get; init; }
 
     private OlderFiles? Older => Extra?.Older;
+
+    /// <summary>Whether there is a later snapshot than the one that is restored.</summary>
+    public required bool IsEarlier { get; init; }
 
     public required HashSet<TreePath> Databases { get; init; }
 
@@ -78,7 +85,12 @@ internal sealed class CopyBackPlanner(
             return;
         var isThere = change is { Source.IsDirectory: true, Destination.IsDirectory: true };
         if (isThere && Stays(change, sink))
+        {
+            if (Exposes(change) || HasOtherOwner(change))
+                _opened.Add(change.Source!);
             return;
+        }
+        change = Protect(change, sink);
         if (change is { IsDirectory: false, Source: { } saved, Destination: { } file } && HasOtherLinks(saved, file))
             change = change with { HardLinks = HardLinkState.Separated };
         // Overwritten entries and re-created directories lose an ACL that the original did not have.
@@ -90,6 +102,37 @@ internal sealed class CopyBackPlanner(
     }
 
     public bool NeedsAcl(Change change) => planner.NeedsAcl(change);
+
+    // What is written into a directory that was opened since keeps out those whom the directory kept out.
+    private Change Protect(Change change, IPlanSink sink)
+    {
+        _opened.RemoveAll(directory => !change.Path.IsBelow(directory.Path));
+        if (_opened.Count == 0 || change.Source is not { } saved || (_closed is { } top && change.Path.IsBelow(top)))
+            return change;
+        var limited = _opened.Aggregate(saved, AccessLimit.Below);
+        var isWritten =
+            change.Destination is not { } there
+            || there.Mode == limited.Mode
+            || (there.IsFile && (there.Size != saved.Size || !common.SameMtime(saved.Mtime, there.Mtime)));
+        if (limited.Mode == saved.Mode || !isWritten)
+            return change;
+        if (_closed is null)
+            Wrap(sink).Report(SnapshotFindings.OfOpened(_opened[^1], isLimited: !request.IsExact));
+        _closed = change.Path;
+        return request.IsExact ? change : change with { Source = limited };
+    }
+
+    private bool Exposes(Change change) =>
+        change.Source is not { Mtime: 0, Ctime: 0 }
+        && (request.KeepsPath || !change.Path.IsRoot)
+        && common.Mode
+        && AccessLimit.IsMoreOpen(Examined.GetValueOrDefault(change.Path, change.Destination!), change.Source!);
+
+    private bool HasOtherOwner(Change change) =>
+        common.Owner
+        && (request.KeepsPath || !change.Path.IsRoot)
+        && change is { Source: { Saved.KnowsOwner: true } saved, Destination.Uid: not 0 and var owner }
+        && owner != saved.Uid;
 
     private bool HasOtherLinks(Entry saved, Entry there)
     {
@@ -143,16 +186,13 @@ internal sealed class CopyBackPlanner(
             return true;
         // One that a new system has made would show what is restored into it to those whom the original kept out.
         var there = Examined.GetValueOrDefault(change.Path, change.Destination!);
-        var exposes =
-            (request.KeepsPath || !change.Path.IsRoot) && common.Mode && AccessLimit.IsMoreOpen(there, change.Source!);
+        var exposes = Exposes(change);
         var isNew = IsNew(there, change.Source!);
         if (!isPart)
         {
             var isClosed = exposes && isNew && !(request.KeepsAccess && AccessLimit.GivesMore(change.Source!, there));
-            if (exposes && !isClosed && (isNew || change.Destination!.Btime == 0))
+            if (exposes && !isClosed && (isNew || (change.Destination!.Btime == 0 && !IsEarlier)))
                 Wrap(sink).ReportMetadata(change.Source!, there, exposes);
-            else if (exposes && !isClosed)
-                Wrap(sink).Report(SnapshotFindings.OfOpened(change.Source!, there));
             return !isClosed;
         }
         if (
@@ -194,9 +234,13 @@ internal sealed class CopyBackPlanner(
 
     // Whether a directory was made after the saved one. Servers have no status times, and some tell no birth times:
     // there it may also be one that was opened on purpose, unless an earlier state is wanted or it has its own list.
+    // Every directory that a restore has made is younger than an earlier snapshot, so that proves nothing.
     private bool IsNew(Entry there, Entry saved) =>
-        there.Ctime != 0 && there.Btime != 0
-            ? there.Btime > FileTimes.LastChange(saved)
-            : there.Btime > Math.Max(saved.Mtime, (saved.Saved?.PlacedAt ?? 0) * 1_000_000_000)
-                || (request.At is null && there.Xattrs is not { HasAcl: true });
+        !IsEarlier
+        && (
+            there.Ctime != 0 && there.Btime != 0
+                ? there.Btime > FileTimes.LastChange(saved)
+                : there.Btime > Math.Max(saved.Mtime, (saved.Saved?.PlacedAt ?? 0) * 1_000_000_000)
+                    || (request.At is null && there.Xattrs is not { HasAcl: true })
+        );
 }

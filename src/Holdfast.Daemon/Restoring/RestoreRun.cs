@@ -111,6 +111,7 @@ internal sealed class RestoreRun(IStateDb state, IStateDb record, Func<string> n
             )
             {
                 Extra = extra,
+                IsEarlier = past is RestoredView view && await view.Past.Tree.IsEarlierAsync(cancellation),
                 Databases = databases,
                 Empty = empty,
                 Standing = standing,

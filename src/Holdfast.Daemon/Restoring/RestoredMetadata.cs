@@ -24,6 +24,9 @@ internal sealed class RestoredMetadata(
 )
 {
     private const int MaxOmitted = 1000;
+
+    // SELinux gives it to every file.
+    private const string SystemLabel = "security.selinux";
     private const int OthersRead = 0b100;
     private const FileFlags PrivilegedFlags = FileFlags.Immutable | FileFlags.AppendOnly;
     private readonly IPrivilegeStore? _setter = to.GetCapability<IPrivilegeStore>();
@@ -88,17 +91,15 @@ internal sealed class RestoredMetadata(
         return ReferenceEquals(wanted, source) ? operation : operation with { Source = wanted };
     }
 
-    /// <summary>Reports what an entry lacks that is there already, and stays as it is.</summary>
+    /// <summary>Reports the other attributes and flags of an entry that is there already, and stays as it is.</summary>
     public void Compare(Entry source, Entry there, Action<Finding> report)
     {
         if (IsUnfinished(source, there))
             return;
         if (_target.Mode && (SetIdsOf(source) & ~there.Mode) != 0)
             report(Describe(source, new Omission(WithheldPart.SetIds, "the file was there already")));
-        if (Missing(AsRecorded(source), there) is { Count: > 0 } missing)
-            report(
-                new Finding(Finding.Conflict, Severity.Warning, source.Path, $"it lacks {string.Join(", ", missing)}")
-            );
+        if (string.Join("; ", Differences(AsRecorded(source), there)) is { Length: > 0 } text)
+            report(new Finding(Finding.Conflict, Severity.Warning, source.Path, text));
     }
 
     /// <summary>Sets what copies never get, on the entries of a batch that was restored.</summary>
@@ -421,16 +422,27 @@ internal sealed class RestoredMetadata(
             report(new Finding(SnapshotRestore.Attributes, Severity.Warning, source.Path, message, advice));
     }
 
-    private static List<string> Missing(Entry wanted, Entry there)
+    private static IEnumerable<string> Differences(Entry wanted, Entry there)
     {
-        var missing = new List<string>();
         if (wanted.Xattrs is not { } own || there.Xattrs is not { } kept)
-            return missing;
-        var names = own.WithoutAcl().All.Select(one => one.Key).Except(kept.All.Select(one => one.Key));
-        missing.AddRange(names.Select(name => $"the attribute {name}"));
+            yield break;
+        var others = kept.WithoutAcl().All.ToDictionary();
+        foreach (var (name, value) in own.WithoutAcl().All)
+        {
+            if (!others.Remove(name, out var other))
+                yield return $"it lacks the attribute {name}";
+            else if (!value.SequenceEqual(other))
+                yield return $"it keeps another value of the attribute {name}";
+        }
         if ((own.Flags & ~kept.Flags) != FileFlags.None)
-            missing.Add($"the flags {Letters(own.Flags)}");
-        return missing;
+            yield return $"it lacks the flags {Letters(own.Flags)}";
+        // The record of an earlier version may be incomplete.
+        if (wanted.Saved is not { IsExtraChecked: true })
+            yield break;
+        foreach (var name in others.Keys.Where(name => name != SystemLabel))
+            yield return $"it keeps the added attribute {name}";
+        if ((kept.Flags & ~own.Flags) is var added and not FileFlags.None)
+            yield return $"it keeps the added flags {Letters(added)}";
     }
 
     private Finding Describe(Entry wanted, Omission omitted)

@@ -129,6 +129,20 @@ internal sealed class SavedTree(IStateDb state, IReadOnlyList<SavedPart> parts)
             .OfType<Snapshot>()
             .ToListAsync(cancellation);
 
+    /// <summary>Whether one of the jobs has a later snapshot than the one that is read.</summary>
+    public async ValueTask<bool> IsEarlierAsync(CancellationToken cancellation)
+    {
+        foreach (var (copy, found) in parts.Where(part => part.Found is not null))
+        {
+            if (
+                (await Moment.Latest.FindAsync(state, copy.Pair, cancellation))?.Snapshot.Number
+                > found!.Snapshot.Number
+            )
+                return true;
+        }
+        return false;
+    }
+
     /// <summary>What each of the jobs saved at that moment.</summary>
     public async ValueTask<List<Selection>> FindSelectionsAsync(CancellationToken cancellation) =>
         await parts.ToAsyncEnumerable().Select(FindSelectionAsync).ToListAsync(cancellation);

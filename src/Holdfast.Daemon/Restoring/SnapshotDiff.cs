@@ -102,21 +102,15 @@ internal static class SnapshotDiff
                 )
                 : all;
         var renamed = await FindRenamesAsync(Changes(), cancellation);
-        var former = renamed.Values.Select(row => row.Path).ToHashSet();
+        var former = renamed.Values.Select(row => (row.Path, row.IsDirectory)).ToHashSet();
         await foreach (var change in Changes())
         {
-            if (
-                change is { Before: null, After: { IsDirectory: false } added }
-                && renamed.TryGetValue(added.Path, out var was)
-            )
+            if (change is { Before: null, After: { } added } && renamed.TryGetValue(added.Path, out var was))
                 yield return change with
                 {
                     Before = was,
                 };
-            else if (
-                change is not { Before: { IsDirectory: false } removed, After: null }
-                || !former.Contains(removed.Path)
-            )
+            else if (change is not { Before: { } gone, After: null } || !former.Contains((gone.Path, gone.IsDirectory)))
                 yield return change;
         }
 
@@ -132,7 +126,7 @@ internal static class SnapshotDiff
                 .Where(change => change.Before is null || change.After is null || change.Parts().Any());
     }
 
-    // A file was renamed if one that was removed had its inode and content.
+    // A file was renamed if one that was removed had its inode and content. A directory also needs its birth time.
     private static async Task<Dictionary<TreePath, BaselineEntry>> FindRenamesAsync(
         IAsyncEnumerable<SavedDifference> changes,
         CancellationToken cancellation
@@ -141,7 +135,7 @@ internal static class SnapshotDiff
         var (removed, renamed) = (new Dictionary<ulong, BaselineEntry>(), new Dictionary<TreePath, BaselineEntry>());
         await foreach (var change in changes.WithCancellation(cancellation))
         {
-            if (change is { Before: { IsDirectory: false, Source.Inode: not 0 } row, After: null })
+            if (change is { Before: { Source.Inode: not 0 } row, After: null })
                 removed.TryAdd(row.Source.Inode, row);
         }
         if (removed.Count == 0)
@@ -152,6 +146,7 @@ internal static class SnapshotDiff
                 change is { Before: null, After: { } row }
                 && removed.TryGetValue(row.Source.Inode, out var was)
                 && SavedState.HasSameContent(was, row)
+                && (!row.IsDirectory || (row.Btime != 0 && row.Btime == was.Btime))
                 && removed.Remove(row.Source.Inode)
             )
                 renamed[row.Path] = was;

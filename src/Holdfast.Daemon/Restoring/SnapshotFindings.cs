@@ -45,7 +45,7 @@ internal static class SnapshotFindings
         var isAlive = await IsAliveAsync(last, store, state, time, cancellation);
         var message = isAlive
             ? $"run {last.Run} was saving changes meanwhile; this is snapshot {newest.Number}, the last one before it"
-            : $"run {last.Run} did not end, so what it saved after snapshot {newest.Number} is in no snapshot";
+            : $"run {last.Run} did not end or could save nothing, so the changes after snapshot {newest.Number} are in no snapshot";
         var advice = $"add --everything to include that, or --at {newest.Number} for this snapshot alone";
         return isAlive
             ? [new Finding(Note, Severity.Info, request.Path, message)]
@@ -176,15 +176,15 @@ internal static class SnapshotFindings
             "'mounts: include' saves it"
         );
 
-    /// <summary>Says that a directory above what is restored was opened on purpose after the snapshot.</summary>
-    public static Finding OfOpened(Entry saved, Entry there) =>
+    /// <summary>Says that a directory above what is restored was opened after the snapshot.</summary>
+    public static Finding OfOpened(Entry saved, bool isLimited) =>
         new(
             Note,
             Severity.Info,
-            there.Path,
-            $"this directory is more open than in the snapshot (mode {Convert.ToString(there.Mode, 8)}, "
-                + $"was {Convert.ToString(saved.Mode, 8)}), so more users may read what is restored into it",
-            "check the modes of the restored files"
+            saved.Path,
+            $"this directory is more open than in the snapshot (mode {Convert.ToString(saved.Mode, 8)} then), so "
+                + (isLimited ? "what is restored into it gets a stricter mode" : "more users may read what is in it"),
+            isLimited ? "--exact sets the saved modes" : "check the modes of the restored files"
         );
 
     /// <summary>Names the files that had hard links outside of what is restored.</summary>
@@ -230,7 +230,7 @@ internal static class SnapshotFindings
         CancellationToken cancellation
     )
     {
-        if (deleted == 0 || request is not { WithDeleted: false, Only: null })
+        if (deleted == 0 || request is { Only: not null } or { WithDeleted: true, IsOfBackup: false })
             return [];
         var advice = "for the last snapshot alone, add: --at last";
         if (await tree.FindAsync(request.Path, cancellation) is { Part.Copy.Pair: var pair })

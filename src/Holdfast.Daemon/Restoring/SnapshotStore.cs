@@ -261,6 +261,7 @@ internal sealed class SnapshotStore : IAsyncDisposable
                 ? token => Tree.ReadAsync(scope, token).Select(saved => saved.Row.AsSeen(saved.Row.Destination))
                 : null,
         };
+        var special = new HashSet<TreePath>();
         var files = ListsStore ? _store.ListAsync(listing, cancellation) : AsyncEnumerable.Empty<Entry>();
         await foreach (
             var (saved, file) in SortedStreams.JoinAsync(
@@ -272,6 +273,11 @@ internal sealed class SnapshotStore : IAsyncDisposable
         )
         {
             if (await CombineAsync(saved, file, cancellation) is not { } item)
+                continue;
+            // It has no copy, so the store still has the deleted directory whose name it took.
+            if (item.Entry.Kind == EntryKind.Special)
+                special.Add(item.Entry.Path);
+            else if (special.Count > 0 && item.Entry.Path.AndAbove().Any(special.Contains))
                 continue;
             if (await IsAllowedAsync(item, cancellation))
                 yield return item;

@@ -77,6 +77,9 @@ public sealed record ListRequest(Scope Scope, FilterSet Filters)
     /// <summary>Whether the caller needs only names, and which of them are directories. Where listings have nothing else, that saves a request for each file. Links can then look like files.</summary>
     public bool OmitsMetadata { get; init; }
 
+    /// <summary>Whether the <see cref="LostAndFound"/> at the top is listed like any other directory, because another one is copied to it.</summary>
+    public bool IncludesLostAndFound { get; init; }
+
     /// <summary>Whether the caller only counts entries and adds up their sizes, and opens none of them.</summary>
     public bool IsForTotals { get; init; }
 

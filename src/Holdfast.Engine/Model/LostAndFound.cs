@@ -2,13 +2,16 @@ namespace Holdfast.Engine.Model;
 
 /// <summary>
 /// The directory <c>lost+found</c> at the top of a file system, into which a check of a damaged disk puts what it recovers. Only root may open it. It belongs to
-/// the file system, so stores do not list it.
+/// the file system, so stores do not list it, unless a directory of that name is copied there.
 /// </summary>
 public static class LostAndFound
 {
     private const int RootOnly = Modes.O700;
 
     private static ReadOnlySpan<byte> Name => "lost+found"u8;
+
+    /// <summary>Its path at the top of a store.</summary>
+    public static TreePath AtTop { get; } = TreePath.Root.Child(Name);
 
     /// <summary>Whether a directory at the top of a file system is this one.</summary>
     public static bool Is(Entry directory)

@@ -14,7 +14,12 @@ namespace Holdfast.Engine.Planning;
 /// <param name="rules">Rules of the job that copied the files.</param>
 public sealed class VerifyPlanner(int slices, int slice, IReadOnlySet<TreePath> doubtful, MirrorRules rules) : IPlanner
 {
+    /// <summary>Code of the findings about what no run has recorded.</summary>
+    public const string Unrecorded = "unrecorded";
+
     private readonly FileLimits _limits = new(rules);
+    private bool _hasRecords;
+    private bool _lacksRecords;
     private bool _hasSourceFiles;
     private bool _lostFiles;
 
@@ -26,12 +31,14 @@ public sealed class VerifyPlanner(int slices, int slice, IReadOnlySet<TreePath> 
         // A backup keeps the copy of an excluded file. It is not listed, but can be read.
         if (change is { IsExcluded: true, Baseline: { } kept } && (kept.GoneAt > 0 || rules.IsBackup))
             change = change with { Destination = kept.AsSeen(kept.Destination), DestinationState = SideState.Same };
+        _hasRecords |= change is { Baseline: not null, Path.IsRoot: false };
         _hasSourceFiles |= change.Source is { IsFile: true } || change.SourceState == SideState.Unknown;
         _lostFiles |= change is { SourceState: SideState.Removed, Baseline: { Kind: EntryKind.File } row } && !IsKept(change, row);
         if (change.DestinationState == SideState.Unknown || change is { Baseline: null, Destination.Kind: EntryKind.Special }) return;
         if (change.Baseline is { Kind: EntryKind.Special }) return;
         // The job leaves it out: that it is missing is as it should be.
         if (change is { Baseline: null, Destination: null, Source: { } source } && !_limits.Includes(source)) return;
+        _lacksRecords |= change is { Baseline: null, Source: not null, Path.IsRoot: false } && !rules.IsArchive;
         if (HasGrown(change))
         {
             sink.Add(Check(change, "has grown since it was copied; the copied part is compared"));
@@ -59,6 +66,8 @@ public sealed class VerifyPlanner(int slices, int slice, IReadOnlySet<TreePath> 
     /// <inheritdoc/>
     public void Finish(IPlanSink sink)
     {
+        if (_lacksRecords && !_hasRecords)
+            sink.Report(new Finding(Unrecorded, Severity.Warning, TreePath.Root, "nothing was checked: the job has no record of these files yet", "run it first, or use: holdfast verify --backup LOCATION"));
         if (_lostFiles && !_hasSourceFiles)
             sink.Report(new Finding("differs", Severity.Warning, TreePath.Root, "source: all files are missing", "mount it, or restore it from this copy, unless it was emptied on purpose"));
     }
@@ -89,7 +98,7 @@ public sealed class VerifyPlanner(int slices, int slice, IReadOnlySet<TreePath> 
             return change.Source is null
                 ? new Finding("extraneous", Severity.Info, change.Path, "exists only in the destination")
                 : change.Destination is null ? new Finding("missing", Severity.Info, change.Path, "new in the source; the next run copies it")
-                : new Finding("unrecorded", Severity.Info, change.Path, "exists on both sides but was never synced; the next run compares it");
+                : new Finding(Unrecorded, Severity.Info, change.Path, "exists on both sides but was never synced; the next run compares it");
         }
         // Directories change when archived files leave them.
         var isExpected = change.SourceState == SideState.Removed ? IsKept(change, change.Baseline) : rules.IsArchive && change.IsDirectory;

@@ -86,18 +86,7 @@ public sealed class TopRecorder
         }
 
         _above ??= ReadAbove(known);
-        var earlier = known?.Names ?? ImmutableDictionary<AccountId, string>.Empty;
-        var names =
-            _accounts is null && _above.IsEmpty && known is null
-                ? null
-                : new RecordedSource(_location, _accounts is null ? earlier : LookUp(_accounts, earlier))
-                {
-                    List = _list,
-                    Above = _above,
-                    Targets = ReadTargets(),
-                };
-        if (names is not null && known is not null)
-            names = names with { Skipped = known.Skipped };
+        var names = _accounts is null && _above.IsEmpty && known is null ? null : Describe(known);
         if (names is null && _selection is null && top.Extra is null)
             return;
         var named = top with
@@ -110,8 +99,8 @@ public sealed class TopRecorder
             changes.Add(new BaselineChange(TreePath.Root, true, named));
     }
 
-    /// <summary>The change that records the skipped mounts and the names at the end of a run; null for none.</summary>
-    /// <remarks>Only a full run knows that a mount is no longer skipped. Accounts change without any file.</remarks>
+    /// <summary>The change that records the skipped mounts, the place and the names at the end of a run; null for none.</summary>
+    /// <remarks>Only a full run knows that a mount is no longer skipped. The rest can change without any file.</remarks>
     public async ValueTask<BaselineChange?> FinishAsync(IReadOnlyList<string> mounts, CancellationToken cancellation)
     {
         if (!_isFull && mounts.Count == 0)
@@ -119,15 +108,24 @@ public sealed class TopRecorder
         var top = await _baselines.ReadAsync(_pair, Top, cancellation).FirstOrDefaultAsync(cancellation);
         if (top is not { Path.IsRoot: true, Extra.Names: { } names })
             return null;
-        var skipped = (_isFull ? names.Skipped.Clear() : names.Skipped).Union(mounts);
-        var now = names with
-        {
-            Skipped = skipped,
-            Names = _accounts is null ? names.Names : LookUp(_accounts, names.Names),
-        };
+        var now = Describe(names) with { Skipped = (_isFull ? names.Skipped.Clear() : names.Skipped).Union(mounts) };
         return now.Equals(names)
             ? null
             : new BaselineChange(TreePath.Root, true, top with { Extra = top.Extra with { Names = now } });
+    }
+
+    private RecordedSource Describe(RecordedSource? known)
+    {
+        _above ??= ReadAbove(known);
+        known ??= new RecordedSource(_location, ImmutableDictionary<AccountId, string>.Empty);
+        return known with
+        {
+            Location = _location,
+            Names = _accounts is null ? known.Names : LookUp(_accounts, known.Names),
+            List = _list,
+            Above = _above,
+            Targets = ReadTargets(),
+        };
     }
 
     private ImmutableDictionary<string, string> ReadTargets() =>

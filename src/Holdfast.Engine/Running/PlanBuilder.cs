@@ -125,6 +125,8 @@ internal sealed class PlanBuilder : IPlanSink
             AsksForFailures = true,
             Warn = warning => _warnings.TryAdd(warning.Path, warning),
         };
+        if (_request.Source is { Facts.Fidelity.Mode: true } source && listing.Scope.Items?.Any(item => item.Path.IsRoot || LostAndFound.MayBe(TreePath.Root.Child(item.Path.Top), null)) != false)
+            listing = listing with { IncludesLostAndFound = await source.StatAsync(LostAndFound.AtTop, cancellation) is { IsDirectory: true } };
         await using var scan = new PairScan(_state.Baselines, _pair, _request.Source, _request.Destination, listing, Counts, cancellation,
             _request.TrustsRecords) { Skipped = SawDestination };
         await using var inspections = new InspectionQueue(_inspector);

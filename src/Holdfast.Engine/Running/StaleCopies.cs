@@ -14,7 +14,9 @@ internal sealed class StaleCopies(IStateDb state, RunRequest request, SyncPair p
     private readonly List<Operation> _opening = [];
     private readonly Dictionary<TreePath, Entry> _closed = [];
     private readonly Dictionary<TreePath, BaselineEntry> _vanished = [];
-    private readonly HashSet<TreePath> _returned = [];
+
+    // Directories that were taken and are back, as the source had them if they now let in more users; else null.
+    private readonly Dictionary<TreePath, Entry?> _returned = [];
     private RecordedSource? _names;
 
     /// <summary>Whether a run has copies that it could close.</summary>
@@ -46,7 +48,8 @@ internal sealed class StaleCopies(IStateDb state, RunRequest request, SyncPair p
             {
                 _opening.Add(operation);
                 _closed[operation.Path] = closed;
-                _returned.UnionWith(WasTaken(operation) ? [operation.Path] : []);
+                if (WasTaken(operation))
+                    _returned[operation.Path] = IfOpened(AsItWas(operation.Baseline!), operation.Source!);
             }
             else
             {
@@ -181,7 +184,7 @@ internal sealed class StaleCopies(IStateDb state, RunRequest request, SyncPair p
             return null;
         }
 
-        var was = row.WithSafeMode(row.AsSeen(row.Source));
+        var was = AsItWas(row);
         if (WasTaken(operation))
         {
             return was with { Uid = 0, Mode = was.Mode & ~Modes.O77 };
@@ -196,6 +199,13 @@ internal sealed class StaleCopies(IStateDb state, RunRequest request, SyncPair p
             return was with { Mode = was.Mode & (row.Destination.Mode | ~Modes.O77) };
         }
 
+        return IfOpened(was, now);
+    }
+
+    private static Entry AsItWas(BaselineEntry row) => row.WithSafeMode(row.AsSeen(row.Source));
+
+    private Entry? IfOpened(Entry was, Entry now)
+    {
         var same = was with
         {
             Uid = IsRenumbered(new AccountId(false, was.Uid), now.Uid) ? now.Uid : was.Uid,
@@ -306,14 +316,21 @@ internal sealed class StaleCopies(IStateDb state, RunRequest request, SyncPair p
             }
         }
 
+        var restored = closed;
         for (var above = row.Path; !above.IsRoot; above = above.Parent)
         {
-            closed = _closed.TryGetValue(above.Parent, out var was) ? AccessLimit.Below(closed, was) : closed;
+            if (!_closed.TryGetValue(above.Parent, out var was))
+                continue;
+            closed = AccessLimit.Below(closed, was);
+            if (_returned.GetValueOrDefault(above.Parent, was) is { } opened)
+                restored = AccessLimit.Below(restored, opened);
         }
 
-        if (!isOutdated && row.Path.AndAbove().Any(_returned.Contains))
+        // The record keeps the owner, and the access that the directories above still limit as they did.
+        if (!isOutdated && row.Path.AndAbove().Any(_returned.ContainsKey))
         {
             (closed, parts) = (closed with { Uid = 0 }, parts | MetadataParts.Owner);
+            row = row with { Source = row.Source with { Mode = row.Source.Mode & ~(copy.Mode ^ restored.Mode) } };
         }
 
         if (closed.Mode == copy.Mode && closed.Uid == copy.Uid)

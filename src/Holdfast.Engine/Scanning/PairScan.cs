@@ -71,7 +71,7 @@ internal sealed class PairScan : IAsyncDisposable
             _isRecorded = row => !row.Path.IsRoot && common.HasCopy(row.Kind) && filters.DecideFromRoot(row.Path, row.IsDirectory).Included;
         }
         listing = listing with { MayPack = listing.MayPack && pair is { Entries: > 0 } && isSameSource && isSameDestination };
-        var ofSource = source?.ListAsync(isSameSource ? Knowing(row => row.Source) : listing, cancellation) ?? AsyncEnumerable.Empty<Entry>();
+        var ofSource = source?.ListAsync((isSameSource ? Knowing(row => row.Source) : listing) with { IncludesLostAndFound = false }, cancellation) ?? AsyncEnumerable.Empty<Entry>();
         var ofDestination = _isRecorded is not null
             ? RootAsync(destination, listing.Scope, cancellation)
             : destination.ListAsync(isSameDestination ? Knowing(row => row.Destination) : listing, cancellation);

@@ -206,6 +206,8 @@ internal static class DirectOperations
         var expected = operation.Kind == OperationKind.SetMetadata ? AsPlanned(job, operation.Destination!)
             : job.Destination.Facts.IsRepository ? operation.Destination ?? operation.Source!
             : await job.Destination.StatAsync(operation.Path, cancellation)
+            // Only the listing has shown it.
+            ?? (operation.Path == LostAndFound.AtTop ? operation.Destination : null)
             ?? throw new PreconditionFailedException(job.Destination.Facts.Name, operation.Path, "the directory no longer exists");
         if (operation.Kind == OperationKind.FinishDirectory && !expected.IsDirectory)
             throw new PreconditionFailedException(job.Destination.Facts.Name, operation.Path, "is no longer a directory");

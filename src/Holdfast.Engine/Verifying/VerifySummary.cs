@@ -1,5 +1,6 @@
 using System.Globalization;
 using Holdfast.Engine.Model;
+using Holdfast.Engine.Planning;
 using Holdfast.Formatting;
 
 namespace Holdfast.Engine.Verifying;
@@ -9,9 +10,6 @@ public sealed record VerifySummary
 {
     /// <summary>Whether both stores are as recorded.</summary>
     public required bool Agree { get; init; }
-
-    /// <summary>Whether both stores have files, and none is recorded, so that nothing was checked.</summary>
-    public bool IsUnrecorded { get; init; }
 
     /// <summary>The root hash of the source.</summary>
     public required RootHash Source { get; init; }
@@ -41,18 +39,16 @@ public sealed record VerifySummary
         var unrepaired = run.Tally.Failed - differences.GetValueOrDefault("repaired");
         if (unrepaired > differences.GetValueOrDefault("content")) differences["content"] = unrepaired;
         var ended = run.State is RunState.Succeeded or RunState.Partial;
-        var isUnrecorded = ended && sourceHash.Entries == 0 && findings.Any(finding => finding is { Code: "unrecorded", Path.IsRoot: false });
-        var agree = ended && differences.Count == 0 && !isUnrecorded;
+        var agree = ended && differences.Count == 0;
         var isSourceAhead = findings.Any(finding => finding is { Severity: Severity.Info, Code: "missing" or "differs" });
         return new VerifySummary
         {
             Agree = agree,
-            IsUnrecorded = isUnrecorded,
             Source = sourceHash,
             Destination = destinationHash,
             Differences = differences,
             Text = agree ? Agreement(source, destination, sourceHash, destinationHash, run) + (isSourceAhead ? $"; {source} has changed since" : "")
-                : isUnrecorded ? $"{source} and {destination} were not compared, because the job has no record of these files yet. Run it first, or use: holdfast verify --backup LOCATION"
+                : differences.ContainsKey(VerifyPlanner.Unrecorded) ? $"{source} and {destination} were not compared"
                 : ended ? $"{source} and {destination} differ: {string.Join(", ", differences.Select(pair => $"{HumanFormat.Count(pair.Value)} {Words(pair.Key)}"))}"
                 : $"{source} and {destination} could not be compared: {run.Message ?? "the run did not end"}",
         };

@@ -47,6 +47,24 @@ public sealed class AclRestoreTests : IDisposable
         Assert.Contains($"{path}: it keeps an access control list", output, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("plain/file", "user.added", "it keeps the added attribute user.added")]
+    [InlineData("plain", "user.added", "it keeps the added attribute user.added")]
+    [InlineData("plain/file", "user.saved", "it keeps another value of the attribute user.saved")]
+    public async Task Other_attributes_are_named_by_a_restore_that_leaves_them(string path, string name, string told)
+    {
+        _stage.Write("data/plain/file", "text");
+        Tools.Run("setfattr", "-n", "user.saved", "-v", "then", _stage.Place("data/plain/file"));
+        await _stage.DayAsync();
+        Tools.Run("setfattr", "-n", name, "-v", "now", _stage.Place($"data/{path}"));
+
+        var output = await _stage.RunAsync(ExitCode.Failed, "restore", "data:plain", "--at", "last");
+
+        Assert.Contains($"{path}: {told}", output, StringComparison.Ordinal);
+        await _stage.RunAsync(ExitCode.Done, "restore", "data:plain", "--at", "last", "--force");
+        await _stage.RunAsync(ExitCode.Done, "restore", "data:plain", "--at", "last");
+    }
+
     [Fact]
     public async Task A_directory_that_was_created_anew_loses_the_list_that_it_inherited()
     {

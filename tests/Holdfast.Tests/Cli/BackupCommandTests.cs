@@ -55,6 +55,45 @@ public sealed class BackupCommandTests : IDisposable
     }
 
     [Fact]
+    public async Task A_backup_that_is_continued_keeps_its_keys_filters_and_rules()
+    {
+        const string Rules = "keep: { days: 90, monthly: 12 }, filters: [\"- *.tmp\"]";
+        await SucceedAsync("key", "create", At("old.key"));
+        await SucceedAsync("key", "create", At("new.key"));
+        await SucceedAsync("backup", "photos", "../mnt/disk", "--key", At("old.key"));
+        Write(
+            Config,
+            Read(Config)
+                .Replace("keep: { days: 30 }", Rules, StringComparison.Ordinal)
+                .Replace("key: ", $"key: \"file:{At("new.key")}\", old-keys: [", StringComparison.Ordinal)
+                .Replace("old.key\" }", "old.key\"] }", StringComparison.Ordinal)
+        );
+        Write("home/photos/c.jpg", "c");
+        await SucceedAsync("run");
+        File.Delete(Config);
+        Directory.Delete(At("home/.local"), recursive: true);
+
+        await SucceedAsync("backup", "photos", "../mnt/disk", "--key", At("new.key"), "--key", At("old.key"));
+
+        Assert.Contains(Rules, Read(Config), StringComparison.Ordinal);
+        await SucceedAsync("verify", "--read");
+    }
+
+    [Fact]
+    public async Task A_source_that_was_moved_is_restored_to_its_new_place()
+    {
+        await SucceedAsync("backup", "photos", "../mnt/disk");
+        Directory.Move(At("home/photos"), At("home/pictures"));
+        Write(Config, Read(Config).Replace("home/photos", "home/pictures", StringComparison.Ordinal));
+        await SucceedAsync("run");
+        Directory.Delete(At("home/pictures"), recursive: true);
+
+        await SucceedAsync("restore", "--backup", "../mnt/disk", "--in-place");
+
+        Assert.Equal("a", Read("home/pictures/a.jpg"));
+    }
+
+    [Fact]
     public async Task The_recovery_sheet_alone_restores_and_is_not_printed_into_a_pipe()
     {
         Write($"{Secrets}/disk.key", "the key of an earlier backup");

@@ -2,6 +2,7 @@ using System.IO.Compression;
 using System.Text;
 using System.Text.Json;
 using Holdfast.Contracts;
+using Holdfast.TestKit;
 using Holdfast.TestKit.Trees;
 using Holdfast.Tests.Adapters.Files;
 
@@ -94,7 +95,9 @@ public sealed class SnapshotCommandTests : IDisposable
     {
         foreach (var name in new[] { "same", "edited", "moved", "lost" })
             _stage.Write($"data/{name}", name);
+        Directory.CreateDirectory(_stage.Place("data/old"));
         await _stage.DayAsync();
+        Directory.Move(_stage.Place("data/old"), _stage.Place("data/young"));
         _stage.Write("data/edited", "other words");
         _stage.Write("data/d/new", "new");
         File.Move(_stage.Place("data/moved"), _stage.Place("data/d/moved"));
@@ -104,7 +107,7 @@ public sealed class SnapshotCommandTests : IDisposable
         var rows = BackupFixture.Rows(await _stage.RunAsync(ExitCode.Done, "diff", "one:.", "--from", "1", "--json"));
 
         Assert.Equal(
-            ["added d", "renamed d/moved moved", "added d/new", "changed edited", "removed lost"],
+            ["added d", "renamed d/moved moved", "added d/new", "changed edited", "removed lost", "renamed young old"],
             rows.Select(row => $"{row.GetProperty("change")} {row.GetProperty("path")}{Former(row)}")
         );
 
@@ -353,23 +356,130 @@ public sealed class SnapshotCommandTests : IDisposable
     }
 
     [Theory]
-    [InlineData("700", true)]
-    [InlineData("755", false)]
-    public async Task A_restore_into_a_directory_that_was_opened_since_says_so(string mode, bool isSaid)
+    [InlineData("700", "hr/pay", "600")]
+    [InlineData("750", "hr/pay", "640")]
+    [InlineData("755", "hr/pay", "644")]
+    [InlineData("700", "hr/old/pay", "600")]
+    public async Task A_file_that_returns_to_a_directory_that_was_opened_since_keeps_out_whom_that_kept_out(
+        string mode,
+        string file,
+        string restored
+    )
     {
-        TreeBuilder.Build(_stage.Place("data"), "hr/pay mode=644 = secret\nhr/stays = 1");
+        TreeBuilder.Build(_stage.Place("data"), $"{file} mode=644 = secret\nhr/old/stays = 1");
         Tools.Run("chmod", mode, _stage.Place("data/hr"));
         await _stage.DayAsync();
-        File.Delete(_stage.Place("data/hr/pay"));
+        File.Delete(_stage.Place($"data/{file}"));
         Tools.Run("chmod", "755", _stage.Place("data/hr"));
         await _stage.DayAsync();
+        string[] restore = ["restore", $"data:{file}", "--from", "one", "--at", "1"];
 
-        var told = await _stage.RunAsync(ExitCode.Done, "restore", "data:hr/pay", "--from", "one", "--at", "1");
+        var told = await _stage.RunAsync(ExitCode.Done, restore);
+        await _stage.RunAsync(ExitCode.Done, restore);
 
-        Assert.Equal(
-            isSaid,
-            told.Contains("more open than in the snapshot (mode 755, was 700)", StringComparison.Ordinal)
-        );
+        Assert.Equal(restored, ModeOf(file));
+        Assert.Equal(mode != "755", told.Contains("more open than in the snapshot", StringComparison.Ordinal));
+        await _stage.RunAsync(ExitCode.Done, [.. restore, "--exact"]);
+        Assert.Equal("644", ModeOf(file));
+    }
+
+    [Theory]
+    [InlineData("team/old", ExitCode.Done)]
+    [InlineData("team", ExitCode.Failed)]
+    public async Task An_earlier_snapshot_leaves_the_access_to_a_directory_that_a_restore_has_made(
+        string path,
+        ExitCode result
+    )
+    {
+        TreeBuilder.Build(_stage.Place("data"), "team/ mode=750\nteam/old mode=644 = 1\nteam/stays = 2");
+        await _stage.DayAsync();
+        File.Delete(_stage.Place("data/team/old"));
+        Tools.Run("chmod", "705", _stage.Place("data/team"));
+        await _stage.DayAsync();
+        Directory.Delete(_stage.Place("data/team"), recursive: true);
+        await _stage.RunAsync(ExitCode.Done, "restore", "data:team", "--at", "last");
+
+        await _stage.RunAsync(result, "restore", $"data:{path}", "--from", "one", "--at", "1");
+
+        Assert.Equal(["705", "640"], new[] { "team", "team/old" }.Select(ModeOf));
+    }
+
+    [Theory]
+    [InlineData("7005", "600")]
+    [InlineData("7005", "600", "--at", "1")]
+    [InlineData("7002", "644")]
+    public async Task The_files_of_a_deleted_home_stay_closed_to_its_next_owner(
+        string owner,
+        string mode,
+        params string[] options
+    )
+    {
+        Assert.SkipUnless(Posix.IsRoot, "only root sets owners");
+        TreeBuilder.Build(_stage.Place("data"), "stays = 1\nbob/ mode=700\nbob/diary mode=644 = 2");
+        Tools.Run("chown", "-R", "7002", _stage.Place("data/bob"));
+        await _stage.DayAsync();
+        Directory.Delete(_stage.Place("data/bob"), recursive: true);
+        await _stage.DayAsync();
+        TreeBuilder.Build(_stage.Place("data"), "bob/ mode=700");
+        Tools.Run("chown", owner, _stage.Place("data/bob"));
+        await _stage.DayAsync();
+
+        await _stage.RunAsync(ExitCode.Done, ["restore", "data:bob/diary", "--from", "one", .. options]);
+
+        Assert.Equal(mode, ModeOf("bob/diary"));
+    }
+
+    private string ModeOf(string path) => Convert.ToString((int)File.GetUnixFileMode(_stage.Place($"data/{path}")), 8);
+
+    [Fact]
+    public async Task Everything_includes_a_deleted_file_that_only_an_old_snapshot_keeps()
+    {
+        _stage.Configure("keep: { days: 300, deleted: 1d }");
+        _stage.Write("data/stays", "1");
+        _stage.Write("data/d/gone", "2");
+        await _stage.DayAsync();
+        Directory.Delete(_stage.Place("data/d"), recursive: true);
+        for (var day = 0; day < 4; day++)
+            await _stage.DayAsync();
+        Assert.False(File.Exists(_stage.Place("one/d/gone")));
+
+        await _stage.RunAsync(ExitCode.Done, "restore", "--backup", "one", "--everything", "--to", "./back");
+
+        Assert.Equal(["d/gone=2", "stays=1"], _stage.Tree("back"));
+    }
+
+    [Fact]
+    public async Task A_deleted_directory_does_not_return_in_place_of_a_FIFO()
+    {
+        _stage.Write("data/stays", "1");
+        _stage.Write("data/pipe/file", "2");
+        await _stage.DayAsync();
+        Directory.Delete(_stage.Place("data/pipe"), recursive: true);
+        Tools.Run("/usr/bin/mkfifo", _stage.Place("data/pipe"));
+        await _stage.DayAsync();
+
+        await _stage.RunAsync(ExitCode.Done, "restore", "one:.", "--to", "./back");
+
+        Tools.Run("/usr/bin/test", "-p", _stage.Place("back/pipe"));
+        Assert.Equal("1", _stage.Read("back/stays"));
+    }
+
+    [Fact]
+    public async Task A_directory_lost_and_found_is_copied_to_the_top_of_a_file_system()
+    {
+        Assert.SkipUnless(Posix.IsRoot, "only root mounts");
+        Directory.CreateDirectory(_stage.Place("back"));
+        using var disk = new Mount(_stage.Place("one"));
+        using var other = new Mount(_stage.Place("back"));
+        TreeBuilder.Build(_stage.Place("data"), "lost+found/ mode=700\nlost+found/mail = saved");
+        TreeBuilder.Build(_stage.Place("one"), "lost+found/ mode=700");
+        TreeBuilder.Build(_stage.Place("back"), "lost+found/ mode=700");
+        await _stage.DayAsync();
+
+        Assert.Contains("nothing to do", await _stage.RunAsync(ExitCode.Done, "run"), StringComparison.Ordinal);
+        await _stage.RunAsync(ExitCode.Done, "restore", "one:.", "--at", "last", "--to", "./back");
+
+        Assert.Equal("saved", _stage.Read("back/lost+found/mail"));
     }
 
     [Fact]

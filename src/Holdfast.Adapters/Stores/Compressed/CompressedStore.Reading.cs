@@ -22,6 +22,7 @@ internal sealed partial class CompressedStore : IReadbackStore
             LeavesOut = request.LeavesOut,
             IsBasisOfChanges = request.IsBasisOfChanges,
             OmitsMetadata = request.OmitsMetadata,
+            IncludesLostAndFound = request.IncludesLostAndFound,
         };
         await foreach (var there in Inner.ListAsync(inside, cancellation))
         {

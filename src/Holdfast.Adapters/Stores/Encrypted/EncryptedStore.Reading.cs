@@ -84,6 +84,7 @@ internal sealed partial class EncryptedStore : IReadbackStore, IVersionStore
         {
             Known = known is null ? null : token => SortKnownAsync(known, token),
             OmitsMetadata = request.OmitsMetadata,
+            IncludesLostAndFound = request.IncludesLostAndFound,
         };
         var unnamed = new List<Entry>();
         await foreach (var there in Inner.ListAsync(inside, cancellation))

@@ -38,6 +38,7 @@ public sealed partial class LocalStore
             OwnInode = _tree.Own.Inode,
             WantsXattrs = request.WantsXattrs,
             LeavesOut = request.LeavesOut,
+            IncludesLostAndFound = request.IncludesLostAndFound,
             SawReserved = _options.IsSource && request.Warn is { } warn ? path => Report(path, warn) : null,
             // Files of a database are listed together with it.
             KeepsUnpacked = Packs(request) ? DatabaseFiles.CanBePart : null,
@@ -175,7 +176,7 @@ public sealed partial class LocalStore
         {
             if (IsOwn(item.Path) || _tree.Root.IsOfInnerStore(item.Path)) continue;
             if (request.LeavesOut.Count > 0 && IsInStore(item.Path, request.LeavesOut)) continue;
-            foreach (var entry in Examine(item.Path))
+            foreach (var entry in Examine(item.Path, request.IncludesLostAndFound))
                 if (request.Filters.DecideFromRoot(item.Path, entry.IsDirectory).Included) tops.Add((entry, item.Deep && !entry.IsUnexamined));
         }
         tops.Sort((a, b) => CanonicalOrder.Compare(a.Entry, b.Entry));
@@ -189,9 +190,9 @@ public sealed partial class LocalStore
     }
 
     // Examines a name. If that fails, the others are still listed, as long as the store itself can be read.
-    private IReadOnlyList<Entry> Examine(TreePath path)
+    private IReadOnlyList<Entry> Examine(TreePath path, bool includesLostAndFound)
     {
-        try { return Find(path) is { } entry && IsSpelledSo(path) ? [entry] : []; }
+        try { return Find(path, includesLostAndFound) is { } entry && IsSpelledSo(path) ? [entry] : []; }
         catch (SystemCallException failure) when (!path.IsRoot && _tree.IsAvailable) { return Entry.Unexamined(path, $"{failure.Call}: {Errno.Describe(failure.Error)}"); }
     }
 
@@ -203,7 +204,7 @@ public sealed partial class LocalStore
         return portable.IsStored(parent.Number, path.Name);
     }
 
-    private Entry? Find(TreePath path)
+    private Entry? Find(TreePath path, bool includesLostAndFound = false)
     {
         if (path.IsRoot) return EntryStat.Of(_tree.Calls, _tree.Root.Number, path, out _);
         var number = _tree.Root.TryOpen(path.Parent, OpenFlags.Path | OpenFlags.Directory);
@@ -217,7 +218,7 @@ public sealed partial class LocalStore
         if (result >= 0 && _tree.Root.Frozen is { } frozen) result = frozen.Correct(path.Parent, path.Name, ref stat);
         SystemCallException.Check(result, "statx", path);
         var entry = EntryStat.Make(path, stat, EntryStat.IsMountPoint(stat, above.Device), target);
-        if ((above.Attributes & StatXFlags.MountRoot) != 0 && LostAndFound.Is(entry)) return null;
+        if ((above.Attributes & StatXFlags.MountRoot) != 0 && LostAndFound.Is(entry) && !(includesLostAndFound && path.Depth == 1)) return null;
         return _tree.Root.Skips(entry) ? _tree.Root.Skipped(entry, stat.Device) : entry;
     }
 }

@@ -20,10 +20,10 @@ internal sealed class RcloneListing(string store, RcloneDirectories directories,
     private const int Ahead = 16;
 
     /// <summary>Returns a directory and everything below it.</summary>
-    public async IAsyncEnumerable<Entry> WalkAsync(Entry top, [EnumeratorCancellation] CancellationToken cancellation)
+    public async IAsyncEnumerable<Entry> WalkAsync(Entry top, bool includesLostAndFound, [EnumeratorCancellation] CancellationToken cancellation)
     {
         using var walk = new ReadAheadWalk(ReadAsync, parallel, Ahead);
-        await foreach (var entry in walk.WalkAsync(top, cancellation)) yield return entry;
+        await foreach (var entry in walk.WalkAsync(top, includesLostAndFound, cancellation)) yield return entry;
     }
 
     private async Task<(List<Entry>? Entries, string? Trouble)> ReadAsync(Entry directory, CancellationToken cancellation)

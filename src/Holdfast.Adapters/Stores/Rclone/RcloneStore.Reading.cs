@@ -37,7 +37,7 @@ internal sealed partial class RcloneStore
                 yield return top;
                 continue;
             }
-            await foreach (var entry in listing.WalkAsync(top, cancellation))
+            await foreach (var entry in listing.WalkAsync(top, request.IncludesLostAndFound, cancellation))
             {
                 isComplete &= entry.Unlisted is null;
                 yield return entry;

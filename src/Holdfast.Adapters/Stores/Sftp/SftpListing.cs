@@ -16,10 +16,10 @@ internal sealed class SftpListing(SftpService service, SftpPaths places, FilterS
     private const int AtOnce = 64;
 
     /// <summary>Returns a directory and everything below it.</summary>
-    public async IAsyncEnumerable<Entry> WalkAsync(Entry top, [EnumeratorCancellation] CancellationToken cancellation)
+    public async IAsyncEnumerable<Entry> WalkAsync(Entry top, bool includesLostAndFound, [EnumeratorCancellation] CancellationToken cancellation)
     {
         using var walk = new ReadAheadWalk(ReadAsync, parallel, Ahead);
-        await foreach (var entry in walk.WalkAsync(top, cancellation)) yield return entry;
+        await foreach (var entry in walk.WalkAsync(top, includesLostAndFound, cancellation)) yield return entry;
     }
 
     /// <summary>Returns the entries of a directory in canonical order, or the reason why it cannot be listed.</summary>

@@ -29,7 +29,7 @@ internal sealed partial class SftpStore
                 yield return await known.CompleteAsync(top);
                 continue;
             }
-            await foreach (var entry in listing.WalkAsync(top, cancellation))
+            await foreach (var entry in listing.WalkAsync(top, request.IncludesLostAndFound, cancellation))
                 yield return await known.CompleteAsync(entry);
         }
     }

@@ -117,6 +117,7 @@ internal static class RestoreHandler
         if (call.Has("everything") && (text is not null || request.IsExact)) throw new UsageException("restore: --everything cannot be combined with --at or --exact");
         if (request.Updates && call.Has("everything"))
             throw new UsageException("restore: --update cannot be combined with --everything");
+        request = request with { WithDeleted = call.Has("everything") };
         if (request.Updates) text ??= SnapshotNames.Last;
         if (text is not null && !SnapshotNames.IsName(text)) return (request with { At = SnapshotNames.ParseTime(text) }, from);
         if (request.Store is null || (text is null && !request.IsExact && (!call.Has("backup") || call.Has("everything")))) return (request, from);

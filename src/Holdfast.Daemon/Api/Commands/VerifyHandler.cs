@@ -214,7 +214,6 @@ internal static class VerifyHandler
     )
     {
         var findings = new List<(string Job, Finding Finding, DateTimeOffset Since)>();
-        var isUnrecorded = false;
         foreach (var run in runs)
         {
             RunLog.Write(call.Services.Log, run);
@@ -252,7 +251,6 @@ internal static class VerifyHandler
                 cancellation
             );
             await call.Sink.OutputAsync(summary.Text, cancellation);
-            isUnrecorded |= summary.IsUnrecorded;
         }
         var acknowledged = await AcknowledgedAsync(call.Services, findings.Select(open => open.Job), cancellation);
         var counts = findings.ToLookup(open =>
@@ -265,7 +263,7 @@ internal static class VerifyHandler
                 $"Acknowledged, and not counted: {HumanFormat.Of(counts[false].Count(), "finding")}",
                 cancellation
             );
-        var differs = isUnrecorded || counts[true].Any(open => open.Finding.Severity > Severity.Info);
+        var differs = counts[true].Any(open => open.Finding.Severity > Severity.Info);
         return runs.Select(run => IsAcknowledged(run) ? ExitCode.Done : Rows.Exit(run))
             .Aggregate(differs ? ExitCode.Failed : ExitCode.Done, RunHandler.Worse);
 

@@ -26,7 +26,7 @@ internal sealed class RelocatedStore(IStore inner, TreePath inside, TreePath pat
     }
 
     public override async ValueTask<Entry?> StatAsync(TreePath name, CancellationToken cancellation) =>
-        path.IsBelow(name) ? Above(name) : await Inner.StatAsync(Inside(name), cancellation) is { } entry ? Shown(entry) : null;
+        path.IsBelow(name) ? Above(name) : name != path && !name.IsBelow(path) ? null : await Inner.StatAsync(Inside(name), cancellation) is { } entry ? Shown(entry) : null;
 
     public override async ValueTask<IContentReader> OpenReadAsync(Entry expected, CancellationToken cancellation)
     {
