@@ -79,6 +79,6 @@ public sealed record DifferenceRow
     /// <summary>Size of a file in bytes; null otherwise.</summary>
     public long? Bytes { get; init; }
 
-    /// <summary>What changed: <c>content</c>, <c>owner</c>, <c>mode</c>, <c>time</c>, <c>attributes</c>, <c>links</c>.</summary>
+    /// <summary>What changed: <c>content</c>, <c>owner</c>, <c>mode</c>, <c>time</c>, <c>acl</c>, <c>attributes</c>, <c>links</c>.</summary>
     public IReadOnlyList<string>? Parts { get; init; }
 }

@@ -187,7 +187,8 @@ internal sealed class CopyBackPlanner(
         // One that a new system has made would show what is restored into it to those whom the original kept out.
         var there = Examined.GetValueOrDefault(change.Path, change.Destination!);
         var exposes = Exposes(change);
-        var isNew = IsNew(there, change.Source!);
+        // One that keeps out somebody whom the saved one let in was given its access on purpose.
+        var isNew = IsNew(there, change.Source!) && !AccessLimit.IsMoreOpen(change.Source!, there);
         if (!isPart)
         {
             var isClosed = exposes && isNew && !(request.KeepsAccess && AccessLimit.GivesMore(change.Source!, there));

@@ -25,8 +25,11 @@ internal sealed record SavedDifference(BaselineEntry? Before, BaselineEntry? Aft
         if (hasContent && !now.IsDirectory && then.Mtime != now.Mtime)
             yield return "time";
         // The row of the top also describes the source and the job.
+        var (had, has) = (Before.Extra?.Xattrs ?? Xattrs.None, After.Extra?.Xattrs ?? Xattrs.None);
+        if (!had.HasSameAcl(has))
+            yield return "acl";
         if (
-            !Equals(ExtraMetadata.Of(Before.Extra?.Xattrs), ExtraMetadata.Of(After.Extra?.Xattrs))
+            !had.WithoutAcl().IsSame(has.WithoutAcl())
             || Before.Extra?.Allocated != After.Extra?.Allocated
             || Before.Headers != After.Headers
         )

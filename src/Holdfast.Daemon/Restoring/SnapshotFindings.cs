@@ -182,7 +182,7 @@ internal static class SnapshotFindings
             Note,
             Severity.Info,
             saved.Path,
-            $"this directory is more open than in the snapshot (mode {Convert.ToString(saved.Mode, 8)} then), so "
+            "by its owner, group, mode or access control list, this directory is more open than in the snapshot, so "
                 + (isLimited ? "what is restored into it gets a stricter mode" : "more users may read what is in it"),
             isLimited ? "--exact sets the saved modes" : "check the modes of the restored files"
         );

@@ -1,5 +1,6 @@
 using Holdfast.Contracts;
 using Holdfast.TestKit;
+using Holdfast.TestKit.Trees;
 using Holdfast.Tests.Adapters.Files;
 
 namespace Holdfast.Tests.Cli;
@@ -63,6 +64,24 @@ public sealed class AclRestoreTests : IDisposable
         Assert.Contains($"{path}: {told}", output, StringComparison.Ordinal);
         await _stage.RunAsync(ExitCode.Done, "restore", "data:plain", "--at", "last", "--force");
         await _stage.RunAsync(ExitCode.Done, "restore", "data:plain", "--at", "last");
+    }
+
+    [Fact]
+    public async Task A_list_that_was_changed_after_a_restore_stays_when_a_file_is_restored()
+    {
+        TreeBuilder.Build(_stage.Place("data"), "team/ mode=700\nteam/file = 1");
+        AclText.Set(_stage.Place("data/team"), "u:1004:rx");
+        await _stage.DayAsync();
+        Directory.Delete(_stage.Place("data/team"), recursive: true);
+        await _stage.RunAsync(ExitCode.Done, "restore", "data:team");
+        Tools.Run("setfacl", "-x", "u:1004", "-m", "u:1005:rx", _stage.Place("data/team"));
+        File.Move(_stage.Place("data/team/file"), _stage.Place("data/team/other"));
+
+        await _stage.RunAsync(ExitCode.Done, "restore", "data:team/file");
+        await _stage.DayAsync();
+
+        var changes = await _stage.RunAsync(ExitCode.Done, "diff", "one:team", "--from", "1");
+        Assert.Contains("changed  team/  acl", changes, StringComparison.Ordinal);
     }
 
     [Fact]

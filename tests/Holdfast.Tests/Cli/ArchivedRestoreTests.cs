@@ -166,7 +166,7 @@ public sealed class ArchivedRestoreTests : IDisposable
     {
         WriteOld("train.log", "archived");
         await _stage.RunAsync(ExitCode.Done, "run", "old");
-        _stage.Write("holdfast.yaml", _stage.Read("holdfast.yaml").Replace("30d", "30d, exclude: [\"*.log\"]", StringComparison.Ordinal));
+        _stage.Write("holdfast.yaml", _stage.Read("holdfast.yaml").Replace(": 30d", ": 30d, exclude: [\"*.log\"]", StringComparison.Ordinal));
         WriteOld("result", "later");
         await _stage.RunAsync(ExitCode.Done, "run", "old");
 

@@ -100,6 +100,8 @@ internal sealed class SftpConnectionException(string cause, Exception? inner = n
     // A NAS has a switch for each of the two.
     private static string Explain(string cause) => cause.Contains(TooMany, StringComparison.Ordinal) ? $"ssh offered other keys before the right one: name the key with 'identity' ({cause})"
         : cause.Contains(Final[2], StringComparison.Ordinal) ? $"the server refused the login: check 'user', and 'identity' or 'ssh-password' ({cause})"
+        : cause.Contains(Final[0], StringComparison.Ordinal) && !cause.Contains("changed", StringComparison.OrdinalIgnoreCase)
+            ? $"the server's host key is not known: log in once with ssh and check its fingerprint, or set 'host-key: new', in a URL ?host-key=new ({cause})"
         : !cause.Contains("subsystem request failed", StringComparison.Ordinal) ? cause
         : $"the server accepts SSH, but not SFTP: switch SFTP on (on a NAS, a setting of its own; in sshd_config, 'Subsystem sftp internal-sftp') ({cause})";
 

@@ -137,7 +137,7 @@ public sealed class MetadataRestoreTests
         await lab.RestoreAsync("back");
         lab.Shell("back", "chmod u-s sudo; setfattr -n security.capability -v 0sAQAAAgAgAAAAAAAAAAAAAAAAAAA= cat");
 
-        Assert.Equal(["set-id:sudo"], await lab.RestoreAsync("back"));
+        Assert.Equal(["conflict:cat", "set-id:sudo"], await lab.RestoreAsync("back"));
         Assert.Equal("755", lab.Shell("back", "stat -c %a sudo"));
 
         Assert.Empty(await lab.RestoreAsync("back", new RestoreRequest { Force = true }));
