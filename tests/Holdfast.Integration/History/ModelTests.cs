@@ -122,6 +122,15 @@ public sealed class ModelTests(NewCeph bucket) : IClassFixture<NewCeph>, IDispos
     public void A_source_is_restored_from_the_right_one_of_several_copies(string? seed) =>
         Run("copies.py", seed is null ? [] : ["--seed", seed, "--seconds", "0"]);
 
+    // The seeds are of histories that went wrong once.
+    [Theory]
+    [InlineData("8")]
+    [InlineData("37")]
+    [InlineData(null, Traits = ["lane", "long"])]
+    [Trait("lane", "slow")]
+    public void A_restore_gives_nobody_access_that_they_did_not_have(string? seed) =>
+        Run("access.py", seed is null ? [] : ["--seed", seed, "--seconds", "0"]);
+
     private static void Check(string store, string? files, params string[] options) =>
         Run("history.py", [store, .. files is null ? [] : new[] { "--files", $"{files}/NAME" }, .. options]);
 
