@@ -194,6 +194,8 @@ internal sealed class CopyBackPlanner(
             var isClosed = exposes && isNew && !(request.KeepsAccess && AccessLimit.GivesMore(change.Source!, there));
             if (exposes && !isClosed && (isNew || (change.Destination!.Btime == 0 && !IsEarlier)))
                 Wrap(sink).ReportMetadata(change.Source!, there, exposes);
+            if (isClosed)
+                Wrap(sink).Report(SnapshotFindings.OfMadeAnew(there));
             return !isClosed;
         }
         if (
@@ -236,8 +238,10 @@ internal sealed class CopyBackPlanner(
     // Whether a directory was made after the saved one. Servers have no status times, and some tell no birth times:
     // there it may also be one that was opened on purpose, unless an earlier state is wanted or it has its own list.
     // Every directory that a restore has made is younger than an earlier snapshot, so that proves nothing.
+    // One with the saved time was restored too.
     private bool IsNew(Entry there, Entry saved) =>
         !IsEarlier
+        && there.Mtime != saved.Mtime
         && (
             there.Ctime != 0 && there.Btime != 0
                 ? there.Btime > FileTimes.LastChange(saved)

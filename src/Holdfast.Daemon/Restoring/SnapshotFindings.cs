@@ -176,6 +176,15 @@ internal static class SnapshotFindings
             "'mounts: include' saves it"
         );
 
+    /// <summary>Says that a directory above what is restored is closed.</summary>
+    public static Finding OfMadeAnew(Entry there) =>
+        new(
+            Note,
+            Severity.Info,
+            there.Path,
+            "this directory was made after the last snapshot and lets in more users, so it gets its saved owner and mode"
+        );
+
     /// <summary>Says that a directory above what is restored was opened after the snapshot.</summary>
     public static Finding OfOpened(Entry saved, bool isLimited) =>
         new(

@@ -250,7 +250,15 @@ internal sealed class DestinationRecords(IStateDb state, RunRequest request, Tim
 
     private async Task RecoverAsync(OpenTransfer cut, SyncPair? pair, CancellationToken cancellation)
     {
-        var outcomeRecovery = new OutcomeRecovery(request.Destination, cut.Run);
+        var outcomeRecovery = new OutcomeRecovery(request.Destination, cut.Run)
+        {
+            Source =
+                request is { HasBaseline: true, Destination.Facts.IsRepository: false }
+                && request.Destination.GetCapability<IRemoteStore>() is not null
+                && request.Source?.GetCapability<IRemoteStore>() is null
+                    ? request.Source
+                    : null,
+        };
         var placed = await PlacedAsync(cut.Announced, cancellation);
         var (outcomes, changes) = (
             new List<Outcome>(),

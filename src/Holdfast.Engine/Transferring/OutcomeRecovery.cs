@@ -13,6 +13,10 @@ public sealed class OutcomeRecovery(IStore destination, string run)
 
     private readonly ITrashStore? _trash = destination.GetCapability<ITrashStore>();
     private int _unbegun;
+    private int _writes;
+
+    /// <summary>The source, if its files were written without announcement, and it is cheap to ask; otherwise null.</summary>
+    public IStore? Source { get; init; }
 
     /// <summary>The outcome of an operation that took effect; null if it did not, or if that cannot be determined.</summary>
     public async ValueTask<Outcome?> FindAsync(Operation operation, CancellationToken cancellation) => operation.Kind switch
@@ -22,6 +26,7 @@ public sealed class OutcomeRecovery(IStore destination, string run)
         OperationKind.Move => await MovedAsync(operation, cancellation),
         OperationKind.Link => await LinkedAsync(operation, cancellation),
         OperationKind.SetMetadata => await FoundAsync(operation, found => found.Inode == operation.Destination!.Inode && IsSet(found, operation), cancellation),
+        OperationKind.Create => await OutdatedAsync(operation, null, cancellation),
         OperationKind.Replace => await ReplacedAsync(operation, cancellation),
         _ => null,
     };
@@ -52,6 +57,7 @@ public sealed class OutcomeRecovery(IStore destination, string run)
         if (_unbegun++ >= MaxUnbegun || await TrashAsync(operation, cancellation) is not { } place) return null;
         _unbegun = 0;
         var outcome = new Outcome(operation, OutcomeKind.Done, TrashPath: place) { Before = operation.Destination };
+        if (await OutdatedAsync(operation, place, cancellation) is { } outdated) return outdated;
         // With the size and time of the old content, no later run would see that it is another one.
         if (operation is not { Source.IsFile: true, Baseline: { Hash: { } old } row }
             || await destination.StatAsync(operation.Path, cancellation) is not { IsFile: true } found
@@ -61,6 +67,22 @@ public sealed class OutcomeRecovery(IStore destination, string run)
         var hash = await new Readback(destination).HashAsync(found, old.Kind);
         return hash is null || old.Equals(hash) ? outcome : outcome with { Written = found, Hash = hash, IsDue = true };
     }
+
+    // The next run recognizes a copy by its source. Once that has changed, only the plan tells that the copy is this job's.
+    private async ValueTask<Outcome?> OutdatedAsync(Operation operation, TreePath? trash, CancellationToken cancellation)
+    {
+        if (Source is null || operation.Source is not { IsSizeUnknown: false } planned || _writes++ >= MaxUnbegun) return null;
+        if (await Source.StatAsync(operation.Path, cancellation) is { } now && IsAsPlanned(now, planned)) return null;
+        if (await destination.StatAsync(operation.Path, cancellation) is not { } found || !IsAsPlanned(found, planned)) return null;
+        var hash = found.IsFile ? (await ContentComparer.HashAsync(destination, found, ContentHasher.KindFor(planned), new RunProgress(), cancellation)).Hash : null;
+        if (found.IsFile && hash is null) return null;
+        // The group bits may be the mask of an access control list that the plan does not have.
+        var read = planned is { IsFile: true, Xattrs: null } ? planned with { Mode = planned.Mode & ~Modes.O77 } : planned;
+        return new Outcome(operation, OutcomeKind.Done, null, found, hash, trash) { SourceRead = read, Before = operation.Destination };
+    }
+
+    private bool IsAsPlanned(Entry found, Entry planned) =>
+        found.Kind == planned.Kind && (found.IsFile ? found.Size == planned.Size && IsAsOld(found, planned) : found.Target.Span.SequenceEqual(planned.Target.Span));
 
     private async ValueTask<Outcome?> LinkedAsync(Operation operation, CancellationToken cancellation)
     {

@@ -23,6 +23,18 @@ public sealed class StoreTests
                 .Select(group => $"{Stores}{group.Key} holds {string.Join(", ", group.Select(store => store.Name))}")));
 
     [Fact]
+    public void A_list_of_sources_answers_what_a_local_source_answers()
+    {
+        // A member with a default needs no implementation, so the compiler does not notice that the list lacks it.
+        var (list, local) = (typeof(Holdfast.Adapters.Stores.Joined.JoinedStore), typeof(Holdfast.Adapters.Stores.Local.LocalStore));
+        var lacking = from seam in list.GetInterfaces().Intersect(local.GetInterfaces())
+                      from targets in list.GetInterfaceMap(seam).TargetMethods.Zip(local.GetInterfaceMap(seam).TargetMethods)
+                      where targets.First.DeclaringType == seam && targets.Second.DeclaringType != seam
+                      select targets.First.Name;
+        Assert.Empty(lacking);
+    }
+
+    [Fact]
     public void The_rules_see_the_stores_there_are() => Assert.Contains(Concrete(), store => store.Name == "MemoryStore");
 
     private static IEnumerable<TypeDefinition> Concrete() => SourceModel.Assemblies.Values

@@ -28,9 +28,13 @@ public sealed class DeletedFilesTests : IDisposable
         Assert.DoesNotContain("db.sql.gz", await _stage.RunAsync(null, "findings"), StringComparison.Ordinal);
     }
 
-    [Fact]
-    public async Task The_beginning_of_a_dump_does_not_replace_a_whole_one()
+    [Theory]
+    [InlineData("data", "one/db.sql")]
+    [InlineData("[data]", "one/data/db.sql")]
+    public async Task The_beginning_of_a_dump_does_not_replace_a_whole_one(string from, string copy)
     {
+        var config = _stage.Read("holdfast.yaml");
+        _stage.Write("holdfast.yaml", config.Replace("from: data", $"from: {from}", StringComparison.Ordinal));
         var whole = new string('1', 200_000);
         _stage.Write("data/db.sql", whole);
         await _stage.DayAsync();
@@ -39,7 +43,7 @@ public sealed class DeletedFilesTests : IDisposable
 
         await _stage.RunAsync(ExitCode.Failed, "run", "backup");
 
-        Assert.Equal(whole, _stage.Read("one/db.sql"));
+        Assert.Equal(whole, _stage.Read(copy));
         Assert.Contains("still being written", await _stage.RunAsync(null, "findings"), StringComparison.Ordinal);
     }
 

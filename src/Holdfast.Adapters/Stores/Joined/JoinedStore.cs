@@ -48,11 +48,22 @@ internal sealed class JoinedStore
         Facts = new StoreFacts(name, "list", StoreFacts.UnmarkedPrefix + name, fileSystems, fidelity, false, location)
         {
             ListsOwners = _opened.Any(store => store.Facts.ListsOwners),
+            TearsDatabases = _opened.Any(store => store.Facts.TearsDatabases),
             Above = [.. _opened.SelectMany(store => store.Facts.Above)],
         };
     }
 
-    public StoreFacts Facts { get; }
+    // A server finds out while it is listed that it shows no access control lists.
+    public StoreFacts Facts
+    {
+        get =>
+            field.OpenAccess is null && Array.Find(_opened, one => one.Facts.OpenAccess is not null) is { } open
+                ? field with
+                {
+                    OpenAccess = open.Facts.OpenAccess,
+                }
+                : field;
+    }
 
     public IReadOnlyList<StoreFacts> Available =>
         [.. _members.Where(member => member.Failure is null).Select(member => member.Store!.Facts)];
@@ -159,6 +170,11 @@ internal sealed class JoinedStore
             {
                 Xattrs = Xattrs.None,
             };
+
+    public ValueTask<bool> HasWritersAsync(TreePath path, CancellationToken cancellation) =>
+        Find(path)?.Store?.GetCapability<IMetadataStore>() is { } files
+            ? CallAsync(path, _ => files.HasWritersAsync(SourceList.Within(path), cancellation))
+            : ValueTask.FromResult(false);
 
     public TreePath? OwnerOf(TreePath path) => DatabaseFiles.OwnerOf(path);
 

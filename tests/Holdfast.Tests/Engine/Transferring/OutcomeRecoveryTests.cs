@@ -116,6 +116,39 @@ public sealed class OutcomeRecoveryTests : IDisposable
         Assert.Equal(isWritten, BaselineUpdates.Of(outcome, 0, 0).Any(change => !row.Hash!.Equals(change.Entry!.Hash)));
     }
 
+    [Theory]
+    [InlineData("content", true, true)]
+    [InlineData("content", false, false)]
+    [InlineData("of somebody else", true, false)]
+    public async Task A_new_copy_is_recognized_by_the_plan_once_its_source_is_gone(
+        string copy,
+        bool isGone,
+        bool isRecognized
+    )
+    {
+        using var other = new TempDirectory();
+        var (from, to) = (Path.Combine(other.Path, "a"), Path.Combine(_directory.Path, "a"));
+        File.WriteAllText(from, "content");
+        File.WriteAllText(to, copy);
+        File.SetLastWriteTimeUtc(from, DateTime.UnixEpoch.AddYears(50));
+        File.SetLastWriteTimeUtc(to, DateTime.UnixEpoch.AddYears(50));
+        await using var source = LocalStore.Open("source", other.Path, new LocalStoreOptions());
+        await using var store = Open();
+        var creation = new Operation
+        {
+            Kind = OperationKind.Create,
+            Path = TreePath.From("a"),
+            Source = await source.StatAsync(TreePath.From("a"), Cancellation),
+            Reason = "new",
+        };
+        if (isGone)
+            File.Delete(from);
+
+        var outcome = await new OutcomeRecovery(store, "run") { Source = source }.FindAsync(creation, Cancellation);
+
+        Assert.Equal(isRecognized, outcome?.Hash is not null);
+    }
+
     private static void Make(string path, bool isDirectory)
     {
         if (isDirectory)
