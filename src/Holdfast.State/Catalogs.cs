@@ -67,6 +67,15 @@ internal sealed class Catalogs(Gate writer, Gate reader) : ICatalogs, IDisposabl
             },
             cancellation);
 
+    public ValueTask<long> FindLastWrittenAsync(SyncPair pair, CancellationToken cancellation) =>
+        reader.RunAsync(
+            connection => connection
+                .Prepare("SELECT iif(EXISTS (SELECT 1 FROM catalog_segments WHERE leg = ?1 AND last = c.last_segment AND state = ?2) "
+                    + "AND EXISTS (SELECT 1 FROM runs WHERE state = 'running' AND kind <> 'verify'), "
+                    + "(SELECT coalesce(max(last), 0) FROM catalog_segments WHERE leg = ?1 AND state = ?3), last_segment) FROM catalogs c WHERE leg = ?1")
+                .Bind(1, pair.Id).Bind(2, BeingWritten).Bind(3, Complete).First(),
+            cancellation);
+
     public ValueTask<long?> FindLastSegmentAsync(string storeUuid, string name, CancellationToken cancellation) =>
         reader.RunAsync<long?>(
             connection =>

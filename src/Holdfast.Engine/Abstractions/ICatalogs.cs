@@ -64,6 +64,9 @@ public interface ICatalogs
     /// <param name="cancellation">Cancels the call.</param>
     ValueTask<long?> FindLastSegmentAsync(string storeUuid, string name, CancellationToken cancellation);
 
+    /// <summary>The last segment that the store must have: not one that a run may still be writing. 0 for none.</summary>
+    ValueTask<long> FindLastWrittenAsync(SyncPair pair, CancellationToken cancellation);
+
     /// <summary>Names of the stores with catalogs that are to be read: the state was restored, and may be older than they are.</summary>
     ValueTask<IReadOnlyList<string>> ListUnreadAsync(CancellationToken cancellation);
 

@@ -176,24 +176,24 @@ public sealed class CatalogKeeper(IStateDb state, TimeProvider time, string fold
         ArgumentNullException.ThrowIfNull(store);
         if (store.GetCapability<ISystemFileStore>() is not { } files || pair.Entries == 0) return null;
         if (await state.Catalogs.FindAsync(pair, cancellation) is not { } known || (known.IsUnconfirmed && !isJustRead)) return null;
-        if (await FindDamageAsync(known.Name, folder, store, files, isRead, cancellation) is { } damage) return damage;
+        if (await FindDamageAsync(pair, known.Name, folder, store, files, isRead, cancellation) is { } damage) return damage;
         if (folder != Folder || !DuplicatedCatalog.IsIn(store)) return null;
         // Catalogs of version 1 have no copies.
         var catalog = (await CatalogsAsync(files, cancellation)).FirstOrDefault(one => one[0].Catalog == known.Name) ?? [];
         return await HeaderAsync(catalog, store, files, cancellation) is { HasSnapshots: true }
-            ? await FindDamageAsync(known.Name, DuplicatedCatalog.Copies, store, files, isRead, cancellation)
+            ? await FindDamageAsync(pair, known.Name, DuplicatedCatalog.Copies, store, files, isRead, cancellation)
             : null;
     }
 
     private async Task<string?> FindDamageAsync(
-        string name, string place, IStore store, ISystemFileStore files, bool isRead, CancellationToken cancellation)
+        SyncPair pair, string name, string place, IStore store, ISystemFileStore files, bool isRead, CancellationToken cancellation)
     {
         // A run beside the check may add a segment, and delete those that it replaces.
         for (var tries = 1; ; tries++)
         {
-            var last = await state.Catalogs.FindLastSegmentAsync(store.Facts.Uuid, name, cancellation);
+            var last = await state.Catalogs.FindLastWrittenAsync(pair, cancellation);
             var damage = await FindDamageAsync(name, last, place, store, files, isRead, cancellation);
-            if (damage is null || tries == MaxLooks || last == await state.Catalogs.FindLastSegmentAsync(store.Facts.Uuid, name, cancellation)) return damage;
+            if (damage is null || tries == MaxLooks || last == await state.Catalogs.FindLastWrittenAsync(pair, cancellation)) return damage;
         }
     }
 

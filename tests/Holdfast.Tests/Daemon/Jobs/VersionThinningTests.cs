@@ -166,6 +166,22 @@ public sealed class VersionThinningTests : IAsyncDisposable
 
     private void Configure(Func<JobConfig, JobConfig> change) => _config = _config with { Jobs = [change(_config.Jobs[0])] };
 
+    [Theory]
+    [InlineData(true, null)]
+    [InlineData(false, ".holdfast/catalog lacks segment 2")]
+    public async Task A_segment_of_the_catalog_is_missing_only_once_its_run_has_ended(bool isRunning, string? damage)
+    {
+        await ChangeAsync('a', Size, TimeSpan.FromHours(1));
+        var pair = (await _state.Baselines.FindPairAsync("out", await UuidAsync(), Cancellation))!;
+        var run = new RunRecord { Id = "later", Job = "out", Kind = "backup", Destination = "copy", Started = _time.GetUtcNow() };
+        if (isRunning) await new RunLifecycle(_state, run, _time).BeginAsync(Cancellation);
+        await _state.Snapshots.PinAsync(pair, 1, true, Cancellation);
+        Assert.NotNull(await _state.Catalogs.BeginAsync(pair, run, Cancellation));
+        await using var store = await new StoreOpener(_config, _time).OpenAsync("copy", null, writable: false, Cancellation);
+
+        Assert.Equal(damage, await new CatalogKeeper(_state, _time).FindDamageAsync(pair, store, isRead: true, Cancellation));
+    }
+
     [Fact]
     public async Task A_run_over_changed_paths_also_replaces_a_copy_that_a_check_found_damaged()
     {
