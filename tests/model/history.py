@@ -1,11 +1,12 @@
 """The model test of snapshots: random histories, each restored and compared with manifests taken at the time.
 
-usage: history.py PROGRAM STORE [--files DIR] [--untrusted] [--restic PROGRAM REPOSITORY]
+usage: history.py PROGRAM STORE [--files DIR] [--untrusted] [--listed] [--restic PROGRAM REPOSITORY]
                   [--seed N] [--count N] [--seconds N]
 
 STORE is the destination's configuration, such as "kind: local, path: /mnt/disk/NAME". NAME stands for a name that each
 history gets. DIR, with NAME too, is where the files of that store are on this machine; some histories damage them.
 With --untrusted no file gets set-id bits: others than root can write such a store, so its catalog does not grant them.
+With --listed the job has a list of sources.
 With --restic the store has restic's format. That program judges it after each step, and works in it between them.
 Needs root, rsync, setfacl and strace.
 """
@@ -62,6 +63,8 @@ class History(Program):
             self.restic = Restic(options.restic[0], options.restic[1].replace("NAME", name), directory, self.log, seed)
             store += f', format: restic, password: "file:{self.restic.password_file}"'
         self.store = store
+        # "holdfast backup" makes a list, whose sources each have a directory in the copy.
+        self.sources, self.top = ("[source]", "source/") if options.listed else ("source", "")
         self.configure()
 
     def configure(self, more=""):
@@ -69,7 +72,7 @@ class History(Program):
             file.write(
                 f"stores:\n  source: {{ kind: local, path: source }}\n"
                 f"  copy: {{ {self.store} }}\n"
-                f"jobs:\n  save: {{ {self.job}{more}, from: source, to: copy, max-overwrite: none }}\n"
+                f"jobs:\n  save: {{ {self.job}{more}, from: {self.sources}, to: copy, max-overwrite: none }}\n"
             )
 
     def describe(self):
@@ -129,6 +132,7 @@ class History(Program):
         """Follows the advice for new paths of a lost run that are in the way. No other path may be."""
         rows = [row for row in self.rows("findings") if row.get("code") == "conflict"]
         paths = [base64.b64decode(row["path_b64"]) if "path_b64" in row else row["path"].encode() for row in rows]
+        paths = [path.removeprefix(self.top.encode()) for path in paths]
         others = [path for path in paths if not any((one + b"/").startswith(path + b"/") for one in self.unrecorded)]
         expect([str(path) for path in others], "own copies count as conflicts")
         if paths:
@@ -219,7 +223,7 @@ class History(Program):
 
     def check_restore(self, number, is_exact, name, state, *options):
         wanted = self.manifests[number]
-        command = ["restore", "copy:.", "--at", str(number), "--to", f"./{name}", *options]
+        command = ["restore", f"copy:{self.top}.", "--at", str(number), "--to", f"./{name}", *options]
         code, output = self.run(*command, state=state, must_succeed=is_exact)
         if code != 0:
             expect([output] * ("Unhandled" in output or code < 0), "the restore crashed")
@@ -235,7 +239,7 @@ class History(Program):
     def check_diff(self):
         first, last = min(self.manifests), max(self.manifests)
         then, now = self.manifests[first], self.manifests[last]
-        rows = self.rows("diff", "copy:.", "--from", str(first), "--to", str(last))
+        rows = self.rows("diff", f"copy:{self.top}.", "--from", str(first), "--to", str(last))
         added = sum(row["change"] in ("added", "renamed") for row in rows)
         removed = sum(row["change"] in ("removed", "renamed") for row in rows)
         before, after = ({(path, entry["mode"][0] == "d") for path, entry in one.items()} for one in (then, now))
@@ -249,6 +253,7 @@ def main():
     parser.add_argument("store")
     parser.add_argument("--files")
     parser.add_argument("--untrusted", action="store_true")
+    parser.add_argument("--listed", action="store_true")
     parser.add_argument("--restic", nargs=2)
     return try_seeds(parser, History)
 

@@ -24,6 +24,7 @@ internal sealed record Damage(Finding Finding, ContentHash? Hash, BaselineEntry?
 internal sealed class KeptCheck(IStateDb state, CheckedRun check, SyncPair pair, RepairAccess access, TimeProvider time)
 {
     private const int MaxDamages = 10_000;
+    private const int MaxRuns = 10_000;
     private readonly IStore _store = check.Request.Destination;
     private readonly RecordedHashes _hashes = new(state, check.Request.Destination);
 
@@ -35,9 +36,10 @@ internal sealed class KeptCheck(IStateDb state, CheckedRun check, SyncPair pair,
         if (_store.Facts.IsRepository)
             return [.. findings, .. await CheckRepositoryAsync(cancellation)];
         var (result, damages) = (new List<Finding>(), new List<Damage>());
+        var busy = await FindBusyAsync([.. findings.Where(IsOfCopy).Select(one => one.Path)], cancellation);
         foreach (var finding in findings)
         {
-            if (await WasCopiedAnewAsync(finding, cancellation) || await WasMovedAsync(finding, cancellation))
+            if ((IsOfCopy(finding) && busy.Contains(finding.Path)) || await WasMovedAsync(finding, cancellation))
                 continue;
             if (await FindDamageAsync(finding, cancellation) is { } damage)
                 damages.Add(damage);
@@ -110,12 +112,26 @@ internal sealed class KeptCheck(IStateDb state, CheckedRun check, SyncPair pair,
             Subject = first.Subject + next.Subject is { Length: > 0 } both ? both : null,
         };
 
-    // A run beside the check has replaced the copy that was to be read.
-    private async ValueTask<bool> WasCopiedAnewAsync(Finding finding, CancellationToken cancellation) =>
-        finding is { Severity: Severity.Error, Code: "content" }
-        && await state.Baselines.FindFileAsync(pair, finding.Path, cancellation) is { Hash: not null } row
-        && row.VerifiedAt > check.Request.Run.Started.ToUnixTimeSeconds()
-        && await HasAsync(_store, row, cancellation);
+    private static bool IsOfCopy(Finding finding) =>
+        finding is { Severity: Severity.Error, Code: "content" or "differs" };
+
+    // Those of some copies that runs beside the check have changed, or are changing. Their records follow later.
+    private async Task<HashSet<TreePath>> FindBusyAsync(HashSet<TreePath> paths, CancellationToken cancellation)
+    {
+        var busy = new HashSet<TreePath>();
+        foreach (var run in paths.Count == 0 ? [] : await state.Runs.ListAsync(pair.Job, MaxRuns, cancellation))
+        {
+            if (run.IsPlanOnly || run.Destination != _store.Facts.Name || run.Ended <= check.Request.Run.Started)
+                continue;
+            var done = state.Runs.OutcomesAsync(run.Id, cancellation).Where(one => one.Kind == OutcomeKind.Done);
+            var pending = run.Ended is null
+                ? state.Runs.PendingAsync(run.Id, cancellation)
+                : AsyncEnumerable.Empty<Operation>();
+            await foreach (var operation in pending.Concat(done.Select(one => one.Operation)).Where(one => one.Touches))
+                busy.UnionWith(new[] { operation.Path, operation.From ?? operation.Path }.Where(paths.Contains));
+        }
+        return busy;
+    }
 
     // A run beside the check has renamed or expired the copy that was missing.
     private async ValueTask<bool> WasMovedAsync(Finding finding, CancellationToken cancellation) =>
@@ -126,7 +142,7 @@ internal sealed class KeptCheck(IStateDb state, CheckedRun check, SyncPair pair,
 
     private async ValueTask<Damage?> FindDamageAsync(Finding finding, CancellationToken cancellation)
     {
-        if (finding is not { Severity: Severity.Error, Code: "content" or "differs" })
+        if (!IsOfCopy(finding))
             return null;
         if (await state.Baselines.FindFileAsync(pair, finding.Path, cancellation) is not { Hash: { } hash } row)
             return null;
@@ -204,7 +220,12 @@ internal sealed class KeptCheck(IStateDb state, CheckedRun check, SyncPair pair,
                     found.Add(await DescribeAsync(_hashes, version, problem, token));
             }
         );
-        return found.OrderBy(damage => damage.Version!.Span.Until);
+        // A run beside the check removes a version before its record.
+        return await found
+            .OrderBy(damage => damage.Version!.Span.Until)
+            .ToAsyncEnumerable()
+            .Where((damage, token) => IsRecordedAsync(damage.Version!, token))
+            .ToListAsync(cancellation);
     }
 
     /// <summary>Describes a version that cannot be read.</summary>

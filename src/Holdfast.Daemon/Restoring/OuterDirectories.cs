@@ -28,16 +28,14 @@ internal sealed class OuterDirectories(RecordedNames recorded)
     }
 
     /// <summary>The directories above the source of a path that are more restrictive than those above the target.</summary>
-    public IEnumerable<Entry> Protecting(TreePath path) =>
-        AccessLimit.Protecting(
-            from one in recorded.Top?.Above ?? []
-            where
-                recorded
-                    .TargetOf(recorded.LocationOf(path))
-                    .StartsWith($"{one.Key.TrimEnd('/')}/", StringComparison.Ordinal)
-            select AccessLimit.DirectoryWith(one.Value),
-            AboveTarget
-        );
+    public IEnumerable<(string Location, Entry Directory)> Protecting(TreePath path) =>
+        from one in recorded.Top?.Above ?? []
+        where
+            recorded
+                .TargetOf(recorded.LocationOf(path))
+                .StartsWith($"{one.Key.TrimEnd('/')}/", StringComparison.Ordinal)
+        from directory in AccessLimit.Protecting([AccessLimit.DirectoryWith(one.Value)], AboveTarget)
+        select (one.Key, directory);
 
     /// <summary>Creates the missing directories above a source, with the owners, modes and ACLs that they had.</summary>
     /// <exception cref="IOException">One cannot be created.</exception>

@@ -87,6 +87,9 @@ internal sealed class RestoredView(SnapshotStore past, RestoreRequest request)
     /// <summary>Whether entries were listed with less access for that reason.</summary>
     public bool HasLimited { get; private set; }
 
+    /// <summary>The directory above the source that was the reason; null for one in the source.</summary>
+    public (string Location, Entry Directory)? LimitedBy { get; private set; }
+
     /// <summary>The first deleted entry that has a stricter mode than it had, with its last snapshot; null for none.</summary>
     public (TreePath Path, long Snapshot)? Closed { get; private set; }
 
@@ -380,7 +383,8 @@ internal sealed class RestoredView(SnapshotStore past, RestoreRequest request)
         CancellationToken cancellation
     )
     {
-        List<Entry> protecting = entry.Path.Depth == OuterDepth ? [.. Outer?.Protecting(inside) ?? []] : [];
+        var outer = (entry.Path.Depth == OuterDepth ? Outer?.Protecting(inside).ToList() : null) ?? [];
+        var protecting = outer.ConvertAll(one => one.Directory);
         if (target is not null)
             protecting.AddRange(
                 _protecting ??= await AboveAsync(cancellation)
@@ -393,6 +397,7 @@ internal sealed class RestoredView(SnapshotStore past, RestoreRequest request)
         if (limited.Mode == entry.Mode)
             return entry;
         HasLimited = true;
+        LimitedBy ??= outer is [var first, ..] ? first : null;
         return limited;
     }
 

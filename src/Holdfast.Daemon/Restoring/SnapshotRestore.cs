@@ -219,7 +219,7 @@ internal sealed class SnapshotRestore(IStateDb state, IStateDb record, Func<stri
                 .. result.Left,
                 .. newer is null ? [] : new[] { newer },
                 .. owners?.Findings(request.Path) ?? [],
-                .. past.HasLimited ? [Limited(request, to.Facts)] : Array.Empty<Finding>(),
+                .. past.HasLimited ? [Limited(request, to.Facts, past.LimitedBy)] : Array.Empty<Finding>(),
                 .. past.Closed is var (closed, last) ? [Closed(closed, last, from.Facts)] : Array.Empty<Finding>(),
                 .. past.HasKeptAccess ? [KeptAccess(request)] : Array.Empty<Finding>(),
                 .. inexact.Select(one => OfOtherTime(past.Outside(one.Key), one.Value, request.At!.Value)),
@@ -376,14 +376,17 @@ internal sealed class SnapshotRestore(IStateDb state, IStateDb record, Func<stri
             FormattableString.Invariant($"snapshot {snapshot} of {from.Name} has the mode that it had")
         );
 
-    private static Finding Limited(RestoreRequest request, StoreFacts to) =>
+    private static Finding Limited(RestoreRequest request, StoreFacts to, (string Location, Entry Saved)? outer) =>
         to.Fidelity.Mode
             ? new(
                 Protected,
                 Severity.Info,
                 request.Path,
                 "a directory protected the original, and the target is more open, so what is restored into it gets a stricter mode",
-                "to keep all modes, restore into a directory with mode 700"
+                request.KeepsPath && outer is var (location, saved)
+                    ? $"give {location} its saved owner {saved.Uid}:{saved.Gid} and mode {Convert.ToString(saved.Mode, 8)}"
+                        + $"{(saved.Xattrs is { HasAcl: true } ? " with its access control list" : "")}, and repeat with --force"
+                    : "to keep all modes, restore into a directory with mode 700"
             )
             : new(
                 Protected,

@@ -32,6 +32,11 @@ public sealed class ModelTests(NewCeph bucket) : IClassFixture<NewCeph>, IDispos
     public void Snapshots_on_a_disk_are_restored_as_they_were(bool isEncrypted) =>
         Check($"kind: local, path: {_directory.Path}/NAME{(isEncrypted ? Encryption() : "")}", _directory.Path);
 
+    [Fact]
+    [Trait("lane", "slow")]
+    public void Snapshots_of_a_list_of_sources_are_restored_as_they_were() =>
+        Check($"kind: local, path: {_directory.Path}/NAME", _directory.Path, "--listed");
+
     // Histories that went wrong once. Other changes in tree.py give these seeds other histories.
     [Theory]
     [InlineData("12")]

@@ -182,6 +182,25 @@ public sealed class VersionThinningTests : IAsyncDisposable
         Assert.Equal(damage, await new CatalogKeeper(_state, _time).FindDamageAsync(pair, store, isRead: true, Cancellation));
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_copy_that_a_run_is_replacing_beside_a_check_is_not_damaged(bool isPlanned)
+    {
+        _config = _config with { Jobs = [_config.Jobs[0], _config.Jobs[0] with { Name = "check", Kind = JobKind.Verify, ReadPercent = 100 }] };
+        await ChangeAsync('a', Size, TimeSpan.FromHours(1));
+        var run = new RunRecord { Id = "beside", Job = "out", Kind = "backup", Destination = "copy", Started = _time.GetUtcNow() };
+        await new RunLifecycle(_state, run, _time).BeginAsync(Cancellation);
+        var replacement = new Operation { Seq = 1, Kind = OperationKind.Replace, Path = TreePath.From(isPlanned ? "file" : "other"), Reason = "changed" };
+        await _state.Runs.AddOperationsAsync(run.Id, [replacement], Cancellation);
+        foreach (var place in new[] { "data/file", "copy/file" }) await File.WriteAllTextAsync(In(place), "later", Cancellation);
+
+        await Runner().RunAsync("check", RunTrigger.Command, Scope.All, planOnly: false, null, Cancellation);
+
+        var found = await new CheckFindings(_state).OpenAsync("out", "copy", Cancellation);
+        Assert.Fail(string.Join("|", found));
+    }
+
     [Fact]
     public async Task A_run_over_changed_paths_also_replaces_a_copy_that_a_check_found_damaged()
     {
