@@ -1,6 +1,8 @@
 using Holdfast.Adapters.Files;
+using Holdfast.Daemon;
 using Holdfast.Daemon.Configuration;
 using Holdfast.Daemon.Jobs;
+using Holdfast.Daemon.Jobs.Logging;
 using Holdfast.Daemon.Jobs.Running;
 using Holdfast.Daemon.Jobs.StoreAccess;
 using Holdfast.Engine.Abstractions;
@@ -187,18 +189,20 @@ public sealed class VersionThinningTests : IAsyncDisposable
     [InlineData(false)]
     public async Task A_copy_that_a_run_is_replacing_beside_a_check_is_not_damaged(bool isPlanned)
     {
-        _config = _config with { Jobs = [_config.Jobs[0], _config.Jobs[0] with { Name = "check", Kind = JobKind.Verify, ReadPercent = 100 }] };
-        await ChangeAsync('a', Size, TimeSpan.FromHours(1));
+        var config = _config with { StateDirectory = In("own"), Jobs = [_config.Jobs[0], _config.Jobs[0] with { Name = "check", Kind = JobKind.Verify }] };
+        await using var process = HoldfastProcess.Open(config, writes: true, null, Log.Silent, _time, new Random(1));
+        var (state, runner) = (process.Services.State, process.Services.Runner);
+        await File.WriteAllTextAsync(In("data/file"), "saved", Cancellation);
+        await runner.RunAsync("out", RunTrigger.Command, Scope.All, planOnly: false, null, Cancellation);
         var run = new RunRecord { Id = "beside", Job = "out", Kind = "backup", Destination = "copy", Started = _time.GetUtcNow() };
-        await new RunLifecycle(_state, run, _time).BeginAsync(Cancellation);
+        await new RunLifecycle(state, run, _time).BeginAsync(Cancellation);
         var replacement = new Operation { Seq = 1, Kind = OperationKind.Replace, Path = TreePath.From(isPlanned ? "file" : "other"), Reason = "changed" };
-        await _state.Runs.AddOperationsAsync(run.Id, [replacement], Cancellation);
-        foreach (var place in new[] { "data/file", "copy/file" }) await File.WriteAllTextAsync(In(place), "later", Cancellation);
+        await state.Runs.AddOperationsAsync(run.Id, [replacement], Cancellation);
+        foreach (var place in new[] { "data/file", "copy/file" }) await File.WriteAllTextAsync(In(place), "changed", Cancellation);
 
-        await Runner().RunAsync("check", RunTrigger.Command, Scope.All, planOnly: false, null, Cancellation);
+        await runner.RunAsync("check", RunTrigger.Command, Scope.All, planOnly: false, null, Cancellation);
 
-        var found = await new CheckFindings(_state).OpenAsync("out", "copy", Cancellation);
-        Assert.Fail(string.Join("|", found));
+        Assert.Equal(isPlanned, await new CheckFindings(state).DamagedAsync("out", "copy", Cancellation) is []);
     }
 
     [Fact]
