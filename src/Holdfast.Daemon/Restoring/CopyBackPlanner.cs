@@ -187,8 +187,8 @@ internal sealed class CopyBackPlanner(
         // One that a new system has made would show what is restored into it to those whom the original kept out.
         var there = Examined.GetValueOrDefault(change.Path, change.Destination!);
         var exposes = Exposes(change);
-        // One that keeps out somebody whom the saved one let in was given its access on purpose.
-        var isNew = IsNew(there, change.Source!) && !AccessLimit.IsMoreOpen(change.Source!, there);
+        // What is added from a later copy meets the directories that the same restore has made.
+        var isNew = IsNew(there, change.Source!) && (request.IsAddition || !MayBeRestored(there, change.Source!));
         if (!isPart)
         {
             var isClosed = exposes && isNew && !(request.KeepsAccess && AccessLimit.GivesMore(change.Source!, there));
@@ -237,15 +237,14 @@ internal sealed class CopyBackPlanner(
 
     // Whether a directory was made after the saved one. Servers have no status times, and some tell no birth times:
     // there it may also be one that was opened on purpose, unless an earlier state is wanted or it has its own list.
-    // Every directory that a restore has made is younger than an earlier snapshot, so that proves nothing.
-    // One with the saved time was restored too.
     private bool IsNew(Entry there, Entry saved) =>
-        !IsEarlier
-        && there.Mtime != saved.Mtime
-        && (
-            there.Ctime != 0 && there.Btime != 0
-                ? there.Btime > FileTimes.LastChange(saved)
-                : there.Btime > Math.Max(saved.Mtime, (saved.Saved?.PlacedAt ?? 0) * 1_000_000_000)
-                    || (request.At is null && there.Xattrs is not { HasAcl: true })
-        );
+        there.Ctime != 0 && there.Btime != 0
+            ? there.Btime > FileTimes.LastChange(saved)
+            : there.Btime > Math.Max(saved.Mtime, (saved.Saved?.PlacedAt ?? 0) * 1_000_000_000)
+                || (request.At is null && there.Xattrs is not { HasAcl: true });
+
+    // A restore makes new directories too, whose access may have been changed on purpose since. They are younger than
+    // any earlier snapshot, have the saved time, or keep out somebody whom the saved one let in.
+    private bool MayBeRestored(Entry there, Entry saved) =>
+        IsEarlier || there.Mtime == saved.Mtime || AccessLimit.IsMoreOpen(saved, there);
 }

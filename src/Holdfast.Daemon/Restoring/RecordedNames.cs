@@ -176,12 +176,41 @@ internal sealed class RecordedNames
             }
             if (names.Count > 1)
                 snapshot ??= await FindSnapshotAsync(saved, cancellation);
-            found.Add(names[Math.Max(0, names.FindLastIndex(one => one.Since <= snapshot))].Named);
+            var at = Math.Max(0, names.FindLastIndex(one => one.Since <= snapshot));
+            // An account that got another number still owns what was not given to anybody since.
+            while (
+                at > 0
+                && HasMoved(saved.Part.Copy.Pair, names[at - 1], names[at].Since)
+                && await HadSameOwnersAsync(saved, names[at].Since - 1, cancellation)
+            )
+                at--;
+            found.Add(names[at].Named);
         }
         return found;
     }
 
     private static Scope Only(TreePath path) => Scope.Of([new ScopeItem(path, false)]);
+
+    // Whether a name had got another number by a snapshot.
+    private bool HasMoved(SyncPair pair, (long Since, NamedAccount Named) was, long by) =>
+        _names
+            .Where(one => one.Key.Pair == pair.Id && one.Key.Account.IsGroup == was.Named.Account.IsGroup)
+            .SelectMany(one => one.Value)
+            .Any(one => one.Named.Name == was.Named.Name && one.Since > was.Since && one.Since <= by);
+
+    private async ValueTask<bool> HadSameOwnersAsync(SavedEntry saved, long snapshot, CancellationToken cancellation)
+    {
+        var now = saved.Row;
+        return await _state
+            .Snapshots.ReadAsync(saved.Part.Copy.Pair, snapshot, Only(now.Path), cancellation)
+            .AnyAsync(
+                then =>
+                    then.Row.Path == now.Path
+                    && (then.Row.Source.Uid, then.Row.Source.Gid) == (now.Source.Uid, now.Source.Gid)
+                    && (then.Row.Extra?.Xattrs ?? Xattrs.None).HasSameAcl(now.Extra?.Xattrs ?? Xattrs.None),
+                cancellation
+            );
+    }
 
     private void NameSpareNumbers()
     {

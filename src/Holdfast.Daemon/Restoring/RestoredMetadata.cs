@@ -66,6 +66,8 @@ internal sealed class RestoredMetadata(
 
         if (source.Saved is { IsMalformed: true })
             report(Finding.Malformed(source.Path));
+        if (source is { IsFile: true, Saved.IsUnfinished: true } && DumpFiles.Has(source.Path))
+            report(CutOff(source.Path));
         if (source.Saved is { GoneAt: > 0 } row && row.Uncopied.HasFlag(UncopiedAttributes.Inferred))
             report(Inferred(source.Path));
         ReportUnkept(operation, wanted, report);
@@ -239,6 +241,15 @@ internal sealed class RestoredMetadata(
             path,
             "the run that saved it was lost before it recorded owners, permissions and attributes; it has those of its copy",
             "check them with ls -l and getfacl"
+        );
+
+    private static Finding CutOff(TreePath path) =>
+        new(
+            SnapshotFindings.Doubtful,
+            Severity.Warning,
+            path,
+            "it was still being written when it was saved, so its end may be missing",
+            "test it before you use it; 'holdfast versions' lists other versions"
         );
 
     private static Finding OtherList(Entry entry, string cause) =>

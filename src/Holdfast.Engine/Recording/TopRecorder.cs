@@ -176,13 +176,20 @@ public sealed class TopRecorder
         ImmutableDictionary<AccountId, string> names
     )
     {
-        foreach (var account in _isFull ? _seen.Concat(names.Keys) : _seen)
+        List<AccountId> wanted = [.. _isFull ? _seen.Concat(names.Keys) : _seen];
+        for (var i = 0; i < wanted.Count; i++)
         {
+            var account = wanted[i];
             names = names.SetItem(account, names.GetValueOrDefault(account, ""));
             try
             {
-                if (_asked.Add(account) && accounts.NameOf(account.Id, account.IsGroup) is { } name)
-                    names = names.SetItem(account, name);
+                if (!_asked.Add(account) || accounts.NameOf(account.Id, account.IsGroup) is not { } name)
+                    continue;
+                var earlier = names[account];
+                names = names.SetItem(account, name);
+                // This tells an account that got another number from one that was renamed or deleted.
+                if (earlier.Length > 0 && earlier != name && accounts.IdOf(earlier, account.IsGroup) is { } id)
+                    wanted.Add(account with { Id = id });
             }
             catch (IOException)
             {

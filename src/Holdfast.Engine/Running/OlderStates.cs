@@ -128,7 +128,9 @@ public sealed class OlderStates(IStateDb state, IStore source, IReadOnlyList<(Sy
                     Likeness(entry, row) > (isOtherContent ? 0 : likeWanted)
                     && await HasContentAsync(entry, row, cancellation)
                 )
-                    return EntryAge.Older;
+                    return mayBeWanted && !isOtherContent && WasClosed(entry, wanted!)
+                        ? EntryAge.Newer
+                        : EntryAge.Older;
             }
         }
         // What cannot be read, or has changed since it was listed, is not known to be older.
@@ -141,6 +143,10 @@ public sealed class OlderStates(IStateDb state, IStore source, IReadOnlyList<(Sy
             : likeWanted > 0 ? EntryAge.Same
             : EntryAge.Newer;
     }
+
+    // Revoking access often leads back to an earlier state. In doubt, nobody gets it again.
+    private bool WasClosed(Entry entry, BaselineEntry wanted) =>
+        _kept.Mode && AccessLimit.GivesMore(wanted.AsSaved().ForStore(_kept.KeepsAcls()), entry);
 
     private async ValueTask<bool> HasContentAsync(Entry entry, BaselineEntry row, CancellationToken cancellation) =>
         !entry.IsFile

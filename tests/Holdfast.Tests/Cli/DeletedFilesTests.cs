@@ -28,6 +28,22 @@ public sealed class DeletedFilesTests : IDisposable
         Assert.DoesNotContain("db.sql.gz", await _stage.RunAsync(null, "findings"), StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task A_restore_names_a_dump_that_was_saved_while_it_was_written()
+    {
+        _stage.Write("data/other", "1");
+        await using var dump = File.Create(_stage.Place("data/db.sql"));
+        RandomAccess.Write(dump.SafeFileHandle, new byte[100_000], 0);
+        await _stage.RunAsync(ExitCode.Done, "run", "backup");
+
+        var told = await _stage.RunAsync(ExitCode.Failed, "restore", "--backup", "one", "--to", "./back");
+
+        Assert.Contains("db.sql: it was still being written", told, StringComparison.Ordinal);
+        await dump.DisposeAsync();
+        await _stage.RunAsync(ExitCode.Done, "run", "backup");
+        await _stage.RunAsync(ExitCode.Done, "restore", "--backup", "one", "--to", "./whole");
+    }
+
     [Theory]
     [InlineData("data", "one/db.sql")]
     [InlineData("[data]", "one/data/db.sql")]

@@ -429,6 +429,24 @@ public sealed class SnapshotCommandTests : IDisposable
         Assert.Equal(mode, ModeOf("bob/diary"));
     }
 
+    [Theory]
+    [InlineData("600", "644")]
+    [InlineData("644", "600")]
+    public async Task An_update_does_not_give_back_access_that_was_revoked(string first, string last)
+    {
+        _stage.Write("data/pay", "secret");
+        foreach (var mode in new[] { first, last })
+        {
+            Tools.Run("chmod", mode, _stage.Place("data/pay"));
+            await _stage.DayAsync();
+        }
+        Tools.Run("chmod", first, _stage.Place("data/pay"));
+
+        await _stage.RunAsync(ExitCode.Done, "restore", "data:.", "--from", "one", "--update");
+
+        Assert.Equal("600", ModeOf("pay"));
+    }
+
     private string ModeOf(string path) => Convert.ToString((int)File.GetUnixFileMode(_stage.Place($"data/{path}")), 8);
 
     [Fact]

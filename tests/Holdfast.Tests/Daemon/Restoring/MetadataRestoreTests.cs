@@ -265,9 +265,10 @@ public sealed class MetadataRestoreTests
         lab.Shell("data", "echo 1 > thesis; chown 48002 thesis");
         lab.Accounts[48002] = "dan";
         await lab.BackUpAsync();
-        (lab.Accounts[48002], lab.Accounts[48003]) = ("eve", "dan");
+        lab.Accounts[48002] = "eve";
         lab.Shell("data", "echo 2 > later; chown 48002 later");
         await lab.BackUpAsync();
+        lab.Accounts[48003] = "dan";
 
         Assert.Empty(await lab.RestoreAsync("back"));
 
@@ -560,6 +561,26 @@ public sealed class MetadataRestoreTests
         Assert.Empty(await lab.RestoreAsync("back"));
 
         Assert.Equal("902 902 902 901", lab.Shell("back", "echo $(stat -c %u early late kept other)"));
+    }
+
+    [Theory]
+    [InlineData("ada", "902 902 901")]
+    [InlineData("other", "901 901 901")]
+    public async Task Files_that_kept_the_old_number_of_their_owner_follow_that_account(string second, string owners)
+    {
+        Assert.SkipUnless(Posix.IsRoot, "only root sets owners");
+        await using var lab = new MetadataFixture();
+        lab.Shell("data", "echo x | tee same edited; chown 901 same edited");
+        lab.Accounts[901] = "ada";
+        await lab.BackUpAsync();
+        (lab.Accounts[901], lab.Accounts[902]) = ("bob", second);
+        lab.Shell("data", "echo more >> edited; echo y > new; chown 901 new");
+        await lab.BackUpAsync();
+        await lab.LoseStateAsync();
+
+        Assert.Empty(await lab.RestoreAsync("back"));
+
+        Assert.Equal(owners, lab.Shell("back", "echo $(stat -c %u same edited new)"));
     }
 
     [Theory]
