@@ -192,6 +192,7 @@ internal sealed class OwnerMap
                 ? (
                     $"{who} does not exist here, and is restored as {(uint)number}",
                     $"create the {kind} and restore again with --force"
+                        + (other is null ? "" : $", or if it was renamed to {other}, with --numeric-owners --force")
                 )
                 : (
                     $"a {kind} without a name is restored as {(uint)number}",
