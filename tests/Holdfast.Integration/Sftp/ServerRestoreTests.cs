@@ -166,7 +166,7 @@ public sealed class ServerRestoreTests : IAsyncLifetime
         var top = store == "lab" ? _lab.Source("") : _server.Root;
         Shell.Run("cd \"$1\"; mkdir -m 755 ann; echo x > ann/file; setfacl -m u:5002:- ann; touch -d @9 ann", top);
         (await _lab.RunAsync("run")).Ended(0);
-        Shell.Run("cd \"$1\"; rm -r ann; mkdir -m 755 ann; echo y > ann/.bashrc; touch -d @9 ann", top);
+        Shell.Run("cd \"$1\"; rm -r ann; mkdir -m 755 ann; echo y > ann/.bashrc; touch -d @10 ann", top);
 
         (await _lab.RunAsync("restore", $"{store}:{path}")).Ended(0);
 
