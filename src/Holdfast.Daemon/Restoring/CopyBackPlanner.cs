@@ -243,8 +243,8 @@ internal sealed class CopyBackPlanner(
             : there.Btime > Math.Max(saved.Mtime, (saved.Saved?.PlacedAt ?? 0) * 1_000_000_000)
                 || (request.At is null && there.Xattrs is not { HasAcl: true });
 
-    // A restore makes new directories too, whose access may have been changed on purpose since. They are younger than
-    // any earlier snapshot, have the saved time, or keep out somebody whom the saved one let in.
+    // A restore also creates directories, and their permissions may have been changed on purpose since.
+    // Signs of that: a later snapshot exists, the time is the saved one, or saved access was revoked.
     private bool MayBeRestored(Entry there, Entry saved) =>
         IsEarlier || there.Mtime == saved.Mtime || AccessLimit.IsMoreOpen(saved, there);
 }

@@ -144,7 +144,7 @@ public sealed class OlderStates(IStateDb state, IStore source, IReadOnlyList<(Sy
             : EntryAge.Newer;
     }
 
-    // Revoking access often leads back to an earlier state. In doubt, nobody gets it again.
+    // A file whose access was revoked can match an earlier state. An update must not grant that access again.
     private bool WasClosed(Entry entry, BaselineEntry wanted) =>
         _kept.Mode && AccessLimit.GivesMore(wanted.AsSaved().ForStore(_kept.KeepsAcls()), entry);
 
