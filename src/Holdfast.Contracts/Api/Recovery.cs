@@ -112,6 +112,9 @@ public sealed record FoundSource
 
     /// <summary>Its directory; null if it was none of the machine, or that is not recorded.</summary>
     public string? Path { get; init; }
+
+    /// <summary>Whether file systems that were mounted inside it are saved too.</summary>
+    public bool HasMounts { get; init; }
 }
 
 /// <summary>A restore of all sources of a job.</summary>

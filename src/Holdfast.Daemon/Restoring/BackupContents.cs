@@ -53,6 +53,7 @@ internal sealed class BackupContents(IStateDb state, StoreFacts store)
         var (names, places) = (SourceList.StoresOf(copy.Source), SourceList.StoresOf(top?.Extra?.Names?.Location));
         var keep = copy.Kind == "backup" ? (await state.Catalogs.FindAsync(copy.Pair, cancellation))?.Keep : null;
         var isList = SourceList.Is(copy.Source);
+        var mounts = await state.Baselines.MountsAsync(copy.Pair, cancellation);
         return new FoundJob
         {
             Name = copy.Pair.Job,
@@ -66,6 +67,7 @@ internal sealed class BackupContents(IStateDb state, StoreFacts store)
                         {
                             Name = name,
                             Path = places.Count == names.Count && places[at].StartsWith('/') ? places[at] : null,
+                            HasMounts = mounts.Any(mount => !isList || mount.Path.IsBelow(TreePath.From(name))),
                         }
                 ),
             ],

@@ -94,16 +94,12 @@ internal sealed partial class BackupSetup
         if (FindSource(path) is { } known && (!needsName || known == source.Name))
             return known;
         if (_present.FindStore(source.Name) is not { } other)
-        {
-            var entry = Entry(source.Name, ["kind: local", $"path: {YamlText.Scalar(path)}"]);
-            _text = ConfigText.AddEntry(_text, "stores", entry);
-            return source.Name;
-        }
+            return AddSource(source.Name, path, source.HasMounts);
         return needsName
             ? throw new JobException(
                 $"the backup needs the name '{source.Name}', which the store {other.Location} has; "
                     + "restore to that folder, or remove the store"
             )
-            : AddSource(path);
+            : AddSource(NewSourceName(path), path, source.HasMounts);
     }
 }

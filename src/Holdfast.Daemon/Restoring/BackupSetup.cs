@@ -43,7 +43,7 @@ internal sealed partial class BackupSetup(ConfigSources sources, string before)
         {
             if (job is not null && Saves(job, folder))
                 continue;
-            from.Add(FindSource(folder) ?? AddSource(folder));
+            from.Add(FindSource(folder) ?? AddSource(NewSourceName(folder), folder, hasMounts: false));
             if (job is not null)
                 _text = ConfigText.AddItem(_text, from[^1], "jobs", job.Name, "from");
         }
@@ -126,10 +126,16 @@ internal sealed partial class BackupSetup(ConfigSources sources, string before)
             )
             ?.Name;
 
-    private string AddSource(string folder)
+    private string NewSourceName(string folder) => NewName(folder == "/" ? "system" : folder, "");
+
+    private string AddSource(string name, string folder, bool hasMounts)
     {
-        var name = NewName(folder == "/" ? "system" : folder, "");
-        _text = ConfigText.AddEntry(_text, "stores", Entry(name, ["kind: local", $"path: {YamlText.Scalar(folder)}"]));
+        string[] settings = ["kind: local", $"path: {YamlText.Scalar(folder)}"];
+        _text = ConfigText.AddEntry(
+            _text,
+            "stores",
+            Entry(name, hasMounts ? [.. settings, "mounts: include"] : settings)
+        );
         return name;
     }
 

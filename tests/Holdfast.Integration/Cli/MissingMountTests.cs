@@ -52,6 +52,19 @@ public sealed class MissingMountTests : IDisposable
     }
 
     [Fact]
+    public async Task A_backup_that_is_continued_still_includes_its_mounts()
+    {
+        await BeginAsync("kind: backup");
+        File.Delete(_lab.ConfigFile);
+        Directory.Delete(_lab.StateDirectory, recursive: true);
+        File.WriteAllText(Path.Combine(Disk, "new"), "on the disk");
+
+        (await _lab.RunAsync("backup", _lab.Source(""), _lab.Copy(""))).Ended(0);
+
+        Assert.Equal("on the disk", await File.ReadAllTextAsync(_lab.Copy("proj/data/new"), Cancellation));
+    }
+
+    [Fact]
     public async Task Somebody_can_approve_that_a_disk_is_gone_for_good()
     {
         await BeginAsync("kind: mirror, extraneous: delete");

@@ -2469,6 +2469,7 @@ export interface components {
         FoundSource: {
             name: string;
             path?: null | string;
+            has_mounts: boolean;
         };
         Identity: {
             name: string;
