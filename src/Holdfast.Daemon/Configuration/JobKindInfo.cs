@@ -100,9 +100,9 @@ public sealed record JobKindInfo(JobKind Kind, string Name, JobEffect Effect)
 /// <param name="Now">When the run begins.</param>
 /// <param name="Source">What the source can represent; null for a job on one store.</param>
 /// <param name="Destination">What the destination can represent.</param>
-/// <param name="Doubtful">For a check, files that are read in any case.</param>
+/// <param name="Known">For a check, the open findings of earlier checks and of the job that copies the files.</param>
 public sealed record PlannerInput(
-    HoldfastConfig Config, JobConfig Job, IAccounts Accounts, DateTimeOffset Now, Fidelity? Source, Fidelity Destination, IReadOnlySet<TreePath> Doubtful)
+    HoldfastConfig Config, JobConfig Job, IAccounts Accounts, DateTimeOffset Now, Fidelity? Source, Fidelity Destination, IReadOnlyList<Finding> Known)
 {
     /// <summary>For a check, the job that copied the files.</summary>
     public JobConfig? Writer { get; init; }

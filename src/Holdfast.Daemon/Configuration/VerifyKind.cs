@@ -18,7 +18,7 @@ internal static class VerifyKind
     private static VerifyPlanner CreatePlanner(PlannerInput input)
     {
         var (parts, part) = JobRules.ReadShare(input.Job, input.Turn ?? JobRules.DayOf(input.Config, input.Now));
-        return new VerifyPlanner(parts, part, input.Doubtful, JobRules.Mirror(input.Writer ?? input.Job, input.Now));
+        return new VerifyPlanner(parts, part, input.Known, JobRules.Mirror(input.Writer ?? input.Job, input.Now));
     }
 
     private static void Validate(JobConfig job, SectionCheck check)

@@ -83,6 +83,9 @@ public sealed record Finding(string Code, Severity Severity, TreePath Path, stri
     /// <summary>Whether it reports what the configuration leaves out. Acknowledged once, it stays so when it comes back unchanged, as a disk does at each start.</summary>
     public bool IsOfConfiguration => Code is MountSkipped or "max-size" or "min-size" or "max-age";
 
+    /// <summary>Whether a check has read other content than is recorded.</summary>
+    public bool IsOfContent => Code is "content" or Version;
+
     /// <summary>Whether it is about a file that has no room in the destination. Only who reports it knows; it is not kept.</summary>
     public bool LacksRoom { get; init; }
 

@@ -10,14 +10,21 @@ namespace Holdfast.Engine.Planning;
 /// </summary>
 /// <param name="slices">1 reads everything, 20 a twentieth, 0 nothing.</param>
 /// <param name="slice">Which slice, from 0.</param>
-/// <param name="doubtful">Names that are read whatever the share.</param>
+/// <param name="known">Open findings of earlier checks and of the job that copies the files.</param>
 /// <param name="rules">Rules of the job that copied the files.</param>
-public sealed class VerifyPlanner(int slices, int slice, IReadOnlySet<TreePath> doubtful, MirrorRules rules) : IPlanner
+public sealed class VerifyPlanner(int slices, int slice, IReadOnlyList<Finding> known, MirrorRules rules) : IPlanner
 {
     /// <summary>Code of the findings about what no run has recorded.</summary>
     public const string Unrecorded = "unrecorded";
 
+    /// <summary>Code of the findings about what the job has failed to save.</summary>
+    public const string Unsaved = "unsaved";
+
     private readonly FileLimits _limits = new(rules);
+    private readonly HashSet<TreePath> _doubtful = [.. known.Where(one => one.IsOfContent).Select(one => one.Path)];
+    private readonly ILookup<TreePath, Finding> _unsaved = known
+        .Where(one => one.Code is "failed" or Finding.NotCopied || (rules.IsBackup && one.Code is ("refused" or Finding.Conflict)))
+        .ToLookup(one => one.Path);
     private bool _hasRecords;
     private bool _lacksRecords;
     private bool _hasSourceFiles;
@@ -45,7 +52,7 @@ public sealed class VerifyPlanner(int slices, int slice, IReadOnlySet<TreePath> 
             return;
         }
         var isSourceKnown = change is { SourceState: not SideState.Unknown, Source: not { Kind: EntryKind.Special } };
-        if (isSourceKnown && Difference(change) is { } difference) sink.Report(difference);
+        if (isSourceKnown && Difference(change) is { } difference) sink.Report(WithCause(change, difference));
         // Whatever became of the source, the copy must have the recorded content.
         if (!isSourceKnown || change.SourceState == SideState.Content) change = change with { Source = null };
         if (CanBeRead(change) && Why(change) is { } reason) sink.Add(Check(change, reason));
@@ -56,7 +63,7 @@ public sealed class VerifyPlanner(int slices, int slice, IReadOnlySet<TreePath> 
 
     /// <summary>Whether the version of a path in a place of the trash is read. The same share applies as to files.</summary>
     public bool ReadsVersion(TreePath path, TreePath place) =>
-        (slices > 0 && SliceOf(place) == slice) || doubtful.Contains(path);
+        (slices > 0 && SliceOf(place) == slice) || _doubtful.Contains(path);
 
     // Without its source, a copy is compared with the recorded hash.
     private static bool CanBeRead(Change change) =>
@@ -82,7 +89,7 @@ public sealed class VerifyPlanner(int slices, int slice, IReadOnlySet<TreePath> 
 
     private string? Why(Change change) =>
         slices > 0 && SliceOf(change.Path) == slice ? "read on schedule"
-        : doubtful.Contains(change.Path) ? "differed when it was last read"
+        : _doubtful.Contains(change.Path) ? "differed when it was last read"
         : HasMoved(change.Baseline!.Source, change.Source) || HasMoved(change.Baseline.Destination, change.Destination) ? "its status changed since it was recorded"
         : null;
 
@@ -112,6 +119,16 @@ public sealed class VerifyPlanner(int slices, int slice, IReadOnlySet<TreePath> 
         var message = string.Join("; ", new[] { source is null ? null : $"source: {source}", destination is null ? null : $"destination: {destination}" }.OfType<string>());
         var isOnlyCopy = severity == Severity.Error && change.Source is null && !change.IsDirectory && isExpected;
         return new Finding("differs", severity, change.Path, message, isOnlyCopy ? "the source no longer has it; 'holdfast versions' shows other copies" : "the next run of the job corrects it, or reports why not");
+    }
+
+    // A change that a run has tried to save in vain does not just wait for the next one.
+    private Finding WithCause(Change change, Finding difference)
+    {
+        if (difference.Severity > Severity.Info || change.Source is null || _unsaved.Count == 0)
+            return difference;
+        return change.Path.AndAbove().SelectMany(path => _unsaved[path]).FirstOrDefault() is { } cause
+            ? new Finding(Unsaved, Severity.Warning, change.Path, $"the job could not save it: {cause.Message}", cause.Advice)
+            : difference;
     }
 
     // What the job keeps of what the source no longer has is as it should be. It records that of files; directories it keeps without a record.

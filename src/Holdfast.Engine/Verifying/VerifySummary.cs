@@ -71,6 +71,7 @@ public sealed record VerifySummary
         "repaired" => "damaged and repaired",
         "catalog" => "damaged catalog",
         "missing" => "missing in the destination",
+        VerifyPlanner.Unsaved => "that the job could not save",
         "differs" => "different from the record",
         "unlisted" => "unreadable directories",
         "changed" => "changed while being read",

@@ -55,6 +55,25 @@ public sealed class KeptCheckTests : IDisposable
     }
 
     [Fact]
+    public async Task A_check_fails_while_the_job_cannot_save_a_file()
+    {
+        _stage.Write("data/first", "saved");
+        await _stage.DayAsync();
+        _stage.Write("data/file", "good");
+        await _stage.RunAsync(ExitCode.Done, "verify", "backup");
+        _stage.Write("one/file/of-another-program", "in the way");
+        await _stage.RunAsync(ExitCode.Failed, "run", "backup");
+
+        var output = await _stage.RunAsync(ExitCode.Failed, "verify", "backup");
+
+        Assert.Contains("data and one differ: 1 that the job could not save", output, StringComparison.Ordinal);
+        Assert.Contains("data and two agree", output, StringComparison.Ordinal);
+        Directory.Delete(_stage.Place("one/file"), recursive: true);
+        await _stage.DayAsync();
+        await _stage.RunAsync(ExitCode.Done, "verify", "backup");
+    }
+
+    [Fact]
     public async Task Snapshots_are_damaged_and_checks_incomplete_until_the_content_is_back()
     {
         await SaveAsync();

@@ -46,9 +46,12 @@ public sealed class CheckFindings(IStateDb state)
             .Select(ends => (ends[0], ends[1])),
     ];
 
-    /// <summary>Paths whose content differed from the record when it was last read.</summary>
-    public async ValueTask<IReadOnlySet<TreePath>> DoubtfulAsync(string writer, string destination, CancellationToken cancellation) =>
-        (await OpenAsync(writer, destination, cancellation)).Where(open => IsOfContent(open.Finding)).Select(open => open.Finding.Path).ToHashSet();
+    /// <summary>What the next check knows beforehand: the open findings of the job and of its checks in a destination.</summary>
+    public async ValueTask<IReadOnlyList<Finding>> KnownAsync(string writer, string destination, CancellationToken cancellation) =>
+    [
+        .. (await OpenAsync(writer, destination, cancellation)).Select(open => open.Finding),
+        .. (await state.Findings.OpenAsync(writer, Maximum, cancellation)).Select(open => open.Finding).Where(one => one.Store == destination),
+    ];
 
     /// <summary>Whether a finding is about damage that a run over its path may repair.</summary>
     public static bool IsDamage(Finding finding) =>
@@ -69,7 +72,7 @@ public sealed class CheckFindings(IStateDb state)
         var open = await OpenAsync(ended.Job, ended.Destination, cancellation);
         if (open.Count == 0) return;
         var left = open.Select(one => one.Finding)
-            .Where(finding => IsOfContent(finding) || finding.Code == Repaired || finding.Subject is not null).ToList();
+            .Where(finding => finding.IsOfContent || finding.Code == Repaired || finding.Subject is not null).ToList();
         if (left.Count > 0)
         {
             var (written, settled) = (new HashSet<TreePath>(), new HashSet<TreePath>());
@@ -90,6 +93,4 @@ public sealed class CheckFindings(IStateDb state)
         }
         await state.Findings.ReplaceAsync(KeyOf(ended.Job), ended.Destination, scope, left, ended.Ended ?? ended.Started, cancellation);
     }
-
-    private static bool IsOfContent(Finding finding) => finding.Code is "content" or Version;
 }

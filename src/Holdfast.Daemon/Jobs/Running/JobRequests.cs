@@ -59,11 +59,11 @@ public sealed class JobRequests(HoldfastConfig config, IAccounts accounts, TimeP
     /// <param name="destination">The store that is changed or checked.</param>
     /// <param name="before">What was recorded of both stores before they were opened.</param>
     /// <param name="scope">The part of the stores that is scanned.</param>
-    /// <param name="doubtful">For a check, paths that are read in any case; null for none.</param>
+    /// <param name="known">See <see cref="PlannerInput.Known"/>; null for none.</param>
     /// <param name="selects">Which files are copied; null for all that the job includes.</param>
     /// <param name="turn">See <see cref="PlannerInput.Turn"/>.</param>
     /// <exception cref="JobException">The job cannot run as configured.</exception>
-    public RunRequest Build(JobConfig job, RunRecord run, IStore? source, IStore destination, StoresBefore before, Scope scope, IReadOnlySet<TreePath>? doubtful = null, Func<TreePath, bool>? selects = null, int? turn = null)
+    public RunRequest Build(JobConfig job, RunRecord run, IStore? source, IStore destination, StoresBefore before, Scope scope, IReadOnlyList<Finding>? known = null, Func<TreePath, bool>? selects = null, int? turn = null)
     {
         ArgumentNullException.ThrowIfNull(job);
         ArgumentNullException.ThrowIfNull(destination);
@@ -75,7 +75,7 @@ public sealed class JobRequests(HoldfastConfig config, IAccounts accounts, TimeP
             Source = source,
             Destination = destination,
             Before = before,
-            Planner = create(new PlannerInput(config, job, accounts, time.GetUtcNow(), source?.Facts.Fidelity, destination.Facts.Fidelity, doubtful ?? new HashSet<TreePath>())
+            Planner = create(new PlannerInput(config, job, accounts, time.GetUtcNow(), source?.Facts.Fidelity, destination.Facts.Fidelity, known ?? [])
             {
                 Writer = writer,
                 Selects = selects,

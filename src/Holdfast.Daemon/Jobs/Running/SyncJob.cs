@@ -218,15 +218,15 @@ internal sealed class SyncJob(Func<RunRequest, RunRequest>? adjust = null) : IJo
         var (job, name, services) = (run.Job, run.Order.Destination, run.Services);
         var (config, state, requests) = (services.Config, services.State, services.Requests);
         var (source, destination, before) = stores;
-        var doubtful = job.KindInfo.ChecksAnotherJob
-            ? await new CheckFindings(state).DoubtfulAsync(requests.WriterOf(job, name).Name, name, cancellation)
+        var known = job.KindInfo.ChecksAnotherJob
+            ? await new CheckFindings(state).KnownAsync(requests.WriterOf(job, name).Name, name, cancellation)
             : null;
         var room = new RoomMaker(config, state, job, run.Record.Id, destination, services.Ids.Next, services.Time)
         {
             MakeMore = services.Options.MakeRoom,
         };
         var turn = job.ReadPercent is > 0 and < 100 ? await FindTurnAsync(run, cancellation) : (int?)null;
-        return requests.Build(job, run.Record, source, destination, before, scope, doubtful, selects, turn) with
+        return requests.Build(job, run.Record, source, destination, before, scope, known, selects, turn) with
         {
             Lifecycle = run.Lifecycle,
             Overlapping = run.Order.IsPlanOnly

@@ -17,7 +17,7 @@ public sealed class VerifyPlannerTests
         var known = new BaselineEntry { Path = there.Path, Kind = EntryKind.File, Size = 1, Source = Stamp.Of(there), Destination = Stamp.Of(there), GoneAt = goneAt };
         var plan = new PlanText();
 
-        new VerifyPlanner(0, 0, new HashSet<TreePath>(), new MirrorRules { IsBackup = true }).Take(
+        new VerifyPlanner(0, 0, [], new MirrorRules { IsBackup = true }).Take(
             new Change { Path = there.Path, IsDirectory = false, Baseline = known, SourceState = SideState.Removed, Destination = destination == SideState.Removed ? null : there, DestinationState = destination }, plan);
 
         Assert.Equal(found, string.Join("; ", plan.Findings.Select(finding => finding.Message)));
@@ -37,7 +37,7 @@ public sealed class VerifyPlannerTests
         var known = new BaselineEntry { Path = there.Path, Kind = kind, Source = Stamp.Of(there), Destination = Stamp.Of(there) };
         var plan = new PlanText();
 
-        new VerifyPlanner(0, 0, new HashSet<TreePath>(), new MirrorRules { IsCopy = isCopy, Extraneous = extraneous }).Take(
+        new VerifyPlanner(0, 0, [], new MirrorRules { IsCopy = isCopy, Extraneous = extraneous }).Take(
             new Change { Path = there.Path, IsDirectory = there.IsDirectory, Baseline = known, SourceState = SideState.Removed, Destination = there, DestinationState = SideState.Same }, plan);
 
         Assert.Equal(found, string.Join("; ", plan.Findings.Select(finding => finding.Message)));
@@ -81,7 +81,7 @@ public sealed class VerifyPlannerTests
     {
         var there = new Entry { Path = TreePath.From("f"), Kind = EntryKind.File, Size = 1, Mtime = 5, Inode = 7 };
         var known = new BaselineEntry { Path = there.Path, Kind = EntryKind.File, Size = 1, Source = Stamp.Of(there), Destination = Stamp.Of(there) };
-        var (plan, planner) = (new PlanText(), new VerifyPlanner(0, 0, new HashSet<TreePath>(), new MirrorRules()));
+        var (plan, planner) = (new PlanText(), new VerifyPlanner(0, 0, [], new MirrorRules()));
         var change = new Change { Path = there.Path, IsDirectory = false, Baseline = known, SourceState = SideState.Removed, Destination = there, DestinationState = SideState.Same };
 
         planner.Take(change, plan);
@@ -94,7 +94,7 @@ public sealed class VerifyPlannerTests
     private static Severity SeverityOf(Change change)
     {
         var plan = new PlanText();
-        new VerifyPlanner(0, 0, new HashSet<TreePath>(), new MirrorRules()).Take(change, plan);
+        new VerifyPlanner(0, 0, [], new MirrorRules()).Take(change, plan);
         return Assert.Single(plan.Findings).Severity;
     }
 }

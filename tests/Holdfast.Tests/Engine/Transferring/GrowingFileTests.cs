@@ -125,7 +125,7 @@ public sealed class GrowingFileTests : IAsyncDisposable
         var run = await _lab.Engine.RunAsync(request with
         {
             Run = request.Run with { Job = "check", Kind = "verify" }, BaselineJob = "mirror", Source = new FaultyStore(_lab.Source, _faults),
-            Planner = new VerifyPlanner(0, 0, new HashSet<TreePath>(), new MirrorRules()), IncludesSettled = true, IsReadOnly = true, Pairs = false, MayStream = false,
+            Planner = new VerifyPlanner(0, 0, [], new MirrorRules()), IncludesSettled = true, IsReadOnly = true, Pairs = false, MayStream = false,
         }, TestContext.Current.CancellationToken);
         return (run.State, run.Tally.Done);
     }
