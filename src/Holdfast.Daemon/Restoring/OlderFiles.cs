@@ -16,6 +16,7 @@ internal sealed class OlderFiles
     private readonly HashSet<TreePath> _aboveNewer = [];
     private readonly List<Finding> _findings = [];
     private long _unnamed;
+    private TreePath? _opened;
 
     /// <summary>Compares what is in the target with the history.</summary>
     public static async Task<OlderFiles> FindAsync(
@@ -84,12 +85,24 @@ internal sealed class OlderFiles
                     ? "kept: it is newer than the snapshot, which does not have it"
                     : "kept: it was changed after the snapshot"
             );
+        else if (age == EntryAge.Stricter)
+            Name(
+                there,
+                "kept: it gives less access than the snapshot, as it did earlier; unless that was revoked since, add --force"
+            );
+        else if (
+            age == EntryAge.Older
+            && change.Source is { } saved
+            && AccessLimit.GivesMore(saved, there)
+            && !IsBelowOpened(there)
+        )
+            Name(there, "it had the access of an earlier snapshot, and gets that of this one, which lets in others");
         else if (age == EntryAge.EarlierTime && there.IsFile)
             Name(
                 there,
                 "replaced and moved to the trash: no snapshot has it like this, but its time is before that of the saved file"
             );
-        return age != EntryAge.Newer;
+        return age is not (EntryAge.Newer or EntryAge.Stricter);
     }
 
     /// <summary>What is to be said about the entries that match no recorded state.</summary>
@@ -105,10 +118,10 @@ internal sealed class OlderFiles
                 )
             );
 
-    // Only the restore knows the numbers that owners have here. A file that lacks names gets them by a comparison.
+    // Only the restore knows the numbers that owners have here. A file that may lack names gets them by a comparison.
     private static EntryAge AgeOfSame(Entry there, Entry saved, Fidelity kept) =>
         kept.Owner && (there.Uid, there.Gid) != (saved.Uid, saved.Gid) ? EntryAge.Newer
-        : kept.HardLinks && there.IsFile && there.Links < saved.Links ? EntryAge.Older
+        : kept.HardLinks && !there.IsDirectory && saved.Links > 1 && there.Links <= saved.Links ? EntryAge.Older
         : EntryAge.Same;
 
     private void Add(Entry there, Entry? saved, EntryAge age)
@@ -119,6 +132,14 @@ internal sealed class OlderFiles
         _others[(there.Path, there.IsDirectory)] = (age, Stamp.Of(there));
         if (age == EntryAge.Newer && saved is null)
             _aboveNewer.UnionWith(there.Path.Parent.AndAbove());
+    }
+
+    private bool IsBelowOpened(Entry there)
+    {
+        if (_opened is { } directory && there.Path.IsBelow(directory))
+            return true;
+        _opened = there.Path;
+        return false;
     }
 
     private void Name(Entry there, string message)

@@ -63,6 +63,17 @@ public static class AccessLimit
     /// <summary>Whether an entry grants any permission that another one does not.</summary>
     public static bool GivesMore(Entry entry, Entry other) => Within(entry, other).Mode != entry.Mode;
 
+    /// <summary>
+    /// Whether an entry differs from another one in that access was revoked. A removed grant counts as that, although
+    /// its user could get more through a group.
+    /// </summary>
+    public static bool IsStricter(Entry entry, Entry other)
+    {
+        var (ours, theirs) = (Grants(entry), Grants(other));
+        var lacksGrants = !ours.Except(theirs).Any() && theirs.Except(ours).All(removed => removed.Bits != 0);
+        return GivesMore(other, entry) && (lacksGrants || !GivesMore(entry, other));
+    }
+
     /// <summary>The directories above one place that keep out somebody who can pass all those above another.</summary>
     public static IEnumerable<Entry> Protecting(IEnumerable<Entry> above, IReadOnlyList<Entry> aboveOther) =>
         above.Where(directory => aboveOther.All(other => IsMoreOpen(other, directory)));

@@ -137,11 +137,14 @@ internal sealed class FirstRun(IStateDb state, RunRequest request, SyncPair pair
                 _writtenSince.Add(path);
             }
             if (
-                age == EntryAge.Same
+                age is EntryAge.Same or EntryAge.Stricter
                 && wanted is { HasPrivileges: true }
                 && await LacksPrivilegesAsync(entry, wanted, cancellation)
             )
+            {
                 _unprivileged++;
+                continue;
+            }
             if (age is EntryAge.Same or EntryAge.Newer || (entry.IsDirectory && age == EntryAge.EarlierTime))
                 continue;
             // A deleted directory may have to stay for newer files, so it is no reason to ask by itself.

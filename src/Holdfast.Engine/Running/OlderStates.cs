@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
 using Holdfast.Engine.Transferring;
@@ -12,6 +13,9 @@ public enum EntryAge
 
     /// <summary>It is as an earlier snapshot has it.</summary>
     Older,
+
+    /// <summary>It is as an earlier snapshot has it, which gave less access. That may also have been revoked since.</summary>
+    Stricter,
 
     /// <summary>
     /// It is not known as an earlier state, but has an earlier time than the saved one. Edits give a later time, and
@@ -38,10 +42,12 @@ public sealed record ComparedEntry(Entry Entry, TreePath Path, BaselineEntry? Wa
 /// <param name="snapshots">The snapshot of each job that has saved them.</param>
 public sealed class OlderStates(IStateDb state, IStore source, IReadOnlyList<(SyncPair Pair, Snapshot At)> snapshots)
 {
-    private const int Identical = 4;
+    private const int Identical = 8;
 
     private readonly Fidelity _kept = source.Facts.Fidelity;
     private readonly RunProgress _progress = new();
+    private readonly Dictionary<AccountId, AccountId> _present = [];
+    private ImmutableDictionary<AccountId, string>? _names;
 
     /// <summary>The age of each of some entries.</summary>
     public async Task<List<(ComparedEntry Compared, EntryAge Age)>> CompareAsync(
@@ -57,6 +63,7 @@ public sealed class OlderStates(IStateDb state, IStore source, IReadOnlyList<(Sy
             var root = await state
                 .Snapshots.ReadAsync(pair, at.Number, top, cancellation)
                 .FirstOrDefaultAsync(cancellation);
+            _names ??= root?.Row.Extra?.Names?.Names;
             var selection = root?.Row.Extra?.Selection ?? Selection.All;
             await foreach (var (row, since, _) in state.Snapshots.ReadAllAsync(pair, paths, cancellation))
             {
@@ -120,7 +127,7 @@ public sealed class OlderStates(IStateDb state, IStore source, IReadOnlyList<(Sy
             )
                 entry = entry with { Xattrs = (await store.ReadXattrsAsync(entry, cancellation)).Xattrs };
             likeWanted = mayBeWanted ? Likeness(entry, wanted!) : 0;
-            foreach (var row in similar)
+            foreach (var row in similar.OrderByDescending(row => Likeness(entry, row)))
             {
                 var isOtherContent =
                     row.Hash is { } hash && wanted?.Hash is { } other && hash.Kind == other.Kind && !hash.Equals(other);
@@ -128,8 +135,8 @@ public sealed class OlderStates(IStateDb state, IStore source, IReadOnlyList<(Sy
                     Likeness(entry, row) > (isOtherContent ? 0 : likeWanted)
                     && await HasContentAsync(entry, row, cancellation)
                 )
-                    return mayBeWanted && !isOtherContent && WasClosed(entry, wanted!)
-                        ? EntryAge.Newer
+                    return mayBeWanted && !isOtherContent && IsStricter(row, wanted!)
+                        ? EntryAge.Stricter
                         : EntryAge.Older;
             }
         }
@@ -144,9 +151,34 @@ public sealed class OlderStates(IStateDb state, IStore source, IReadOnlyList<(Sy
             : EntryAge.Newer;
     }
 
-    // A file whose access was revoked can match an earlier state. An update must not grant that access again.
-    private bool WasClosed(Entry entry, BaselineEntry wanted) =>
-        _kept.Mode && AccessLimit.GivesMore(wanted.AsSaved().ForStore(_kept.KeepsAcls()), entry);
+    private bool IsStricter(BaselineEntry row, BaselineEntry wanted)
+    {
+        var (earlier, later) = (
+            row.AsSaved().ForStore(_kept.KeepsAcls()),
+            wanted.AsSaved().ForStore(_kept.KeepsAcls())
+        );
+        var lacksPrivileges = wanted.HasPrivileges && !row.HasPrivileges && !AccessLimit.GivesMore(earlier, later);
+        return _kept.Mode && (lacksPrivileges || AccessLimit.IsStricter(earlier, later));
+    }
+
+    // The account that has the recorded name on this machine.
+    private AccountId Present(AccountId saved)
+    {
+        if (_present.TryGetValue(saved, out var known))
+            return known;
+        try
+        {
+            var id = _names?.GetValueOrDefault(saved) is { Length: > 0 } name
+                ? source.GetCapability<IAccountStore>()?.IdOf(name, saved.IsGroup)
+                : null;
+            return _present[saved] = saved with { Id = id ?? saved.Id };
+        }
+        // Without the name service, only numbers can be compared.
+        catch (IOException)
+        {
+            return _present[saved] = saved;
+        }
+    }
 
     private async ValueTask<bool> HasContentAsync(Entry entry, BaselineEntry row, CancellationToken cancellation) =>
         !entry.IsFile
@@ -155,7 +187,7 @@ public sealed class OlderStates(IStateDb state, IStore source, IReadOnlyList<(Sy
 
     /// <summary>
     /// 0 if an entry has other metadata than a state, otherwise up to <see cref="Identical"/>. On a new machine,
-    /// accounts can have other numbers, and files other labels. These only decide between otherwise equal states.
+    /// accounts can have other numbers, and files other labels or no privileges. These only decide between otherwise equal states.
     /// </summary>
     private int Likeness(Entry entry, BaselineEntry row)
     {
@@ -175,20 +207,44 @@ public sealed class OlderStates(IStateDb state, IStore source, IReadOnlyList<(Sy
             || !Rights(own, Acl.Default).SequenceEqual(Rights(recorded, Acl.Default))
         )
             return 0;
-        // A restore may have withheld privileges, so only those count that the state does not have.
         bool[] differences =
         [
-            !own.HasSameAcl(recorded) || (_kept.Owner && (entry.Uid, entry.Gid) != (saved.Uid, saved.Gid)),
-            (entry.Mode & setIds & ~saved.Mode) != 0 || (own.HasCapabilities && !recorded.HasCapabilities),
-            own.Withheld.Keys.Except(recorded.Withheld.Keys).Any() || (own.Flags & ~recorded.Flags) != FileFlags.None,
+            _kept.Owner && IsOther(new AccountId(false, saved.Uid), entry.Uid),
+            _kept.Owner && IsOther(new AccountId(true, saved.Gid), entry.Gid),
+            !own.HasSameAcl(recorded) && !(HasSameAccounts(Acl.Access) && HasSameAccounts(Acl.Default)),
+            ((entry.Mode ^ saved.Mode) & setIds) != 0,
+            own.Flags != recorded.Flags,
+            own.Withheld.Any(one => !Has(recorded, one)),
+            recorded.Withheld.Any(one => !Has(own, one)),
         ];
         return Identical - differences.Count(differs => differs);
 
         bool HasModeOf(Entry other) => (entry.Mode | setIds) == (other.Mode | setIds);
+
+        static bool Has(Xattrs attributes, KeyValuePair<string, ImmutableArray<byte>> one) =>
+            attributes.Withheld.TryGetValue(one.Key, out var value) && value.SequenceEqual(one.Value);
+
+        bool IsOther(AccountId account, int id) => id != account.Id && id != Present(account).Id;
+
+        bool HasSameAccounts(string list) =>
+            EntriesOf(own, list)
+                .ToHashSet()
+                .SetEquals(
+                    EntriesOf(recorded, list)
+                        .Select(one =>
+                            one.Subject is AccessSubject.User or AccessSubject.Group
+                                ? one with
+                                {
+                                    Id = Present(new AccountId(one.Subject == AccessSubject.Group, one.Id)).Id,
+                                }
+                                : one
+                        )
+                );
     }
 
     private static IEnumerable<(AccessSubject, AccessKinds)> Rights(Xattrs attributes, string name) =>
-        attributes.Values.TryGetValue(name, out var list)
-            ? FilePermissions.ParseAccessList(list.AsSpan()).Select(one => (one.Subject, one.Allowed)).Order()
-            : [];
+        EntriesOf(attributes, name).Select(one => (one.Subject, one.Allowed)).Order();
+
+    private static IReadOnlyList<AccessListEntry> EntriesOf(Xattrs attributes, string name) =>
+        attributes.Values.TryGetValue(name, out var list) ? FilePermissions.ParseAccessList(list.AsSpan()) : [];
 }

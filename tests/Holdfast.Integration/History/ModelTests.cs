@@ -136,6 +136,18 @@ public sealed class ModelTests(NewCeph bucket) : IClassFixture<NewCeph>, IDispos
     public void A_restore_gives_nobody_access_that_they_did_not_have(string? seed) =>
         Run("access.py", seed is null ? [] : ["--seed", seed, "--seconds", "0"]);
 
+    // The seeds are of histories that went wrong once.
+    [Theory]
+    [InlineData("3")]
+    [InlineData("4")]
+    [InlineData("15")]
+    [InlineData("18")]
+    [InlineData("20")]
+    [InlineData(null, Traits = ["lane", "long"])]
+    [Trait("lane", "slow")]
+    public void A_source_from_an_older_disk_is_brought_up_to_the_later_backup(string? seed) =>
+        Run("older.py", seed is null ? [] : ["--seed", seed, "--seconds", "0"]);
+
     private static void Check(string store, string? files, params string[] options) =>
         Run("history.py", [store, .. files is null ? [] : new[] { "--files", $"{files}/NAME" }, .. options]);
 

@@ -21,6 +21,18 @@ public sealed class AccessLimitTests
     }
 
     [Fact]
+    public void A_removed_grant_is_stricter_and_a_removed_denial_or_another_group_is_not()
+    {
+        var plain = File(1, 6, 0);
+        var withReader = File(1, 6, 0, Named(AccessSubject.User, 2, 4));
+
+        Assert.True(AccessLimit.IsStricter(plain, withReader));
+        Assert.False(AccessLimit.IsStricter(withReader, plain));
+        Assert.False(AccessLimit.IsStricter(plain, File(1, 6, 0, Named(AccessSubject.User, 2, 0))));
+        Assert.False(AccessLimit.IsStricter(plain, File(2, 6, 0)));
+    }
+
+    [Fact]
     public void Nobody_gets_what_one_of_the_lists_denies()
     {
         var random = new Random(7);
