@@ -45,6 +45,9 @@ public sealed record Finding(string Code, Severity Severity, TreePath Path, stri
     /// <summary>Code of findings about what no job saves, such as a destination inside its source.</summary>
     public const string LeftOut = "left-out";
 
+    /// <summary>The code of a dump that was not finished when a run read it.</summary>
+    public const string BeingWritten = "being-written";
+
     /// <summary>The code of directories whose files a run cannot copy, although no rule excludes them.</summary>
     public const string NotCopied = "not-copied";
 

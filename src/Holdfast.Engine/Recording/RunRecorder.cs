@@ -260,7 +260,7 @@ public sealed class RunRecorder(IStateDb state, RunRecord run, SyncPair? pair, b
     // The beginning of a log is of use, that of a dump is not. It needs a person if no later run finds the file complete.
     private static Finding? OfUnfinishedDump(Outcome outcome) =>
         outcome is not { Kind: OutcomeKind.Done or OutcomeKind.Changed, IsDue: true, Operation.Path: var path } || !DumpFiles.Has(path) ? null : new Finding(
-            "being-written", Severity.Info, path, $"it was still being written, so its copy {(outcome.Kind == OutcomeKind.Done ? "has only its beginning" : "is the whole one from before")}",
+            Finding.BeingWritten, Severity.Info, path, $"it was still being written, so its copy {(outcome.Kind == OutcomeKind.Done ? "has only its beginning" : "is the whole one from before")}",
             "run the job after the program that writes it, or watch the source") { WarnAfter = TimeSpan.FromHours(12) };
 
     private static Finding? WithoutAcl(Outcome outcome) =>

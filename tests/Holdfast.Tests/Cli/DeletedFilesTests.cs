@@ -34,10 +34,11 @@ public sealed class DeletedFilesTests : IDisposable
         _stage.Write("data/other", "1");
         await using var dump = File.Create(_stage.Place("data/db.sql"));
         RandomAccess.Write(dump.SafeFileHandle, new byte[100_000], 0);
-        await _stage.RunAsync(ExitCode.Done, "run", "backup");
+        var run = await _stage.RunAsync(ExitCode.Done, "run", "backup");
 
         var told = await _stage.RunAsync(ExitCode.Failed, "restore", "--backup", "one", "--to", "./back");
 
+        Assert.Contains("db.sql: it was still being written", run, StringComparison.Ordinal);
         Assert.Contains("db.sql: it was still being written", told, StringComparison.Ordinal);
         await dump.DisposeAsync();
         await _stage.RunAsync(ExitCode.Done, "run", "backup");
