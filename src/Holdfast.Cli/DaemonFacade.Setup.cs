@@ -37,8 +37,8 @@ internal sealed partial class DaemonFacade
         var sources = Sources(file, null);
         var text = new SettingsFile(sources).Read();
         var change = new BackupSetup(sources, text).Plan(request);
-        return change.IsNewJob && await FindEarlierAsync(change, sources, request, cancellation) is [_, ..] earlier
-            ? new BackupSetup(sources, text).Plan(request with { Earlier = earlier })
+        return change.IsNewJob && await FindEarlierAsync(change, sources, request, cancellation) is { } continued
+            ? new BackupSetup(sources, text).Plan(continued)
             : change;
     }
 
@@ -86,7 +86,8 @@ internal sealed partial class DaemonFacade
         }
     }
 
-    private async Task<IReadOnlyList<FoundJob>> FindEarlierAsync(
+    // The request with what its destination tells of an earlier backup; null if that cannot be read.
+    private async Task<BackupArguments?> FindEarlierAsync(
         BackupChange change,
         ConfigSources sources,
         BackupArguments request,
@@ -106,12 +107,16 @@ internal sealed partial class DaemonFacade
         {
             await using var store = await services.Stores.ForTest(readable).OpenAsync(name, null, false, cancellation);
             await StoreRecords.ReadSteadyAsync(services.State, context.Time, store, cancellation);
-            return await new BackupContents(services.State, store.Facts).ListJobsAsync(cancellation);
+            return request with
+            {
+                Earlier = await new BackupContents(services.State, store.Facts).ListJobsAsync(cancellation),
+                HasPlainNames = store.GetCapability<IEncryptedStore>() is { HidesNames: false },
+            };
         }
         // The test of the destination reports it.
         catch (StoreException)
         {
-            return [];
+            return null;
         }
     }
 

@@ -100,8 +100,11 @@ public sealed record FoundJob
     /// <summary>Whether each source has a directory of its name in the store.</summary>
     public bool IsList { get; init; }
 
-    /// <summary>Its retention rules, filters and limits, each as a field in YAML.</summary>
+    /// <summary>Its retention rules, filters, limits and other settings, each as a field in YAML.</summary>
     public required IReadOnlyList<string> Settings { get; init; }
+
+    /// <summary>The fields that say when it ran.</summary>
+    public IReadOnlyList<string>? Schedule { get; init; }
 }
 
 /// <summary>A source of a recorded job.</summary>
@@ -113,8 +116,8 @@ public sealed record FoundSource
     /// <summary>Its directory; null if it was none of the machine, or that is not recorded.</summary>
     public string? Path { get; init; }
 
-    /// <summary>Whether file systems that were mounted inside it are saved too.</summary>
-    public bool HasMounts { get; init; }
+    /// <summary>What is saved of it and how, each as a field of a store in YAML.</summary>
+    public IReadOnlyList<string>? Settings { get; init; }
 }
 
 /// <summary>A restore of all sources of a job.</summary>

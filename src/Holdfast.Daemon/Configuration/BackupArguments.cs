@@ -15,6 +15,9 @@ internal sealed record BackupArguments(IReadOnlyList<string> Folders, string Des
 
     /// <summary>The jobs of an earlier installation that the destination has records of, the latest first.</summary>
     public IReadOnlyList<FoundJob> Earlier { get; init; } = [];
+
+    /// <summary>Whether the destination is encrypted already, without its names.</summary>
+    public bool HasPlainNames { get; init; }
 }
 
 /// <summary>The change of the configuration that a <see cref="BackupArguments"/> needs.</summary>
@@ -36,6 +39,9 @@ internal sealed record BackupChange(
 
     /// <summary>Whether no job wrote to the destination before.</summary>
     public bool IsNewJob { get; init; }
+
+    /// <summary>The sources that the continued backup had, and that the new job lacks.</summary>
+    public IReadOnlyList<string> LeftOut { get; init; } = [];
 
     /// <summary>The secret files that the new text names.</summary>
     public required NewSecrets Secrets { get; init; }

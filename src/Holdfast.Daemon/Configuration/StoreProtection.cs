@@ -26,7 +26,7 @@ internal sealed record StoreProtection(string Field, RecoverySheet? Sheet)
     )
     {
         if (request.KeyFiles.Count > 0)
-            return new(FieldOf([.. request.KeyFiles.Select(own => $"file:{own}")]), null);
+            return new(FieldOf([.. request.KeyFiles.Select(own => $"file:{own}")], request.HasPlainNames), null);
         if (!(request.Encrypts ?? store.IsRemote))
             return null;
         var text = SheetOf(EncryptionKey.Create(RandomNumberGenerator.Fill), fields, location);

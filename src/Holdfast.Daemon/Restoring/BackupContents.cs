@@ -53,7 +53,7 @@ internal sealed class BackupContents(IStateDb state, StoreFacts store)
         var (names, places) = (SourceList.StoresOf(copy.Source), SourceList.StoresOf(top?.Extra?.Names?.Location));
         var keep = copy.Kind == "backup" ? (await state.Catalogs.FindAsync(copy.Pair, cancellation))?.Keep : null;
         var isList = SourceList.Is(copy.Source);
-        var mounts = await state.Baselines.MountsAsync(copy.Pair, cancellation);
+        var carried = new CarriedSettings(top?.Extra?.Names?.Settings ?? []);
         return new FoundJob
         {
             Name = copy.Pair.Job,
@@ -67,17 +67,22 @@ internal sealed class BackupContents(IStateDb state, StoreFacts store)
                         {
                             Name = name,
                             Path = places.Count == names.Count && places[at].StartsWith('/') ? places[at] : null,
-                            HasMounts = mounts.Any(mount => !isList || mount.Path.IsBelow(TreePath.From(name))),
+                            Settings = [.. carried.OfSource(name)],
                         }
                 ),
             ],
-            Settings = [.. SettingsOf(keep, top?.Extra?.Selection ?? Selection.All, isList ? names : [])],
+            Settings =
+            [
+                .. SettingsOf(keep, top?.Extra?.Selection ?? Selection.All, isList ? names : []),
+                .. carried.OfJob(copy.Kind),
+            ],
+            Schedule = [.. carried.Schedule],
         };
     }
 
     private static IEnumerable<string> SettingsOf(KeepRules? keep, Selection selection, IReadOnlyList<string> listed)
     {
-        // A record does not say to which of several sources caches and ignore files apply. In doubt more is saved.
+        // Of several sources, each has its caches and ignore files among its own settings.
         var rules = selection
             .Filters.Rules.Where(rule => listed.Count == 0 || rule.File is null or { Syntax: RuleSyntax.Rsync })
             // The configuration puts these before the rules of a list.

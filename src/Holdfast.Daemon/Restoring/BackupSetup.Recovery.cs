@@ -94,12 +94,12 @@ internal sealed partial class BackupSetup
         if (FindSource(path) is { } known && (!needsName || known == source.Name))
             return known;
         if (_present.FindStore(source.Name) is not { } other)
-            return AddSource(source.Name, path, source.HasMounts);
+            return AddSource(source.Name, path, source.Settings ?? []);
         return needsName
             ? throw new JobException(
                 $"the backup needs the name '{source.Name}', which the store {other.Location} has; "
                     + "restore to that folder, or remove the store"
             )
-            : AddSource(NewSourceName(path), path, source.HasMounts);
+            : AddSource(NewSourceName(path), path, source.Settings ?? []);
     }
 }

@@ -43,7 +43,7 @@ internal sealed partial class BackupSetup(ConfigSources sources, string before)
         {
             if (job is not null && Saves(job, folder))
                 continue;
-            from.Add(FindSource(folder) ?? AddSource(NewSourceName(folder), folder, hasMounts: false));
+            from.Add(FindSource(folder) ?? AddSource(NewSourceName(folder), folder, []));
             if (job is not null)
                 _text = ConfigText.AddItem(_text, from[^1], "jobs", job.Name, "from");
         }
@@ -64,6 +64,7 @@ internal sealed partial class BackupSetup(ConfigSources sources, string before)
         {
             Location = location,
             IsNewJob = job is null,
+            LeftOut = [.. earlier?.Sources.Except(continued).Select(source => source.Path ?? source.Name) ?? []],
             Secrets = _secrets,
             Sheet = sheet,
         };
@@ -128,13 +129,12 @@ internal sealed partial class BackupSetup(ConfigSources sources, string before)
 
     private string NewSourceName(string folder) => NewName(folder == "/" ? "system" : folder, "");
 
-    private string AddSource(string name, string folder, bool hasMounts)
+    private string AddSource(string name, string folder, IReadOnlyList<string> settings)
     {
-        string[] settings = ["kind: local", $"path: {YamlText.Scalar(folder)}"];
         _text = ConfigText.AddEntry(
             _text,
             "stores",
-            Entry(name, hasMounts ? [.. settings, "mounts: include"] : settings)
+            Entry(name, ["kind: local", $"path: {YamlText.Scalar(folder)}", .. settings])
         );
         return name;
     }
@@ -190,7 +190,14 @@ internal sealed partial class BackupSetup(ConfigSources sources, string before)
     {
         var isList = earlier?.IsList != false || from.Count > 1;
         // The filters of a single source would match other paths in a list.
-        var rules = (earlier?.Settings ?? []).Where(rule => isList == earlier!.IsList || IsKeep(rule)).ToList();
+        var rules = (earlier?.Settings ?? [])
+            .Where(rule => isList == earlier!.IsList || !Sets(rule, "filters"))
+            .ToList();
+        var schedule = earlier?.Schedule?.ToList() ?? [];
+        if (!schedule.Exists(field => Sets(field, "cron") || Sets(field, "every")))
+            schedule.Insert(0, $"cron: {YamlText.Quoted(ConfigInit.Cron(ConfigInit.Nightly)!)}");
+        if (!schedule.Exists(field => Sets(field, "watch")))
+            schedule.Add("watch: off");
         var name = Free(
             "backup",
             $"backup-{ConfigInit.NameOf(destination)}",
@@ -201,14 +208,13 @@ internal sealed partial class BackupSetup(ConfigSources sources, string before)
             "kind: backup",
             isList ? $"from: [{string.Join(", ", from.Select(YamlText.Scalar))}]" : $"from: {YamlText.Scalar(from[0])}",
             $"to: [{YamlText.Scalar(destination)}]",
-            $"cron: {YamlText.Quoted(ConfigInit.Cron(ConfigInit.Nightly)!)}",
-            "watch: off",
-            .. rules.Exists(IsKeep) ? rules : rules.Prepend("keep: { days: 30 }"),
+            .. schedule,
+            .. rules.Exists(rule => Sets(rule, "keep")) ? rules : rules.Prepend("keep: { days: 30 }"),
         ];
         _text = ConfigText.AddEntry(_text, "jobs", Entry(name, settings));
         return name;
 
-        static bool IsKeep(string rule) => rule.StartsWith("keep:", StringComparison.Ordinal);
+        static bool Sets(string field, string key) => field.StartsWith($"{key}:", StringComparison.Ordinal);
     }
 
     private StoreConfig Describe(string location) =>

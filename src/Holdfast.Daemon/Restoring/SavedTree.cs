@@ -226,6 +226,16 @@ internal sealed class SavedTree(IStateDb state, IReadOnlyList<SavedPart> parts)
             );
     }
 
+    // Each source of a list has its own directory, whatever else is in the list.
+    private async ValueTask<bool> HasSourceOfAsync(SavedPart part, SavedEntry entry, CancellationToken cancellation)
+    {
+        if (!SourceList.Is(part.Copy.Source) || !SourceList.Is(entry.Part.Copy.Source) || entry.Row.Path.IsRoot)
+            return part.Copy.Source == entry.Part.Copy.Source;
+        var directory = new ScopeItem(TreePath.FromBytes(entry.Row.Path.Top.ToArray()), false);
+        return part.Copy.Source == entry.Part.Copy.Source
+            || await ReadAsync(part, Scope.Of([directory]), cancellation).AnyAsync(cancellation);
+    }
+
     // A job that got another name has taken over the files of the earlier one, and knows when they were deleted.
     // Its complete snapshot of the same source also has all that it selects.
     private async ValueTask<bool> IsOutdatedAsync(SavedEntry entry, CancellationToken cancellation)
@@ -237,7 +247,7 @@ internal sealed class SavedTree(IStateDb state, IReadOnlyList<SavedPart> parts)
         {
             if (
                 later.Found is { Snapshot: { IsComplete: true, IsDoubtful: false, IsReconstructed: false } snapshot }
-                && later.Copy.Source == entry.Part.Copy.Source
+                && await HasSourceOfAsync(later, entry, cancellation)
                 && await IsOfWholeSourceAsync(later, cancellation)
                 && await IsOfWholeSourceAsync(entry.Part, cancellation)
                 && (await FindSelectionAsync(later, cancellation)).Includes(

@@ -172,7 +172,7 @@ internal static class SnapshotFindings
             isAll ? Finding.MountSkipped : Note,
             isAll ? Severity.Warning : Severity.Info,
             request.Path,
-            $"{mount} was another file system, and its contents are not in this backup",
+            $"{mount} was another file system, which the backup left out",
             "'mounts: include' saves it"
         );
 

@@ -342,6 +342,7 @@ internal sealed class SnapshotStore : IAsyncDisposable
     // Retention may have removed a file that the source had lost, after the catalog was last written.
     private bool IsExpected(SavedEntry saved) =>
         _request.ExpectsAll
+        || (saved.Row.GoneAt == 0 && !_store.Facts.Fidelity.HasCopy(saved.Row.Kind))
         || (
             _request.Chosen is { } chosen
             && saved.Row.Path.IsBelow(_request.Base)

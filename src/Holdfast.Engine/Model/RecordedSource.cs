@@ -26,6 +26,9 @@ public sealed record RecordedSource(string Location, ImmutableDictionary<Account
     public ImmutableSortedSet<string> Skipped { get; init; } =
         ImmutableSortedSet.Create<string>(StringComparer.Ordinal);
 
+    /// <summary>How the job and its sources were configured, as lines that the engine does not read.</summary>
+    public ImmutableArray<string> Settings { get; init; } = [];
+
     /// <summary>The owner and group of an entry, and the accounts in its access control lists.</summary>
     public static IEnumerable<AccountId> In(int uid, int gid, Xattrs? attributes)
     {
@@ -54,7 +57,8 @@ public sealed record RecordedSource(string Location, ImmutableDictionary<Account
         && Above.All(other.Above.Contains)
         && Targets.Count == other.Targets.Count
         && Targets.All(other.Targets.Contains)
-        && Skipped.SetEquals(other.Skipped);
+        && Skipped.SetEquals(other.Skipped)
+        && Settings.SequenceEqual(other.Settings);
 
     /// <inheritdoc/>
     public override int GetHashCode() => Names.Count;

@@ -60,13 +60,8 @@ public static class ExtraJson
                     writer.WriteString(location, target);
                 writer.WriteEndObject();
             }
-            if (!names.Skipped.IsEmpty)
-            {
-                writer.WriteStartArray("skipped"u8);
-                foreach (var mount in names.Skipped)
-                    writer.WriteStringValue(mount);
-                writer.WriteEndArray();
-            }
+            WriteTexts(writer, "skipped"u8, names.Skipped);
+            WriteTexts(writer, "settings"u8, names.Settings);
             writer.WriteEndObject();
         }
         if (extra.Selection is { } selection)
@@ -156,6 +151,26 @@ public static class ExtraJson
     private static TimeSpan ReadAge(ref Utf8JsonReader reader) =>
         TimeSpan.FromMilliseconds(Math.Clamp(ReadInt64(ref reader), 0, long.MaxValue / TimeSpan.TicksPerMillisecond));
 
+    private static void WriteTexts(Utf8JsonWriter writer, ReadOnlySpan<byte> name, IReadOnlyList<string> texts)
+    {
+        if (texts.Count == 0)
+            return;
+        writer.WriteStartArray(name);
+        foreach (var text in texts)
+            writer.WriteStringValue(text);
+        writer.WriteEndArray();
+    }
+
+    private static List<string> ReadTexts(ref Utf8JsonReader reader)
+    {
+        if (!reader.Read() || reader.TokenType != JsonTokenType.StartArray)
+            throw Unknown(ref reader);
+        var texts = new List<string>();
+        while (reader.Read() && reader.TokenType != JsonTokenType.EndArray)
+            texts.Add(reader.TokenType == JsonTokenType.String ? reader.GetString()! : throw Unknown(ref reader));
+        return texts;
+    }
+
     private static void WriteNames(
         Utf8JsonWriter writer,
         ReadOnlySpan<byte> kind,
@@ -214,6 +229,7 @@ public static class ExtraJson
         var (above, list) = (ImmutableDictionary<string, FilePermissions>.Empty, default(string));
         var targets = ImmutableDictionary.CreateBuilder<string, string>();
         var skipped = ImmutableSortedSet.CreateBuilder<string>(StringComparer.Ordinal);
+        List<string> settings = [];
         ReadStart(ref reader);
         while (ReadProperty(ref reader))
         {
@@ -241,12 +257,12 @@ public static class ExtraJson
             }
             if (reader.ValueTextEquals("skipped"u8))
             {
-                if (!reader.Read() || reader.TokenType != JsonTokenType.StartArray)
-                    throw Unknown(ref reader);
-                while (reader.Read() && reader.TokenType != JsonTokenType.EndArray)
-                    skipped.Add(
-                        reader.TokenType == JsonTokenType.String ? reader.GetString()! : throw Unknown(ref reader)
-                    );
+                skipped.UnionWith(ReadTexts(ref reader));
+                continue;
+            }
+            if (reader.ValueTextEquals("settings"u8))
+            {
+                settings = ReadTexts(ref reader);
                 continue;
             }
             var isGroup = reader.ValueTextEquals("groups"u8);
@@ -266,6 +282,7 @@ public static class ExtraJson
             Above = above,
             Targets = targets.ToImmutable(),
             Skipped = skipped.ToImmutable(),
+            Settings = [.. settings],
         };
     }
 }

@@ -35,19 +35,26 @@ public sealed class TopRecorder
         (_source, _hasEarlierRows) = (source, pair.Entries > 0);
     }
 
+    private ImmutableArray<string>? Settings { get; init; }
+
     /// <summary>The recorder of a run; null if it records nothing of a source.</summary>
     /// <param name="baselines">The records.</param>
     /// <param name="pair">The pair of stores.</param>
     /// <param name="source">The source.</param>
     /// <param name="selection">What the job saves of it.</param>
     /// <param name="isFull">Whether all recorded names are looked up again, not only those of changed entries.</param>
+    /// <param name="settings">See <see cref="RecordedSource.Settings"/>; null keeps the recorded ones.</param>
     public static TopRecorder? For(
         IBaselines baselines,
         SyncPair? pair,
         IStore? source,
         Selection selection,
-        bool isFull
-    ) => pair is not null && source is not null ? new TopRecorder(baselines, pair, source, selection, isFull) : null;
+        bool isFull,
+        ImmutableArray<string>? settings = null
+    ) =>
+        pair is not null && source is not null
+            ? new TopRecorder(baselines, pair, source, selection, isFull) { Settings = settings }
+            : null;
 
     /// <summary>Adds the names that some changes need to these changes, so that one transaction has both.</summary>
     /// <param name="changes">The changes of the baseline.</param>
@@ -125,6 +132,7 @@ public sealed class TopRecorder
             List = _list,
             Above = _above,
             Targets = ReadTargets(),
+            Settings = Settings ?? known.Settings,
         };
     }
 

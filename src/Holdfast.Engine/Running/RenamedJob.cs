@@ -42,6 +42,13 @@ internal sealed class RenamedJob(IStateDb state, RunRequest request)
         var row = await state.Baselines.ReadAsync(copy.Pair, top, cancellation).FirstOrDefaultAsync(cancellation);
         if (copy.Source == source.Facts.Name || row?.Extra?.Names?.Location == source.Facts.Location)
             return true;
+        // After a loss, the sources of a list often come back one by one.
+        if (
+            SourcesOf(copy.Source, row?.Extra?.Names?.Location)
+                .Intersect(SourcesOf(source.Facts.Name, source.Facts.Location))
+                .Any()
+        )
+            return true;
         var sample = await state
             .Baselines.ReadAsync(copy.Pair, Scope.All, cancellation)
             .Where(one => one is { Kind: EntryKind.File, GoneAt: 0 })
@@ -52,6 +59,9 @@ internal sealed class RenamedJob(IStateDb state, RunRequest request)
             .CountAsync((one, token) => HasAsync(source, one, token), cancellation);
         return 2 * found > sample.Count;
     }
+
+    private static IEnumerable<(string Name, string Location)> SourcesOf(string name, string? location) =>
+        SourceList.Is(name) ? SourceList.StoresOf(name).Zip(SourceList.StoresOf(location)) : [];
 
     private static async ValueTask<bool> HasAsync(IStore source, BaselineEntry row, CancellationToken cancellation)
     {

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Guarding;
 using Holdfast.Engine.Model;
@@ -80,6 +81,9 @@ public sealed record RunRequest
 
     /// <summary>What the run saves of its source.</summary>
     public Selection Selection => new(Filters, Limits);
+
+    /// <summary>See <see cref="RecordedSource.Settings"/>; null records none.</summary>
+    public ImmutableArray<string>? Settings { get; init; }
 
     /// <summary>Whether somebody approved that the source is empty, and the last full run found it so.</summary>
     public bool MayBeEmpty { get; init; }

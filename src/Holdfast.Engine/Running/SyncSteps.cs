@@ -39,7 +39,14 @@ internal sealed class SyncSteps(
             HasTrash = !request.Destination.Facts.IsRepository,
             Top = request.IsReadOnly
                 ? null
-                : TopRecorder.For(state.Baselines, pair, request.Source, request.Selection, request.Scope.IsAll),
+                : TopRecorder.For(
+                    state.Baselines,
+                    pair,
+                    request.Source,
+                    request.Selection,
+                    request.Scope.IsAll,
+                    request.Settings
+                ),
         };
 
     /// <summary>Scans, diffs and plans. A plan that no guard can refuse is applied while it is made.</summary>
@@ -444,12 +451,14 @@ internal sealed class SyncSteps(
             : run;
     }
 
-    // A file that a limit leaves out is in no snapshot, unless it was saved before it reached that limit.
+    // A file that a limit or a skipped mount leaves out is in no snapshot, unless it was saved before that.
     private async ValueTask<bool> LeavesOutdatedAsync(IReadOnlyList<Finding> findings, CancellationToken cancellation)
     {
         if (findings.Any(finding => finding.Code is Finding.Conflict or MissingMounts.Finding))
             return true;
-        var limited = findings.Where(one => FileLimits.IsCode(one.Code)).Select(one => new ScopeItem(one.Path, false));
+        var limited = findings
+            .Where(one => FileLimits.IsCode(one.Code) || one.Code == Finding.MountSkipped)
+            .Select(one => new ScopeItem(one.Path, one.Code == Finding.MountSkipped));
         return await state
             .Baselines.ReadAsync(pair!, Scope.Of(limited), cancellation)
             .AnyAsync(row => !row.IsDirectory && row.GoneAt == 0, cancellation);

@@ -65,6 +65,26 @@ public sealed class MissingMountTests : IDisposable
     }
 
     [Fact]
+    public async Task A_snapshot_is_incomplete_while_it_has_files_of_a_mount_that_is_skipped()
+    {
+        await BeginAsync("kind: backup");
+        var config = await File.ReadAllTextAsync(_lab.ConfigFile, Cancellation);
+        config = config.Replace(", mounts: include", "", StringComparison.Ordinal);
+        await File.WriteAllTextAsync(_lab.ConfigFile, config, Cancellation);
+        File.WriteAllText(Path.Combine(Disk, "1"), "changed since");
+        var back = Path.Combine(_lab.Directory, "back");
+
+        await _lab.RunAsync("run", "job");
+
+        (await _lab.RunAsync("restore", "copy:.", "--at", "last", "--to", back)).Ended(1);
+        config = config.Replace("kind: backup", "kind: backup, exclude: [/proj/data]", StringComparison.Ordinal);
+        await File.WriteAllTextAsync(_lab.ConfigFile, config, Cancellation);
+        (await _lab.RunAsync("run", "job")).Ended(0);
+        (await _lab.RunAsync("restore", "copy:.", "--at", "last", "--to", back + "2")).Ended(0);
+        Assert.False(Directory.Exists(Path.Combine(back + "2", "proj/data")));
+    }
+
+    [Fact]
     public async Task Somebody_can_approve_that_a_disk_is_gone_for_good()
     {
         await BeginAsync("kind: mirror, extraneous: delete");

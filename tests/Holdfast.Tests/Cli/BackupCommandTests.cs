@@ -3,6 +3,7 @@ using System.Net.Sockets;
 using System.Text.Json;
 using Holdfast.Engine.Model;
 using Holdfast.TestKit;
+using Holdfast.Tests.Adapters.Files;
 
 namespace Holdfast.Tests.Cli;
 
@@ -70,13 +71,104 @@ public sealed class BackupCommandTests : IDisposable
         );
         Write("home/photos/c.jpg", "c");
         await SucceedAsync("run");
-        File.Delete(Config);
-        Directory.Delete(At("home/.local"), recursive: true);
+        LoseSettings();
 
         await SucceedAsync("backup", "photos", "../mnt/disk", "--key", At("new.key"), "--key", At("old.key"));
 
         Assert.Contains(Rules, Read(Config), StringComparison.Ordinal);
         await SucceedAsync("verify", "--read");
+    }
+
+    [Fact]
+    public async Task A_backup_that_is_continued_keeps_its_schedule_and_the_settings_of_each_source()
+    {
+        await SucceedAsync("key", "create", At("the.key"));
+        Directory.CreateDirectory(At("mnt/disk"));
+        Write("home/mail/1", "1");
+        Write(
+            Config,
+            $$"""
+            stores:
+              photos: { kind: local, path: {{At("home/photos")}}, exclude-caches: true, ignore-files: [.no, "a, b"] }
+              mail: { kind: local, path: {{At("home/mail")}} }
+              disk: { kind: local, path: {{At("mnt/disk")}}, encrypt: { key: "file:{{At("the.key")}}", names: false } }
+            jobs:
+              nightly:
+                { kind: backup, from: [photos, mail], to: disk, every: 1h, check: strict,
+                  max-delete: { percent: 5, files: 9 }, heartbeat: "http://127.0.0.1:9/secret" }
+            """
+        );
+        await SucceedAsync("run");
+        LoseSettings();
+
+        await SucceedAsync("backup", "photos", "mail", "../mnt/disk", "--key", At("the.key"));
+
+        Assert.Contains(
+            "photos, exclude-caches: true, ignore-files: [\".no\", \"a, b\"] }",
+            Read(Config),
+            StringComparison.Ordinal
+        );
+        Assert.Contains("mail }", Read(Config), StringComparison.Ordinal);
+        Assert.Contains("every: 1h, watch: on,", Read(Config), StringComparison.Ordinal);
+        Assert.Contains("check: strict, max-delete: \"5%,9\"", Read(Config), StringComparison.Ordinal);
+        Assert.DoesNotContain("secret", Read(Config), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Sources_that_come_back_one_by_one_continue_one_history()
+    {
+        Write("home/mail/1", "1");
+        await SucceedAsync("backup", "photos", "mail", "../mnt/disk");
+        Write(Config, Read(Config).Replace("backup: {", "nightly: {", StringComparison.Ordinal));
+        Write("home/mail/2", "2");
+        await SucceedAsync("run");
+        await SucceedAsync("pin", "mail", "last");
+        LoseSettings();
+        Directory.Delete(At("home/photos"), recursive: true);
+        await RunAsync("backup", "mail", "../mnt/disk");
+        await SucceedAsync("stores", "take-over", "disk");
+        Write("home/mail/3", "3");
+
+        Assert.Contains("photos: source missing", (await RunAsync("run")).Output, StringComparison.Ordinal);
+        await RunAsync("restore", "--backup", "../mnt/disk", "--in-place");
+        await SucceedAsync("backup", "photos", "../mnt/disk");
+
+        Assert.Equal("a", Read("home/photos/a.jpg"));
+        Assert.DoesNotContain("nightly", (await RunAsync("snapshots", "disk")).Output, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_store_of_two_jobs_gives_back_the_sources_of_both_as_they_were_last_saved()
+    {
+        Write("home/mail/1", "1");
+        Write("home/mail/deleted", "2");
+        Write("home/notes/n", "n");
+        Directory.CreateDirectory(At("mnt/disk"));
+        Tools.Run("mkfifo", At("home/photos/pipe"));
+        string Configure(string jobs) =>
+            $$"""
+                stores:
+                  photos: { kind: local, path: {{At("home/photos")}} }
+                  mail: { kind: local, path: {{At("home/mail")}} }
+                  notes: { kind: local, path: {{At("home/notes")}} }
+                  disk: { kind: local, path: {{At("mnt/disk")}} }
+                jobs: { {{jobs}} }
+                """;
+        Write(Config, Configure("first: { kind: copy, from: [photos, mail], to: disk }"));
+        await SucceedAsync("run");
+        File.Delete(At("home/mail/deleted"));
+        Write(Config, Configure("second: { kind: backup, from: [mail, notes], to: disk }"));
+        await SucceedAsync("run");
+        foreach (var name in new[] { "photos", "mail", "notes" })
+            Directory.Delete(At($"home/{name}"), recursive: true);
+
+        await SucceedAsync("restore", "--backup", "../mnt/disk", "--in-place");
+        await SucceedAsync("restore", "--backup", "../mnt/disk", "--to", "./last");
+        await SucceedAsync("restore", "--backup", "../mnt/disk", "--everything", "--to", "./all");
+
+        Assert.Equal(("a", "1", "n"), (Read("home/photos/a.jpg"), Read("home/mail/1"), Read("home/notes/n")));
+        Assert.False(File.Exists(At("home/mail/deleted")) || File.Exists(At("home/last/mail/deleted")));
+        Assert.True(File.Exists(At("home/all/photos/pipe")));
     }
 
     [Fact]
@@ -279,6 +371,12 @@ public sealed class BackupCommandTests : IDisposable
     }
 
     private string[] Everything() => Directory.GetFileSystemEntries(_top.Path, "*", SearchOption.AllDirectories);
+
+    private void LoseSettings()
+    {
+        File.Delete(Config);
+        Directory.Delete(At("home/.local"), recursive: true);
+    }
 
     private string At(string path) => Path.Combine(_top.Path, path);
 

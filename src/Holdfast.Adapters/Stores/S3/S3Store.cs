@@ -264,7 +264,7 @@ internal sealed partial class S3Store
             throw Fail(
                 path,
                 StoreFault.Refused,
-                $"the name is too long: its key would exceed {ObjectKeys.Longest} bytes"
+                $"the name is too long: its key would exceed {ObjectKeys.Longest} bytes; encryption makes names longer, unless a store has 'names: false'"
             );
     }
 

@@ -53,7 +53,10 @@ internal static class RecordHandler
         if (services.Config.FindStore(store) is null)
             throw new JobException($"unknown store '{store}' (configuration: {services.Config.File})");
         await using var catalogs = await services.CatalogsOfAsync(store, cancellation);
-        var names = new SnapshotNames(catalogs?.State ?? services.State, store);
+        var names = new SnapshotNames(catalogs?.State ?? services.State, store)
+        {
+            Others = services.Names.Around(new StorePath(store, TreePath.Root)).Select(one => one.Store),
+        };
         var isAnswer = name is Doubtful or Inherited && !isPinned;
         var absent = await services.AbsentDisksAsync(store, cancellation);
         var last =

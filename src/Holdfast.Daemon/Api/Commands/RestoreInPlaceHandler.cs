@@ -20,7 +20,9 @@ internal static class RestoreInPlaceHandler
         foreach (var (tree, own) in await FindJobsAsync(call, request, store, cancellation))
         {
             var places = await SavedPlace.ListAsync(call.Services.State, tree, own, cancellation);
-            all.AddRange(places);
+            all.AddRange(
+                places.FindAll(place => !all.Exists(later => later.Tree != tree && later.Directory == place.Directory))
+            );
             var (recorded, source) = (places[0].Recorded, tree.Parts[0].Copy.Source);
             var listed = request.IsEverything && SourceList.Is(recorded.Location) ? recorded.Top?.List ?? source : null;
             foreach (var name in SourceList.StoresOf(listed).Except(places.Select(one => one.Name)))
@@ -69,7 +71,7 @@ internal static class RestoreInPlaceHandler
         return exit;
     }
 
-    // In a repository, each job of the machine has its own sources. A store of files has those of its last job.
+    // Jobs have their own sources in a repository, and in a store of files if each source has a directory there.
     private static async Task<List<(SavedTree Tree, RestoreRequest Request)>> FindJobsAsync(
         CommandCall call,
         RestoreRequest request,
@@ -87,14 +89,18 @@ internal static class RestoreInPlaceHandler
             || chosen is not [var first, ..]
         )
             return [(new SavedTree(state, chosen), request)];
-        var isAll =
-            Series.IsRepository(first.Copy.Pair.DestinationUuid) && (request.Snapshot is null || request.WantsLatest);
+        var isLast = request.Snapshot is null || request.WantsLatest;
+        var isAll = Series.IsRepository(first.Copy.Pair.DestinationUuid) && isLast;
         var jobs = tree.Parts.Where(part => Series.IsOfJob(part.Copy.Pair.Job)).Prepend(first).Distinct().ToList();
         var taken = jobs.FindAll(part =>
             SeriesChoice.AreOfOneSource(part.Copy, first.Copy)
             || (isAll && Series.HostOf(part.Copy.Pair.Job) == Series.HostOf(first.Copy.Pair.Job))
         );
-        foreach (var other in jobs.Except(taken))
+        var lists = jobs.Except(taken)
+            .Where(part => isLast && !isAll && SourceList.Is(first.Copy.Source) && SourceList.Is(part.Copy.Source))
+            .OrderByDescending(part => part.Found!.Snapshot.Time)
+            .ToList();
+        foreach (var other in jobs.Except(taken).Except(lists))
             await call.Sink.OutputAsync(
                 $"The backup also has snapshots of {other.Copy.Pair.Job}; to restore those, add: --at {other.Found!.Snapshot.Run}",
                 cancellation
@@ -106,21 +112,18 @@ internal static class RestoreInPlaceHandler
                     new SavedTree(state, taken),
                     jobs.Count > taken.Count ? request with { Origin = first.Copy.Source } : request
                 ),
+                .. lists.Select(Alone),
             ];
-        return
-        [
-            .. taken
-                .DistinctBy(part => part.Copy.Source)
-                .Select(part =>
-                    (
-                        new SavedTree(state, [part]),
-                        request.Of(new StoredSnapshot(part.Copy, part.Found!.Snapshot).Moment) with
-                        {
-                            WantsLatest = false,
-                        }
-                    )
-                ),
-        ];
+        return [.. taken.DistinctBy(part => part.Copy.Source).Select(Alone)];
+
+        (SavedTree, RestoreRequest) Alone(SavedPart part) =>
+            (
+                new SavedTree(state, [part]),
+                request.Of(new StoredSnapshot(part.Copy, part.Found!.Snapshot).Moment) with
+                {
+                    WantsLatest = false,
+                }
+            );
     }
 
     private static async Task<ExitCode> RestoreAsync(

@@ -2465,11 +2465,12 @@ export interface components {
             sources: components["schemas"]["FoundSource"][];
             is_list: boolean;
             settings: string[];
+            schedule?: null | string[];
         };
         FoundSource: {
             name: string;
             path?: null | string;
-            has_mounts: boolean;
+            settings?: null | string[];
         };
         Identity: {
             name: string;
