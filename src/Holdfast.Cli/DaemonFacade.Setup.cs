@@ -3,7 +3,6 @@ using Holdfast.Adapters.Files;
 using Holdfast.Adapters.Programs;
 using Holdfast.Cli.Host;
 using Holdfast.Contracts;
-using Holdfast.Contracts.Api;
 using Holdfast.Daemon;
 using Holdfast.Daemon.Api;
 using Holdfast.Daemon.Configuration;
