@@ -121,7 +121,8 @@ internal sealed class OlderFiles
     // Only the restore knows the numbers that owners have here. A file that may lack names gets them by a comparison.
     private static EntryAge AgeOfSame(Entry there, Entry saved, Fidelity kept) =>
         kept.Owner && (there.Uid, there.Gid) != (saved.Uid, saved.Gid) ? EntryAge.Newer
-        : kept.HardLinks && !there.IsDirectory && saved.Links > 1 && there.Links <= saved.Links ? EntryAge.Older
+        : kept.HardLinks && !there.IsDirectory && saved.Links > 1 && (there.Links <= saved.Links || !there.IsFile)
+            ? EntryAge.Older
         : EntryAge.Same;
 
     private void Add(Entry there, Entry? saved, EntryAge age)

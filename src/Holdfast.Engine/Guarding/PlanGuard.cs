@@ -201,7 +201,7 @@ public static class PlanGuard
     private static Refusal? CheckFirstRun(PlanFacts plan, GuardRules rules)
     {
         if (plan.FirstRun is not var (command, lacking, older, hasOlderDirectories)) return null;
-        var found = Math.Max(plan.SourceFiles - plan.Tally.Creates - plan.Tally.Links, 0) + plan.VanishedFiles - lacking;
+        var found = Math.Max(plan.SourceFiles - plan.Tally.Creates - plan.Tally.Links, 0) + Math.Max(plan.VanishedFiles - lacking, 0);
         // A restore may have brought back only a part so far.
         var limit = rules.MaxDelete.IsNone ? rules.MaxDelete
             : rules.MaxDelete with { Files = Math.Min(rules.MaxDelete.Files ?? 0, FewFiles) };

@@ -26,6 +26,7 @@ internal sealed class FirstRun(IStateDb state, RunRequest request, SyncPair pair
     private readonly HashSet<TreePath> _writtenSince = [];
     private HashSet<TreePath> _wereOlder = [];
     private long _unprivileged;
+    private long _lackingWithoutCopy;
     private bool _hasOlderDirectories;
     private bool _hasUndeletedDirectories;
 
@@ -56,6 +57,7 @@ internal sealed class FirstRun(IStateDb state, RunRequest request, SyncPair pair
         var states = new OlderStates(state, request.Source!, [.. last.Select(snapshot => (pair, snapshot))]);
         await foreach (var operations in plan(cancellation).Chunk(ChunkSize).WithCancellation(cancellation))
             await CollectAsync(operations, states, cancellation);
+        vanished += _lackingWithoutCopy;
         var undeleted = _undeleted.ToHashSet();
         var unexamined = Math.Max(vanished - _lacking.Count, 0);
         if (_lacking.Count + _older.Count + _undeleted.Count > 0)
@@ -103,14 +105,16 @@ internal sealed class FirstRun(IStateDb state, RunRequest request, SyncPair pair
     {
         foreach (var operation in operations)
         {
-            if (
-                operation
-                    is { Kind: OperationKind.Vacate, Source: null, Baseline: { IsDirectory: false, GoneAt: 0 } row }
-                && _lacking.Count < MaxLacking
-            )
-                _lacking[row.Path] = row;
-            if (operation is { Source: null, Baseline: { Kind: EntryKind.Special, HasPrivileges: true, GoneAt: 0 } })
+            if (operation is not { Source: null, Baseline: { IsDirectory: false, GoneAt: 0 } row })
+                continue;
+            var hasCopy = _common.HasCopy(row.Kind);
+            if (row is { Kind: EntryKind.Special, HasPrivileges: true })
                 _unprivileged++;
+            else if ((operation.Kind == OperationKind.Vacate || !hasCopy) && _lacking.Count < MaxLacking)
+            {
+                _lacking[row.Path] = row;
+                _lackingWithoutCopy += hasCopy ? 0 : 1;
+            }
         }
         var entries = operations.Where(one => !IsRenamedSince(one)).Select(one => one.Source).OfType<Entry>().ToList();
         var rows = await state

@@ -142,7 +142,8 @@ public sealed class ModelTests(NewCeph bucket) : IClassFixture<NewCeph>, IDispos
     [InlineData("4")]
     [InlineData("15")]
     [InlineData("18")]
-    [InlineData("20")]
+    [InlineData("122")]
+    [InlineData("124")]
     [InlineData(null, Traits = ["lane", "long"])]
     [Trait("lane", "slow")]
     public void A_source_from_an_older_disk_is_brought_up_to_the_later_backup(string? seed) =>
