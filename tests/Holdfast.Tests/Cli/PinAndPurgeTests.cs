@@ -108,6 +108,9 @@ public sealed class PinAndPurgeTests : IDisposable
         Directory.Delete(_stage.Place("state"), recursive: true);
         _stage.Time.Advance(TimeSpan.FromDays(3));
 
+        // It could be a second state, whose pin the writer would never see.
+        await _stage.RunAsync(ExitCode.Usage, "pin", "one", "1");
+        await _stage.RunAsync(ExitCode.Done, "stores", "take-over", "one");
         await _stage.RunAsync(ExitCode.Done, "pin", "one", "1");
         await _stage.DayAsync();
         await _stage.DayAsync();

@@ -6,7 +6,6 @@ using Holdfast.Daemon.Jobs.StoreAccess;
 using Holdfast.Daemon.Restoring;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Cluster;
-using Holdfast.Engine.Guarding;
 using Holdfast.Engine.Model;
 using Holdfast.Engine.Running;
 
@@ -71,8 +70,11 @@ internal static class RecordHandler
             : last ?? await names.FindAsync(name, cancellation);
         var (copy, snapshot) = stored;
         var isOfParts = SharePart.ShareOf(copy.Pair.Job) is not null;
-        if (!isOfParts && await FindOtherWriterAsync(services, copy.Destination, cancellation) is { } refusal)
-            throw new JobException($"nothing was changed, because the writer would not see it: {refusal.Text}");
+        if (!isOfParts && await HasOtherWriterAsync(services, copy.Destination, cancellation))
+            throw new JobException(
+                $"nothing was changed, because the writer would not see it: another installation changed {copy.Destination} last. "
+                    + $"Repeat the command there. If this one replaces it, first run: holdfast stores take-over {copy.Destination}"
+            );
         // A first run would apply retention before the snapshot could be pinned.
         if (!isOfParts && !isDry && catalogs is not null && catalogs.Stores.Contains(copy.Destination))
         {
@@ -125,28 +127,17 @@ internal static class RecordHandler
         }
     }
 
-    // Null if runs of this state may write to the store, or that is unknown because it is away.
-    private static async Task<Refusal?> FindOtherWriterAsync(
-        Services services,
-        string name,
-        CancellationToken cancellation
-    )
+    private static async Task<bool> HasOtherWriterAsync(Services services, string name, CancellationToken cancellation)
     {
         try
         {
             await using var store = await services.Restorer.OpenAsync(name, writable: false, cancellation);
-            if (
-                services.Requests.Installation is not { } self
-                || (await StoreWriter.ReadAsync(store, cancellation)).Record is not { } last
-            )
-                return null;
-            var known = await services.State.Stores.FindWriterAsync(store.Facts, last.Run, cancellation);
-            return WriterGuard.Check(store.Facts, last, known, self, last.Sources is [var source, ..] ? source : "");
+            return await StoreWriter.IsOthersAsync(services.State, store, cancellation);
         }
         catch (StoreException)
         {
             // The attempt to write the catalog reports it.
-            return null;
+            return false;
         }
     }
 
