@@ -170,12 +170,8 @@ internal sealed class BackupCommand(GlobalOptions globals)
             return;
         var what = change.IsNewJob ? $"the job '{job.Name}' to {file}" : $"to the job '{job.Name}' in {file}";
         screen.Line(Printable.Text($"{(isDryRun ? "Would add" : "Added")} {what}"));
-        if (change.LeftOut.Count > 0)
-            screen.Note(
-                Printable.Text(
-                    $"warning: the backup also has {string.Join(", ", change.LeftOut)}, which this job does not save; their snapshots stay"
-                )
-            );
+        foreach (var gap in change.Warnings)
+            screen.Note(Printable.Text($"warning: {gap}"));
         if (isDryRun)
         {
             foreach (var (mark, line) in TextDiff.Of(change.Before, change.After))

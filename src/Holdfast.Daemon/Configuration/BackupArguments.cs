@@ -40,8 +40,8 @@ internal sealed record BackupChange(
     /// <summary>Whether no job wrote to the destination before.</summary>
     public bool IsNewJob { get; init; }
 
-    /// <summary>The sources that the continued backup had, and that the new job lacks.</summary>
-    public IReadOnlyList<string> LeftOut { get; init; } = [];
+    /// <summary>What the new job lacks of those that wrote to the destination before.</summary>
+    public IReadOnlyList<string> Warnings { get; init; } = [];
 
     /// <summary>The secret files that the new text names.</summary>
     public required NewSecrets Secrets { get; init; }

@@ -64,16 +64,66 @@ internal sealed partial class BackupSetup(ConfigSources sources, string before)
         {
             Location = location,
             IsNewJob = job is null,
-            LeftOut = [.. earlier?.Sources.Except(continued).Select(source => source.Path ?? source.Name) ?? []],
+            Warnings = [.. WarningsOf(request, earlier, continued)],
             Secrets = _secrets,
             Sheet = sheet,
         };
     }
 
-    private FoundJob? FindEarlier(BackupArguments request) =>
-        request.Earlier.FirstOrDefault(job =>
-            job.Kind == "backup" && job.Sources.Any(source => request.Folders.Any(folder => IsAt(source, folder)))
-        );
+    private FoundJob? FindEarlier(BackupArguments request)
+    {
+        var jobs = request.Earlier.Where(job => job.Kind == "backup").ToList();
+        return jobs.Find(HasAny) is { } same ? Moved(same) : jobs.Select(Moved).FirstOrDefault(HasAny);
+
+        bool HasAny(FoundJob job) => job.Sources.Any(source => request.Folders.Any(folder => IsAt(source, folder)));
+
+        // A restore to another place gives each source a directory of its name.
+        FoundJob Moved(FoundJob job) =>
+            job with
+            {
+                Sources =
+                [
+                    .. job.Sources.Select(source =>
+                        NewPlace(job, source) is { } path ? source with { Path = path } : source
+                    ),
+                ],
+            };
+
+        string? NewPlace(FoundJob job, FoundSource source) =>
+            source.Path is null || request.Folders.Any(folder => IsAt(source, folder))
+                ? null
+                : request.Folders.FirstOrDefault(folder =>
+                    (
+                        ConfigInit.NameOf(folder) == source.Name
+                        || Path.GetFileName(folder.TrimEnd('/')) == source.Name
+                        || (!job.IsList && Path.GetFileName(folder.TrimEnd('/')) == Path.GetFileName(source.Path))
+                    ) && !job.Sources.Any(other => IsAt(other, folder))
+                );
+    }
+
+    private static IEnumerable<string> WarningsOf(
+        BackupArguments request,
+        FoundJob? earlier,
+        List<FoundSource> continued
+    )
+    {
+        if (earlier?.Sources.Except(continued).ToList() is [_, ..] left)
+            yield return $"the backup also has {PlacesOf(left)}, which this job does not save; their snapshots stay";
+        foreach (var other in request.Earlier.Where(job => job.Name != earlier?.Name))
+        {
+            string[] settings =
+            [
+                .. other.Settings,
+                .. other.Schedule ?? [],
+                .. other.Sources.SelectMany(source => source.Settings ?? []),
+            ];
+            yield return $"the destination has a {other.Kind} of {PlacesOf(other.Sources)}, whose filters and other settings this job does not take over"
+                + (settings.Length == 0 ? "" : $": {string.Join(", ", settings)}");
+        }
+
+        static string PlacesOf(IEnumerable<FoundSource> sources) =>
+            string.Join(", ", sources.Select(source => source.Path ?? source.Name));
+    }
 
     private bool IsAt(FoundSource source, string folder) =>
         source.Path is { } path && Resolved(path) == Resolved(folder);

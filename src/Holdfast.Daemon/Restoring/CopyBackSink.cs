@@ -59,6 +59,9 @@ internal sealed class CopyBackSink(
     {
         if (finding.Code == Finding.Extraneous)
             return;
+        // A restore does not have the settings of a job.
+        if (finding.Code == "acl" && !isForced)
+            finding = finding with { Advice = "add --force to replace it" };
         if (findings.Count < SnapshotRestore.MaxLeft)
             findings.Add(finding);
         sink.Report(finding);

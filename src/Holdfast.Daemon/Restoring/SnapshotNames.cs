@@ -108,7 +108,7 @@ internal sealed partial class SnapshotNames(IStateDb state, string store)
             [var only] => only,
             [] => throw new RestoreException($"{store} has no snapshot {name}; 'holdfast snapshots' lists them"),
             _ => throw new RestoreException(
-                $"{store} has several snapshots with the number {name}; name the path in one store, as STORE:PATH, or give the run instead of the number: {ids}"
+                $"{store} has several snapshots with the number {name}; give the run instead of the number: {ids}. A restore also takes --from STORE, and other commands STORE:PATH"
             ),
         };
     }

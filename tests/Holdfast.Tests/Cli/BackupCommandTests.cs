@@ -114,6 +114,26 @@ public sealed class BackupCommandTests : IDisposable
         Assert.DoesNotContain("secret", Read(Config), StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("photos", true)]
+    [InlineData("pictures", false)]
+    public async Task A_source_in_another_place_keeps_its_filters_or_they_are_named(string name, bool isKnown)
+    {
+        const string Filters = "filters: [\"- *.tmp\"]";
+        await SucceedAsync("backup", "photos", "../mnt/disk");
+        Write(Config, Read(Config).Replace("watch: off", $"watch: off, {Filters}", StringComparison.Ordinal));
+        Write("home/photos/c.jpg", "c");
+        await SucceedAsync("run");
+        LoseSettings();
+        Directory.CreateDirectory(At("home/new"));
+        Directory.Move(At("home/photos"), At($"home/new/{name}"));
+
+        var answer = await RunAsync("backup", $"new/{name}", "../mnt/disk");
+
+        Assert.Equal(isKnown, Read(Config).Contains(Filters, StringComparison.Ordinal));
+        Assert.Equal(!isKnown, answer.Error.Contains(Filters, StringComparison.Ordinal));
+    }
+
     [Fact]
     public async Task Sources_that_come_back_one_by_one_continue_one_history()
     {
