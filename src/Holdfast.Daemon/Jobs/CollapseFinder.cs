@@ -150,7 +150,7 @@ internal sealed class CollapseFinder(IStateDb state, string store)
     private void WarnShrunk(TreePath subject, TreePath path, long size, string what) =>
         Warn(
             subject,
-            "shrunk",
+            Finding.Shrunk,
             path,
             $"it had {HumanFormat.Bytes(size)}, and {what}; the large content stays in the backup"
         );

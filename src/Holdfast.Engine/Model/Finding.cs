@@ -48,6 +48,9 @@ public sealed record Finding(string Code, Severity Severity, TreePath Path, stri
     /// <summary>The code of a dump that was not finished when a run read it.</summary>
     public const string BeingWritten = "being-written";
 
+    /// <summary>The code of a file that has next to nothing of its earlier size.</summary>
+    public const string Shrunk = "shrunk";
+
     /// <summary>The code of directories whose files a run cannot copy, although no rule excludes them.</summary>
     public const string NotCopied = "not-copied";
 

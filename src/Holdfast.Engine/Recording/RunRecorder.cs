@@ -1,6 +1,8 @@
 using System.Globalization;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
+using Holdfast.Engine.Planning;
+using Holdfast.Formatting;
 
 namespace Holdfast.Engine.Recording;
 
@@ -218,7 +220,7 @@ public sealed class RunRecorder(IStateDb state, RunRecord run, SyncPair? pair, b
         if (outcome.Kind is OutcomeKind.Failed or OutcomeKind.Changed && _missed.Count < KeptFailing) _missed.Add(outcome.Operation.Path);
         if (outcome.Kind != OutcomeKind.Done && _unsaved.Count < KeptFailing) _unsaved.AddRange(MissedName.Of(outcome));
         if (WithoutAcl(outcome) is { } limited && _findings.Count < KeptMessages) _findings.Add(limited);
-        if ((OfUsedDatabase(outcome) ?? OfUnfinishedDump(outcome)) is { } torn && _findings.Count < KeptMessages) _findings.Add(torn);
+        if ((OfUsedDatabase(outcome) ?? OfUnfinishedDump(outcome) ?? OfShrunkDump(outcome)) is { } torn && _findings.Count < KeptMessages) _findings.Add(torn);
         if (Reduced(outcome) is { } reduced && _findings.Count < KeptMessages) _findings.Add(reduced);
         if (WithoutHeaders(outcome) is { } headless && _findings.Count < KeptMessages) _findings.Add(headless);
         if (outcome.Kind is OutcomeKind.Done or OutcomeKind.Planned || outcome.IsToldAbove || outcome.IsDue || _findings.Count >= KeptMessages) return;
@@ -262,6 +264,15 @@ public sealed class RunRecorder(IStateDb state, RunRecord run, SyncPair? pair, b
         outcome is not { Kind: OutcomeKind.Done or OutcomeKind.Changed, IsDue: true, Operation.Path: var path } || !DumpFiles.Has(path) ? null : new Finding(
             Finding.BeingWritten, Severity.Info, path, $"it was still being written, so its copy {(outcome.Kind == OutcomeKind.Done ? "has only its beginning" : "is the whole one from before")}",
             "run the job after the program that writes it, or watch the source") { WarnAfter = TimeSpan.FromHours(12) };
+
+    private Finding? OfShrunkDump(Outcome outcome) =>
+        keepsVersions
+        && outcome is { Kind: OutcomeKind.Done, Operation: { Kind: OperationKind.Replace, Baseline: { } before, Path: var path }, SourceRead: { IsGenerated: false } read }
+        && Collapse.Follows(before.Size, read.Size) && DumpFiles.Has(path)
+            ? new Finding(Finding.Shrunk, Severity.Warning, path,
+                $"it had {HumanFormat.Bytes(before.Size)}, and now has {HumanFormat.Bytes(read.Size)}; the large content stays in the backup",
+                "check the program that writes it")
+            : null;
 
     private static Finding? WithoutAcl(Outcome outcome) =>
         outcome is not { Kind: OutcomeKind.Done, Written.Xattrs.IsAclUnknown: true } ? null : new Finding(

@@ -29,6 +29,21 @@ public sealed class DeletedFilesTests : IDisposable
     }
 
     [Fact]
+    public async Task The_run_that_saves_an_emptied_dump_says_so()
+    {
+        _stage.Write("data/db.sql", new string('1', 200_000));
+        _stage.Write("data/db.log", new string('1', 200_000));
+        await _stage.DayAsync();
+        _stage.Write("data/db.sql", "");
+        _stage.Write("data/db.log", "");
+
+        var run = await _stage.RunAsync(ExitCode.Done, "run", "backup");
+
+        Assert.Contains("db.sql: it had 200 kB, and now has 0 B", run, StringComparison.Ordinal);
+        Assert.DoesNotContain("db.log", run, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_restore_names_a_dump_that_was_saved_while_it_was_written()
     {
         _stage.Write("data/other", "1");
