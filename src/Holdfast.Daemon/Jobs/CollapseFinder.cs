@@ -1,7 +1,6 @@
 using Holdfast.Daemon.Jobs.Problems;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
-using Holdfast.Engine.Planning;
 using Holdfast.Formatting;
 
 namespace Holdfast.Daemon.Jobs;

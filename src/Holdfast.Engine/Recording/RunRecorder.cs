@@ -1,7 +1,6 @@
 using System.Globalization;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
-using Holdfast.Engine.Planning;
 using Holdfast.Formatting;
 
 namespace Holdfast.Engine.Recording;

@@ -128,7 +128,8 @@ public sealed class SftpResumeTests
 
         await WriteAsync(store);
 
-        Assert.InRange(Server.Read, 1, 5 * (32 << 10));
+        // Five of the nine pieces are of the last minute. One more may be acknowledged only after the next has moved the clock.
+        Assert.InRange(Server.Read, 1, 6 * (32 << 10));
         Assert.Equal(Content, Server.Disk.Find("/lab/f", follow: false).Data.ToArray());
     }
 

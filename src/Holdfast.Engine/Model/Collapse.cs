@@ -1,7 +1,6 @@
 using System.Text.RegularExpressions;
-using Holdfast.Engine.Model;
 
-namespace Holdfast.Engine.Planning;
+namespace Holdfast.Engine.Model;
 
 /// <summary>
 /// Recognizes data that has shrunk to almost nothing or has stopped coming, like the dumps of a script that has broken.

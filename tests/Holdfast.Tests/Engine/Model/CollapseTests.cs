@@ -1,7 +1,6 @@
 using Holdfast.Engine.Model;
-using Holdfast.Engine.Planning;
 
-namespace Holdfast.Tests.Engine.Planning;
+namespace Holdfast.Tests.Engine.Model;
 
 /// <summary>Which deleted file of a megabyte counts as the last good one of a series.</summary>
 [Trait("row", "N2")]
