@@ -35,6 +35,16 @@ internal sealed partial class BackupSetup(ConfigSources sources, string before)
         var continued =
             earlier?.Sources.Where(source => request.Folders.Any(folder => IsAt(source, folder))).ToList() ?? [];
         from.AddRange(continued.Select(source => AddFoundSource(source, needsName: earlier!.IsList)));
+        // The others find their settings here when they are added later.
+        foreach (var source in earlier?.Sources.Except(continued) ?? [])
+        {
+            if (
+                source is { Path: { } path, Settings: [_, ..] }
+                && FindSource(path) is null
+                && _present.FindStore(source.Name) is null
+            )
+                AddSource(source.Name, path, source.Settings);
+        }
         foreach (
             var folder in request
                 .Folders.DistinctBy(Resolved)
@@ -109,6 +119,11 @@ internal sealed partial class BackupSetup(ConfigSources sources, string before)
     {
         if (earlier?.Sources.Except(continued).ToList() is [_, ..] left)
             yield return $"the backup also has {PlacesOf(left)}, which this job does not save; their snapshots stay";
+        if (
+            request.Folders.Count > continued.Count
+            && earlier?.Settings.FirstOrDefault(field => Sets(field, "filters")) is { } filters
+        )
+            yield return $"the earlier filters also apply to the new folders: {filters}";
         foreach (var other in request.Earlier.Where(job => job.Name != earlier?.Name))
         {
             string[] settings =
@@ -239,10 +254,7 @@ internal sealed partial class BackupSetup(ConfigSources sources, string before)
     private string AddJob(List<string> from, string destination, FoundJob? earlier)
     {
         var isList = earlier?.IsList != false || from.Count > 1;
-        // The filters of a single source would match other paths in a list.
-        var rules = (earlier?.Settings ?? [])
-            .Where(rule => isList == earlier!.IsList || !Sets(rule, "filters"))
-            .ToList();
+        var rules = earlier?.Settings.ToList() ?? [];
         var schedule = earlier?.Schedule?.ToList() ?? [];
         if (!schedule.Exists(field => Sets(field, "cron") || Sets(field, "every")))
             schedule.Insert(0, $"cron: {YamlText.Quoted(ConfigInit.Cron(ConfigInit.Nightly)!)}");
@@ -263,9 +275,9 @@ internal sealed partial class BackupSetup(ConfigSources sources, string before)
         ];
         _text = ConfigText.AddEntry(_text, "jobs", Entry(name, settings));
         return name;
-
-        static bool Sets(string field, string key) => field.StartsWith($"{key}:", StringComparison.Ordinal);
     }
+
+    private static bool Sets(string field, string key) => field.StartsWith($"{key}:", StringComparison.Ordinal);
 
     private StoreConfig Describe(string location) =>
         StoreLocation

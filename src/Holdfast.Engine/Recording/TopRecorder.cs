@@ -106,7 +106,7 @@ public sealed class TopRecorder
             changes.Add(new BaselineChange(TreePath.Root, true, named));
     }
 
-    /// <summary>The change that records the skipped mounts, the place and the names at the end of a run; null for none.</summary>
+    /// <summary>The change that records the skipped mounts, the place, the names and the rules at the end of a run; null for none.</summary>
     /// <remarks>Only a full run knows that a mount is no longer skipped. The rest can change without any file.</remarks>
     public async ValueTask<BaselineChange?> FinishAsync(IReadOnlyList<string> mounts, CancellationToken cancellation)
     {
@@ -116,9 +116,8 @@ public sealed class TopRecorder
         if (top is not { Path.IsRoot: true, Extra.Names: { } names })
             return null;
         var now = Describe(names) with { Skipped = (_isFull ? names.Skipped.Clear() : names.Skipped).Union(mounts) };
-        return now.Equals(names)
-            ? null
-            : new BaselineChange(TreePath.Root, true, top with { Extra = top.Extra with { Names = now } });
+        var extra = top.Extra with { Names = now, Selection = _selection };
+        return extra.Equals(top.Extra) ? null : new BaselineChange(TreePath.Root, true, top with { Extra = extra });
     }
 
     private RecordedSource Describe(RecordedSource? known)

@@ -122,7 +122,6 @@ public sealed class BackupCommandTests : IDisposable
         const string Filters = "filters: [\"- *.tmp\"]";
         await SucceedAsync("backup", "photos", "../mnt/disk");
         Write(Config, Read(Config).Replace("watch: off", $"watch: off, {Filters}", StringComparison.Ordinal));
-        Write("home/photos/c.jpg", "c");
         await SucceedAsync("run");
         LoseSettings();
         Directory.CreateDirectory(At("home/new"));
@@ -135,12 +134,40 @@ public sealed class BackupCommandTests : IDisposable
     }
 
     [Fact]
+    public async Task A_single_source_keeps_its_filters_when_it_is_continued_with_another()
+    {
+        await SucceedAsync("backup", "photos", "../mnt/disk");
+        Write(
+            Config,
+            Read(Config).Replace("from: [photos]", "from: photos, exclude: [/private]", StringComparison.Ordinal)
+        );
+        Directory.Delete(At("mnt/disk"), recursive: true);
+        Directory.CreateDirectory(At("mnt/disk"));
+        Directory.Delete(At("home/.local"), recursive: true);
+        Write("home/photos/private", "p");
+        await SucceedAsync("run");
+        LoseSettings();
+        Write("home/mail/1", "1");
+
+        var answer = await RunAsync("backup", "photos", "mail", "../mnt/disk");
+        await SucceedAsync("stores", "take-over", "disk");
+        await SucceedAsync("run");
+
+        Assert.Contains("the earlier filters also apply", answer.Error, StringComparison.Ordinal);
+        Assert.Equal("1", Read("mnt/disk/mail/1"));
+        Assert.False(File.Exists(At("mnt/disk/photos/private")));
+    }
+
+    [Fact]
     public async Task Sources_that_come_back_one_by_one_continue_one_history()
     {
         Write("home/mail/1", "1");
         await SucceedAsync("backup", "photos", "mail", "../mnt/disk");
         Write(Config, Read(Config).Replace("backup: {", "nightly: {", StringComparison.Ordinal));
-        Write("home/mail/2", "2");
+        Write(
+            Config,
+            Read(Config).Replace("home/photos }", "home/photos, exclude-caches: true }", StringComparison.Ordinal)
+        );
         await SucceedAsync("run");
         await SucceedAsync("pin", "mail", "last");
         LoseSettings();
@@ -154,6 +181,7 @@ public sealed class BackupCommandTests : IDisposable
         await SucceedAsync("backup", "photos", "../mnt/disk");
 
         Assert.Equal("a", Read("home/photos/a.jpg"));
+        Assert.Contains("home/photos, exclude-caches: true }", Read(Config), StringComparison.Ordinal);
         Assert.DoesNotContain("nightly", (await RunAsync("snapshots", "disk")).Output, StringComparison.Ordinal);
     }
 
