@@ -108,7 +108,10 @@ internal sealed partial class DaemonFacade
             await StoreRecords.ReadSteadyAsync(services.State, context.Time, store, cancellation);
             return request with
             {
-                Earlier = await new BackupContents(services.State, store.Facts).ListJobsAsync(cancellation),
+                Earlier = await new BackupContents(services.State, store.Facts)
+                {
+                    Folders = request.Folders,
+                }.ListJobsAsync(cancellation),
                 HasPlainNames = store.GetCapability<IEncryptedStore>() is { HidesNames: false },
             };
         }

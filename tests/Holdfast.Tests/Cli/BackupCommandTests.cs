@@ -115,9 +115,14 @@ public sealed class BackupCommandTests : IDisposable
     }
 
     [Theory]
-    [InlineData("photos", true)]
-    [InlineData("pictures", false)]
-    public async Task A_source_in_another_place_keeps_its_filters_or_they_are_named(string name, bool isKnown)
+    [InlineData("photos", false, true)]
+    [InlineData("pictures", true, true)]
+    [InlineData("pictures", false, false)]
+    public async Task A_source_in_another_place_keeps_its_filters_or_they_are_named(
+        string name,
+        bool hasFiles,
+        bool isKnown
+    )
     {
         const string Filters = "filters: [\"- *.tmp\"]";
         await SucceedAsync("backup", "photos", "../mnt/disk");
@@ -125,7 +130,8 @@ public sealed class BackupCommandTests : IDisposable
         await SucceedAsync("run");
         LoseSettings();
         Directory.CreateDirectory(At("home/new"));
-        Directory.Move(At("home/photos"), At($"home/new/{name}"));
+        Directory.Move(At("home/photos"), At(hasFiles ? $"home/new/{name}" : "home/away"));
+        Write($"home/new/{name}/later", "l");
 
         var answer = await RunAsync("backup", $"new/{name}", "../mnt/disk");
 
