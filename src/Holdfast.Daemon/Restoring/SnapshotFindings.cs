@@ -210,24 +210,21 @@ internal static class SnapshotFindings
             );
     }
 
-    /// <summary>The runs whose incomplete snapshots have all of the source that is restored.</summary>
-    public static async Task<HashSet<string>> FindSufficientAsync(
+    /// <summary>What is known of the incomplete snapshots that are read, by their runs.</summary>
+    public static async Task<Dictionary<string, SnapshotGaps>> FindGapsAsync(
         SavedTree tree,
-        RestoreRequest request,
+        IReadOnlyList<Snapshot> latest,
         IStore store,
         CancellationToken cancellation
     )
     {
-        var runs = new HashSet<string>();
-        foreach (var part in tree.Parts.Where(part => !request.Path.IsRoot && SourceList.Is(part.Copy.Source)))
+        var gaps = new Dictionary<string, SnapshotGaps>();
+        foreach (var snapshot in tree.Parts.Select(part => part.Found?.Snapshot).Concat(latest))
         {
-            if (
-                part.Found is { Snapshot: { IsComplete: false, Run: var run } }
-                && (await CompleteSources.FindAsync(store, run, cancellation)).Contains(TreePath.Show(request.Path.Top))
-            )
-                runs.Add(run);
+            if (snapshot is { IsComplete: false, IsReconstructed: false, Run: var run })
+                gaps[run] = await IncompleteSnapshots.FindAsync(store, run, cancellation);
         }
-        return runs;
+        return gaps;
     }
 
     /// <summary>Says that files were restored which their source had lost, and which snapshot leaves them out.</summary>
@@ -262,13 +259,13 @@ internal static class SnapshotFindings
     /// <param name="request">What was asked for.</param>
     /// <param name="latest">See <see cref="SavedTree.FindLatestAsync"/>.</param>
     /// <param name="isFile">Whether one file is restored, and the snapshot has it.</param>
-    /// <param name="sufficient">See <see cref="FindSufficientAsync"/>.</param>
+    /// <param name="gaps">See <see cref="FindGapsAsync"/>.</param>
     public static IEnumerable<Finding> Of(
         SavedTree tree,
         RestoreRequest request,
         IReadOnlyList<Snapshot> latest,
         bool isFile,
-        HashSet<string> sufficient
+        Dictionary<string, SnapshotGaps> gaps
     )
     {
         if (latest.Any(snapshot => snapshot.IsDoubtful))
@@ -280,7 +277,7 @@ internal static class SnapshotFindings
         else if (!isFile && latest.FirstOrDefault(one => !one.IsComplete && !one.IsReconstructed) is { } last)
             yield return Of(
                 request.Path.IsRoot ? Doubtful : Note,
-                "the last snapshot is incomplete: its run did not save every change",
+                $"the last snapshot is incomplete: its run did not save {Unsaved(last)}",
                 $"see: holdfast history {last.Run}"
             );
         foreach (var found in tree.Parts.Select(part => part.Found).OfType<FoundSnapshot>())
@@ -313,13 +310,21 @@ internal static class SnapshotFindings
                     $"a part of the catalog was damaged, so {name} may lack files or have others",
                     "another copy may be intact"
                 );
-            else if (!snapshot.IsComplete && !snapshot.IsReconstructed && !sufficient.Contains(snapshot.Run))
+            else if (!snapshot.IsComplete && !snapshot.IsReconstructed && !HasSource(snapshot))
                 yield return Of(
                     isFile ? Note : Doubtful,
-                    $"{name} is incomplete: its run did not save every change",
+                    $"{name} is incomplete: its run did not save {Unsaved(snapshot)}",
                     $"see: holdfast history {snapshot.Run}"
                 );
         }
+
+        bool HasSource(Snapshot snapshot) =>
+            !request.Path.IsRoot && gaps[snapshot.Run].CompleteSources.Contains(TreePath.Show(request.Path.Top));
+
+        string Unsaved(Snapshot snapshot) =>
+            gaps[snapshot.Run].Unsaved is [_, ..] paths && request.Limit is null
+                ? string.Join(", ", paths) + (paths.Count < IncompleteSnapshots.MaxUnsaved ? "" : " and more")
+                : "every change";
 
         Finding Of(string code, string message, string advice) =>
             new(code, code == Note ? Severity.Info : Severity.Warning, request.Path, message, advice);

@@ -203,6 +203,7 @@ internal sealed class SnapshotRestore(IStateDb state, IStateDb record, Func<stri
         ).Where(one =>
             request.Expected[one.Key] is var expected && expected.Kind == one.Value.Kind && !expected.Equals(one.Value)
         );
+        var latest = await saved.Tree.FindLatestAsync(cancellation);
         return result with
         {
             Hashes = await past.FindHashesAsync(result.Failed, cancellation),
@@ -241,9 +242,9 @@ internal sealed class SnapshotRestore(IStateDb state, IStateDb record, Func<stri
                 .. SnapshotFindings.Of(
                     saved.Tree,
                     request,
-                    await saved.Tree.FindLatestAsync(cancellation),
+                    latest,
                     isFile: await saved.Tree.FindAsync(request.Path, cancellation) is { Row.IsDirectory: false },
-                    await SnapshotFindings.FindSufficientAsync(saved.Tree, request, from, cancellation)
+                    await SnapshotFindings.FindGapsAsync(saved.Tree, latest, from, cancellation)
                 ),
                 .. await SnapshotFindings.OfUnfinishedRunAsync(saved.Tree, request, from, state, time, cancellation),
                 .. await SnapshotFindings.OfMassChangesAsync(saved.Tree, request, from.Facts, state, cancellation),

@@ -21,7 +21,7 @@ public sealed record TrashedVersion(string Run, long Seq, TreePath Path, TreePat
     /// <summary>Whether an archive job saved it, so that its source no longer has it.</summary>
     public bool WasArchived { get; init; }
 
-    /// <summary>Whether it was deleted, not replaced. It is then the last version.</summary>
+    /// <summary>Whether it was deleted, not replaced. Later versions of its path are of another file.</summary>
     public bool WasDeleted { get; init; }
 }
 

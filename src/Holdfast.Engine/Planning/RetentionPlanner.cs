@@ -89,9 +89,19 @@ public sealed class RetentionPlanner(KeepRules rules, SteadyTime now, TimeZoneIn
         // A deleted file gets here early if its name, or that of its directory, is needed for another kind of entry.
         if (!exists && versions is [.., { Version: { WasDeleted: true, Span: var last } }])
             keeps[^1] |= KeepsDeleted(last);
+        // So does one whose name a new file has taken. Without a rule, each use of a name would stay for ever.
+        bool[] isPromised =
+        [
+            .. versions.Select(one =>
+                rules.Deleted is not null && one.Version.WasDeleted && KeepsDeleted(one.Version.Span)
+            ),
+        ];
+        keeps = [.. keeps.Zip(isPromised, (byRule, asDeleted) => byRule || asDeleted)];
         var intact =
             size is null || IsTrash ? [] : Collapse.FindLastBefore([.. states.Select(one => one.Size), size.Value]);
-        var thinnable = versions.Where((one, i) => keeps[i] && !intact.Contains(i) && MayThin(one)).ToArray();
+        var thinnable = versions
+            .Where((one, i) => keeps[i] && !isPromised[i] && !intact.Contains(i) && MayThin(one))
+            .ToArray();
         var spaced = VersionSpacing.Thin([.. thinnable.Select(StateOf)], now.Seconds);
         var thinned = thinnable.Where((_, i) => !spaced[i]).Select(one => one.Version.Place).ToHashSet();
         return [.. versions.Select((one, i) => one.With(ReasonOf(one.Version, i)))];
@@ -123,6 +133,7 @@ public sealed class RetentionPlanner(KeepRules rules, SteadyTime now, TimeZoneIn
             [var only] when isUnfinished && MayThin(only) => only.With(RetentionReason.Unfinished),
             [.., var one, var next]
                 when MayThin(one)
+                    && !(one.Version.WasDeleted && rules.Deleted is not null)
                     && VersionSpacing.IsBetweenQuickChanges(
                         StateOf(one) with
                         {

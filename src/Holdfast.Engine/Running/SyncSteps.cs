@@ -219,8 +219,13 @@ internal sealed class SyncSteps(
             if (plan is not null)
                 await FinishTopAsync(plan.Findings, cancellation);
             await EndSnapshotAsync(run, plan, held, findings, cancellation);
-            if (request.Joined is { } joined && plan is not null && run.Blocked == 0 && held is null or { Count: 0 })
-                await RecordCompleteSourcesAsync(joined, run, findings, cancellation);
+            if (request.HasCatalog || request.Joined is not null)
+                await RecordGapsAsync(
+                    run,
+                    plan is not null && run.Blocked == 0 && held is null or { Count: 0 },
+                    findings,
+                    cancellation
+                );
         }
 
         // An approved plan of a full scan ends the first run to an existing backup, too.
@@ -376,38 +381,63 @@ internal sealed class SyncSteps(
             missed.Explain(pair!, last);
     }
 
-    private async Task RecordCompleteSourcesAsync(
-        IJoinedStore joined,
+    private async Task RecordGapsAsync(
         RunRecord run,
+        bool triedAll,
         IReadOnlyList<Finding> findings,
         CancellationToken cancellation
     )
     {
         var last = await state.Snapshots.ListAsync(pair!, long.MaxValue, 2, cancellation);
+        if (last is not [{ IsComplete: false } made, ..] || made.Run != run.Id)
+            return;
+        // A run over a part of the source leaves the other gaps of the snapshot before.
+        var earlier =
+            request.Scope.IsAll || last is [_, { IsComplete: true }] ? null
+            : last is [_, var before]
+                ? await IncompleteSnapshots.FindAsync(request.Destination, before.Run, cancellation)
+            : new SnapshotGaps([], []);
+        var outdated = await FindOutdatedAsync(findings, cancellation)
+            .Take(IncompleteSnapshots.MaxUnsaved)
+            .ToListAsync(cancellation);
+        var unsaved = findings
+            .Where(one =>
+                one.IsUnsaved
+                || one.Code is "failed" or "refused" or Finding.Unlisted or Finding.Conflict or MissingMounts.Finding
+            )
+            .Select(one => one.Path)
+            .Concat(Recorder.Missed)
+            .Concat(outdated)
+            .Where(path => !path.IsRoot)
+            .Select(path => path.ToString())
+            .Union(earlier?.Unsaved ?? []);
+        var sources =
+            triedAll && outdated.Count < IncompleteSnapshots.MaxUnsaved ? FindCompleteSources(findings, outdated) : [];
+        var gaps = new SnapshotGaps(
+            [.. sources.Where(name => earlier?.CompleteSources.Contains(name) != false)],
+            [.. unsaved]
+        );
+        await IncompleteSnapshots.AddAsync(request.Destination, run.Id, gaps, cancellation);
+    }
+
+    private IEnumerable<string> FindCompleteSources(IReadOnlyList<Finding> findings, List<TreePath> outdated)
+    {
         // Of very many findings, some are not kept.
         if (
-            last is not [{ IsComplete: false } made, ..]
-            || made.Run != run.Id
+            request.Joined is not { } joined
             || findings.Count >= RunRecorder.KeptMessages
             || Recorder.Unsaved is not { } unsaved
+            || findings.Any(one => one is { Path.IsRoot: true, Severity: Severity.Error })
         )
-            return;
+            return [];
         var lacking = findings
             .Where(one => one.Severity > Severity.Info || one.Code == "changed" || FileLimits.IsCode(one.Code))
             .Where(one => one.Code != Finding.MountSkipped)
             .Select(one => one.Path)
             .Concat(unsaved.Select(name => name.Item.Path))
-            .Select(path => TreePath.Show(path.Top))
-            .ToHashSet();
-        var sources = joined.Available.Select(store => store.Name).Except(lacking);
-        if (!request.Scope.IsAll && last is not [_, { IsComplete: true }])
-            sources = sources.Intersect(
-                last is [_, var before]
-                    ? await CompleteSources.FindAsync(request.Destination, before.Run, cancellation)
-                    : []
-            );
-        if (!findings.Any(one => one is { Path.IsRoot: true, Severity: Severity.Error }))
-            await CompleteSources.AddAsync(request.Destination, run.Id, [.. sources], cancellation);
+            .Concat(outdated)
+            .Select(path => TreePath.Show(path.Top));
+        return joined.Available.Select(store => store.Name).Except(lacking);
     }
 
     // Null if single names are not all that the run has missed.
@@ -451,17 +481,26 @@ internal sealed class SyncSteps(
             : run;
     }
 
+    private async ValueTask<bool> LeavesOutdatedAsync(
+        IReadOnlyList<Finding> findings,
+        CancellationToken cancellation
+    ) =>
+        findings.Any(finding => finding.Code is Finding.Conflict or MissingMounts.Finding)
+        || await FindOutdatedAsync(findings, cancellation).AnyAsync(cancellation);
+
     // A file that a limit or a skipped mount leaves out is in no snapshot, unless it was saved before that.
-    private async ValueTask<bool> LeavesOutdatedAsync(IReadOnlyList<Finding> findings, CancellationToken cancellation)
+    private IAsyncEnumerable<TreePath> FindOutdatedAsync(
+        IReadOnlyList<Finding> findings,
+        CancellationToken cancellation
+    )
     {
-        if (findings.Any(finding => finding.Code is Finding.Conflict or MissingMounts.Finding))
-            return true;
         var limited = findings
             .Where(one => FileLimits.IsCode(one.Code) || one.Code == Finding.MountSkipped)
             .Select(one => new ScopeItem(one.Path, one.Code == Finding.MountSkipped));
-        return await state
+        return state
             .Baselines.ReadAsync(pair!, Scope.Of(limited), cancellation)
-            .AnyAsync(row => !row.IsDirectory && row.GoneAt == 0, cancellation);
+            .Where(row => !row.IsDirectory && row.GoneAt == 0)
+            .Select(row => row.Path);
     }
 
     private async Task ReportAsync(Scope scope, IEnumerable<Finding> findings, CancellationToken cancellation)

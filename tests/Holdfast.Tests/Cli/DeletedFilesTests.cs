@@ -29,6 +29,45 @@ public sealed class DeletedFilesTests : IDisposable
     }
 
     [Fact]
+    public async Task A_deleted_file_stays_for_its_time_although_a_new_one_gets_its_name()
+    {
+        _stage.Configure("keep: { days: 1, deleted: 8d }");
+        _stage.Write("data/other", "1");
+        _stage.Write("data/scan.pdf", "contract");
+        await _stage.DayAsync();
+        File.Delete(_stage.Place("data/scan.pdf"));
+        await _stage.DayAsync();
+        _stage.Write("data/scan.pdf", "ticket");
+        for (var day = 0; day < 6; day++)
+            await _stage.DayAsync();
+
+        await _stage.RunAsync(ExitCode.Done, "restore", "one:scan.pdf", "--at", "1", "--to", "./back");
+        Assert.Equal("contract", _stage.Read("back/scan.pdf"));
+
+        for (var day = 0; day < 4; day++)
+            await _stage.DayAsync();
+        await _stage.RunAsync(ExitCode.Done, "run", "backup");
+        Assert.DoesNotContain(
+            _stage.Tree("one/.holdfast/trash"),
+            file => file.Contains("scan.pdf", StringComparison.Ordinal)
+        );
+    }
+
+    [Fact]
+    public async Task A_restore_without_the_state_names_what_an_incomplete_snapshot_lacks()
+    {
+        _stage.Write("data/other", "1");
+        await _stage.DayAsync();
+        _stage.Write("data/ledger", "new");
+        _stage.Write("one/ledger/of-another-program", "in the way");
+        await _stage.RunAsync(ExitCode.Failed, "run", "backup");
+
+        var told = await _stage.RunAsync(ExitCode.Failed, "restore", "--backup", "one", "--to", "./back");
+
+        Assert.Contains("is incomplete: its run did not save ledger;", told, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task The_run_that_saves_an_emptied_dump_says_so()
     {
         _stage.Write("data/db.sql", new string('1', 200_000));

@@ -93,8 +93,8 @@ internal static class LoadHandler
                 found is [var only]
                 && only.Path.Parent != request.Path
                 && await saved.IsCurrentAsync(only, records, token);
-            var sufficient = await SnapshotFindings.FindSufficientAsync(past.Tree, request, past.Store, token);
-            foreach (var finding in SnapshotFindings.Of(past.Tree, request, latest: [], isOne, sufficient))
+            var known = await SnapshotFindings.FindGapsAsync(past.Tree, latest: [], past.Store, token);
+            foreach (var finding in SnapshotFindings.Of(past.Tree, request, latest: [], isOne, known))
             {
                 if (RestoreTargets.IsIncomplete(finding))
                     gaps.Add($"dumps may be missing or older: {finding.Message}; {finding.Advice}");
