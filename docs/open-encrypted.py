@@ -81,7 +81,7 @@ class Names:
         self.siv = AESSIV(derive(key, b"holdfast/1/names", b"", 64))
 
     def is_short(self, text):
-        return text.startswith(b"long-")
+        return text.startswith((b"long-", b"deep-"))
 
     def name(self, text):
         return self.siv.decrypt(unbase32(text), [b"name"])
@@ -93,7 +93,7 @@ class Names:
         with tempfile.NamedTemporaryFile() as plain:
             open_file(keys, files[-1], plain.name)
             name = plain.read()
-        if self.siv.encrypt(name, [b"name"])[:TAG] != unbase32(text[5:]):
+        if self.siv.encrypt(name, [b"name"])[:TAG] != unbase32(text.split(b"-")[-1]):
             raise ValueError("its file in .holdfast/names has another name")
         return name
 

@@ -55,6 +55,9 @@ public sealed record StoreFacts(string Name, string Kind, string Uuid, string Fi
     /// <summary>Whether its server was asked about a name of more than 255 bytes, and refused it.</summary>
     public bool RefusesLongNames { get; init; }
 
+    /// <summary>The most bytes of a path; null if no limit is known.</summary>
+    public int? LongestPath { get; init; }
+
     /// <summary>Whether files may be stored compressed, under other names.</summary>
     public bool HasCompressed { get; init; }
 

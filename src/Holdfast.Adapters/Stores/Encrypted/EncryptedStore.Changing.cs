@@ -18,6 +18,7 @@ internal sealed partial class EncryptedStore
         CheckName(expected.Path);
         try
         {
+            await DeleteOverflowAsync(expected, cancellation);
             await Inner.DeleteAsync(_entries.Close(expected), cancellation);
         }
         catch (StoreException e)
@@ -67,6 +68,7 @@ internal sealed partial class EncryptedStore
     public async ValueTask<Entry> MoveAsync(Entry expected, TreePath to, CancellationToken cancellation)
     {
         CheckName(expected.Path);
+        CheckMovable(expected);
         await PrepareAsync(to, cancellation);
         var target = _paths.Close(to);
         try
@@ -114,13 +116,18 @@ internal sealed partial class EncryptedStore
         CheckName(expected.Path);
         return await Do(
             expected.Path,
-            () => Inside<ITrashStore>().DiscardAsync(_entries.Close(expected), run, cancellation)
+            async () =>
+            {
+                await DeleteOverflowAsync(expected, cancellation);
+                return await Inside<ITrashStore>().DiscardAsync(_entries.Close(expected), run, cancellation);
+            }
         );
     }
 
     public async ValueTask<TreePath> DiscardWholeAsync(Entry expected, string run, CancellationToken cancellation)
     {
         CheckName(expected.Path);
+        CheckMovable(expected);
         return await Do(
             expected.Path,
             () => Inside<IDirectoryTrashStore>().DiscardWholeAsync(_entries.Close(expected), run, cancellation)
@@ -144,6 +151,11 @@ internal sealed partial class EncryptedStore
         CheckName(path);
         try
         {
+            foreach (var overflow in await FindOverflowsAsync([path], cancellation))
+            {
+                await Inside<IDirectoryDeletingStore>().DeleteWholeAsync(overflow, cancellation);
+                await ForgetOverflowAsync(overflow, cancellation);
+            }
             await Inside<IDirectoryDeletingStore>().DeleteWholeAsync(_paths.Close(path), cancellation);
         }
         catch (StoreException e)

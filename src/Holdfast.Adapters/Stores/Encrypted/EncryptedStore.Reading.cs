@@ -76,9 +76,18 @@ internal sealed partial class EncryptedStore : IReadbackStore, IVersionStore
     )
     {
         using var sorter = new EntrySorter(Name, _options.SpillDirectory, _options.SortInMemory);
-        var scope = request.Scope.Items is { } items
-            ? Scope.Of(items.Select(item => new ScopeItem(_paths.Close(item.Path), item.Deep)))
-            : Scope.All;
+        var scope = Scope.All;
+        if (request.Scope.Items is { } items)
+        {
+            var overflows = await FindOverflowsAsync(
+                [.. items.Where(item => item.Deep).Select(item => item.Path)],
+                cancellation
+            );
+            scope = Scope.Of([
+                .. items.Select(item => new ScopeItem(_paths.Close(item.Path), item.Deep)),
+                .. overflows.Select(overflow => new ScopeItem(overflow, true)),
+            ]);
+        }
         var known = request.Known;
         var inside = new ListRequest(scope, FilterSet.Empty)
         {
@@ -104,6 +113,7 @@ internal sealed partial class EncryptedStore : IReadbackStore, IVersionStore
         {
             if (
                 _entries.Open(there) is { } entry
+                && !(entry.IsDirectory && LongNames.IsOverflow(there.Path))
                 && request.Filters.DecideFromRoot(entry.Path, entry.IsDirectory).Included
             )
                 sorter.Add(entry);

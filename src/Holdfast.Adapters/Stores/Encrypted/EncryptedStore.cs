@@ -30,6 +30,8 @@ internal sealed partial class EncryptedStore : TransformingStore, IEncryptedStor
             _names,
             shortens: inner.Facts is { Kind: "local" or "sftp" } or { RefusesLongNames: true }
         );
+        if (inner.Facts.LongestPath is { } longest && !_options.IsNested)
+            _paths.LongNames?.LongestPath = longest;
         _entries = new EntryCipher(_paths);
     }
 
@@ -55,8 +57,10 @@ internal sealed partial class EncryptedStore : TransformingStore, IEncryptedStor
 
     /// <summary>Finds out in which form long names are stored. Called once, before anything else.</summary>
     public ValueTask LoadNamesAsync(CancellationToken cancellation) =>
-        MayRefuseLongNames && _paths.LongNames is { } names
-            ? names.LoadAsync(Inside<ISystemFileStore>(), cancellation)
+        _paths.LongNames is { } names
+        && (MayRefuseLongNames || !Inner.Facts.MarkerIsNew)
+        && Inner.GetCapability<ISystemFileStore>() is { } files
+            ? names.LoadAsync(files, cancellation)
             : ValueTask.CompletedTask;
 
     public TreePath StoredPath(TreePath path) => _paths.Close(path);
@@ -128,7 +132,11 @@ internal sealed partial class EncryptedStore : TransformingStore, IEncryptedStor
         )
             await probed.ProbeAsync(Inside<ISystemFileStore>(), cancellation);
         if (_paths.LongNames is { } names && _paths.Close(path) is var stored && LongNames.IsIn(stored))
+        {
             await names.RecordAsync(stored, this, cancellation);
+            if (LongNames.IsOverflow(stored.Parent))
+                await MakeOverflowAsync(stored.Parent, path, cancellation);
+        }
     }
 
     /// <summary>

@@ -20,12 +20,19 @@ internal sealed class PathCipher(NameCipher? names, bool shortens = false)
     public LongNames? LongNames { get; } = names is null ? null : new LongNames(names, shortens);
 
     /// <summary>Encrypts a path.</summary>
-    public TreePath Close(TreePath path) => names is null || path.IsRoot ? path : CloseDirectory(path.Parent).Child(LongNames!.Close(path.Name));
+    public TreePath Close(TreePath path)
+    {
+        if (names is null || path.IsRoot) return path;
+        var name = LongNames!.Close(path.Name);
+        var stored = CloseDirectory(path.Parent).Child(name);
+        return stored.Bytes.Length <= LongNames.LongestPath || path.Parent.IsRoot ? stored : LongNames.OverflowOf(path.Parent).Child(name);
+    }
 
     /// <summary>Decrypts a path; null if a name was not encrypted with this key.</summary>
     public TreePath? Open(TreePath path)
     {
         if (names is null || path.IsRoot) return path;
+        if (LongNames.IsOverflow(path)) return LongNames!.DirectoryOf(path);
         return OpenDirectory(path.Parent) is { } above && LongNames!.Open(path.Name) is { } name && IsName(name) ? above.Child(name) : null;
     }
 
@@ -54,9 +61,9 @@ internal sealed class PathCipher(NameCipher? names, bool shortens = false)
     {
         if (path.IsRoot) return path;
         if (_closed.TryGetValue(path, out var known)) return known;
-        var made = CloseDirectory(path.Parent).Child(LongNames!.Close(path.Name));
+        var made = Close(path);
         // The store may turn out to refuse long names.
-        if (made.Bytes.Length > EncryptedStoreErrors.LongestName && Longest(path) > EncryptedStoreErrors.LongestName) return made;
+        if (Longest(path) > EncryptedStoreErrors.LongestName) return made;
         if (_closed.Count >= MaxRemembered) _closed.Clear();
         return _closed[path] = made;
     }

@@ -123,6 +123,9 @@ internal sealed partial class S3Store
         _directories.Remove(path);
     }
 
+    public ValueTask<TreePath[]> PlacesOfAsync(string run, TreePath path, CancellationToken cancellation) =>
+        new([_trash.PlaceOf(run, path, isDirectory: false, 1)]);
+
     public async ValueTask<TreePath> DiscardAsync(Entry expected, string run, CancellationToken cancellation)
     {
         var path = expected.Path;

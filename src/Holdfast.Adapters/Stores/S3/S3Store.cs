@@ -125,7 +125,13 @@ internal sealed partial class S3Store
                     == HttpStatusCode.BadRequest
                 && await service.StatusOfAsync(keys.InOwn(new string('a', 255)), cancellation)
                     != HttpStatusCode.BadRequest;
-            store.Facts = store.Facts with { Uuid = uuid, Division = marker?.Division, RefusesLongNames = refuses };
+            store.Facts = store.Facts with
+            {
+                Uuid = uuid,
+                Division = marker?.Division,
+                RefusesLongNames = refuses,
+                LongestPath = ObjectKeys.Longest - 1 - System.Text.Encoding.UTF8.GetByteCount(keys.Prefix),
+            };
             return store;
         }
         catch
@@ -264,7 +270,7 @@ internal sealed partial class S3Store
             throw Fail(
                 path,
                 StoreFault.Refused,
-                $"the name is too long: its key would exceed {ObjectKeys.Longest} bytes; encryption makes names longer, unless a store has 'names: false'"
+                $"the name is too long: its key would exceed {ObjectKeys.Longest} bytes"
             );
     }
 

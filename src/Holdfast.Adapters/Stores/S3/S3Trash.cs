@@ -1,3 +1,4 @@
+using System.Security.Cryptography;
 using System.Text;
 using Holdfast.Adapters.Files;
 using Holdfast.Engine.Abstractions;
@@ -34,10 +35,8 @@ internal sealed class S3Trash(S3Service service, ObjectKeys keys)
     {
         for (var n = 1; ; n++)
         {
-            var place = TrashPlaces.Flat(run, path, isDirectory, n);
+            var place = PlaceOf(run, path, isDirectory, n);
             var key = keys.InOwn(Folder, place);
-            if (Encoding.UTF8.GetByteCount(key) > ObjectKeys.Longest)
-                throw new StoreException(service.Store, path, StoreFault.Other, $"its copy cannot be replaced: in the trash, its key would exceed {ObjectKeys.Longest} bytes") { Advice = "shorten its path" };
             if (await service.HeadAsync(key, path, cancellation) is not null) continue;
             var words = ObjectMetadata.ForCopy(head);
             words[ObjectMetadata.Was] = head.ETag;
@@ -46,6 +45,15 @@ internal sealed class S3Trash(S3Service service, ObjectKeys keys)
             else await service.CopyAsync(head, key, path, words, WriteCondition.Absent, cancellation);
             return place;
         }
+    }
+
+    /// <summary>A path in the trash of a run. Where its key would be too long, it is named by a hash.</summary>
+    public TreePath PlaceOf(string run, TreePath path, bool isDirectory, int number)
+    {
+        var place = TrashPlaces.Flat(run, path, isDirectory, number);
+        return Encoding.UTF8.GetByteCount(keys.InOwn(Folder, place)) <= ObjectKeys.Longest
+            ? place
+            : TreePath.From($"{run}/.long-{Convert.ToHexStringLower(SHA256.HashData(place.Bytes))}");
     }
 
     /// <summary>Opens the content of an object in the trash; null when there is none.</summary>
@@ -78,7 +86,7 @@ internal sealed class S3Trash(S3Service service, ObjectKeys keys)
     {
         for (var n = 1; ; n++)
         {
-            var place = TrashPlaces.Flat(run, was.Path, was.IsDirectory, n);
+            var place = PlaceOf(run, was.Path, was.IsDirectory, n);
             if (await HeadAsync(place, cancellation) is not { } kept) return null;
             if (was.IsDirectory || (kept.Metadata.GetValueOrDefault(ObjectMetadata.Was) is { } etag && ObjectMetadata.NumberOf(etag) == was.Inode)) return place;
         }

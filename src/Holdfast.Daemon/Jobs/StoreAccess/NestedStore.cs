@@ -47,6 +47,14 @@ internal sealed record NestedStore(string Store, string Directory, string? Store
     {
         var store = config.FindStore(Store) ?? throw new JobException($"there is no store '{Store}' in {config.File}; it holds {Directory}");
         var directory = StoredDirectory ?? Directory;
-        return store with { Name = Name, Path = store.Path is null ? null : Path.Combine(store.Path, directory), Network = store.Network?.Below(directory), Share = null, Watch = false };
+        return store with
+        {
+            Name = Name,
+            Path = store.Path is null ? null : Path.Combine(store.Path, directory),
+            Network = store.Network?.Below(directory),
+            Encrypt = store.Encrypt is { } encrypt ? encrypt with { IsNested = true } : null,
+            Share = null,
+            Watch = false,
+        };
     }
 }

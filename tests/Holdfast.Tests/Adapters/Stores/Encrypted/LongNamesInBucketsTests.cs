@@ -58,6 +58,61 @@ public sealed class LongNamesInBucketsTests
         await AssertFoundAsync();
     }
 
+    [Fact]
+    public async Task Paths_that_are_longer_than_any_key_are_listed_read_and_removed()
+    {
+        var directories = TreePath.From(string.Join('/', Enumerable.Repeat("node_modules", 50))).AndAbove().ToList();
+        var files = directories.ConvertAll(directory => directory.Child("f"u8));
+        await using (var writing = await OpenAsync())
+        await using (await writing.TryLockAsync(Cancellation))
+            await TreeBuilder.BuildAsync(
+                writing,
+                string.Join('\n', files.Select(file => $"{file} = {file.Depth}")),
+                Cancellation
+            );
+
+        foreach (var top in new[] { directories[^1], directories[^20], directories[^30] })
+        {
+            await using var listing = await OpenAsync();
+            var request = new ListRequest(Scope.Of([new ScopeItem(top, true)]), FilterSet.Empty);
+            Assert.Equal(
+                directories
+                    .Concat(files)
+                    .Where(path => path == top || path.IsBelow(top))
+                    .Select(path => $"{path}")
+                    .Order(StringComparer.Ordinal),
+                await listing
+                    .ListAsync(request, Cancellation)
+                    .Select(entry => $"{entry.Path}")
+                    .ToListAsync(Cancellation)
+            );
+        }
+        await using var store = await OpenAsync();
+        await using var held = await store.TryLockAsync(Cancellation);
+        Assert.Equal(101, await store.ListAsync(ListRequest.Everything, Cancellation).CountAsync(Cancellation));
+        foreach (var file in files)
+        {
+            var directory = (await store.StatAsync(file.Parent, Cancellation))!;
+            await Assert.ThrowsAnyAsync<StoreException>(() => store.DeleteAsync(directory, Cancellation).AsTask());
+            var kept = await store.DiscardAsync(
+                (await store.StatAsync(file, Cancellation))!,
+                "20261101-120000-abcd",
+                Cancellation
+            );
+            Assert.Equal([kept], await store.PlacesOfAsync("20261101-120000-abcd", file, Cancellation));
+            Assert.Equal(
+                $"{file.Depth}",
+                TreePath.Show(await S3Fixture.ReadAsync(await store.OpenKeptAsync(kept, Cancellation)))
+            );
+            await store.DeleteAsync(directory, Cancellation);
+        }
+        Assert.All(_bucket.Server.Contents.Keys, key => Assert.InRange(key.Length, 1, 1024));
+        Assert.DoesNotContain(
+            _bucket.Server.Contents.Keys,
+            key => key.Contains("deep-", StringComparison.Ordinal) && !key.Contains("/trash/", StringComparison.Ordinal)
+        );
+    }
+
     private async Task WriteAsync()
     {
         await using var store = await OpenAsync();
