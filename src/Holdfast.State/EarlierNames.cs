@@ -31,10 +31,10 @@ internal sealed class EarlierNames(Connection connection, string storeUuid, (str
         + $"AND key = o.from_path AND run < o.run AND {OfStore}), 0)), run FROM operations o INDEXED BY operations_renamed "
         + $"WHERE {IsRename} AND key >= ?2 AND key < ?3 AND run >= ?4 AND run < ?5 ORDER BY key, run";
 
-    // Inode numbers are reused: without a time of birth, size and time must be the same.
+    // Inode numbers are reused, and restored files have new ones. Then size and time must be the same.
     private const string IsSameFile =
-        "leg = ?1 AND since > 1 AND since BETWEEN ?2 AND ?3 AND kind = 1 AND inode = ?4 AND btime_ns = ?5 "
-        + "AND (?5 <> 0 OR (size = ?6 AND mtime_ns = ?7))";
+        "leg = ?1 AND since > 1 AND since BETWEEN ?2 AND ?3 AND kind = 1 "
+        + "AND ((inode = ?4 AND btime_ns = ?5 AND ?5 <> 0) OR (size = ?6 AND mtime_ns = ?7))";
 
     private readonly HashSet<TreePath> _guessed = [];
 
@@ -243,7 +243,11 @@ internal sealed class EarlierNames(Connection connection, string storeUuid, (str
     private bool HasMadeWay(long leg, SavedState earlier, SavedState later)
     {
         var (row, next) = (earlier.Row, later.Row);
-        if (row.Source.Inode == 0 || (row.Source.Inode, row.Btime) == (next.Source.Inode, next.Btime))
+        if (
+            row.Source.Inode == 0
+            || (row.Source.Inode, row.Btime) == (next.Source.Inode, next.Btime)
+            || SavedState.HasSameContent(row, next)
+        )
             return false;
         return connection
             .Prepare(

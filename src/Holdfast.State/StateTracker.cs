@@ -53,7 +53,7 @@ internal sealed class StateTracker
             _names.Add(CanonicalOrder.Key(after.Path, after.IsDirectory));
         var ended = before is { Row.GoneAt: 0 } ? before : null;
         var begun = after is { GoneAt: 0 } ? after : null;
-        if (ended is null ? begun is null : begun is not null && IsSame(ended.Row, begun))
+        if (ended is null ? begun is null : begun is not null && IsSame(ended, begun))
             return before?.Since ?? Number;
         _hasChanged = true;
         if (ended is not null)
@@ -125,15 +125,16 @@ internal sealed class StateTracker
         SnapshotRows.Put(_connection, _leg, WithTotals(ended));
     }
 
-    // Another directory of the same name begins a state, because that is how renames are found.
-    private static bool IsSame(BaselineEntry before, BaselineEntry after) =>
-        SavedState.IsSame(before, after)
-        && (
-            !before.IsDirectory
-            || before.Btime == 0
-            || after.Btime == 0
-            || (before.Source.Inode, before.Btime) == (after.Source.Inode, after.Btime)
-        );
+    // Renames are found by the inode and birth time with which a state began, so a restored entry begins a new one.
+    // The files of the first snapshot have no earlier names.
+    private static bool IsSame(SavedState state, BaselineEntry after)
+    {
+        var before = state.Row;
+        var isOther = before.IsDirectory
+            ? (before.Source.Inode, before.Btime) != (after.Source.Inode, after.Btime)
+            : state.Since > 1 && before.Btime != after.Btime;
+        return SavedState.IsSame(before, after) && !(isOther && before.Btime != 0 && after.Btime != 0);
+    }
 
     // Hard links that were restored or copied form the same group under another number.
     private static bool HasOnlyAnotherInode(BaselineEntry before, BaselineEntry after) =>

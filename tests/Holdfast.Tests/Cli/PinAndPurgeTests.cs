@@ -387,6 +387,36 @@ public sealed class PinAndPurgeTests : IDisposable
         Assert.DoesNotContain("untitled=secret", await RestoreAsync("3"));
     }
 
+    [Fact]
+    public async Task A_purge_knows_the_renames_from_before_its_source_was_restored()
+    {
+        _stage.Configure("");
+        _stage.Write("data/other", "other");
+        _stage.Write("data/scan", "draft");
+        await _stage.DayAsync();
+        File.Move(_stage.Place("data/scan"), _stage.Place("data/contract"));
+        _stage.Write("data/contract", "signed contract");
+        _stage.Write("data/scan", "secret");
+        await _stage.DayAsync();
+        File.Move(_stage.Place("data/scan"), _stage.Place("data/secret"));
+        await _stage.DayAsync();
+        foreach (var file in Directory.GetFiles(_stage.Place("data")))
+            File.Delete(file);
+        Directory.Delete(_stage.Place("state"), recursive: true);
+        await _stage.RunAsync(ExitCode.Done, "restore", "--backup", "one", "--to", "./data");
+        await _stage.DayAsync();
+
+        await _stage.RunAsync(ExitCode.Done, "approve", Assert.Single(await PlanAsync("one:secret")));
+
+        Assert.Equal(["other=other", "scan=draft"], await RestoreAsync("1"));
+        Assert.Equal(["contract=signed contract", "other=other"], await RestoreAsync("2"));
+        Assert.Contains(
+            "stay until you purge: scan",
+            await _stage.RunAsync(null, "purge", "one:contract"),
+            StringComparison.Ordinal
+        );
+    }
+
     [Theory]
     [InlineData("")]
     [InlineData("pinned")]
