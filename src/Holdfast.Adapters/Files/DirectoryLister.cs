@@ -57,6 +57,7 @@ internal sealed class DirectoryLister(WalkSettings settings)
         _reader.Begin(directory);
         _packer.Begin();
         var packs = settings.KeepsUnpacked is not null;
+        var isOfInnerStore = !path.IsRoot && path.Name.SequenceEqual(TreeNames.Own) && _root.IsOfInnerStore(path);
         var error = 0;
         for (var name = _reader.TryNext(out error); !name.IsEmpty; name = _reader.TryNext(out error))
         {
@@ -65,6 +66,7 @@ internal sealed class DirectoryLister(WalkSettings settings)
                 if (settings.OwnInode == 0 && _root.Frozen is null) ReportReserved(path.Child(name));
                 continue;
             }
+            if (isOfInnerStore && TreeNames.IsUnsaved(name)) continue;
             if (packs && settings.KeepsUnpacked!(name))
             {
                 packs = false;
@@ -118,7 +120,7 @@ internal sealed class DirectoryLister(WalkSettings settings)
         var hasOwnNumber = entry.Inode == settings.OwnInode && (device == _root.Device || device == _root.Frozen?.Device);
         var isOwn = settings.OwnInode != 0 && (hasOwnNumber || entry.Path.Bytes.SequenceEqual(TreeNames.Own));
         if (entry.IsDirectory && isOwn) return null;
-        if (entry.IsDirectory && name.SequenceEqual(TreeNames.Own) && _root.IsOfInnerStore(entry.Path))
+        if (entry.IsDirectory && name.SequenceEqual(TreeNames.Own) && _root.Hides(entry.Path))
         {
             ReportReserved(entry.Path);
             return null;

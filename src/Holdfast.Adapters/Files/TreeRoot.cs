@@ -155,13 +155,28 @@ internal sealed class TreeRoot : IDisposable
     /// Whether a name is, or lies in, the own directory of a store inside this tree, whoever runs Holdfast there: root, a service or a user. Such a directory holds a
     /// marker; the name alone is free for users.
     /// </summary>
-    public bool IsOfInnerStore(TreePath path)
+    public bool IsOfInnerStore(TreePath path) => IsOfInnerStore(path, null);
+
+    /// <summary>See <see cref="Hides"/>; null for no store.</summary>
+    public Func<TreePath, bool>? SavesInnerStore { get; set; }
+
+    /// <summary>
+    /// Whether a name is not listed because it is of a store inside this tree. The history of such a store is listed
+    /// if it has a catalog, and <see cref="SavesInnerStore"/> accepts its directory.
+    /// </summary>
+    public bool Hides(TreePath path) => IsOfInnerStore(path, SavesInnerStore);
+
+    private bool IsOfInnerStore(TreePath path, Func<TreePath, bool>? saves)
     {
         var bytes = path.Bytes;
         for (var (from, at) = (0, bytes.IndexOf(InnerOwn)); at >= 0; at = bytes[from..].IndexOf(InnerOwn))
         {
             from += at + InnerOwn.Length;
-            if ((from == bytes.Length || bytes[from] == (byte)'/') && HoldsMarker(TreePath.Trusted(bytes[..from].ToArray()))) return true;
+            if (from < bytes.Length && bytes[from] != (byte)'/') continue;
+            var own = TreePath.Trusted(bytes[..from].ToArray());
+            if (!HoldsMarker(own)) continue;
+            if (saves?.Invoke(own.Parent) != true || !HoldsCatalog(own)) return true;
+            if (from < bytes.Length && TreeNames.IsUnsaved(TreePath.Trusted(path.Memory[(from + 1)..].ToArray()).Top)) return true;
         }
         return false;
     }
@@ -187,9 +202,14 @@ internal sealed class TreeRoot : IDisposable
     }
 
     /// <summary>Whether an own directory is that of a source which is read from snapshots. It needs no marker.</summary>
-    public bool HoldsSnapshots(TreePath own)
+    public bool HoldsSnapshots(TreePath own) => IsDirectory(own.Child(TreeNames.Snapshots));
+
+    /// <summary>Whether an own directory is that of a destination.</summary>
+    public bool HoldsCatalog(TreePath own) => IsDirectory(own.Child("catalog"u8));
+
+    private bool IsDirectory(TreePath path)
     {
-        var number = TryOpen(own.Child(TreeNames.Snapshots), OpenFlags.Path | OpenFlags.Directory);
+        var number = TryOpen(path, OpenFlags.Path | OpenFlags.Directory);
         if (number >= 0) _ = Calls.Close(number);
         return number >= 0;
     }

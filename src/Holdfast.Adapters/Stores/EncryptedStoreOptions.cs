@@ -19,6 +19,9 @@ public sealed record EncryptedStoreOptions
     /// <summary>Whether names are encrypted too.</summary>
     public bool Names { get; init; } = true;
 
+    /// <summary>Whether the store is a directory of another one, which must find its files at their usual places.</summary>
+    public bool IsNested { get; init; }
+
     /// <summary>Creates salts.</summary>
     internal RandomBytes RandomBytes { get; init; } = RandomNumberGenerator.Fill;
 

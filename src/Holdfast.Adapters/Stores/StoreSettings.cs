@@ -52,6 +52,9 @@ public sealed record StoreSettings
     /// <summary>Whether it is opened to be copied from. Then <c>sftp</c> stores read access control lists.</summary>
     public bool IsSource { get; init; }
 
+    /// <summary>Whether the catalog and versions of the store in a directory are listed; null for no store.</summary>
+    public Func<TreePath, bool>? SavesInnerStore { get; init; }
+
     /// <summary>Whether a <c>.holdfast</c> of any owner and mode is read, because the user has named the store as a backup.</summary>
     public bool ReadsForeign { get; init; }
 

@@ -223,7 +223,7 @@ internal sealed class WatchedTree : IDisposable
     }
 
     private bool IsOurs(WatchedDirectory node, ReadOnlySpan<byte> name, TreePath path, bool isDirectory) =>
-        !(name.SequenceEqual(TreeNames.Own) && (node.IsRoot || _root.IsOfInnerStore(path))) && (_filters.Rules.Count == 0 || _filters.DecideFromRoot(path, isDirectory).Included
+        !(node.IsRoot && name.SequenceEqual(TreeNames.Own)) && !_root.Hides(path) && (_filters.Rules.Count == 0 || _filters.DecideFromRoot(path, isDirectory).Included
             || (!isDirectory && OwnerOf?.Invoke(path) is { } owner && _filters.DecideFromRoot(owner, false).Included));
 
     private void Forget(WatchedDirectory top, int keep = -1)

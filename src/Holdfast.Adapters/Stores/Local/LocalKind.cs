@@ -19,6 +19,7 @@ internal sealed class LocalKind() : StoreKind("local", "a directory or disk of t
             Writable = settings.Writable,
             Mounts = settings.Mounts,
             IsSource = settings.IsSource,
+            SavesInnerStore = settings.SavesInnerStore,
             ReadsForeign = settings.ReadsForeign,
             KeepsOwnAccess = settings.KeepsOwnAccess,
             Databases = settings.Databases,

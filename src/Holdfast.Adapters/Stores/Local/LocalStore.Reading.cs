@@ -45,6 +45,9 @@ public sealed partial class LocalStore
             SpillFrom = _options.SpillFrom,
             SpillDirectory = _options.SpillDirectory,
         };
+        var own = TreePath.Root.Child(TreeNames.Own);
+        if (request is { Scope.IsAll: true, Warn: not null } && _options.SavesInnerStore is { } saves && _tree.Root.HoldsCatalog(own) && saves(TreePath.Root))
+            request.Warn(new(Finding.LeftOut, Severity.Info, own, "not saved: the catalog and versions of the backup that is this source", "to save them, back up the directory above it"));
         if (request.IsBasisOfChanges && census is not null) _tree.IsBeingListed = true;
         try
         {
@@ -75,7 +78,7 @@ public sealed partial class LocalStore
 
     private static Finding Reserved(TreePath path) => path.Parent.IsRoot
         ? new(Finding.LeftOut, Severity.Warning, path, "not saved: this name is reserved at the top of a store", "rename it, unless another user runs Holdfast on this directory")
-        : new(Finding.LeftOut, Severity.Info, path, "not saved: the catalog, versions and trash of another store", "that store's current files are saved");
+        : new(Finding.LeftOut, Severity.Info, path, "not saved: the catalog, versions and trash of another store", "only its current files are copied; for a second backup with all versions, add a destination to the job that writes it");
 
     /// <inheritdoc/>
     public ValueTask<Entry?> StatAsync(TreePath path, CancellationToken cancellation) =>
@@ -174,7 +177,7 @@ public sealed partial class LocalStore
         var tops = new List<(Entry Entry, bool Deep)>();
         foreach (var item in request.Scope.Items ?? [new ScopeItem(TreePath.Root, true)])
         {
-            if (IsOwn(item.Path) || _tree.Root.IsOfInnerStore(item.Path)) continue;
+            if (IsOwn(item.Path) || _tree.Root.Hides(item.Path)) continue;
             if (request.LeavesOut.Count > 0 && IsInStore(item.Path, request.LeavesOut)) continue;
             foreach (var entry in Examine(item.Path, request.IncludesLostAndFound))
                 if (request.Filters.DecideFromRoot(item.Path, entry.IsDirectory).Included) tops.Add((entry, item.Deep && !entry.IsUnexamined));

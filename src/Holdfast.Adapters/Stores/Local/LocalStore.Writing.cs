@@ -152,6 +152,7 @@ public sealed partial class LocalStore
 
     private StoreLock? Lock(CancellationToken cancellation)
     {
+        if (Marker.IsRestored(_tree.Calls, _tree.Own.Self.Number)) Marker.Repair(_tree.Calls, _tree.Own.Self.Number);
         var taken = StoreLock.TryTake(_tree);
         if (taken is null) return null;
         try

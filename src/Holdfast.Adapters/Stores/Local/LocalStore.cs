@@ -183,7 +183,12 @@ public sealed partial class LocalStore
 
     private static (TreeRoot Root, FileSystemTraits Traits) OpenRoot(string name, string path, ISystemCalls calls, LocalStoreOptions options)
     {
-        TreeRoot Open(ISystemCalls through) => TreeRoot.Open(through, System.Text.Encoding.UTF8.GetBytes(path), options.Mounts, options.MountPatience);
+        TreeRoot Open(ISystemCalls through)
+        {
+            var opened = TreeRoot.Open(through, System.Text.Encoding.UTF8.GetBytes(path), options.Mounts, options.MountPatience);
+            opened.SavesInnerStore = options.SavesInnerStore;
+            return opened;
+        }
 
         try
         {

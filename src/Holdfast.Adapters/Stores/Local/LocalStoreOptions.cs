@@ -16,6 +16,9 @@ public sealed record LocalStoreOptions
     /// <summary>Whether a job reads it as its source.</summary>
     public bool IsSource { get; init; }
 
+    /// <summary>See <see cref="StoreSettings.SavesInnerStore"/>.</summary>
+    public Func<TreePath, bool>? SavesInnerStore { get; init; }
+
     /// <summary>See <see cref="StoreSettings.ReadsForeign"/>.</summary>
     public bool ReadsForeign { get; init; }
 

@@ -66,11 +66,15 @@ internal static class Marker
             WriteBoth(tree.Calls, directory, text);
     }
 
+    /// <summary>Whether a store may come from the backup of a tree around it, which has neither its marker nor its lock.</summary>
+    public static bool IsRestored(ISystemCalls calls, int directory) =>
+        calls.StatX(directory, "lock"u8, At.SymlinkNoFollow, EntryStat.Mask, out _) == -Errno.ENOENT;
+
     // A marker that was deleted stays missing: that is how people make a new store of a directory.
     private static byte[]? ReadIntact(ISystemCalls calls, int directory)
     {
         var text = ReadFile(calls, directory, Name);
-        if (text is null || !MarkerText.IsDamaged(text))
+        if (text is null ? !IsRestored(calls, directory) : !MarkerText.IsDamaged(text))
             return text;
         return ReadFile(calls, directory, CopyName) is { } copy && !MarkerText.IsDamaged(copy) ? copy : text;
     }

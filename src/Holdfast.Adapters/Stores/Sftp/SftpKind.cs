@@ -37,7 +37,13 @@ internal sealed class SftpKind() : NetworkStoreKind<SftpStoreOptions>("sftp", "a
     /// <inheritdoc/>
     internal override async ValueTask<IStore> OpenAsync(StoreSettings settings, TimeProvider time, CancellationToken cancellation)
     {
-        var options = settings.Options<SftpStoreOptions>(time) with { IsSource = settings.IsSource, KeepsOwnAccess = settings.KeepsOwnAccess, IsOfBackup = settings.IsOfBackup };
+        var options = settings.Options<SftpStoreOptions>(time) with
+        {
+            IsSource = settings.IsSource,
+            KeepsOwnAccess = settings.KeepsOwnAccess,
+            IsOfBackup = settings.IsOfBackup,
+            SavesInnerStore = settings.SavesInnerStore,
+        };
         return await SftpStore.OpenAsync(settings.Name, options with { Databases = settings.Databases, Account = new SshAccount(settings.SshConnections, options.Server) }, cancellation);
     }
 }

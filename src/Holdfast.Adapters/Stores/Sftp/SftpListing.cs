@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using Holdfast.Adapters.Files;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
 
@@ -14,6 +15,9 @@ internal sealed class SftpListing(SftpService service, SftpPaths places, FilterS
 
     // Number of links whose targets are requested together.
     private const int AtOnce = 64;
+
+    /// <summary>See <see cref="StoreSettings.SavesInnerStore"/>.</summary>
+    public Func<TreePath, bool>? SavesInnerStore { get; init; }
 
     /// <summary>Returns a directory and everything below it.</summary>
     public async IAsyncEnumerable<Entry> WalkAsync(Entry top, bool includesLostAndFound, [EnumeratorCancellation] CancellationToken cancellation)
@@ -34,7 +38,9 @@ internal sealed class SftpListing(SftpService service, SftpPaths places, FilterS
                 // The following work must not run on the thread that receives the answers.
                 await Task.Yield();
                 var own = names.FindIndex(name => name.Name.AsSpan().SequenceEqual(".holdfast"u8));
-                if (own >= 0 && (directory.Path.IsRoot || await SftpMarker.IsOfInnerStoreAsync(session, places.Of(directory.Path.Child(names[own].Name)), token))) names.RemoveAt(own);
+                if (own >= 0 && (directory.Path.IsRoot || await HidesAsync(session, directory.Path.Child(TreeNames.Own), token))) names.RemoveAt(own);
+                if (!directory.Path.IsRoot && directory.Path.Name.SequenceEqual(TreeNames.Own) && await SftpMarker.IsOfInnerStoreAsync(session, places.Of(directory.Path), token))
+                    names.RemoveAll(name => TreeNames.IsUnsaved(name.Name));
                 if (places.Variants is { } variants) names = names.ConvertAll(name => name with { Name = variants.Open(directory.Path, name.Name) });
                 entries.AddRange(names.Where(IsPlain).Select(name => SftpEntries.Of(directory.Path.Child(name.Name), name.Attributes)));
                 foreach (var asked in names.Where(name => !IsPlain(name)).Chunk(AtOnce))
@@ -52,6 +58,10 @@ internal sealed class SftpListing(SftpService service, SftpPaths places, FilterS
         catch (StoreException e) when (e.Fault == StoreFault.NotFound) { return (null, null); }
         catch (StoreException e) when (e.Fault is StoreFault.Denied or StoreFault.Other) { return ([], e.Cause); }
     }
+
+    private async ValueTask<bool> HidesAsync(SftpSession session, TreePath own, CancellationToken cancellation) =>
+        await SftpMarker.IsOfInnerStoreAsync(session, places.Of(own), cancellation)
+        && !(SavesInnerStore?.Invoke(own.Parent) == true && await SftpMarker.HasCatalogAsync(session, places.Of(own), cancellation));
 
     // Whether the listing contains everything about an entry.
     private static bool IsPlain(SftpEntry name) => name.Attributes.Kind is not (null or EntryKind.Symlink);

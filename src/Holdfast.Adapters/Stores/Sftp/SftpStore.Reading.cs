@@ -20,7 +20,10 @@ internal sealed partial class SftpStore
         [EnumeratorCancellation] CancellationToken cancellation
     )
     {
-        var listing = new SftpListing(_service, _places, request.Filters, Options.Parallel, _databases);
+        var listing = new SftpListing(_service, _places, request.Filters, Options.Parallel, _databases)
+        {
+            SavesInnerStore = Options.SavesInnerStore,
+        };
         await using var known = new KnownEntries(request.Known, cancellation);
         foreach (var (top, deep) in await TopsAsync(request, cancellation))
         {

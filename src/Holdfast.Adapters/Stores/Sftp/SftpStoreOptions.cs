@@ -1,6 +1,7 @@
 using Holdfast.Adapters.Captures;
 using Holdfast.Adapters.Networking;
 using Holdfast.Adapters.Secrets;
+using Holdfast.Engine.Model;
 
 namespace Holdfast.Adapters.Stores.Sftp;
 
@@ -61,6 +62,9 @@ public sealed record SftpStoreOptions : NetworkStoreOptions
 
     /// <summary>See <see cref="StoreSettings.IsSource"/>.</summary>
     internal bool IsSource { get; init; }
+
+    /// <summary>See <see cref="StoreSettings.SavesInnerStore"/>.</summary>
+    internal Func<TreePath, bool>? SavesInnerStore { get; init; }
 
     /// <summary>See <see cref="StoreSettings.KeepsOwnAccess"/>.</summary>
     internal bool KeepsOwnAccess { get; init; }

@@ -126,6 +126,13 @@ internal static class SftpMarker
         catch (SftpStatusException e) when (e.Code == StatusCode.PermissionDenied) { return true; }
     }
 
+    /// <summary>Whether such a directory has a catalog that this account can see.</summary>
+    public static async ValueTask<bool> HasCatalogAsync(SftpSession session, byte[] directory, CancellationToken cancellation)
+    {
+        try { return await session.LStatAsync(SftpPaths.Below(directory, "catalog"u8), cancellation) is { Kind: EntryKind.Directory }; }
+        catch (SftpStatusException e) when (e.Code == StatusCode.PermissionDenied) { return false; }
+    }
+
     /// <summary>Writes a marker.</summary>
     public static ValueTask WriteAsync(SftpSession session, SftpPaths places, Guid uuid, DateTimeOffset now, StoreEncryption? encryption, CancellationToken cancellation) =>
         SmallFiles.WriteAsync(session, places.InOwn("marker.new"u8), places.InOwn("marker"u8), MarkerText.Write(uuid, now, encryption), cancellation);

@@ -206,6 +206,7 @@ public sealed class StoreOpener(HoldfastConfig config, TimeProvider time, string
         WholeEvery = writable && store.IsRemote ? job?.WholeEvery : null,
         KeepsOwnAccess = writable && job is { CopiesFiles: true } && job.To.Contains(store.Name) && (store.IsRemote || job.KindInfo.KeepsVersions),
         IsOfBackup = job is { KindInfo.KeepsVersions: true },
+        SavesInnerStore = !writable && job is not null && BacksUp(job, store) ? directory => !IsWritten(store, directory) : null,
         ReadsForeign = config.IsOfLocation,
         MinDeltaSize = job?.MinDeltaSize,
         Compresses = writable && job?.KindInfo.RemovesSource == true && job.To.Contains(store.Name),
@@ -216,6 +217,19 @@ public sealed class StoreOpener(HoldfastConfig config, TimeProvider time, string
         OwnDirectories = _ownDirectories,
         OtherDisks = ExpectsMounts && store is { Removable: true, Path: not null } ? OtherDisks(store.Name) : [],
     };
+
+    // A check must see the source as its backup does.
+    private bool BacksUp(JobConfig job, StoreConfig source) =>
+        config.Jobs.Any(backup => backup.Kind == JobKind.Backup && backup.Sources.Contains(source.Name)
+            && (job.Kind == JobKind.Backup || job.KindInfo.ChecksAnotherJob) && backup.To.Intersect([job.Store, .. job.To]).Any());
+
+    // Purges and retention would not reach copies of the versions that this installation keeps.
+    private bool IsWritten(StoreConfig source, TreePath directory) =>
+        config.Jobs.SelectMany(job => job.To).Select(config.FindStore)
+            .Any(written => written is not null && $"{PlaceOf(source)}{directory}/".StartsWith(PlaceOf(written), StringComparison.Ordinal));
+
+    private static string PlaceOf(StoreConfig store) =>
+        $"{(store is { IsLocal: true, Path: { } path } ? new SystemPathResolver().Resolve(path).Path : store.Location ?? store.Name).TrimEnd('/')}/";
 
     // The system's disk, that of the state, and those of the data that is copied to the store: none of them goes away with it.
     private string[] OtherDisks(string store) =>

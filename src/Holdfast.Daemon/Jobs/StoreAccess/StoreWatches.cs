@@ -30,8 +30,14 @@ internal sealed class StoreWatches(HoldfastConfig config, StoreOpener stores) : 
     private JobConfig? FindWithMounts(string store) =>
         config.Jobs.FirstOrDefault(job => job.Mounts == MountRule.Include && (job.Store == store || job.Sources.Contains(store)) && config.Watches(job));
 
+    // A backup also saves the history of the stores inside its source.
+    private JobConfig? FindBackup(string store) =>
+        config.FindStore(store) is { IsLocal: true } local
+            ? config.Jobs.FirstOrDefault(job => job.Kind == JobKind.Backup && job.Sources.Contains(store) && HoldfastConfig.MountsOf(job, local) == local.Mounts)
+            : null;
+
     private ValueTask<IStoreWatcher?> OpenAsync(string store, FilterSet filters, CancellationToken cancellation) =>
-        OwningWatcher.OpenAsync(stores.Releases, store, token => stores.OpenAsync(store, FindWithMounts(store), writable: false, token),
+        OwningWatcher.OpenAsync(stores.Releases, store, token => stores.OpenAsync(store, FindWithMounts(store) ?? FindBackup(store), writable: false, token),
             async opened => opened.GetCapability<IWatchingStore>() is { } watching ? await watching.WatchAsync(filters, cancellation) : null, cancellation);
 
     // Jobs of one store may filter differently; a watcher may leave out only what no job wants, which is known when there is one job.
