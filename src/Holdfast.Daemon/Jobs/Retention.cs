@@ -3,6 +3,7 @@ using Holdfast.Daemon.Configuration;
 using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
 using Holdfast.Engine.Planning;
+using Holdfast.Formatting;
 
 namespace Holdfast.Daemon.Jobs;
 
@@ -20,6 +21,9 @@ internal sealed class Retention(HoldfastConfig config, IStateDb state, Func<stri
     private const long ManyBytes = 50_000_000;
     private static readonly TimeSpan Every = TimeSpan.FromHours(1);
     private static readonly TimeSpan LeastPause = TimeSpan.FromMinutes(1);
+
+    /// <summary>Says what <see cref="AfterAsync"/> has deleted; null for nothing.</summary>
+    public string? Deleted { get; private set; }
 
     /// <summary>Whether the trash of a store contains versions of a backup.</summary>
     public static bool Governs(HoldfastConfig config, string store) =>
@@ -77,6 +81,22 @@ internal sealed class Retention(HoldfastConfig config, IStateDb state, Func<stri
         return freed;
     }
 
+    /// <summary>Says what has expired in a backup, and goes after its next runs; null for nothing.</summary>
+    public async Task<string?> PreviewAsync(JobConfig job, IStore store, CancellationToken cancellation)
+    {
+        if (!job.KindInfo.KeepsVersions || !Applies(job, store))
+            return null;
+        var plan = await RetentionPlan.ReadAsync(config, state, job, store, time, cancellation);
+        if (plan.Deleter.IsUnconfirmed)
+            return null;
+        var age = await plan.FindDeletedAgeAsync(job.Keep.Deleted, cancellation);
+        var count =
+            await plan.ListAsync(Scope.All, cancellation)
+                .LongCountAsync(one => one is { IsExpired: true, Version.Was: not { IsDirectory: true } }, cancellation)
+            + (await plan.ListExpiredGoneAsync(age, "", cancellation)).Count(row => !row.IsDirectory);
+        return count == 0 ? null : $"retention would delete {HumanFormat.Of(count, "expired version")}";
+    }
+
     /// <summary>Deletes what has expired, once an hour. A backup records that as a run of its own.</summary>
     /// <param name="job">The job.</param>
     /// <param name="store">Its destination.</param>
@@ -84,11 +104,7 @@ internal sealed class Retention(HoldfastConfig config, IStateDb state, Func<stri
     /// <param name="cancellation">Cancels the call.</param>
     public async Task AfterAsync(JobConfig job, IStore store, long added, CancellationToken cancellation)
     {
-        if (
-            !job.CopiesFiles
-            || store.GetCapability<IVersionStore>() is null
-            || store.GetCapability<ITrashStore>() is null
-        )
+        if (!Applies(job, store))
             return;
         var (now, key) = (time.GetUtcNow(), $"{Kind}/{job.Name}");
         var last = await state.Stores.FindTrashAsync(store.Facts.Uuid, key, cancellation);
@@ -150,6 +166,7 @@ internal sealed class Retention(HoldfastConfig config, IStateDb state, Func<stri
                     cancellation
                 );
                 await run.EndAsync();
+                Deleted = run.Summary;
                 await plan.Collapses.ReportAsync(job.Name, now, cancellation);
                 if (plan.Deleter.Own is { } pair)
                 {
@@ -167,6 +184,11 @@ internal sealed class Retention(HoldfastConfig config, IStateDb state, Func<stri
             cancellation
         );
     }
+
+    private static bool Applies(JobConfig job, IStore store) =>
+        job.CopiesFiles
+        && store.GetCapability<IVersionStore>() is not null
+        && store.GetCapability<ITrashStore>() is not null;
 
     // SQLite would apply the log of an earlier moment to the current copy of its database.
     private async Task RemoveStaleLogsAsync(RetentionPlan plan, RetentionRun run, CancellationToken cancellation)

@@ -2,6 +2,7 @@ using Holdfast.Engine.Abstractions;
 using Holdfast.Engine.Model;
 using Holdfast.Engine.Planning;
 using Holdfast.Engine.Running;
+using Holdfast.Formatting;
 
 namespace Holdfast.Daemon.Jobs;
 
@@ -11,6 +12,13 @@ internal sealed class RetentionRun(IStateDb state, StoreFacts store, Func<string
 {
     private RunLifecycle? _lifecycle;
     private long _seq;
+    private long _dropped;
+
+    /// <summary>Says how many versions were deleted; null for none.</summary>
+    public string? Summary =>
+        _dropped == 0
+            ? null
+            : $"retention deleted {HumanFormat.Of(_dropped, "expired version")}, see: holdfast history {_lifecycle!.Run.Id}";
 
     public DateTimeOffset Now => time.GetUtcNow();
 
@@ -58,6 +66,7 @@ internal sealed class RetentionRun(IStateDb state, StoreFacts store, Func<string
     /// <summary>Records deleted versions, and why they were deleted.</summary>
     public Task DroppedAsync(IReadOnlyList<Verdict> versions, CancellationToken cancellation)
     {
+        _dropped += versions.Count(one => one.Version.Was is not { IsDirectory: true });
         var operations = versions.Select(one => new Operation
         {
             Seq = Next(),

@@ -152,6 +152,9 @@ internal sealed class JobRun(RunServices services, RunOrder order)
         return _ended;
     }
 
+    /// <summary>Adds a note about what followed the run to its result. The history does not get it.</summary>
+    public RunRecord WithNote(string? note) => _ended = _ended!.WithNote(note);
+
     private static RunRecord NewRecord(RunServices services, RunOrder order) =>
         new()
         {

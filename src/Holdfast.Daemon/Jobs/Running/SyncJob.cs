@@ -156,8 +156,10 @@ internal sealed class SyncJob(Func<RunRequest, RunRequest>? adjust = null) : IJo
             throw;
         }
         // A failed run did not pass the checks of its stores: their trash is left alone.
-        if (request.PlanOnly || ended.State is RunState.Failed or RunState.Cancelled)
+        if (ended.State is RunState.Failed or RunState.Cancelled)
             return ended;
+        if (request.PlanOnly)
+            return run.WithNote(await retention.PreviewAsync(job, store, cancellation));
 
         if (request is { IsReadOnly: false, Scope.IsAll: true })
             store.GetCapability<IRepository>()?.NoteRoom(job.Name, ended.Reasons.HasFlag(RunReasons.FreeSpace));
@@ -174,7 +176,7 @@ internal sealed class SyncJob(Func<RunRequest, RunRequest>? adjust = null) : IJo
         if (hadDamage)
             await SaveDamageAsync(state, request, cancellation);
         await new WholeFileRenewal(config, state, time).AfterAsync(job, request.Source, store, cancellation);
-        return ended;
+        return run.WithNote(retention.Deleted);
     }
 
     // A run cannot tell beforehand what its files take in a repository, so the one before it makes the room.
