@@ -143,6 +143,9 @@ public sealed record RestoreRequest
     /// <summary>Whether deleted files that only the trash has come back too; not used with a moment.</summary>
     public bool WithDeleted { get; init; }
 
+    /// <summary>See <see cref="Engine.Running.RunRequest.IsRecordTemporary"/>.</summary>
+    public bool IsRecordTemporary { get; init; }
+
     /// <summary>Whether what somebody changed since makes way too. It goes to the trash, as everything does that makes way.</summary>
     public bool Force { get; init; }
 

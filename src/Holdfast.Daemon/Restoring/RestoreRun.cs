@@ -129,6 +129,7 @@ internal sealed class RestoreRun(IStateDb state, IStateDb record, Func<string> n
             Pairs = true,
             MayStream = !request.Force && past is RestoredView,
             HasBaseline = false,
+            IsRecordTemporary = request.IsRecordTemporary,
             PlanOnly = planOnly,
             Applied = metadata.SetAsync,
             BeforeChanges = mark is null

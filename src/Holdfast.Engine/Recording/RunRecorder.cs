@@ -82,8 +82,8 @@ public sealed class RunRecorder(IStateDb state, RunRecord run, SyncPair? pair, b
     /// <summary>Whether another attempt may succeed soon.</summary>
     public bool MayPass { get; private set; }
 
-    /// <summary>Whether successful operations stay out of the history. The baseline says when a file was verified.</summary>
-    public bool ListsOnlyProblems { get; init; }
+    /// <summary>The operations that stay out of the history if they succeed; null for none.</summary>
+    public Func<Operation, bool>? Unlisted { get; init; }
 
     /// <summary>Whether the destination keeps what is replaced in a trash, and not in snapshots of its own.</summary>
     public bool HasTrash { get; init; } = true;
@@ -122,7 +122,7 @@ public sealed class RunRecorder(IStateDb state, RunRecord run, SyncPair? pair, b
             if (_findings.Count < KeptMessages) _findings.Add(Finding.Malformed(change.Path));
         if (Top is not null) await Top.AddAsync(changes, next, cancellation);
         var announcement = new Announcement(recordedThrough, batch, next);
-        var listed = ListsOnlyProblems ? [.. outcomes.Where(outcome => outcome.Kind != OutcomeKind.Done)] : outcomes;
+        var listed = Unlisted is null ? outcomes : [.. outcomes.Where(outcome => outcome.Kind != OutcomeKind.Done || !Unlisted(outcome.Operation))];
         await state.Runs.CommitAsync(run.Id, pair, listed, changes, announcement, cancellation);
         if (Recorded is not null) await Recorded(outcomes, changes, announcement, cancellation);
     }

@@ -190,6 +190,9 @@ public sealed record RunRequest
     /// <summary>Called before the first change, while the destination is locked; null for nobody.</summary>
     public Func<CancellationToken, ValueTask>? BeforeChanges { get; init; }
 
+    /// <summary>Whether the record of the run is deleted unread, so that it need not list the files that were created.</summary>
+    public bool IsRecordTemporary { get; init; }
+
     /// <summary>Called with the outcomes of each batch, before they are recorded; null for nobody.</summary>
     public Func<IReadOnlyList<Outcome>, CancellationToken, ValueTask>? Applied { get; init; }
 

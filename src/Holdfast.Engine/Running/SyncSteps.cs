@@ -23,6 +23,7 @@ internal sealed class SyncSteps(
     private readonly ConcurrentDictionary<TreePath, StoreException> _refused = new();
     private RunRecord _run = lifecycle.Run;
     private LateFiles? _late;
+    private bool _isStreaming;
     private StreamedNames? _streamed;
 
     /// <summary>Why the source may be another one than before; null if it is the same.</summary>
@@ -34,7 +35,10 @@ internal sealed class SyncSteps(
         {
             Recorded = records.Recorded,
             FrozenAt = request.FrozenAt,
-            ListsOnlyProblems = request.IsReadOnly,
+            // The baseline says when a file was verified. Operations of a stored plan need their outcomes.
+            Unlisted = operation =>
+                request.IsReadOnly
+                || (_isStreaming && request.IsRecordTemporary && operation.Kind == OperationKind.Create),
             TearsDatabases = request is { IsOfJob: true, Source.Facts.TearsDatabases: true },
             HasTrash = !request.Destination.Facts.IsRepository,
             Top = request.IsReadOnly
@@ -75,12 +79,14 @@ internal sealed class SyncSteps(
 
         await using var total = SourceTotal.Start(request, time, cancellation);
         var job = TransferOf(isPinned: false) with { FillsDirectories = true, FindNew = _late.FindAsync };
+        _isStreaming = true;
         try
         {
             await records.ApplyAsync(new Transfer(job), plan.StreamAsync(_streamed, cancellation), cancellation);
         }
         finally
         {
+            _isStreaming = false;
             lifecycle.Run = _run.Counted(Recorder.Tally);
         }
         return plan;
@@ -556,7 +562,7 @@ internal sealed class SyncSteps(
                 (request.KeepsVersions || records.HasRecovered)
                 && request.Source is { } source
                 && source.GetCapability<IRemoteStore>() is null,
-            IsReadOnly = request.IsReadOnly,
+            WaitsForDisk = request.IsReadOnly || request.Source?.GetCapability<IRecordedHashStore>() is not null,
             HasOthers = request.Claim is not null,
             PartsOf = state.Baselines.PartsAsync,
             Fingerprint = request.Fingerprint,

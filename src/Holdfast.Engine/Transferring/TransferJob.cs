@@ -67,8 +67,8 @@ public sealed record TransferJob
     /// </summary>
     public bool FillsDirectories { get; init; }
 
-    /// <summary>Whether files are only read. Workers then mostly wait for the disk.</summary>
-    public bool IsReadOnly { get; init; }
+    /// <summary>Whether copies are read, which are rarely in memory.</summary>
+    public bool WaitsForDisk { get; init; }
 
     /// <summary>Whether one of the two stores is remote.</summary>
     public bool IsRemote => Source?.GetCapability<IRemoteStore>() is not null || Destination.GetCapability<IRemoteStore>() is not null;
@@ -80,7 +80,7 @@ public sealed record TransferJob
         {
             if (field > 0) return field;
             var remote = Math.Max(Source?.GetCapability<IRemoteStore>()?.Parallel ?? 0, Destination.GetCapability<IRemoteStore>()?.Parallel ?? 0);
-            return Math.Max(Math.Clamp(Environment.ProcessorCount, IsReadOnly ? 4 : 2, 8), remote);
+            return Math.Max(Math.Clamp(Environment.ProcessorCount, WaitsForDisk ? 4 : 2, 8), remote);
         }
         init;
     }

@@ -114,6 +114,7 @@ internal static class RestoreTargets
         request = request with
         {
             IsResumed = mark is not null,
+            IsRecordTemporary = call.Has("brief"),
             IsNewPlace =
                 request.IsNewPlace || made.Count > 0 || mark == MarkOfNew || (request.IsWhole && IsUnused(place)),
         };
