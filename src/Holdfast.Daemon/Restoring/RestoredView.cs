@@ -72,6 +72,9 @@ internal sealed class RestoredView(SnapshotStore past, RestoreRequest request)
     /// <summary>The target, if names that it has are left out.</summary>
     public IStore? Present { get; init; }
 
+    /// <summary>What is left out because of what the target has; null without a target.</summary>
+    public SupersededEntries? Superseded { get; init; }
+
     /// <summary>Finds the present entry of a name, for <see cref="RestoreRequest.KeepsAccess"/>; null without that.</summary>
     public Func<TreePath, CancellationToken, ValueTask<Entry?>>? FindCurrent { get; init; }
 
@@ -308,6 +311,8 @@ internal sealed class RestoredView(SnapshotStore past, RestoreRequest request)
             return null;
         if (listing.IsForTotals)
             return entry.Path == path ? entry : entry with { Path = path };
+        if (Superseded is not null && await Superseded.HasAsync(entry, path, cancellation))
+            return null;
         if (!entry.IsDirectory)
         {
             _missing.Remove(path);

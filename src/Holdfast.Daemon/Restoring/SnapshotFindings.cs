@@ -330,19 +330,23 @@ internal static class SnapshotFindings
             new(code, code == Note ? Severity.Info : Severity.Warning, request.Path, message, advice);
     }
 
-    /// <summary>Names archived files whose names were used again. They exist only as versions.</summary>
+    /// <summary>
+    /// Names the files that a restore of an archive, or of all deleted files, leaves out because their names are taken.
+    /// </summary>
     public static async Task<IEnumerable<Finding>> OfReusedNamesAsync(
         SavedTree tree,
         RestoreRequest request,
         IStateDb state,
-        CancellationToken cancellation
+        CancellationToken cancellation,
+        SnapshotStore? past = null
     )
     {
-        const int MaxNamed = 3;
+        const int MaxNamed = 10;
+        var isArchive = tree.Parts.All(part => JobKinds.Find(part.Copy.Kind) is { RemovesSource: true });
         if (
             request is { Only: not null } or { At: not null, WantsLatest: false }
             || tree.Parts is not [var first, ..]
-            || !tree.Parts.All(part => JobKinds.Find(part.Copy.Kind) is { RemovesSource: true })
+            || !(isArchive || request is { At: null, Limit: null, Chosen: null })
         )
             return [];
         var names = await state
@@ -352,12 +356,19 @@ internal static class SnapshotFindings
                 cancellation
             )
             .Where(version => version.Was is { IsFile: true })
+            .Where(
+                async (version, token) =>
+                    isArchive
+                    || (version.WasDeleted && past is not null && await past.IsDisplacedAsync(version.Path, token))
+            )
             .Select(version => version.Path)
+            .Concat((past?.Displaced ?? []).ToAsyncEnumerable())
             .Distinct()
             .Take(MaxNamed + 1)
             .ToListAsync(cancellation);
         var message =
-            $"the archive also has earlier files whose names were used again: {string.Join(", ", names.Take(MaxNamed))}"
+            $"the {(isArchive ? "archive" : "copy")} also has earlier files whose names were used again: "
+            + string.Join(", ", names.Take(MaxNamed))
             + (names.Count > MaxNamed ? " and more" : "");
         return names.Count == 0
             ? []

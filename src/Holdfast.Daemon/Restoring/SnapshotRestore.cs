@@ -117,6 +117,7 @@ internal sealed class SnapshotRestore(IStateDb state, IStateDb record, Func<stri
                     ? OuterDirectories.For(recorded, to, givesTop ? null : await TopAsync(to, cancellation))
                     : null,
             Present = request is { IsAddition: true, Covered.Count: 0 } ? to : null,
+            Superseded = new SupersededEntries(saved, to, request),
             FindCurrent = request.KeepsAccess ? (path, token) => WithAccessAsync(to, path, token) : null,
             OuterDepth = givesTop ? 0 : 1,
             Owners = owners,
@@ -248,8 +249,9 @@ internal sealed class SnapshotRestore(IStateDb state, IStateDb record, Func<stri
                 ),
                 .. await SnapshotFindings.OfUnfinishedRunAsync(saved.Tree, request, from, state, time, cancellation),
                 .. await SnapshotFindings.OfMassChangesAsync(saved.Tree, request, from.Facts, state, cancellation),
-                .. await SnapshotFindings.OfReusedNamesAsync(saved.Tree, request, state, cancellation),
+                .. await SnapshotFindings.OfReusedNamesAsync(saved.Tree, request, state, cancellation, saved),
                 .. saved.Leftovers.Findings(),
+                .. past.Superseded.Findings,
                 .. SnapshotFindings.OfMounts(recorded, request),
                 .. SnapshotFindings.OfLinks(
                     result.Run.Tally.Creates + result.Run.Tally.Replaces > 0 ? past.PartlyListed : []

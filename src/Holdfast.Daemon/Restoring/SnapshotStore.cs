@@ -62,6 +62,9 @@ internal sealed class SnapshotStore : IAsyncDisposable
     /// <summary>Listed files whose content has expired, with the version that is returned instead; null for none.</summary>
     public IReadOnlyDictionary<TreePath, Entry?> Inexact => _inexact;
 
+    /// <summary>Deleted directories that were not listed, because a FIFO or device has their name.</summary>
+    public ConcurrentBag<TreePath> Displaced { get; } = [];
+
     /// <summary>The number of entries that <see cref="RestoreRequest.Limit"/> has kept out of the last listing.</summary>
     public long Withheld { get; private set; }
 
@@ -136,6 +139,17 @@ internal sealed class SnapshotStore : IAsyncDisposable
         && (!item.IsOther || (row.KnowsOwner && (entry.Uid, entry.Gid) == (row.Source.Uid, row.Source.Gid)))
             ? saved
             : null;
+
+    /// <summary>Whether a deleted file in the trash is left out because another entry has its name or its directory's.</summary>
+    public async ValueTask<bool> IsDisplacedAsync(TreePath path, CancellationToken cancellation) =>
+        _request.WithDeleted
+            ? !_added.ContainsKey(path)
+            : await path.AndAbove()
+                .ToAsyncEnumerable()
+                .AnyAsync(
+                    async (name, token) => (await Tree.FindAsync(name, token))?.Row.IsDirectory == (name == path),
+                    cancellation
+                );
 
     /// <summary>Whether a listed file is in the store, although its source had lost it.</summary>
     public bool WasDeleted(TreePath path) =>
@@ -278,7 +292,11 @@ internal sealed class SnapshotStore : IAsyncDisposable
             if (item.Entry.Kind == EntryKind.Special)
                 special.Add(item.Entry.Path);
             else if (special.Count > 0 && item.Entry.Path.AndAbove().Any(special.Contains))
+            {
+                if (special.Contains(item.Entry.Path))
+                    Displaced.Add(item.Entry.Path);
                 continue;
+            }
             if (await IsAllowedAsync(item, cancellation))
                 yield return item;
             else if (saved is not null)

@@ -67,6 +67,48 @@ public sealed class DeletedFilesTests : IDisposable
         Assert.Contains("is incomplete: its run did not save ledger;", told, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("one:.")]
+    [InlineData("--backup", "one", "--everything")]
+    public async Task Deleted_files_whose_directory_became_a_link_are_named(params string[] arguments)
+    {
+        _stage.Write("data/other", "1");
+        _stage.Write("data/projects/plan", "precious");
+        await _stage.DayAsync();
+        Directory.Move(_stage.Place("data/projects"), _stage.Place("moved"));
+        File.CreateSymbolicLink(_stage.Place("data/projects"), "../moved");
+        await _stage.DayAsync();
+
+        var output = await _stage.RunAsync(ExitCode.Done, ["restore", .. arguments, "--to", "./back"]);
+
+        Assert.Contains("names were used again: projects/plan;", output, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_plan_counts_the_versions_that_its_run_deletes_by_new_rules()
+    {
+        _stage.Configure("keep: { days: 30 }");
+        _stage.Write("data/deleted", "1");
+        foreach (var content in new[] { "1", "2", "3", "3", "3" })
+        {
+            _stage.Write("data/file", content);
+            await _stage.DayAsync();
+            File.Delete(_stage.Place("data/deleted"));
+        }
+        Assert.DoesNotContain(
+            "retention",
+            await _stage.RunAsync(ExitCode.Done, "plan", "backup"),
+            StringComparison.Ordinal
+        );
+        _stage.Configure("keep: { days: 1, deleted: 1d }");
+
+        var plan = await _stage.RunAsync(ExitCode.Done, "plan", "backup");
+        var run = await _stage.RunAsync(ExitCode.Done, "run", "backup");
+
+        Assert.Contains("retention would delete 3 expired versions", plan, StringComparison.Ordinal);
+        Assert.Contains("retention deleted 3 expired versions", run, StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task The_run_that_saves_an_emptied_dump_says_so()
     {

@@ -24,6 +24,25 @@ public sealed class PartialRestoreTests : IDisposable
         Assert.Contains("files that git had deleted", output, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("--update", false)]
+    [InlineData("--verbose", false)]
+    [InlineData("--force", true)]
+    public async Task A_reference_that_git_has_packed_since_comes_back_only_by_force(string option, bool comesBack)
+    {
+        foreach (var name in new[] { "HEAD", "refs/heads/main", "refs/heads/lost" })
+            _stage.Write($"data/site.git/{name}", "old");
+        await _stage.DayAsync();
+        Directory.Delete(_stage.Place("data/site.git/refs/heads"), recursive: true);
+        _stage.Write("data/site.git/packed-refs", "# pack-refs with: peeled\nnew refs/heads/main\n");
+
+        var output = await _stage.RunAsync(ExitCode.Done, "restore", "data:.", "--at", "last", option);
+
+        Assert.Equal("old", _stage.Read("data/site.git/refs/heads/lost"));
+        Assert.Equal(comesBack, File.Exists(_stage.Place("data/site.git/refs/heads/main")));
+        Assert.Equal(!comesBack, output.Contains("refs/heads/main: kept", StringComparison.Ordinal));
+    }
+
     [Fact]
     public async Task Damage_to_a_copy_that_the_backup_adopted_is_noticed()
     {
