@@ -175,7 +175,8 @@ def main(key_files, *rest):
     if rest[0] == "--file":
         return open_file(by_id, rest[1], rest[2])
     store, out = (os.fsencode(path) for path in rest)
-    with open(os.path.join(store, b".holdfast", b"marker")) as marker:
+    path = os.path.join(store, b".holdfast", b"marker")
+    with open(path if os.path.exists(path) else path + b".copy") as marker:
         said = json.load(marker)["encryption"]
     names = Names(by_id[bytes.fromhex(said["key"])]) if said["names"] else Plain()
     if failures := open_tree(by_id, names, store, out):

@@ -32,7 +32,7 @@ public sealed class EncryptionMismatchException(string store, string cause) : St
                 + "'holdfast recover --from FILE.yaml' with a file that defines the store and its encrypt.key",
             (null, _) => "the configuration says encrypt, but the store has unencrypted data: continue it without encryption, or encrypt to an empty directory or prefix",
             ({ } there, { } here) when there.Key != here.Key =>
-                $"the store was created with key {there.Key}, but the configuration has {here.Key}: set that key, or add it as the last one of old-keys",
+                $"the store was created with key {there.Key}, but the configuration has {here.Key}: set that key, or add it as the last one of old-keys; of several --key options, it must be the last",
             _ => $"the store was created with {(marked!.Names ? "encrypted" : "plain")} names, but encrypt.names in the configuration says otherwise",
         })
         { Marked = marked };

@@ -13,6 +13,7 @@ namespace Holdfast.Daemon.Restoring;
 internal sealed class StaleLogs(IStore store)
 {
     private const int MaxName = 255;
+    private const int JournalHeaderSize = 28;
 
     /// <summary>Why a database or log must not be restored to the store; null when it may be.</summary>
     /// <param name="path">The name it gets.</param>
@@ -37,7 +38,11 @@ internal sealed class StaleLogs(IStore store)
         {
             if (await store.StatAsync(sign, cancellation) is not { IsFile: true, Size: > 0 })
                 continue;
-            if (await store.StatAsync(beside, cancellation) is not { IsFile: true } || await belongs(beside))
+            if (
+                await store.StatAsync(beside, cancellation) is not { IsFile: true } log
+                || await belongs(beside)
+                || await IsFinishedJournalAsync(log, cancellation)
+            )
                 continue;
             if (await IsDatabaseAsync(path, open, cancellation))
                 return $"{beside} belongs to the previous database and would damage the restored one; stop the application and move it away, after the database itself";
@@ -154,6 +159,24 @@ internal sealed class StaleLogs(IStore store)
                 && DatabaseFiles.IsOfSqlite(reader!.Entry with { Path = path }, start);
         }
         // Restoring it reports the failure.
+        catch (StoreException e) when (e.Fault != StoreFault.Unavailable)
+        {
+            return false;
+        }
+    }
+
+    // With journal_mode=PERSIST, a commit leaves the journal and clears its header.
+    private async ValueTask<bool> IsFinishedJournalAsync(Entry log, CancellationToken cancellation)
+    {
+        if (!log.Path.Name.EndsWith(DatabaseFiles.Journal))
+            return false;
+        try
+        {
+            await using var reader = await store.OpenReadAsync(log, cancellation);
+            var start = await reader.ReadStartAsync(JournalHeaderSize, cancellation);
+            return start.Length == JournalHeaderSize && !start.AsSpan().ContainsAnyExcept((byte)0);
+        }
+        // The database is then refused because of it.
         catch (StoreException e) when (e.Fault != StoreFault.Unavailable)
         {
             return false;

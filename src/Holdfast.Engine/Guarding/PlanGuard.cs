@@ -215,6 +215,7 @@ public static class PlanGuard
         ];
         var message = $"this is the first run to an existing backup, and the source {string.Join(" and ", signs.OfType<string>())}"
             + $"{(isOlder ? ", as if it was restored from an older copy" : "")}; nothing was changed. "
+            + "If these are your own changes, approve the run. "
             + $"To get them back, run: {command}";
         return new Refusal(RunReasons.EmptySource, message, true) { Doubts = new Doubts { Everything = true } };
     }

@@ -100,11 +100,11 @@ internal sealed class BackupFixture : IDisposable
         return ((ExitCode)code, output.ToString());
     }
 
-    /// <summary>What the sqlite3 program says to a statement about sync_state.db.</summary>
-    public async Task<string> AskAsync(string sql)
+    /// <summary>What the sqlite3 program says to a statement about a database.</summary>
+    public async Task<string> AskAsync(string sql, string database = "state/sync_state.db")
     {
         Assert.SkipUnless(File.Exists("/usr/bin/sqlite3"), "sqlite3 is not installed");
-        using var process = Process.Start(new ProcessStartInfo("/usr/bin/sqlite3", [Place("state", "sync_state.db"), sql]) { RedirectStandardOutput = true, RedirectStandardError = true })!;
+        using var process = Process.Start(new ProcessStartInfo("/usr/bin/sqlite3", [Place(database), sql]) { RedirectStandardOutput = true, RedirectStandardError = true })!;
         var (told, wrong) = (process.StandardOutput.ReadToEndAsync(TestContext.Current.CancellationToken), process.StandardError.ReadToEndAsync(TestContext.Current.CancellationToken));
         await process.WaitForExitAsync(TestContext.Current.CancellationToken);
         Assert.Equal((0, ""), (process.ExitCode, await wrong));

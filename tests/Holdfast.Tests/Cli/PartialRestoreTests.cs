@@ -44,6 +44,20 @@ public sealed class PartialRestoreTests : IDisposable
     }
 
     [Fact]
+    public async Task A_journal_that_stays_after_each_commit_does_not_keep_its_database_from_being_restored()
+    {
+        await SqlAsync("CREATE TABLE t (x); INSERT INTO t VALUES (1)");
+        await _stage.DayAsync();
+        await SqlAsync("PRAGMA journal_mode = PERSIST; UPDATE t SET x = 2");
+
+        await _stage.RunAsync(ExitCode.Done, "restore", "data:.", "--at", "1", "--exact");
+
+        Assert.Equal("1", await SqlAsync("SELECT x FROM t"));
+
+        Task<string> SqlAsync(string sql) => _stage.AskAsync(sql, "data/app.db");
+    }
+
+    [Fact]
     public async Task Damage_to_a_copy_that_the_backup_adopted_is_noticed()
     {
         Put("data/file", "intact");
