@@ -224,6 +224,8 @@ public sealed class MirrorPlanner(MirrorRules rules, Fidelity common) : IPlanner
         var sameTime = sameSize && common.MtimeGrain > 0 && common.SameMtime(source.Mtime, destination.Mtime);
         // A backup never leaves new content unsaved: what stands there becomes a version, whoever put it there.
         var saves = rules.IsBackup && (change.SourceState == SideState.Added || change.Baseline is { GoneAt: > 0 } || ContentMayDiffer(change));
+        // Tools that move a backup between a bucket and a disk make files of its links.
+        saves |= rules is { IsBackup: true, IsArchive: false } && source.Kind == EntryKind.Symlink && destination.IsFile;
         var replaces = rules.Conflict == ConflictRule.Overwrite || saves;
         // An interrupted run may only have set the time. Then snapshots need this content, and only its hash tells.
         var mayBeRecorded = change.Baseline is { Hash: not null } row && row.Size == destination.Size;

@@ -50,11 +50,26 @@ public sealed class PartialRestoreTests : IDisposable
         await _stage.DayAsync();
         await SqlAsync("PRAGMA journal_mode = PERSIST; UPDATE t SET x = 2");
 
-        await _stage.RunAsync(ExitCode.Done, "restore", "data:.", "--at", "1", "--exact");
+        await _stage.RunAsync(ExitCode.Done, "restore", "data:.", "--at", "last", "--exact");
 
         Assert.Equal("1", await SqlAsync("SELECT x FROM t"));
 
         Task<string> SqlAsync(string sql) => _stage.AskAsync(sql, "data/app.db");
+    }
+
+    [Fact]
+    public async Task A_backup_whose_links_became_files_when_it_was_moved_is_continued()
+    {
+        _stage.Write("data/file", "saved");
+        File.CreateSymbolicLink(_stage.Place("data/link"), "file");
+        await _stage.DayAsync();
+        File.Delete(_stage.Place("one/link"));
+        _stage.Write("one/link", "file");
+
+        await _stage.DayAsync();
+
+        Assert.Equal("file", new FileInfo(_stage.Place("one/link")).LinkTarget);
+        await _stage.RunAsync(ExitCode.Done, "verify", "--read");
     }
 
     [Fact]
