@@ -133,13 +133,15 @@ internal static class BackupCall
         }
         var isOfSnapshot = call.Request.Command == CommandNames.Restore && !call.Has("everything");
         var lacksCatalog =
-            isOfSnapshot && (await services.State.Versions.CopiesToAsync(store.Facts.Uuid, cancellation)).Count == 0;
+            call.Request.Command == CommandNames.Restore
+            && (await services.State.Versions.CopiesToAsync(store.Facts.Uuid, cancellation)).Count == 0;
         await using var removed = lacksCatalog
             ? await RemovedRecords.OfPathAsync(store, call.Path().Path, services.Time, cancellation)
             : null;
         // Without their records, such copies would come back with the owners and access that they have in the store.
         if (
             lacksCatalog
+            && isOfSnapshot
             && call.Path().Path.Depth < 2
             && await RemovedCopies.ListAsync(store, cancellation) is [_, ..] copies
         )
