@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Globalization;
 
 namespace Holdfast.Daemon.Configuration;
 
@@ -34,22 +35,39 @@ internal sealed class CarriedSettings(ImmutableArray<string> lines)
     ];
     private static readonly string[] SourceKeys = ["databases", "exclude-caches", "ignore-files", "mounts"];
     private const string Watched = "watch=on";
+    private const string Offset = "utc-offset=";
+    private const int MaxOffset = 14 * 60;
 
     /// <summary>The lines for a job.</summary>
-    public static ImmutableArray<string> Of(HoldfastConfig config, JobConfig job) =>
+    public static ImmutableArray<string> Of(HoldfastConfig config, JobConfig job, DateTimeOffset now) =>
         [
             .. Read(config, $"jobs.{job.Name}", "", [.. ScheduleKeys, .. JobKeys]),
             .. job.Sources.SelectMany(name => Read(config, $"stores.{name}", $"{name}/", SourceKeys)),
             .. config.Watches(job) ? [Watched] : Array.Empty<string>(),
+            .. job.Kind == JobKind.Backup && config.Jobs.Any(one => one.Name == job.Name)
+                ? [FormattableString.Invariant($"{Offset}{config.TimeZone.GetUtcOffset(now).TotalMinutes}")]
+                : Array.Empty<string>(),
         ];
+
+    /// <summary>The offset of the time zone in which the days of the rules ended; null if it is not recorded.</summary>
+    public TimeSpan? UtcOffset =>
+        lines.FirstOrDefault(line => line.StartsWith(Offset, StringComparison.Ordinal)) is { } found
+        && int.TryParse(found.AsSpan(Offset.Length), CultureInfo.InvariantCulture, out var minutes)
+        && minutes is >= -MaxOffset and <= MaxOffset
+            ? TimeSpan.FromMinutes(minutes)
+            : null;
 
     /// <summary>When the job ran, as fields in YAML.</summary>
     public IEnumerable<string> Schedule =>
         Fields(JobFields.All, "", ScheduleKeys).Concat(lines.Contains(Watched) ? ["watch: on"] : []);
 
-    /// <summary>The other fields of a job of some kind.</summary>
-    public IEnumerable<string> OfJob(string kind) =>
-        Fields(JobFields.All, "", JobKeys.Where(key => JobFields.All.Find(key, kind)!.BelongsTo(kind)));
+    /// <summary>The other fields of a job of some kind, as far as they apply to one of its destinations.</summary>
+    public IEnumerable<string> OfJob(string kind, bool isOnServer) =>
+        Fields(
+            JobFields.All,
+            "",
+            JobKeys.Where(key => JobFields.All.Find(key, kind)!.BelongsTo(kind) && (isOnServer || key != "whole-every"))
+        );
 
     /// <summary>The fields of one of its sources.</summary>
     public IEnumerable<string> OfSource(string name) => Fields(StoreFields.All, $"{name}/", SourceKeys);

@@ -19,6 +19,7 @@ internal sealed record RetentionPlan(
 {
     // No job can have this name.
     private const string SinceKey = "thinning since";
+    private const int AllSnapshots = 100_000;
     private ILookup<TreePath, (int Index, Renamed Item)>? _renames;
 
     /// <summary>The collapses that the listings of this plan have met.</summary>
@@ -32,7 +33,7 @@ internal sealed record RetentionPlan(
         IStore store,
         TimeProvider time,
         CancellationToken cancellation
-    ) => ReadAsync(config, state, job, store, time, 100_000, cancellation);
+    ) => ReadAsync(config, state, job, store, time, AllSnapshots, cancellation);
 
     /// <summary>The same, but looks for bursts only in so many of the last snapshots.</summary>
     public static async Task<RetentionPlan> ReadAsync(
@@ -57,10 +58,15 @@ internal sealed record RetentionPlan(
             );
         var deleter = await Deleter.OpenAsync(state, store, jobs, cancellation);
         var (bursts, incomplete, moments) = (new List<(long, long)>(), new List<IncompleteSpan>(), new List<long>());
+        var offsets = new List<(TimeSpan, long, long)>();
         foreach (var pair in deleter.Pairs)
         {
             var newest = await state.Snapshots.ListAsync(pair, long.MaxValue, snapshots, cancellation);
             bursts.AddRange(rules.MayThin ? RetentionPlanner.FindBursts(newest, now.Clock) : []);
+            // Thinning after a run decides only about the last versions.
+            offsets.AddRange(
+                snapshots == AllSnapshots ? await ReadOffsetsAsync(state, pair, newest, cancellation) : []
+            );
             incomplete.AddRange(IncompleteSpan.Find(newest));
             moments.AddRange(await InheritedSnapshot.FindAsync(state, pair, now.Clock, cancellation));
         }
@@ -72,6 +78,7 @@ internal sealed record RetentionPlan(
             Bursts = bursts,
             Incomplete = incomplete,
             Moments = moments,
+            Offsets = offsets,
         };
         return new RetentionPlan(state, store, rules, now, planner, deleter);
     }
@@ -83,6 +90,34 @@ internal sealed record RetentionPlan(
         if (!Retention.Governs(config, store) && config.FindStore(store) is { } configured)
             rules = rules with { For = HoldfastConfig.TrashOf(job, configured).Keep };
         return rules with { Deleted = job.KindInfo.KeepsVersions ? job.Keep.Deleted : null };
+    }
+
+    private static async Task<List<(TimeSpan Offset, long From, long Until)>> ReadOffsetsAsync(
+        IStateDb state,
+        SyncPair pair,
+        IReadOnlyList<Snapshot> newestFirst,
+        CancellationToken cancellation
+    )
+    {
+        var offsets = new List<(TimeSpan Offset, long From, long Until)>();
+        await foreach (
+            var top in state.Snapshots.ReadAllAsync(pair, Scope.Of([new ScopeItem(TreePath.Root, false)]), cancellation)
+        )
+        {
+            if (new CarriedSettings(top.Row.Extra?.Names?.Settings ?? []).UtcOffset is not { } offset)
+                continue;
+            if (offsets is [])
+                offsets.Add((offset, long.MinValue, long.MaxValue));
+            else if (
+                offsets[^1].Offset != offset
+                && newestFirst.LastOrDefault(one => one.Number >= top.Since) is { } first
+            )
+            {
+                offsets[^1] = offsets[^1] with { Until = first.Time.ToUnixTimeSeconds() };
+                offsets.Add((offset, offsets[^1].Until, long.MaxValue));
+            }
+        }
+        return offsets;
     }
 
     // In a repository no job needs what another one has saved.

@@ -83,7 +83,7 @@ internal sealed class BackupContents(IStateDb state, StoreFacts store)
             Settings =
             [
                 .. SettingsOf(keep, top?.Extra?.Selection ?? Selection.All, isList ? names : []),
-                .. carried.OfJob(copy.Kind),
+                .. carried.OfJob(copy.Kind, isOnServer: store.Kind != "local"),
             ],
             Schedule = [.. carried.Schedule],
         };

@@ -33,6 +33,12 @@ public sealed class RetentionPlanner(KeepRules rules, SteadyTime now, TimeZoneIn
     /// <summary>Seconds whose state stays as if a period of a calendar rule had ended with them.</summary>
     public IReadOnlyList<long> Moments { get; init; } = [];
 
+    /// <summary>
+    /// The offsets from UTC that the job had, each for a range of seconds. Periods also end as they did then:
+    /// the states at their ends in another time zone may have been deleted.
+    /// </summary>
+    public IReadOnlyList<(TimeSpan Offset, long From, long Until)> Offsets { get; init; } = [];
+
     /// <summary>The times of incomplete snapshots. What they lack is in the complete one before, which stays with them.</summary>
     public IReadOnlyList<IncompleteSpan> Incomplete { get; init; } = [];
 
@@ -325,7 +331,16 @@ public sealed class RetentionPlanner(KeepRules rules, SteadyTime now, TimeZoneIn
     private static long Former(IReadOnlyList<VersionSpan> versions, int i) =>
         i == 0 ? 0 : versions[i - 1].Steady - (versions[i].Steady - versions[i].Until);
 
-    private long[] Ends(KeepRules keep, long seconds)
+    private IEnumerable<long> Ends(KeepRules keep, long seconds) =>
+        Ends(keep, seconds, zone)
+            .Union(
+                from times in Offsets.GroupBy(one => one.Offset)
+                from end in Ends(keep, seconds, TimeZoneInfo.CreateCustomTimeZone("recorded", times.Key, null, null))
+                where times.Any(one => one.From <= end && end < one.Until)
+                select end
+            );
+
+    private static long[] Ends(KeepRules keep, long seconds, TimeZoneInfo zone)
     {
         var local = TimeZoneInfo.ConvertTime(DateTimeOffset.FromUnixTimeSeconds(seconds), zone).DateTime;
         var (today, thisHour) = (DateOnly.FromDateTime(local), seconds - (local.Minute * 60) - local.Second);
@@ -348,12 +363,12 @@ public sealed class RetentionPlanner(KeepRules rules, SteadyTime now, TimeZoneIn
                         .Select(n => new DateOnly(today.Year - n, 1, 1))
                 )
                 .Distinct()
-                .Select(day => Midnight(day) - 1),
+                .Select(day => Midnight(day, zone) - 1),
         ];
     }
 
     // A day begins an hour later where its first hour is left out.
-    private long Midnight(DateOnly day)
+    private static long Midnight(DateOnly day, TimeZoneInfo zone)
     {
         var midnight = day.ToDateTime(TimeOnly.MinValue);
         while (zone.IsInvalidTime(midnight))

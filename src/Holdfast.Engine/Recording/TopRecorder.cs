@@ -93,7 +93,8 @@ public sealed class TopRecorder
         }
 
         _above ??= ReadAbove(known);
-        var names = _accounts is null && _above.IsEmpty && known is null ? null : Describe(known);
+        var names =
+            _accounts is null && _above.IsEmpty && known is null && Settings is null or [] ? null : Describe(known);
         if (names is null && _selection is null && top.Extra is null)
             return;
         var named = top with

@@ -109,6 +109,46 @@ public sealed class DeletedFilesTests : IDisposable
         Assert.Contains("retention deleted 3 expired versions", run, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("Asia/Tokyo", true)]
+    [InlineData("America/Chicago", false)]
+    public async Task Daily_snapshots_stay_in_another_time_zone(string zone, bool losesState)
+    {
+        _stage.Configure("keep: { daily: 30 }");
+        // From noon on, so that the third and the ninth snapshot are the last of their days.
+        for (var number = 1; number <= 13; number++)
+        {
+            _stage.Write("data/file", $"{number}");
+            await _stage.RunAsync(ExitCode.Done, "run", "backup");
+            _stage.Time.Advance(TimeSpan.FromHours(4));
+        }
+        _stage.Write("holdfast.yaml", _stage.Read("holdfast.yaml").Replace("UTC", zone, StringComparison.Ordinal));
+        if (losesState)
+            Directory.Delete(_stage.Place("state"), recursive: true);
+        for (var day = 0; day < 3; day++)
+            await _stage.DayAsync();
+
+        foreach (var number in new[] { "3", "9" })
+        {
+            await _stage.RunAsync(ExitCode.Done, "restore", "one:.", "--at", number, "--to", $"./{number}");
+            Assert.Equal(number, _stage.Read($"{number}/file"));
+        }
+    }
+
+    [Fact]
+    public async Task Everything_of_a_backup_without_a_catalog_is_no_complete_restore()
+    {
+        _stage.Write("data/file", "saved");
+        await _stage.DayAsync();
+        _stage.LoseCatalogCopy();
+        Directory.Delete(_stage.Place("one/.holdfast/catalog"), recursive: true);
+        Directory.Delete(_stage.Place("one/.holdfast/writers"), recursive: true);
+
+        await _stage.RunAsync(ExitCode.Failed, "restore", "--backup", "one", "--everything", "--to", "./back");
+
+        Assert.Equal(["file=saved"], _stage.Tree("back"));
+    }
+
     [Fact]
     public async Task The_run_that_saves_an_emptied_dump_says_so()
     {

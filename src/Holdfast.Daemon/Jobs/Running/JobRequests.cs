@@ -109,7 +109,7 @@ public sealed class JobRequests(HoldfastConfig config, IAccounts accounts, TimeP
                 Pairs = true,
                 HasCatalog = true,
                 // The format of a repository has no place for them.
-                Settings = destination.GetCapability<IRepository>() is null ? CarriedSettings.Of(config, job) : null,
+                Settings = destination.GetCapability<IRepository>() is null ? CarriedSettings.Of(config, job, run.Started) : null,
                 KeepsVersions = job.KindInfo.KeepsVersions,
                 ExpiresDeleted = job.KindInfo.KeepsVersions && job.Keep.Deleted is not null,
                 Keep = job.RecordsRules ? RetentionPlan.RulesToRecord(config, job, run.Destination) : null,
