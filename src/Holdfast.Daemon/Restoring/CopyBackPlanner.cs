@@ -184,6 +184,8 @@ internal sealed class CopyBackPlanner(
         var isPart = !request.KeepsPath || request.IsWhole || change.Path == _top || change.Path.IsBelow(_top);
         if (change.Source is { Mtime: 0, Ctime: 0 })
             return true;
+        if (change.Path.IsRoot && takesTop)
+            return false;
         // One that a new system has made would show what is restored into it to those whom the original kept out.
         var there = Examined.GetValueOrDefault(change.Path, change.Destination!);
         var exposes = Exposes(change);
@@ -198,11 +200,7 @@ internal sealed class CopyBackPlanner(
                 Wrap(sink).Report(SnapshotFindings.OfMadeAnew(there));
             return !isClosed;
         }
-        if (
-            (change.Path.IsRoot && takesTop)
-            || request.Created.Contains(change.Path)
-            || unfinished.Has(change.Destination!)
-        )
+        if (request.Created.Contains(change.Path) || unfinished.Has(change.Destination!))
             return false;
         // Made by a restore to this directory that was interrupted before it set the mode.
         if (request.IsResumed && !change.Path.IsRoot && change.Destination!.Mode == UnfinishedDirectories.NewMode)

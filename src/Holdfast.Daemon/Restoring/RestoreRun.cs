@@ -56,7 +56,8 @@ internal sealed class RestoreRun(IStateDb state, IStateDb record, Func<string> n
         var isOwnTop =
             request.IsExact || (request.KeepsPath && (request.Force || await IsEmptyAsync(to, cancellation)));
         var earlier = mark is null ? [] : await RestoreMark.ReadAsync(to, cancellation);
-        var takesTop = request.IsWhole && (request.IsNewPlace || isOwnTop || earlier.Exists(one => one.TakesTop));
+        var isNewTop = request.IsNewPlace || earlier.Exists(one => one.TakesTop);
+        var takesTop = request.IsWhole ? isNewTop || isOwnTop : isNewTop && request.KeepsPath;
         if (mark is not null)
             mark = mark with { Started = earlier.Append(mark).Min(one => one.Started), TakesTop = takesTop };
         var finished = earlier.FindAll(one => mark!.Covers(one));

@@ -43,6 +43,25 @@ public sealed class OuterDirectoryTests : IDisposable
         Assert.Equal((home, Modes.O755), (Access("home"), Access("home/letters").Mode));
     }
 
+    [Theory]
+    [InlineData("--backup", "one", "tax", "--in-place")]
+    [InlineData("data:tax", "--at", "last", "-v")]
+    public async Task A_lost_source_is_created_as_it_was_for_one_of_its_files(params string[] words)
+    {
+        _stage.Write("home/letters/other", "stays away");
+        File.SetUnixFileMode(_stage.Place("home/letters"), (UnixFileMode)Modes.O750);
+        if (Posix.IsRoot)
+            Posix.Chown(Posix.Join(_stage.Place("home/letters"), default), 5000, 5001);
+        await _stage.DayAsync();
+        var saved = (Access("home"), Access("home/letters"));
+        Directory.Delete(_stage.Place("home"), recursive: true);
+
+        await _stage.RunAsync(ExitCode.Done, ["restore", .. words]);
+
+        Assert.Equal(["tax=private"], _stage.Tree("home/letters"));
+        Assert.Equal(saved, (Access("home"), Access("home/letters")));
+    }
+
     [Fact]
     public async Task A_lost_one_gets_its_access_control_list()
     {

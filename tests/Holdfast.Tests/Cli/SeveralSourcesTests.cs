@@ -57,7 +57,6 @@ public sealed class SeveralSourcesTests : IDisposable
 
         await _backup.RunAsync(ExitCode.Done, [.. restore, "-n"]);
         Assert.False(Path.Exists(_backup.Place("a")));
-        await _backup.RunAsync(ExitCode.Failed, [.. restore, "a-b/d/f"]);
         Directory.CreateDirectory(_backup.Place("a-b"));
         await _backup.RunAsync(ExitCode.Done, restore);
         File.Delete(_backup.Place("a-b/d/f"));

@@ -136,10 +136,6 @@ internal static class RestoreInPlaceHandler
         var (place, request) = (saved.Directory, saved.Request);
         if (place == "/" && request.IsWhole)
             throw new RestoreException($"it would be mixed with the running system; use: {command} DIRECTORY");
-        if (!request.IsWhole && !Directory.Exists(place))
-            throw new RestoreException(
-                $"{place} does not exist; restore the whole source, or use: {command} DIRECTORY"
-            );
         // An empty directory, such as the top of a new disk, gets the owner and mode of the source.
         var isNew =
             Directory.Exists(place)
