@@ -68,11 +68,14 @@ public class StoreException : IOException
             cause += $"{(host.Length > 0 ? $" from {host}" : "")}, or was killed there. In that case its lock expires "
                 + $"by itself at {time}, and runs work again. Restoring from the store does not need the lock";
         }
-        return new StoreException(store.Facts.Name, TreePath.Root, StoreFault.Unavailable, cause);
+        return new StoreException(store.Facts.Name, TreePath.Root, StoreFault.Unavailable, cause) { PassesAt = other?.Until };
     }
 
     /// <summary>What the user can do about it; null if there is nothing.</summary>
     public string? Advice { get; init; }
+
+    /// <summary>When the cause may end by itself, as a lock does; null if that is unknown.</summary>
+    public DateTimeOffset? PassesAt { get; init; }
 
     /// <summary>Whether the error persists until the configuration or the server is corrected; such requests are not repeated.</summary>
     public bool IsPermanent { get; init; }

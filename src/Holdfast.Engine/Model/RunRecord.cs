@@ -126,6 +126,9 @@ public sealed record Tally
 /// <summary>One execution of a job to one destination.</summary>
 public sealed record RunRecord
 {
+    /// <summary>The job and kind of runs that delete what has expired.</summary>
+    public const string RetentionKind = "retention";
+
     /// <summary>Its id: sorts by time, e.g. <c>20261121-054500-3fa9</c>.</summary>
     public required string Id { get; init; }
 
@@ -202,6 +205,9 @@ public sealed record RunRecord
 
     /// <summary>Whether what went wrong may pass: then the same is worth another try. Only who runs it knows; it is not kept.</summary>
     public bool MayPass { get; init; }
+
+    /// <summary>When that may be; null if it is unknown. It is not kept.</summary>
+    public DateTimeOffset? PassesAt { get; init; }
 
     /// <summary>The names that failed so, when no others need another try; null for everything. Only who runs it knows; it is not kept.</summary>
     public IReadOnlyList<TreePath>? Failing { get; init; }

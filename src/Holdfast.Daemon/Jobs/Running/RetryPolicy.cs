@@ -12,6 +12,7 @@ internal sealed class RetryPolicy(TimeProvider time, Random random, Action<strin
 {
     // Timers cannot wait longer than 49 days.
     private static readonly TimeSpan Longest = TimeSpan.FromDays(30);
+    private static readonly TimeSpan Margin = TimeSpan.FromSeconds(1);
 
     /// <summary>Runs until the run succeeds, fails permanently, or reaches the maximum number of attempts.</summary>
     /// <param name="job">The job.</param>
@@ -27,6 +28,7 @@ internal sealed class RetryPolicy(TimeProvider time, Random random, Action<strin
         for (var tried = 1; tried < job.MaxAttempts && run.MayPass; tried++)
         {
             var wait = new Backoff(job.Backoff, Longest).After(tried, random);
+            if (run.PassesAt - time.GetUtcNow() + Margin is { } rest && rest > TimeSpan.Zero && rest < wait) wait = rest;
             note?.Invoke($"{job.Name} → {run.Destination}: {run.Message ?? "some files failed"}; retrying in {HumanFormat.Time(wait)}");
             await Task.Delay(wait, time, cancellation);
             // The last run gives the result, so it must meet all that is still wrong.

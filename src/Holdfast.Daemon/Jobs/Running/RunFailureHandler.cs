@@ -62,6 +62,7 @@ internal sealed class RunFailureHandler(
             Failing = null,
             StoreAbsent = IsUnusable(cause),
             LacksRoom = cause is StoreException { Fault: StoreFault.Full },
+            PassesAt = (cause as StoreException)?.PassesAt,
             // A command reports a missing directory or secret, or a dead disk, at once. A scheduled run is repeated: it
             // may have started before the disk was mounted.
             MayPass =

@@ -36,6 +36,22 @@ public sealed class RetryPolicyTests
         for (var i = 0; i < 4; i++) Assert.InRange(waits[i], 30 * Math.Pow(2, i) * 0.75, 30 * Math.Pow(2, i) * 1.25);
     }
 
+    [Theory]
+    [InlineData(5, 6, 6)]
+    [InlineData(600, 22, 38)]
+    [InlineData(-5, 22, 38)]
+    public async Task A_wait_ends_when_the_lock_of_a_killed_run_expires(int expires, int least, int most)
+    {
+        var until = _time.GetUtcNow().AddSeconds(expires);
+        var fails = Fails(once: true);
+        var end = new RetryPolicy(_time, new Random(1)).RunAsync(_job, Scope.All, async (scope, token) => await fails(scope, token) with { PassesAt = until }, Cancellation);
+        await _time.TimersChanged.UntilAsync(() => _time.NextDue is not null, "a wait");
+        var wait = _time.NextDue!.Value - _time.GetUtcNow();
+        _time.Advance(wait);
+        Assert.Equal(RunState.Succeeded, (await end.WaitAsync(Eventually.Patience, Cancellation)).State);
+        Assert.InRange(wait.TotalSeconds, least, most);
+    }
+
     [Fact]
     public async Task Only_the_names_that_failed_are_looked_at_again()
     {
