@@ -44,7 +44,7 @@ internal sealed class LateFiles(IStateDb state, RunRequest request, SyncPair? pa
             var late = new List<ScopeItem>();
             foreach (var item in items.Where(item => _seen.Add(item.Path)))
                 if (await request.Destination.StatAsync(item.Path, cancellation) is not { } copy || (request.KeepsVersions && copy.IsFile)) late.Add(item);
-            return late.Count == 0 ? [] : await PlanAsync(changes with { Scope = Scope.Of(late) }, isPlanned, cancellation);
+            return late.Count == 0 ? [] : await PlanAsync(changes with { Scope = Scope.Of(late) }, entry => IsSmall(entry) && isPlanned?.Invoke(entry) != true, cancellation);
         }
         // The next run finds them again, and reports what is wrong.
         catch (StoreException) { return []; }
@@ -59,7 +59,7 @@ internal sealed class LateFiles(IStateDb state, RunRequest request, SyncPair? pa
         {
             foreach (var objects in git.Objects)
                 if (await source.StatAsync(objects.Parent.Child("HEAD"u8), cancellation) is { IsFile: true }) found.Add(new ScopeItem(objects, true));
-            return found.Count == 0 ? [] : await PlanAsync(request with { Scope = Scope.Of(found) }, entry => entry.Path.Name.StartsWith("tmp_"u8), cancellation);
+            return found.Count == 0 ? [] : await PlanAsync(request with { Scope = Scope.Of(found) }, entry => IsSmall(entry) && !entry.Path.Name.StartsWith("tmp_"u8), cancellation);
         }
         // The next run finds them again, and reports what is wrong.
         catch (StoreException) { return []; }
@@ -71,22 +71,32 @@ internal sealed class LateFiles(IStateDb state, RunRequest request, SyncPair? pa
     /// <param name="cancellation">Gives up.</param>
     public async ValueTask<IReadOnlyList<Operation>> FindRenamedAsync(IEnumerable<Operation> vanished, IEnumerable<Entry> unseen, CancellationToken cancellation)
     {
-        // Young files are mostly temporary ones, and not worth another scan.
-        var settled = (request.Run.Started.ToUnixTimeSeconds() - SettledSeconds) * 1_000_000_000;
-        Entry[] files = [.. vanished.Where(one => one.Kind is OperationKind.Create or OperationKind.Replace).Select(one => one.Source!).Where(file => IsMail(file.Path) || (request.Scope.IsAll && file.Mtime < settled)),
-            .. unseen.Where(file => file.IsFile && IsMail(file.Path))];
-        if (pair is null || files.Length == 0 || request is not { KeepsVersions: true, EmptiesSource: false, Claim: null }) return [];
-        var scope = files.All(file => IsMail(file.Path)) ? Scope.Of(files.Select(mail => new ScopeItem(mail.Path.Parent.Parent.Child("cur"u8), true)).Distinct()) : Scope.All;
-        var wanted = files.Select(file => (file.Size, file.Mtime)).ToHashSet();
-        try { return await PlanAsync(request with { Scope = scope }, entry => !entry.IsDirectory && !wanted.Contains((entry.Size, entry.Mtime)), cancellation); }
+        if (pair is null || request is not { KeepsVersions: true, EmptiesSource: false, Claim: null, Source: { } source }) return [];
+        var began = request.Run.Started.ToUnixTimeSeconds() * 1_000_000_000;
+        Entry[] files = [.. vanished.Where(one => one.Kind is OperationKind.Create or OperationKind.Replace).Select(one => one.Source!), .. unseen.Where(file => file.IsFile && IsMail(file.Path))];
+        try
+        {
+            // A watcher reports the new names to the run after this one.
+            var isAnywhere = request.Scope.IsAll && await files.Where(file => !IsMail(file.Path)).ToAsyncEnumerable().AnyAsync(MayHaveMovedAsync, cancellation);
+            var scope = isAnywhere ? Scope.All : Scope.Of(files.Where(file => IsMail(file.Path)).Select(mail => new ScopeItem(mail.Path.Parent.Parent.Child("cur"u8), true)).Distinct());
+            var (contents, inodes) = (files.Select(file => (file.Size, file.Mtime)).ToHashSet(), files.Select(file => (file.Inode, file.Btime)).ToHashSet());
+            // What was there when the run began belongs into its snapshot, whatever its size.
+            return scope.Items is [] ? [] : await PlanAsync(request with { Scope = scope }, entry => entry.IsDirectory || contents.Contains((entry.Size, entry.Mtime))
+                || (entry.Btime != 0 && (entry.Btime < began || inodes.Contains((entry.Inode, entry.Btime)))), cancellation);
+        }
         // The next run finds them again, and reports what is wrong.
         catch (StoreException) { return []; }
+
+        // A young file that has left its directory was mostly a temporary one, and is not worth another scan.
+        async ValueTask<bool> MayHaveMovedAsync(Entry file, CancellationToken token) =>
+            (file.Btime == 0 ? file.Mtime : Math.Min(file.Mtime, file.Btime)) < began - (SettledSeconds * 1_000_000_000L)
+            || await source.StatAsync(file.Path.Parent, token) is null;
 
         static bool IsMail(TreePath path) => path.Depth > 1 && (path.Parent.Name.SequenceEqual("new"u8) || path.Parent.Name.SequenceEqual("cur"u8));
     }
 
     private async ValueTask<IReadOnlyList<Operation>> PlanAsync(
-        RunRequest changes, Predicate<Entry>? isPlanned, CancellationToken cancellation)
+        RunRequest changes, Predicate<Entry> isWanted, CancellationToken cancellation)
     {
         var mounts = await state.Baselines.MountsAsync(pair!, cancellation);
         var builder = new PlanBuilder(state, changes, pair, new ChangeInspector(changes, changes.CommonFidelity, time), new TopLevels(), [], new SourceFileSystems(mounts.Select(mount => mount.Path)));
@@ -95,7 +105,7 @@ internal sealed class LateFiles(IStateDb state, RunRequest request, SyncPair? pa
         {
             foreach (var operation in chunk.Where(operation => IsNew(operation) || IsChange(operation)).OrderBy(operation => operation.Kind != OperationKind.MakeDirectory))
             {
-                if (isPlanned?.Invoke(operation.Source!) == true) continue;
+                if (!isWanted(operation.Source!)) continue;
                 var parent = operation.Path.Parent;
                 if (!directories.Contains(parent) && await request.Destination.StatAsync(parent, cancellation) is not { IsDirectory: true }) continue;
                 if (await state.Runs.IsPendingAsync(request.Run.Id, operation, cancellation)) continue;
@@ -113,9 +123,11 @@ internal sealed class LateFiles(IStateDb state, RunRequest request, SyncPair? pa
 
     // What is replaced becomes a version, so no guard can refuse it. A copy that somebody else changed waits for the next run, which reports that.
     private bool IsChange(Operation operation) =>
-        request.KeepsVersions && operation is { Kind: OperationKind.Replace, Source: { IsFile: true, Links: 1, Size: <= MaxSize }, Destination: { IsFile: true, Links: 1 } copy, Baseline: { IsDamaged: false, IsUnfinished: false } known }
+        request.KeepsVersions && operation is { Kind: OperationKind.Replace, Source: { IsFile: true, Links: 1 }, Destination: { IsFile: true, Links: 1 } copy, Baseline: { IsDamaged: false, IsUnfinished: false } known }
         && known.Destination == Stamp.Of(copy);
 
     private static bool IsNew(Operation operation) =>
-        operation.Kind == OperationKind.MakeDirectory || operation is { Kind: OperationKind.Create, CompareContent: false, From: null, Source: { Links: 1, Size: <= MaxSize } };
+        operation.Kind == OperationKind.MakeDirectory || operation is { Kind: OperationKind.Create, CompareContent: false, From: null };
+
+    private static bool IsSmall(Entry entry) => entry.IsDirectory || entry is { Links: 1, Size: <= MaxSize };
 }

@@ -1,5 +1,6 @@
 using Holdfast.Engine.Guarding;
 using Holdfast.Engine.Model;
+using Holdfast.TestKit;
 
 namespace Holdfast.Tests.Engine;
 
@@ -15,11 +16,11 @@ public sealed class RenamedDuringRunTests
         await using var lab = new EngineFixture(local: true);
         var (source, destination) = ($"{lab.Root}/source", $"{lab.Root}/destination");
         await lab.BuildAsync(lab.Source, $"mail/cur/\n{from}/saved = 1");
-        await SaveAsync(() => { });
+        await SaveAsync(lab, () => { });
         File.WriteAllText($"{source}/{from}/today", "the second");
         File.SetLastWriteTimeUtc($"{source}/{from}/today", lab.Time.GetUtcNow().UtcDateTime.AddSeconds(-age));
 
-        await SaveAsync(Rename);
+        await SaveAsync(lab, Rename);
 
         Assert.Equal(["today:2,S"], Directory.GetFiles($"{destination}/{to}").Select(Path.GetFileName));
 
@@ -29,20 +30,40 @@ public sealed class RenamedDuringRunTests
             foreach (var file in Directory.GetFiles($"{source}/{from}"))
                 File.Move(file, $"{source}/{to}/{Path.GetFileName(file)}:2,S");
         }
+    }
 
-        async Task SaveAsync(Action afterScan)
+    [Theory]
+    [InlineData(10, false)]
+    [InlineData(65 << 20, false)]
+    [InlineData(10, true)]
+    public async Task New_files_of_a_renamed_directory_are_saved_whatever_they_are(int size, bool hasLink)
+    {
+        await using var lab = new EngineFixture(local: true);
+        var (source, destination) = ($"{lab.Root}/source", $"{lab.Root}/destination");
+        await lab.BuildAsync(lab.Source, "project/saved = 1");
+        await SaveAsync(lab, () => { });
+        using (var file = File.Create($"{source}/project/new"))
+            file.SetLength(size);
+        if (hasLink)
+            Posix.Link(Posix.Join($"{source}/project/new", default), Posix.Join($"{lab.Root}/outside", default));
+
+        await SaveAsync(lab, () => Directory.Move($"{source}/project", $"{source}/moved"));
+
+        Assert.Equal(size, new FileInfo($"{destination}/moved/new").Length);
+    }
+
+    private static async Task SaveAsync(EngineFixture lab, Action afterScan)
+    {
+        var request = lab.Request(new MirrorRules { IsBackup = true }) with
         {
-            var request = lab.Request(new MirrorRules { IsBackup = true }) with
+            KeepsVersions = true,
+            FindRestore = (_, _) =>
             {
-                KeepsVersions = true,
-                FindRestore = (_, _) =>
-                {
-                    afterScan();
-                    return Task.FromResult<Refusal?>(null);
-                },
-            };
-            var run = await lab.Engine.RunAsync(request, TestContext.Current.CancellationToken);
-            Assert.Equal(RunState.Succeeded, run.State);
-        }
+                afterScan();
+                return Task.FromResult<Refusal?>(null);
+            },
+        };
+        var run = await lab.Engine.RunAsync(request, TestContext.Current.CancellationToken);
+        Assert.Equal(RunState.Succeeded, run.State);
     }
 }
